@@ -29,7 +29,8 @@ interface Generation {
 /** Up to this length an array is replaced when it grows: `push` reserves room for 16 more numbers, half of what a key takes. */
 const EXACT_LENGTH_MAX = 16;
 
-const NO_GENERATIONS: readonly Generation[] = [];
+/** Shared by all keys that were never deleted; nothing is added to it. */
+const NO_GENERATIONS: Generation[] = [];
 
 /** The revisions of one key. Invariant: they only grow, within a generation and from one to the next. */
 export class KeyHistory {
@@ -66,7 +67,7 @@ export class KeyHistory {
   tombstone({ main, sub }: Revision): void {
     assert(this.#current !== undefined, "only a live key is deleted");
     append(this.#current, main, sub);
-    this.#ended = this.#ended.concat(this.#current);
+    this.#end(this.#current);
     this.#current = undefined;
   }
 
@@ -78,7 +79,7 @@ export class KeyHistory {
 
   /** Takes in a tombstone that is all that is left of a generation. */
   restoreTombstone({ main, sub }: Revision): void {
-    this.#ended = this.#ended.concat({ created: 0, changes: 1, revisions: [main, sub] });
+    this.#end({ created: 0, changes: 1, revisions: [main, sub] });
   }
 
   existsAt(at: number): boolean {
@@ -117,12 +118,21 @@ export class KeyHistory {
 
   #generationAt(at: number): Generation | undefined {
     if (this.#current !== undefined && firstMain(this.#current) <= at) return this.#current;
-    for (let index = this.#ended.length - 1; index >= 0; index--) {
-      const generation = this.#ended[index];
-      if (generation === undefined || lastMain(generation) <= at) return undefined;
-      if (firstMain(generation) <= at) return generation;
+    // A key such as a lock may have had a million generations: finds the first one that ended after `at`.
+    let [low, high] = [0, this.#ended.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const generation = this.#ended[middle];
+      if (generation !== undefined && lastMain(generation) <= at) low = middle + 1;
+      else high = middle;
     }
-    return undefined;
+    const found = low < this.#ended.length ? this.#ended[low] : undefined;
+    return found !== undefined && firstMain(found) <= at ? found : undefined;
+  }
+
+  #end(generation: Generation): void {
+    if (this.#ended.length < EXACT_LENGTH_MAX) this.#ended = this.#ended.concat(generation);
+    else this.#ended.push(generation);
   }
 }
 
