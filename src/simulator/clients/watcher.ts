@@ -5,7 +5,7 @@ import type { KeyEvent, WatchEvent, WatchRequest, WatchStream } from "../../mvcc
 import type { CoverageCounter } from "../coverage.ts";
 import type { Member, MemberProcess } from "../database/member.ts";
 import { violated } from "../ghost/ghost.ts";
-import { ALL_KEYS, type Ledger, lineOfKv } from "../ghost/ledger.ts";
+import { ALL_KEYS, isSameKv, type Ledger, lineOfKv } from "../ghost/ledger.ts";
 import type { Surroundings } from "../machine/machine.ts";
 
 /** Revision, kind, key and value, as one line. */
@@ -126,8 +126,9 @@ export class Watcher {
 
   #requirePrevious({ event: { kv, prevKv }, isGone }: { readonly event: WatchEvent; readonly isGone: boolean }): void {
     const before = this.#ledger.versionOf(decodeText(kv.key), kv.modRevision - 1);
+    if (prevKv === undefined ? before === undefined || isGone : before !== undefined && isSameKv(before, prevKv))
+      return;
     const [expected, found] = [before, prevKv].map((version) => version && lineOfKv(version));
-    if (expected === found || (isGone && found === undefined)) return;
     const detail = `before ${lineOfKv(kv)} it was told of ${found ?? "nothing"}, not of ${expected ?? "nothing"}`;
     violated("a watcher is told the version before", detail);
   }

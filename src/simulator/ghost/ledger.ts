@@ -16,6 +16,8 @@ interface Version {
 export class Ledger {
   readonly #events = new Map<number, readonly KeyEvent[]>();
   readonly #versions = new Map<string, Version[]>();
+  /** The values of #versions in the order of their keys, unless keys were added since. */
+  #ordered: readonly (readonly Version[])[] = [];
   #next = 2;
   /** How far the history of a store has been compared. */
   readonly #compared = new WeakMap<Store, number>();
@@ -82,18 +84,28 @@ export class Ledger {
   }
 
   #requireState(store: Store, at: number): void {
-    const expected = [...this.#versions.keys()].flatMap((key) => this.versionOf(key, at) ?? []);
+    const expected: KeyValue[] = [];
+    for (const versions of this.#inOrderOfKeys()) {
+      const kv = versionAt(versions, at)?.kv;
+      if (kv !== undefined) expected.push(kv);
+    }
     const found = store.range({ ...ALL_KEYS, revision: at });
     if (!("kvs" in found)) broken("what was not compacted can be read", `revision ${at}: ${found.refused}`);
-    const difference = firstDifference(expected.map(lineOfKv).sort(), found.kvs.map(lineOfKv).sort());
+    const difference = differenceOf(expected, found.kvs, { isSame: isSameKv, lineOf: lineOfKv });
     if (difference !== undefined) broken("reads of the past see the past", `at revision ${at} ${difference}`);
     const counted = store.range({ ...ALL_KEYS, revision: at, countOnly: true });
     if ("count" in counted && counted.count === expected.length) return;
     broken("reads of the past see the past", `at revision ${at} the count of keys is not ${expected.length}`);
   }
 
+  #inOrderOfKeys(): readonly (readonly Version[])[] {
+    if (this.#ordered.length < this.#versions.size)
+      this.#ordered = [...this.#versions].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, versions]) => versions);
+    return this.#ordered;
+  }
+
   #compare(revision: number, events: readonly KeyEvent[]): void {
-    const difference = firstDifference(this.at(revision).map(lineOfEvent), events.map(lineOfEvent));
+    const difference = differenceOf(this.at(revision), events, { isSame: isSameEvent, lineOf: lineOfEvent });
     if (difference !== undefined) broken("a revision is the same everywhere", `revision ${revision}: ${difference}`);
   }
 
@@ -142,7 +154,10 @@ export function requireLeasesOfKeys(store: Store): void {
   }
   for (const { id } of store.leases()) {
     const known = store.leaseKeys(id).map(decodeText);
-    const difference = firstDifference((attached.get(id) ?? []).sort(), known.sort());
+    const difference = differenceOf((attached.get(id) ?? []).sort(), known.sort(), {
+      isSame: Object.is,
+      lineOf: String,
+    });
     if (difference !== undefined) broken("a lease knows its keys", `lease ${id}: ${difference}`);
   }
 }
@@ -156,10 +171,40 @@ function lineOfEvent({ type, kv }: KeyEvent): string {
   return `${type} ${lineOfKv(kv)}`;
 }
 
-function firstDifference(expected: readonly string[], found: readonly string[]): string | undefined {
-  const wrong = expected.findIndex((line, at) => line !== found[at]);
-  if (wrong >= 0) return `instead of "${expected[wrong]}" there is "${found[wrong] ?? "nothing"}"`;
-  return found.length > expected.length ? `there is also "${found[expected.length]}"` : undefined;
+export function isSameKv(one: KeyValue, other: KeyValue): boolean {
+  return (
+    one.modRevision === other.modRevision &&
+    one.createRevision === other.createRevision &&
+    one.version === other.version &&
+    one.lease === other.lease &&
+    isSameBytes(one.key, other.key) &&
+    isSameBytes(one.value, other.value)
+  );
+}
+
+function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {
+  if (one.length !== other.length) return false;
+  for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false;
+  return true;
+}
+
+function isSameEvent(one: KeyEvent, other: KeyEvent): boolean {
+  return one.type === other.type && isSameKv(one.kv, other.kv);
+}
+
+/** The first difference, in words; undefined if there is none. */
+function differenceOf<Item>(
+  expected: readonly Item[],
+  found: readonly Item[],
+  { isSame, lineOf }: { readonly isSame: (a: Item, b: Item) => boolean; readonly lineOf: (item: Item) => string },
+): string | undefined {
+  for (const [at, wanted] of expected.entries()) {
+    const other = found[at];
+    if (other === undefined) return `instead of "${lineOf(wanted)}" there is nothing`;
+    if (!isSame(wanted, other)) return `instead of "${lineOf(wanted)}" there is "${lineOf(other)}"`;
+  }
+  const extra = found[expected.length];
+  return extra === undefined ? undefined : `there is also "${lineOf(extra)}"`;
 }
 
 function requireRefused(store: Store, { at, reason }: { readonly at: number; readonly reason: string }): void {

@@ -204,14 +204,12 @@ export function noteCommitted(
   ghost.committed.push({ term, hash, committedIn, stateHash: undefined });
 }
 
-/** R5, R7: what a replica takes for committed is the committed log, all of it. */
+/** R5, R7: what a replica takes for committed is the committed log, all of it: the hash covers everything before. */
 export function committedPrefixIsEqual(ghost: Ghost, { id, running }: WatchedReplica): void {
   if (running === undefined) return;
   const { handed, handedCommit } = running;
-  for (let index = handed.baseIndex; index <= handedCommit; index++) {
-    if (handed.hashAt(index) !== committedHash(ghost, index)) {
-      violated("R7 state machine safety", `${id} has another log up to the committed entry ${index}`);
-    }
+  if (handedCommit >= handed.baseIndex && handed.hashAt(handedCommit) !== committedHash(ghost, handedCommit)) {
+    violated("R7 state machine safety", `${id} has another log up to the committed entry ${handedCommit}`);
   }
 }
 

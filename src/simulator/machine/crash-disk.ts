@@ -10,8 +10,6 @@ interface File {
   durable: Uint8Array;
   /** First bytes of the sectors that have been written since the last sync. */
   readonly dirty: Set<number>;
-  /** Of sectors whose sync failed: they read as written, but no later sync writes them, unless they are written again. */
-  readonly forgotten: Set<number>;
 }
 
 /** One change of names; it survives whole or not at all. */
@@ -90,9 +88,7 @@ export class CrashDisk implements DiskReader {
 
   /** A sync fails, and what it should have written passes for clean from now on, as on Linux. Throws StorageError. */
   failSync(name: string): never {
-    const file = this.#file(name);
-    for (const sector of file.dirty) file.forgotten.add(sector);
-    file.dirty.clear();
+    this.#file(name).dirty.clear();
     throw new StorageError(`sync of ${name}: EIO`);
   }
 
@@ -137,7 +133,7 @@ export class CrashDisk implements DiskReader {
 }
 
 function fileOf(bytes: Uint8Array, durable: Uint8Array): File {
-  return { bytes, durable, dirty: new Set(), forgotten: new Set() };
+  return { bytes, durable, dirty: new Set() };
 }
 
 function write(file: File, { at, bytes }: DiskOperation & { type: "write" }): void {
@@ -152,13 +148,10 @@ function write(file: File, { at, bytes }: DiskOperation & { type: "write" }): vo
 }
 
 function markDirty(file: File, from: number, to: number): void {
-  for (let at = from - (from % SECTOR_BYTES); at < to; at += SECTOR_BYTES) {
-    file.dirty.add(at);
-    file.forgotten.delete(at);
-  }
+  for (let at = from - (from % SECTOR_BYTES); at < to; at += SECTOR_BYTES) file.dirty.add(at);
 }
 
-/** Writes the dirty sectors. A forgotten one is not dirty, so what was durable stays there. */
+/** Writes the dirty sectors. One whose sync failed is not dirty, so what was durable stays there. */
 function sync(file: File): void {
   const { bytes, dirty } = file;
   if (file.durable.length < bytes.length) {
