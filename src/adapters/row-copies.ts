@@ -1,11 +1,9 @@
 // Copies what lmdb lends for a moment: each by itself, or during a range many into one piece of memory.
-
-const SLAB_BYTES = 64 * 1024;
+import { Slab } from "../base/index.ts";
 
 /** lmdb-js's codec for keys and for values. To allocate memory for every key and every value takes more time than reading them. */
 export class RowCopies {
-  #slab = new Uint8Array(0);
-  #at = 0;
+  readonly #slab = new Slab();
   #isRange = false;
 
   readonly values = {
@@ -33,19 +31,8 @@ export class RowCopies {
   }
 
   #copy(source: Uint8Array, start: number, end: number): Uint8Array {
-    const length = end - start;
-    const piece = source.subarray(start, end);
-    if (!this.#isRange || length > SLAB_BYTES / 8) {
-      const copy = new Uint8Array(length);
-      copy.set(piece);
-      return copy;
-    }
-    if (this.#at + length > this.#slab.length) {
-      this.#slab = new Uint8Array(SLAB_BYTES);
-      this.#at = 0;
-    }
-    this.#slab.set(piece, this.#at);
-    this.#at += length;
-    return this.#slab.subarray(this.#at - length, this.#at);
+    const copy = this.#isRange ? this.#slab.allocate(end - start) : new Uint8Array(end - start);
+    copy.set(source.subarray(start, end));
+    return copy;
   }
 }

@@ -7,5 +7,6 @@ export type { Alarm, AlarmType, ClusterMember, MemberAttributes, MemberId } from
 export { crc32c } from "./crc32c.ts";
 export { Prng } from "./prng.ts";
 export { MessageReader, MessageWriter } from "./protobuf.ts";
+export { Slab, unshared } from "./slab.ts";
 export { isSystemError } from "./system-error.ts";
 export { decodeText, encodeText } from "./utf8.ts";

@@ -2,6 +2,8 @@
 
 /** So many arguments fit on any stack. */
 const ARGUMENTS_MAX = 1024;
+/** So few characters are joined one by one in less time than it takes to pass them as arguments. */
+const JOINED_MAX = 8;
 
 /** The UTF-8 bytes of a text. */
 export function encodeText(text: string): Uint8Array {
@@ -28,14 +30,15 @@ function encodeBeyondAscii(text: string): Uint8Array {
 
 /** The text of UTF-8 bytes that encodeText wrote. */
 export function decodeText(bytes: Uint8Array): string {
-  if (bytes.length <= ARGUMENTS_MAX && isAscii(bytes)) return Reflect.apply(String.fromCharCode, undefined, bytes);
+  if (bytes.length > JOINED_MAX && bytes.length <= ARGUMENTS_MAX && isAscii(bytes))
+    return Reflect.apply(String.fromCharCode, undefined, bytes);
   let text = "";
   for (let at = 0; at < bytes.length; ) {
     const first = bytes[at++] ?? 0;
     const more = first < 0x80 ? 0 : first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3;
     let code = more === 0 ? first : first & (0x3f >> more);
     for (let each = 0; each < more; each++) code = (code << 6) | ((bytes[at++] ?? 0) & 0x3f);
-    text += String.fromCodePoint(Math.min(code, 0x10ffff));
+    text += more === 0 ? String.fromCharCode(code) : String.fromCodePoint(Math.min(code, 0x10ffff));
   }
   return text;
 }

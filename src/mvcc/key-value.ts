@@ -1,5 +1,5 @@
 // One version of a key, and its record in the engine: protobuf's mvccpb.KeyValue, byte for byte as etcd writes it.
-import { MessageReader, MessageWriter } from "../base/index.ts";
+import { MessageReader, MessageWriter, Slab } from "../base/index.ts";
 import { NO_BYTES } from "./bytes.ts";
 
 /** A lease's id: 64 bits, signed. 0n is no lease. */
@@ -28,6 +28,9 @@ export const ABSENT: KeyValue = {
   lease: 0n,
 };
 
+/** Records are dropped when they are committed. */
+const records = new Slab();
+
 export function encodeKeyValue(kv: KeyValue): Uint8Array {
   const length =
     MessageWriter.bytesLength(kv.key) +
@@ -36,7 +39,7 @@ export function encodeKeyValue(kv: KeyValue): Uint8Array {
     MessageWriter.numberLength(kv.version) +
     MessageWriter.bytesLength(kv.value) +
     MessageWriter.int64Length(kv.lease);
-  const writer = new MessageWriter(new Uint8Array(length));
+  const writer = new MessageWriter(records.allocate(length));
   writer.bytes(1, kv.key);
   writer.number(2, kv.createRevision);
   writer.number(3, kv.modRevision);

@@ -1,5 +1,5 @@
 // What a store consists of, how it is read back from the engine, and its numbers in the engine's table of single values.
-import { assert, MessageReader, MessageWriter } from "../base/index.ts";
+import { assert, MessageReader, MessageWriter, unshared } from "../base/index.ts";
 import { bytesOf, type KeyText, textOf } from "./bytes.ts";
 import type { Engine, EngineReader, Write } from "./engine.ts";
 import type { Dropped, Version } from "./key-history.ts";
@@ -108,7 +108,7 @@ export function fetch({ buffer, records }: StoreState, version: Version): KeyVal
   if (cached !== undefined) return cached;
   const record = buffer.get("key", revisionKey(version));
   assert(record !== undefined, "every revision in the index has its record");
-  const kv = decodeKeyValue(record);
+  const kv = decodeKeyValue(unshared(record));
   records.set(version, kv);
   return kv;
 }

@@ -72,7 +72,8 @@ export class WriteBuffer implements EngineReader {
 
   /** How many rows wait to be committed. */
   get pendingWrites(): number {
-    return TABLES.reduce((sum, table) => sum + this.#pending[table].size, 0);
+    const { key, lease, meta } = this.#pending;
+    return key.size + lease.size + meta.size;
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {

@@ -71,7 +71,7 @@ export class WriteTxn {
       version: (before?.version ?? 0) + 1,
       lease,
     });
-    return { revision: this.#next, ...(prevKv && previous !== undefined && { prevKv: previous }) };
+    return prevKv && previous !== undefined ? { revision: this.#next, prevKv: previous } : { revision: this.#next };
   }
 
   *deleteRange(request: DeleteRangeRequest): Steps<DeleteRangeResult> {

@@ -48,9 +48,12 @@ export function members(membership: Membership): NodeId[] {
 
 /** Whether two configurations are equal. */
 export function sameMembership(one: Membership, other: Membership): boolean {
-  if (one === other) return true;
-  const text = (m: Membership) => JSON.stringify([m.voters, m.votersOutgoing, m.learners, m.learnersNext]);
-  return text(one) === text(other);
+  return (
+    sameIds(one.voters, other.voters) &&
+    sameIds(one.votersOutgoing, other.votersOutgoing) &&
+    sameIds(one.learners, other.learners) &&
+    sameIds(one.learnersNext, other.learnersNext)
+  );
 }
 
 /**
@@ -104,6 +107,10 @@ function targetOf(current: Membership, changes: readonly MembershipChange[]): Me
 
 function refuse(reason: string): MembershipChangeResult {
   return { ok: false, reason };
+}
+
+function sameIds(one: readonly NodeId[], other: readonly NodeId[]): boolean {
+  return one.length === other.length && one.every((id, at) => id === other[at]);
 }
 
 function sorted(ids: readonly NodeId[]): NodeId[] {

@@ -12,7 +12,7 @@ export function enqueueRead(raft: Raft, read: { context: string; from: NodeId | 
   if (leader === undefined) return;
   // §8: until an entry of this term is committed the leader may not know everything that is committed.
   const readIndex = hasCommittedInTerm(raft) ? stateMachine.commitIndex : leader.termStartIndex;
-  leader.pendingReads.push({ ...read, readIndex, round: undefined });
+  leader.pendingReads.push({ context: read.context, from: read.from, readIndex, round: undefined });
   releaseReads(raft);
 }
 

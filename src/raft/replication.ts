@@ -42,7 +42,9 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
   const answered = replyWanted || entries.length > 0 || progress.state === "probe";
   send(raft, {
     type: "AppendEntries",
-    ...addressedTo(raft, id),
+    from: raft.node.id,
+    to: id,
+    term: voting.currentTerm,
     prevLogIndex,
     prevLogTerm,
     entries,
@@ -171,6 +173,7 @@ function answersNeeded(raft: Raft, leader: LeaderState, due: readonly NodeId[]):
 
 /** Reads that arrived since the last Ready share one round (dissertation §6.4): every message from now on carries it. */
 function openReadRound(leader: LeaderState): void {
+  if (leader.pendingReads.length === 0) return;
   const waiting = leader.pendingReads.filter((read) => read.round === undefined);
   if (waiting.length === 0) return;
   leader.round++;
@@ -210,7 +213,9 @@ function sendSnapshotChunk(raft: Raft, id: NodeId, progress: Progress): void {
   const end = withoutChunk ? transfer.offset : transfer.offset + config.snapshotChunkBytesMax;
   send(raft, {
     type: "InstallSnapshot",
-    ...addressedTo(raft, id),
+    from: raft.node.id,
+    to: id,
+    term: raft.voting.currentTerm,
     lastIncludedIndex,
     lastIncludedTerm,
     membership,
@@ -221,10 +226,6 @@ function sendSnapshotChunk(raft: Raft, id: NodeId, progress: Progress): void {
     round: leader.round,
   });
   noteSent(progress, { round: leader.round });
-}
-
-function addressedTo(raft: Raft, to: NodeId): { from: NodeId; to: NodeId; term: number } {
-  return { from: raft.node.id, to, term: raft.voting.currentTerm };
 }
 
 /** `round`: the read round that an answer would confirm; undefined: no answer is expected. */

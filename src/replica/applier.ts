@@ -154,8 +154,12 @@ export class Applier {
     this.#conclude(claim, { index, term }, carriedOut ? result : { refused: "change-in-progress" });
   }
 
-  #conclude({ id, isSilent }: Claim, place: { index: LogIndex; term: Term }, result: MemberCommandResult): void {
-    if (!isSilent) this.#shared.outbox.outcomes.push({ type: "applied", id, ...place, result });
+  #conclude(
+    { id, isSilent }: Claim,
+    { index, term }: { index: LogIndex; term: Term },
+    result: MemberCommandResult,
+  ): void {
+    if (!isSilent) this.#shared.outbox.outcomes.push({ type: "applied", id, index, term, result });
   }
 }
 

@@ -8,7 +8,10 @@ import type { PeerMessage } from "./peer-message.ts";
  * The order doesn't matter, except that outcomes and reads must be answered from the store as it is when the effects are taken, so before
  * the next event. At most one `append` and one `background` are in flight at a time.
  */
-export interface Effects extends Readonly<Noted> {
+export interface Effects extends Readonly<Omit<Outbox, "take">>, TurnEffects {}
+
+/** The effects that a replica determines at the end of a turn. */
+interface TurnEffects {
   /** Perform its operations, then call Replica.appendDone. */
   readonly append: Work | undefined;
   /** Perform its operations beside the appends, then call Replica.backgroundDone. */
@@ -21,7 +24,13 @@ export interface Effects extends Readonly<Noted> {
   readonly maintenanceDue: boolean;
 }
 
-type Noted = Omit<Outbox, "take">;
+const NO_TURN_EFFECTS: TurnEffects = {
+  append: undefined,
+  background: undefined,
+  leaderChange: undefined,
+  removed: false,
+  maintenanceDue: false,
+};
 
 /** What the parts of a replica have written since the last turn. */
 export class Outbox {
@@ -42,7 +51,7 @@ export class Outbox {
   compacted = false;
 
   /** Returns everything so far, and empties the outbox. */
-  take(): Noted {
+  take({ append, background, leaderChange, removed, maintenanceDue } = NO_TURN_EFFECTS): Effects {
     // Field by field: this happens in every turn, and copying by spread takes several times as long.
     const { messages, outcomes, reads, leases } = this;
     const { membersChanged, alarmsChanged, watchersHaveNews, storeReplaced, compacted } = this;
@@ -65,6 +74,11 @@ export class Outbox {
       watchersHaveNews,
       storeReplaced,
       compacted,
+      append,
+      background,
+      leaderChange,
+      removed,
+      maintenanceDue,
     };
   }
 }

@@ -167,6 +167,7 @@ export class LeaderLeases {
 
   #stopUnlessLeading(): void {
     if (this.#node.role === "leader" && (this.#clock === undefined || this.#node.term === this.#term)) return;
+    if (this.#clock === undefined && this.#questions.length === 0) return;
     this.#clock = undefined;
     this.#questions = [];
     this.#expired = [];

@@ -290,14 +290,13 @@ export class Replica {
     const append = this.#drive();
     const background = this.#startBackground();
     const leaderChange = this.#leaderChange();
-    return {
-      ...this.#shared.outbox.take(),
+    return this.#shared.outbox.take({
       append,
       background,
       leaderChange,
       removed: this.#removed,
       maintenanceDue: this.#applier.isBusy || this.#maintenance.isDue || this.#snapshots.receiver.isLoading,
-    };
+    });
   }
 
   /**

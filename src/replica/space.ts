@@ -87,6 +87,7 @@ function spaceForAll(ops: readonly RequestOp[]): number {
 }
 
 function rangesDeletedBy(command: MemberCommand): readonly DeleteRangeRequest[] {
+  if (command.type === "put") return [];
   const parts = command.type === "txn" ? [...partsOf(command.request)] : [command];
   return parts.flatMap((part) =>
     part.type === "delete-range" && part.request.rangeEnd !== undefined ? [part.request] : [],

@@ -1,5 +1,5 @@
 // What a record says: a list of items, in the order in which they take effect.
-import { decodeText, encodeText, setUint64, uint64, viewOf } from "../base/index.ts";
+import { decodeText, encodeText, Slab, setUint64, uint64, viewOf } from "../base/index.ts";
 import type { Entry, HardState, LogIndex, Membership, Term } from "../raft/index.ts";
 
 /** A snapshot's place in the log. */
@@ -25,6 +25,8 @@ const ITEM_HEADER_BYTES = 24;
 const KIND = { command: 1, "no-op": 2, membership: 3, hardState: 4, compacted: 5, installed: 6, position: 7 } as const;
 const PLACE_BYTES = 16;
 const EMPTY = new Uint8Array(0);
+/** Records are dropped as soon as they are written. */
+const records = new Slab();
 
 /** An item in the form in which it is written. */
 interface Encoded {
@@ -43,7 +45,7 @@ export function encodeItems(
   const encoded = items.map(encodeItem);
   let length = headerBytes;
   for (const { payload } of encoded) length += ITEM_HEADER_BYTES + payload.length;
-  const bytes = new Uint8Array(Math.ceil(length / paddedTo) * paddedTo);
+  const bytes = records.allocate(Math.ceil(length / paddedTo) * paddedTo);
   const view = viewOf(bytes);
   let at = headerBytes;
   for (const { kind, first, second, payload } of encoded) {

@@ -12,7 +12,11 @@ export class LogPosition {
   snapshots: readonly SnapshotPlace[] = [];
 
   copy(): LogPosition {
-    return Object.assign(new LogPosition(), this);
+    const copy = new LogPosition();
+    copy.hardState = this.hardState;
+    copy.lastIndex = this.lastIndex;
+    copy.snapshots = this.snapshots;
+    return copy;
   }
 
   /** What repeats this position at the head of a segment. */

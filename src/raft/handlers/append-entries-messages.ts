@@ -12,6 +12,8 @@ import { appendToLog, type Raft, sendAfterPersist } from "../raft.ts";
 import { releaseReads } from "../read-index.ts";
 import { sendTimeoutNowIfCaughtUp } from "../transfer.ts";
 
+type Answer = Pick<AppendEntriesResponse, "success" | "matchIndex" | "conflictIndex" | "conflictTerm">;
+
 /** A follower appends the leader's entries, if they connect to its log (§5.3). */
 export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
   followLeader(raft, message.from);
@@ -93,11 +95,20 @@ function refuse(raft: Raft, message: AppendEntries): void {
 function respond(
   raft: Raft,
   { from, sentAt, round }: AppendEntries | InstallSnapshot,
-  answer: Pick<AppendEntriesResponse, "success" | "matchIndex" | "conflictIndex" | "conflictTerm">,
+  { success, matchIndex, conflictIndex, conflictTerm }: Answer,
 ): void {
-  const { node, voting } = raft;
-  const { currentTerm: term } = voting;
-  sendAfterPersist(raft, { type: "AppendEntriesResponse", from: node.id, to: from, term, sentAt, round, ...answer });
+  sendAfterPersist(raft, {
+    type: "AppendEntriesResponse",
+    from: raft.node.id,
+    to: from,
+    term: raft.voting.currentTerm,
+    sentAt,
+    round,
+    success,
+    matchIndex,
+    conflictIndex,
+    conflictTerm,
+  });
 }
 
 function acknowledge(raft: Raft, progress: Progress, matchIndex: LogIndex): void {

@@ -1,0 +1,21 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { Slab, unshared } from "./slab.ts";
+
+test("arrays of a slab begin as zeros, and never overlap", () => {
+  const slab = new Slab();
+  const arrays = Array.from({ length: 2000 }, (_, at) => {
+    const bytes = slab.allocate((at * 37) % 5000);
+    assert.ok(bytes.every((byte) => byte === 0));
+    return bytes.fill(1 + (at % 255));
+  });
+  for (const [at, bytes] of arrays.entries()) {
+    assert.deepEqual(bytes, new Uint8Array((at * 37) % 5000).fill(1 + (at % 255)));
+  }
+});
+
+test("what is unshared holds on to nothing else", () => {
+  const bytes = new Slab().allocate(3).fill(7);
+  assert.deepEqual(unshared(bytes), bytes);
+  assert.equal(unshared(bytes).buffer.byteLength, 3);
+});
