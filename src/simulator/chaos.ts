@@ -18,6 +18,7 @@ export class Chaos {
   readonly #prng: Prng;
   readonly #record: Decision[] | undefined;
   readonly #election: number;
+  readonly #ofSystem: Deeds | undefined;
   #values = 0;
   #over = false;
 
@@ -26,10 +27,16 @@ export class Chaos {
     this.#prng = new Prng(`${seed}/chaos`);
     this.#record = record;
     this.#election = electionMs(world.settings);
+    this.#ofSystem = world.system.chaos?.({
+      prng: this.#prng,
+      do: (deed) => this.#do(deed),
+      after: (ms, act) => this.#after(ms, act),
+      leader: () => world.leader,
+    });
   }
 
   begin(): void {
-    const deeds: Deeds = {
+    const deeds: Deeds["atRates"] = {
       operation: () => this.#operation(),
       partition: () => this.#partition(),
       cutOffLeader: () => this.#cutOffLeader(),
@@ -43,12 +50,7 @@ export class Chaos {
       transfer: () => this.#do({ type: "transfer", node: this.#likely().id, target: this.#anybody().id }),
       campaign: () => this.#do({ type: "campaign", node: this.#anybody().id }),
       deathNotice: () => this.#tellOfDeath(this.#followed()),
-      ...this.#world.system.chaos?.({
-        prng: this.#prng,
-        do: (deed) => this.#do(deed),
-        after: (ms, act) => this.#after(ms, act),
-        leader: () => this.#world.leader,
-      }),
+      ...this.#ofSystem?.atRates,
     };
     const { rates } = this.#world.settings;
     for (const [name, deed] of Object.entries(deeds)) this.#every(rates[name as keyof Rates], deed);
@@ -168,8 +170,7 @@ export class Chaos {
     this.#do({ type: "partition", cut: cutFrom(lostFirst) });
     const cutOff = () => {
       this.#do({ type: "partition", cut: cutFrom(new Set(nodes)) });
-      // To be cut off isn't to be dead.
-      if (settings.rates.deathNotice !== undefined) this.#tellOfDeath(leader.id);
+      if (settings.rates.deathNotice !== undefined) this.#takeForDead(leader);
       // Those that still stood by the leader may forget it in a crash.
       if (settings.rates.crash === undefined) return;
       for (const replica of this.#world.machines) {
@@ -183,6 +184,14 @@ export class Chaos {
     });
     for (let after = 0; after < 3 * this.#election; after += this.#election / 25)
       this.#after(after, () => this.#readAt(leader));
+  }
+
+  /** To be cut off isn't to be dead: for a while it leads beside its successor, and clients talk to both. */
+  #takeForDead(leader: Machine): void {
+    this.#tellOfDeath(leader.id);
+    const ask = this.#ofSystem?.askReplaced;
+    if (ask === undefined) return;
+    for (let after = 0; after < this.#election; after += this.#election / 10) this.#after(after, () => ask(leader));
   }
 
   #readAt(replica: Machine): void {

@@ -29,8 +29,12 @@ export interface System {
   end?(world: EndingWorld, history: ClientHistory): void;
 }
 
-/** By the rate that says how often each is done. */
-export type Deeds = Readonly<Partial<Record<keyof Rates, () => void>>>;
+export interface Deeds {
+  /** By the rate that says how often each is done. */
+  readonly atRates: Readonly<Partial<Record<keyof Rates, () => void>>>;
+  /** Asks a leader that the others have taken for dead about something that its successor may have done. */
+  readonly askReplaced?: (leader: Machine) => void;
+}
 
 /** What a system's own deeds are done with. */
 export interface ChaosPorts {

@@ -27,7 +27,7 @@ export class DatabaseChaos {
   }
 
   deeds(): Deeds {
-    return {
+    const atRates = {
       lease: () => this.#holdLease(),
       compaction: () => this.#compact(),
       membership: () => this.#changeMembers(),
@@ -35,6 +35,22 @@ export class DatabaseChaos {
       watch: () => this.#moveWatcher(),
       upgrade: () => this.#ports.do({ type: "upgrade", node: this.#ports.prng.pick(this.#population.members).id }),
     };
+    return { atRates, askReplaced: ({ id }) => this.#renewNewLeaseAt(id) };
+  }
+
+  #renewNewLeaseAt(node: string): void {
+    const { prng, after, leader } = this.#ports;
+    const granter = leader()?.id;
+    if (granter === undefined || granter === node) return;
+    const lease = ++this.#leases;
+    this.#ports.do({
+      type: "request",
+      node: granter,
+      request: { kind: "lease-grant", lease, ttlSeconds: TTL_SECONDS },
+    });
+    after(100 * prng.float(), () =>
+      this.#ports.do({ type: "request", node, request: { kind: "lease-keep-alive", lease } }),
+    );
   }
 
   /** Takes a lease, brings keys to it, keeps it alive for a while, and then forgets it or gives it back. */
