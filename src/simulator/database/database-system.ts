@@ -328,13 +328,13 @@ export class DatabaseSystem implements System, MemberListener {
 
   /**
    * No operator removes a member when the others need disks that are lost for good: nothing would bring the cluster back. Other removals may be
-   * under way, and succeed or not.
+   * under way: at worst, those of living members succeed, and those of lost ones don't.
    */
   #canSpare(id: string, { membership }: MemberProcess["node"]): boolean {
     const alive = new Set(this.members.filter(({ retired }) => !retired).map((member) => member.id));
-    const others = membership.voters.filter((voter) => voter !== id);
-    const staying = others.filter((voter) => !this.changing.leaving.has(voter));
-    return [others, staying].every((voters) => isQuorumOf(membershipOf(voters), alive));
+    const mayLeave = (voter: string) => alive.has(voter) && this.changing.leaving.has(voter);
+    const staying = membership.voters.filter((voter) => voter !== id && !mayLeave(voter));
+    return isQuorumOf(membershipOf(staying), alive);
   }
 
   #noteLock(
