@@ -1,4 +1,7 @@
-// The revisions of one key, in generations: each begins when the key is created and ends with its deletion, the tombstone.
+// The changes of one key, in order: puts, and deletions (tombstones). A put after a tombstone creates the key again, with version 1.
+//
+// There may be millions of keys, and most have one change. So the newest change is in the fields of the history itself, and only older ones
+// need an array: four numbers each, without an object around them.
 import { assert } from "../base/index.ts";
 import type { KeyText } from "./bytes.ts";
 import type { Revision } from "./revision.ts";
@@ -17,156 +20,130 @@ export interface Dropped extends Revision {
   readonly tombstone: boolean;
 }
 
-interface Generation {
-  /** The main revision that created the key; 0 when it is not known any more (only its tombstone is left). */
-  readonly created: number;
-  /** How many changes this generation has had, compacted ones and the tombstone included. */
-  changes: number;
-  /** Those that are left, oldest first: main, sub, main, sub, … flat, since there are millions of them. */
-  revisions: number[];
-}
+/** A change in an array: main, sub, the revision that created the key, version. */
+const MAIN = 0;
+const SUB = 1;
+const VERSION = 3;
+const WIDTH = 4;
+/** The version of a deletion. */
+const TOMBSTONE = 0;
+/** Up to this length an array is replaced when it grows: `push` reserves room for 16 more numbers, as much as a key takes. */
+const EXACT_LENGTH_MAX = 32;
 
-/** Up to this length an array is replaced when it grows: `push` reserves room for 16 more numbers, half of what a key takes. */
-const EXACT_LENGTH_MAX = 16;
-
-/** Shared by all keys that were never deleted; nothing is added to it. */
-const NO_GENERATIONS: Generation[] = [];
-
-/** The revisions of one key. Invariant: they only grow, within a generation and from one to the next. */
+/** The changes of one key. Invariant: their revisions only grow. */
 export class KeyHistory {
   readonly key: KeyText;
-  /** Generations that ended with a tombstone, oldest first. */
-  #ended = NO_GENERATIONS;
-  /** The generation that goes on; undefined while the key is deleted. */
-  #current: Generation | undefined;
+  /** The newest change; #main 0: there is none. */
+  #main = 0;
+  #sub = 0;
+  #created = 0;
+  #version = TOMBSTONE;
+  /** Oldest first. */
+  #older: number[] | undefined;
 
   constructor(key: KeyText) {
     this.key = key;
   }
 
   get isLive(): boolean {
-    return this.#current !== undefined;
+    return this.#version !== TOMBSTONE;
   }
 
   /** Nothing is left of the key, not even a tombstone. */
   get isEmpty(): boolean {
-    return this.#current === undefined && this.#ended.length === 0;
+    return this.#main === 0;
   }
 
   /** Whether anything is left of the key once it was compacted at `at`; the same before and after that. */
   outlives(at: number): boolean {
-    const last = this.#ended.at(-1);
-    return this.#current !== undefined || (last !== undefined && lastMain(last) >= at);
+    return this.isLive || (!this.isEmpty && this.#main >= at);
   }
 
-  put({ main, sub }: Revision): void {
-    if (this.#current === undefined) this.#current = { created: main, changes: 1, revisions: [main, sub] };
-    else append(this.#current, main, sub);
+  put(revision: Revision): void {
+    this.#add(revision, { created: this.isLive ? this.#created : revision.main, version: this.#version + 1 });
   }
 
-  tombstone({ main, sub }: Revision): void {
-    assert(this.#current !== undefined, "only a live key is deleted");
-    append(this.#current, main, sub);
-    this.#end(this.#current);
-    this.#current = undefined;
+  tombstone(revision: Revision): void {
+    assert(this.isLive, "only a live key is deleted");
+    this.#add(revision, { created: 0, version: TOMBSTONE });
   }
 
-  /** Takes in the oldest revision that is left of a generation whose beginning was compacted. */
-  restore({ main, sub }: Revision, { created, version }: { readonly created: number; readonly version: number }): void {
-    assert(this.#current === undefined, "a generation is restored once");
-    this.#current = { created, changes: version, revisions: [main, sub] };
+  /** Takes in the oldest put that is left of a key; those before it may have been compacted. */
+  restore(revision: Revision, record: { readonly created: number; readonly version: number }): void {
+    assert(!this.isLive, "the beginning of a key is restored once");
+    this.#add(revision, record);
   }
 
-  /** Takes in a tombstone that is all that is left of a generation. */
-  restoreTombstone({ main, sub }: Revision): void {
-    this.#end({ created: 0, changes: 1, revisions: [main, sub] });
+  /** Takes in a tombstone whose puts were compacted. */
+  restoreTombstone(revision: Revision): void {
+    this.#add(revision, { created: 0, version: TOMBSTONE });
   }
 
   existsAt(at: number): boolean {
-    return this.#generationAt(at) !== undefined;
+    return this.#main <= at ? this.isLive : this.at(at) !== undefined;
   }
 
   /** The version that a reader at main revision `at` sees. */
   at(at: number): Version | undefined {
-    const generation = this.#generationAt(at);
-    if (generation === undefined) return undefined;
-    const { created, changes, revisions } = generation;
-    const found = lastAtMost(revisions, at);
-    return {
-      key: this.key,
-      main: revisions[found] ?? 0,
-      sub: revisions[found + 1] ?? 0,
-      createRevision: created,
-      version: changes - (revisions.length - found - 2) / 2,
-    };
+    const { key } = this;
+    if (this.#main <= at) {
+      if (!this.isLive) return undefined;
+      return { key, main: this.#main, sub: this.#sub, createRevision: this.#created, version: this.#version };
+    }
+    const older = this.#older ?? [];
+    const end = endOfRevision(older, at);
+    const [main = 0, sub = 0, createRevision = 0, version = TOMBSTONE] = older.slice(Math.max(0, end - WIDTH), end);
+    return version === TOMBSTONE ? undefined : { key, main, sub, createRevision, version };
   }
 
   /**
-   * Drops what no reader at `at` or later needs: of the revisions up to `at` only the newest remains, and that only if it is not
-   * a tombstone, or is one at `at` itself (a watcher that starts there must still see the deletion).
+   * Drops what no reader at `at` or later needs: of the changes up to `at` only the newest remains, and that only if it is not a tombstone.
+   * But a tombstone at `at` itself remains, with all that follows it: a watcher that starts there must still see the deletion.
    */
   compact(at: number, dropped: Dropped[]): void {
-    const obsolete = this.#ended.findIndex((generation) => lastMain(generation) >= at);
-    const gone = obsolete < 0 ? this.#ended : this.#ended.slice(0, obsolete);
-    for (const generation of gone) dropFirst(generation, { count: generation.revisions.length, ended: true, dropped });
-    if (gone.length > 0) this.#ended = obsolete < 0 ? NO_GENERATIONS : this.#ended.slice(obsolete);
-    const oldest = this.#ended[0] ?? this.#current;
-    if (oldest === undefined) return;
-    const kept = lastAtMost(oldest.revisions, at);
-    if (kept > 0) dropFirst(oldest, { count: kept, ended: false, dropped });
-  }
-
-  #generationAt(at: number): Generation | undefined {
-    if (this.#current !== undefined && firstMain(this.#current) <= at) return this.#current;
-    // A key such as a lock may have had a million generations: finds the first one that ended after `at`.
-    let [low, high] = [0, this.#ended.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const generation = this.#ended[middle];
-      if (generation !== undefined && lastMain(generation) <= at) low = middle + 1;
-      else high = middle;
+    if (this.#older === undefined && this.outlives(at)) return;
+    const changes = (this.#older ?? []).concat(this.#main, this.#sub, this.#created, this.#version);
+    const kept = firstKept(changes, at);
+    for (let change = 0; change < kept; change += WIDTH) {
+      const tombstone = changes[change + VERSION] === TOMBSTONE;
+      dropped.push({ main: changes[change + MAIN] ?? 0, sub: changes[change + SUB] ?? 0, tombstone });
     }
-    const found = low < this.#ended.length ? this.#ended[low] : undefined;
-    return found !== undefined && firstMain(found) <= at ? found : undefined;
+    if (kept === changes.length) this.#main = 0;
+    if (kept > 0) this.#older = kept + WIDTH < changes.length ? changes.slice(kept, -WIDTH) : undefined;
   }
 
-  #end(generation: Generation): void {
-    if (this.#ended.length < EXACT_LENGTH_MAX) this.#ended = this.#ended.concat(generation);
-    else this.#ended.push(generation);
+  #add({ main, sub }: Revision, { created, version }: { readonly created: number; readonly version: number }): void {
+    assert(this.#main < main || (this.#main === main && this.#sub < sub), "the revisions of a key only grow");
+    if (!this.isEmpty) this.#keepAsOlder();
+    this.#main = main;
+    this.#sub = sub;
+    this.#created = created;
+    this.#version = version;
+  }
+
+  #keepAsOlder(): void {
+    const older = this.#older ?? [];
+    if (older.length >= EXACT_LENGTH_MAX) older.push(this.#main, this.#sub, this.#created, this.#version);
+    else this.#older = older.concat([this.#main, this.#sub, this.#created, this.#version]);
   }
 }
 
-function append(generation: Generation, main: number, sub: number): void {
-  const { revisions } = generation;
-  const last = revisions[revisions.length - 2] ?? -1;
-  assert(last < main || (last === main && (revisions.at(-1) ?? -1) < sub), "the revisions of a key only grow");
-  if (revisions.length < EXACT_LENGTH_MAX) generation.revisions = revisions.concat(main, sub);
-  else revisions.push(main, sub);
-  generation.changes++;
-}
-
-const firstMain = ({ revisions }: Generation): number => revisions[0] ?? 0;
-const lastMain = ({ revisions }: Generation): number => revisions[revisions.length - 2] ?? 0;
-
-/** Where the last revision is whose main is at most `at`; -2 if there is none. */
-function lastAtMost(revisions: readonly number[], at: number): number {
-  let [low, high] = [0, revisions.length / 2];
+/** Where the first change begins whose main revision is above `main`. */
+function endOfRevision(changes: readonly number[], main: number): number {
+  let [low, high] = [0, changes.length / WIDTH];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if ((revisions[2 * middle] ?? 0) <= at) low = middle + 1;
+    if ((changes[middle * WIDTH + MAIN] ?? 0) <= main) low = middle + 1;
     else high = middle;
   }
-  return 2 * (low - 1);
+  return low * WIDTH;
 }
 
-function dropFirst(
-  generation: Generation,
-  { count, ended, dropped }: { readonly count: number; readonly ended: boolean; readonly dropped: Dropped[] },
-): void {
-  const { revisions } = generation;
-  for (let at = 0; at < count; at += 2) {
-    const tombstone = ended && at === count - 2;
-    dropped.push({ main: revisions[at] ?? 0, sub: revisions[at + 1] ?? 0, tombstone });
+/** Where the first change begins that a compaction at `at` leaves. */
+function firstKept(changes: readonly number[], at: number): number {
+  const end = endOfRevision(changes, at);
+  for (let change = endOfRevision(changes, at - 1); change < end; change += WIDTH) {
+    if (changes[change + VERSION] === TOMBSTONE) return change;
   }
-  generation.revisions = revisions.slice(count);
+  return end === 0 || changes[end - WIDTH + VERSION] === TOMBSTONE ? end : end - WIDTH;
 }

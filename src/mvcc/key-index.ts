@@ -28,7 +28,7 @@ export function inRange({ from, to }: KeyRange, key: KeyText): boolean {
 }
 
 /** What a key takes in memory beside its bytes and its revisions (`npm test -- mvcc/memory` compares it with the heap). */
-const HISTORY_BYTES = 200;
+const HISTORY_BYTES = 110;
 
 /** The index of a store. */
 export class KeyIndex {
@@ -36,6 +36,8 @@ export class KeyIndex {
   #liveKeys = 0;
   /** Of all keys that have a history. */
   #keyBytes = 0;
+  /** A put looks its key up twice in a row. */
+  #recent: KeyHistory | undefined;
 
   /** How many keys exist now. */
   get liveKeys(): number {
@@ -48,7 +50,7 @@ export class KeyIndex {
   }
 
   at(key: KeyText, revision: number): Version | undefined {
-    return this.#histories.get(key)?.at(revision);
+    return this.#find(key)?.at(revision);
   }
 
   /**
@@ -128,6 +130,7 @@ export class KeyIndex {
       history.compact(at, dropped);
       if (history.isEmpty) empty.push(key);
     }
+    this.#recent = undefined;
     for (const key of empty) {
       this.#histories.delete(key);
       this.#keyBytes -= key.length;
@@ -135,8 +138,13 @@ export class KeyIndex {
     return { dropped, next };
   }
 
+  #find(key: KeyText): KeyHistory | undefined {
+    if (this.#recent?.key !== key) this.#recent = this.#histories.get(key);
+    return this.#recent;
+  }
+
   #historyOf(key: KeyText): KeyHistory {
-    const known = this.#histories.get(key);
+    const known = this.#find(key);
     if (known !== undefined) return known;
     const created = new KeyHistory(key);
     this.#histories.set(key, created);

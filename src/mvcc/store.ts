@@ -42,7 +42,7 @@ export interface OperationCounts {
 }
 
 /** Memory of each revision of a key. */
-const REVISION_BYTES = 40;
+const REVISION_BYTES = 48;
 
 export interface ApplyingOptions {
   readonly pace?: Pace;

@@ -84,7 +84,12 @@ export const storeBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 200,
     },
-    ["mvcc/key-history.ts", "(generation) => lastMain(generation) >= at", "(generation) => lastMain(generation) > at"],
+    ["mvcc/key-history.ts", "    if (changes[change + VERSION] === TOMBSTONE) return change;\n", ""],
+    [
+      "mvcc/key-history.ts",
+      "this.#older === undefined && this.outlives(at)",
+      "this.#older === undefined && this.isLive",
+    ],
   ),
   memberBug(
     {
