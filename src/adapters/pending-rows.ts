@@ -1,13 +1,13 @@
 // The rows of commits that aren't visible in the storage engine's file yet. Reads see them on top of the file.
-import type { Bounds, Row, Table, Write } from "../mvcc/index.ts";
+import { type Bounds, compareBytes, type Row, type Table, type Write } from "../mvcc/index.ts";
 
 /** A row to come: `value` undefined removes the row of that key. */
 type PendingRow = readonly [key: Uint8Array, value: Uint8Array | undefined];
 
-/** The writes of one commit. Sorted at the first read, because most commits become visible before they are read. */
+/** The writes of one commit. A table is sorted when it is first read, because most commits become visible before they are read. */
 export class PendingRows {
   readonly writes: readonly Write[];
-  #tables: Readonly<Record<Table, readonly PendingRow[]>> | undefined;
+  readonly #tables: Partial<Record<Table, readonly PendingRow[]>> = {};
 
   constructor(writes: readonly Write[]) {
     this.writes = writes;
@@ -17,7 +17,7 @@ export class PendingRows {
   find(table: Table, key: Uint8Array): PendingRow | undefined {
     const rows = this.#sorted(table);
     const found = rows[lowerBound(rows, key)];
-    return found !== undefined && Buffer.compare(found[0], key) === 0 ? found : undefined;
+    return found !== undefined && compareBytes(found[0], key) === 0 ? found : undefined;
   }
 
   within(table: Table, { from, to }: Bounds): readonly PendingRow[] {
@@ -27,11 +27,7 @@ export class PendingRows {
   }
 
   #sorted(table: Table): readonly PendingRow[] {
-    this.#tables ??= {
-      key: sortedRows(this.writes, "key"),
-      lease: sortedRows(this.writes, "lease"),
-      meta: sortedRows(this.writes, "meta"),
-    };
+    this.#tables[table] ??= sortedRows(this.writes, table);
     return this.#tables[table];
   }
 }
@@ -41,11 +37,11 @@ export function* mergeRows(lower: Iterable<Row>, upper: readonly PendingRow[]): 
   let next = 0;
   for (const row of lower) {
     let over = upper[next];
-    let order = over === undefined ? 1 : Buffer.compare(over[0], row[0]);
+    let order = over === undefined ? 1 : compareBytes(over[0], row[0]);
     while (over !== undefined && order < 0) {
       if (isPresent(over)) yield over;
       over = upper[++next];
-      order = over === undefined ? 1 : Buffer.compare(over[0], row[0]);
+      order = over === undefined ? 1 : compareBytes(over[0], row[0]);
     }
     if (order > 0) yield row;
   }
@@ -59,10 +55,12 @@ function isPresent(row: PendingRow): row is Row {
 /** The rows of one table in the order of their keys; of several writes to a key the last. */
 function sortedRows(writes: readonly Write[], table: Table): readonly PendingRow[] {
   const rows = writes.filter((write) => write.table === table).map(({ key, value }): PendingRow => [key, value]);
-  rows.sort(([a], [b]) => Buffer.compare(a, b));
+  // The store commits its rows in order.
+  if (rows.every(([key], at) => at === 0 || compareBytes(rows[at - 1]?.[0] ?? key, key) < 0)) return rows;
+  rows.sort(([a], [b]) => compareBytes(a, b));
   return rows.filter(([key], at) => {
     const next = rows[at + 1];
-    return next === undefined || Buffer.compare(key, next[0]) !== 0;
+    return next === undefined || compareBytes(key, next[0]) !== 0;
   });
 }
 
@@ -72,7 +70,7 @@ function lowerBound(rows: readonly PendingRow[], key: Uint8Array): number {
   while (low < high) {
     const middle = (low + high) >>> 1;
     const row = rows[middle];
-    if (row !== undefined && Buffer.compare(row[0], key) < 0) low = middle + 1;
+    if (row !== undefined && compareBytes(row[0], key) < 0) low = middle + 1;
     else high = middle;
   }
   return low;

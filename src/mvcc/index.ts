@@ -2,6 +2,7 @@
 export { type Backup, restoreBackup } from "./backup.ts";
 export { BoltError, BoltFile } from "./bolt/reader.ts";
 export type { BucketRows } from "./bolt/writer.ts";
+export { compareBytes } from "./bytes.ts";
 export {
   checkDeleteRange,
   checkLeaseGrant,

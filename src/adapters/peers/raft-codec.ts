@@ -4,7 +4,6 @@ import type {
   AppendEntries,
   AppendEntriesResponse,
   Entry,
-  EntryPayload,
   InstallSnapshot,
   InstallSnapshotResponse,
   Membership,
@@ -157,40 +156,48 @@ function writeEntry(writer: ByteWriter, entry: Entry): void {
   }
 }
 
-function readAppendEntries(reader: ByteReader, envelope: RaftEnvelope): AppendEntries {
-  const proof = { sentAt: reader.finite(), round: reader.integer() };
-  const previous = { prevLogIndex: reader.integer(), prevLogTerm: reader.integer() };
+// Appends and their answers are frequent, so they are built without spreads: those take longer than all the reading.
+function readAppendEntries(reader: ByteReader, { from, to, term }: RaftEnvelope): AppendEntries {
+  const sentAt = reader.finite();
+  const round = reader.integer();
+  const prevLogIndex = reader.integer();
+  const prevLogTerm = reader.integer();
   const leaderCommit = reader.integer();
   const replyWanted = reader.boolean();
-  let lastTerm = previous.prevLogTerm;
+  let lastTerm = prevLogTerm;
   const entries = reader.list((at): Entry => {
-    const entry = readEntry(reader, previous.prevLogIndex + 1 + at);
-    if (entry.term < lastTerm || entry.term > envelope.term)
+    const entry = readEntry(reader, prevLogIndex + 1 + at);
+    if (entry.term < lastTerm || entry.term > term)
       reader.fail("the terms of entries go down, or beyond that of the leader");
     lastTerm = entry.term;
     return entry;
   });
-  return { type: "AppendEntries", ...envelope, ...proof, ...previous, entries, leaderCommit, replyWanted };
+  const type = "AppendEntries";
+  return { type, from, to, term, prevLogIndex, prevLogTerm, entries, leaderCommit, replyWanted, sentAt, round };
 }
 
 function readEntry(reader: ByteReader, index: number): Entry {
   const kind = reader.uint8();
-  const place = { index, term: reader.integer() };
-  return { ...place, ...readPayload(reader, kind) };
-}
-
-function readPayload(reader: ByteReader, kind: number): EntryPayload {
-  if (kind === COMMAND) return { type: "command", command: reader.bytes() };
-  if (kind === MEMBERSHIP) return { type: "membership", membership: readMembership(reader) };
+  const term = reader.integer();
+  if (kind === COMMAND) return { type: "command", command: reader.bytes(), index, term };
+  if (kind === MEMBERSHIP) return { type: "membership", membership: readMembership(reader), index, term };
   if (kind !== NO_OP) reader.fail(`there is no entry of kind ${kind}`);
-  return { type: "no-op" };
+  return { type: "no-op", index, term };
 }
 
-function readAppendEntriesResponse(reader: ByteReader, envelope: RaftEnvelope): AppendEntriesResponse {
-  const proof = { sentAt: reader.finite(), round: reader.integer() };
-  const matchIndex = reader.integer();
-  const conflict = { conflictIndex: reader.integer(), conflictTerm: reader.integer() };
-  return { type: "AppendEntriesResponse", ...envelope, ...proof, success: reader.boolean(), matchIndex, ...conflict };
+function readAppendEntriesResponse(reader: ByteReader, { from, to, term }: RaftEnvelope): AppendEntriesResponse {
+  return {
+    type: "AppendEntriesResponse",
+    from,
+    to,
+    term,
+    sentAt: reader.finite(),
+    round: reader.integer(),
+    matchIndex: reader.integer(),
+    conflictIndex: reader.integer(),
+    conflictTerm: reader.integer(),
+    success: reader.boolean(),
+  };
 }
 
 function writeInstallSnapshot(writer: ByteWriter, message: InstallSnapshot): void {
