@@ -1,10 +1,10 @@
 // A leader whose process has ended.
 //
-// Problem: when the leader dies, its followers wait for an election timeout, and nobody can write. But most often they could know at once: the
+// Problem: when the leader dies, its followers wait for an election timeout, and writes stop. But most often they could know at once: the
 // kernel of a dead process closes its connections, and refuses new ones.
 //
 // Idea: a follower that has such evidence protects the dead leader no longer. The first one, in the order of their ids, starts an election at once,
-// the others each a little later, so that they don't split the vote. Whoever has no evidence still refuses: one broken link deposes nobody.
+// the others each a little later, so that they don't split the vote. A voter without evidence still refuses: one broken link deposes no leader.
 //
 // Member 1 leads, and is killed:
 //
@@ -27,7 +27,10 @@ export function noteDeath(raft: Raft, id: NodeId): void {
   if (config.leaseReads || node.role !== "follower" || voting.leader !== id) return;
   voting.leader = undefined;
   node.lastLeaderContactAt = Number.NEGATIVE_INFINITY;
-  if (voting.heldPreVote !== undefined) handlePreVote(raft, voting.heldPreVote);
+  // An old question would be refused for its old log, and its sender would count that against its new one.
+  const held = voting.heldPreVote;
+  if (held !== undefined && raft.now - held.at <= config.heartbeatTicks * config.tickMs)
+    handlePreVote(raft, held.message);
   voting.heldPreVote = undefined;
   if (!isPromotable(raft)) return;
   const membership = stateMachine.memberships.current;

@@ -43,6 +43,16 @@ test("a pre-vote that comes before the news is answered with it", () => {
   assert.deepEqual([answer.to, answer.voteGranted], ["A", true]);
 });
 
+test("a pre-vote of long ago is not: its refusal would count against the sender's next one", () => {
+  const follower = followerOfB({ id: "C" });
+  follower.step(preVote({ term: 2, from: "A", to: "C" }));
+  for (let beat = 0; beat < 10; beat++) {
+    follower.tick();
+    follower.step(append({ term: 1, to: "C" }));
+  }
+  assert.deepEqual(toldOfDeath(follower, "B"), []);
+});
+
 test("the death of another follower changes nothing, nor does any where reads trust the clock", () => {
   const follower = followerOfB();
   assert.deepEqual(toldOfDeath(follower, "C"), []);

@@ -6,8 +6,9 @@ import { isPromotable, type Raft, resetElectionTimer, sendAfterPersist } from ".
 /** Whether this node would vote for the sender. Nothing is promised; a node that protects a leader doesn't answer. */
 export function handlePreVote(raft: Raft, message: PreVote): void {
   const { voting } = raft;
-  voting.heldPreVote = message;
-  if (protectsLeader(raft)) return;
+  const isHeld = protectsLeader(raft);
+  voting.heldPreVote = isHeld ? { message, at: raft.now } : undefined;
+  if (isHeld) return;
   const voteGranted = message.term > voting.currentTerm && isLogUpToDate(raft, message);
   // A grant has the term of the future election, a refusal the node's term: the candidate may be behind.
   const term = voteGranted ? message.term : voting.currentTerm;

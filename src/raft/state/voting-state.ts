@@ -14,8 +14,8 @@ export interface VotingState {
   leader: NodeId | undefined;
   /** Answers to this node's own (pre-)election; empty in other roles. */
   readonly votesReceived: Map<NodeId, boolean>;
-  /** The latest question. A node that protects a leader leaves it unanswered, and may then learn that the leader is dead. */
-  heldPreVote: PreVote | undefined;
+  /** The latest question that it left unanswered to protect a leader, and when it came: the node may then learn that the leader is dead. */
+  heldPreVote: { readonly message: PreVote; readonly at: number } | undefined;
   /** How this node's latest election began. */
   electionStart: ElectionStart;
   /** The term up to which the hard state is durable: a candidate counts its own vote only when that vote is. */

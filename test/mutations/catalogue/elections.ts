@@ -206,7 +206,7 @@ export const electionBugs: readonly PlantedBug[] = [
     number: 70,
     does: "nodes that hear a leader answer other candidates all the same, so a partially connected one keeps deposing it",
     patches: [
-      { file: VOTES, find: "  if (protectsLeader(raft)) return;\n", replace: "" },
+      { file: VOTES, find: "  if (isHeld) return;\n", replace: "" },
       {
         file: VOTES,
         find: "import { protectsLeader, recordVote, startElection }",

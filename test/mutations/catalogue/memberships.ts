@@ -114,7 +114,7 @@ export const membershipBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: VOTES,
-        find: "  if (protectsLeader(raft)) return;\n",
+        find: "  if (isHeld) return;\n",
         replace: "  if (protectsLeader(raft) || !isPromotable(raft)) return;\n",
       },
       {
