@@ -104,7 +104,7 @@ export class TcpTransport {
   setPeers(peers: ReadonlyMap<NodeId, readonly string[]>): void {
     for (const [id, peer] of this.#peers) {
       if (peers.has(id)) continue;
-      peer.news.close();
+      peer.news.flush();
       peer.urgent.close();
       peer.bulk.close();
       this.#peers.delete(id);
@@ -161,7 +161,7 @@ export class TcpTransport {
   close(): void {
     for (const server of this.#servers) server.close();
     for (const { urgent, bulk, news } of this.#peers.values()) {
-      news.close();
+      news.flush();
       urgent.close();
       bulk.close();
     }
@@ -238,7 +238,7 @@ export class TcpTransport {
     const decoded = decodeMessage(body, { from, to: this.#options.memberId });
     if ("wrong" in decoded) return decoded.wrong;
     this.#statistics.of(from).receivedMessages++;
-    if (WAITED_FOR.has(decoded.message.type)) this.#peers.get(from)?.news.asked();
+    if (WAITED_FOR.has(decoded.message.type)) this.#peers.get(from)?.news.asked(performance.now());
     return this.#options.onMessage(decoded.message);
   }
 

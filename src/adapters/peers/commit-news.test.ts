@@ -55,8 +55,25 @@ test("news that waits in vain is sent, and the next one goes at once", (t) => {
 
 test("news does not wait while the follower's clients wait for it", (t) => {
   const { news } = inLoop(t);
-  news.asked();
-  assert.equal(news.pass(append({ commit: 4 }), 4.5).length, 1);
+  news.asked(4.2);
+  for (let index = 4; index < 20; index++) {
+    assert.equal(news.pass(append({ commit: index }), index + 0.5).length, 1);
+    news.pass(append({ entry: index + 1, commit: index }), index + 1);
+  }
+});
+
+test("the last message to a removed member does not wait", (t) => {
+  const { news } = inLoop(t);
+  const last = { ...append({ commit: 4 }), replyWanted: false } as PeerMessage;
+  assert.deepEqual(news.pass(last, 4.5), [last]);
+});
+
+test("news that waits is sent before its connection is closed", (t) => {
+  const { news, late } = inLoop(t);
+  const waiting = append({ commit: 4 });
+  news.pass(waiting, 4.5);
+  news.flush();
+  assert.deepEqual(late, [waiting]);
 });
 
 test("other messages, and appends of another term, come after the news", (t) => {

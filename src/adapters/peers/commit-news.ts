@@ -10,7 +10,7 @@
 //   (commit 7)      waits: the last three were each followed by an append within a ms
 //   append 8        says that 7 is committed, too
 //
-// Whoever waits at the follower for its own put or read would wait longer, so as long as it asks, all news goes at once.
+// A client that waits at the follower for a put or a read would wait longer, so a follower that forwards any gets all news at once.
 import type { PeerMessage } from "../../replica/index.ts";
 
 type AppendEntries = Extract<PeerMessage, { readonly type: "AppendEntries" }>;
@@ -21,8 +21,10 @@ const SOON_MS = 1;
 const WAIT_MS = 2;
 /** So many times in a row an append must have followed soon. */
 const FOLLOWED_MIN = 3;
+/** For so long after the peer has forwarded a request, no news waits: far longer than a commit takes. */
+const ASKED_MS = 100;
 
-/** What one peer is told of commits. */
+/** The news of commits for one peer. */
 export class CommitNews {
   readonly #send: (message: PeerMessage) => void;
   #last: AppendEntries | undefined;
@@ -31,6 +33,7 @@ export class CommitNews {
   /** When the last news was ready; undefined: an append has followed. */
   #readyAt: number | undefined;
   #followed = 0;
+  #askedAt = Number.NEGATIVE_INFINITY;
 
   /** `send` is called with news that has waited in vain. */
   constructor(send: (message: PeerMessage) => void) {
@@ -50,26 +53,36 @@ export class CommitNews {
   }
 
   /** The peer has asked for something that its clients wait for. */
-  asked(): void {
+  asked(now: number): void {
+    this.#askedAt = now;
+  }
+
+  /** Sends what waits. */
+  flush(): void {
     this.#followed = 0;
+    const late = this.#take();
+    if (late !== undefined) this.#send(late);
   }
 
-  close(): void {
-    this.#take();
-  }
-
-  /** Nothing but a higher commit index: no entries, no new round of reads, no heartbeat. */
-  #isNews({ entries, term, round, leaderCommit }: AppendEntries): boolean {
+  /**
+   * Nothing but a higher commit index: no entries, no new round of reads, no heartbeat. A message that wants no reply is the last one of a
+   * leader that leaves, or to a member that was removed: no append follows it.
+   */
+  #isNews({ entries, term, round, leaderCommit, replyWanted }: AppendEntries): boolean {
     const last = this.#last;
-    return entries.length === 0 && term === last?.term && round === last.round && leaderCommit > last.leaderCommit;
+    if (entries.length > 0 || !replyWanted) return false;
+    return term === last?.term && round === last.round && leaderCommit > last.leaderCommit;
   }
 
   #passNews(message: AppendEntries, now: number): readonly PeerMessage[] {
     this.#last = message;
     this.#readyAt ??= now;
-    if (this.#held === undefined && this.#followed < FOLLOWED_MIN) return [message];
+    if (this.#followed < FOLLOWED_MIN || now - this.#askedAt < ASKED_MS) {
+      this.#take();
+      return [message];
+    }
     this.#held = message;
-    this.#timer ??= setTimeout(() => this.#waitedInVain(), WAIT_MS);
+    this.#timer ??= setTimeout(() => this.flush(), WAIT_MS);
     return [];
   }
 
@@ -78,12 +91,6 @@ export class CommitNews {
     const isSoon = entries.length > 0 && now - this.#readyAt < SOON_MS;
     this.#followed = isSoon ? this.#followed + 1 : 0;
     this.#readyAt = undefined;
-  }
-
-  #waitedInVain(): void {
-    this.#followed = 0;
-    const late = this.#take();
-    if (late !== undefined) this.#send(late);
   }
 
   #take(): AppendEntries | undefined {
