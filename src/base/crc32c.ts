@@ -1,57 +1,53 @@
 // CRC-32C (Castagnoli), reflected, eight bytes a step (Kounavis and Berry's slicing-by-8).
+import { viewOf } from "./bytes.ts";
 
 const POLYNOMIAL = 0x82f63b78;
-const TABLES = tables();
+/** Eight slices of 256 words. */
+const TABLE = table();
+/** For fewer bytes, making a view takes longer than it saves. */
+const VIEWED_BYTES_MIN = 65;
 
 /** The checksum of `bytes[from..to)`; `before` is that of what precedes them: crc(a + b) = crc(b, crc(a)). */
 export function crc32c(bytes: Uint8Array, { before = 0, from = 0, to = bytes.length } = {}): number {
-  const [t0, t1, t2, t3, t4, t5, t6, t7] = TABLES;
-  let crc = ~before;
-  let at = from;
-  for (const last = to - 8; at <= last; at += 8) {
-    crc ^= byte(bytes, at) | (byte(bytes, at + 1) << 8) | (byte(bytes, at + 2) << 16) | (byte(bytes, at + 3) << 24);
-    crc =
-      word(t7, crc & 0xff) ^
-      word(t6, (crc >>> 8) & 0xff) ^
-      word(t5, (crc >>> 16) & 0xff) ^
-      word(t4, crc >>> 24) ^
-      word(t3, byte(bytes, at + 4)) ^
-      word(t2, byte(bytes, at + 5)) ^
-      word(t1, byte(bytes, at + 6)) ^
-      word(t0, byte(bytes, at + 7));
-  }
-  for (; at < to; at++) crc = word(t0, (crc ^ byte(bytes, at)) & 0xff) ^ (crc >>> 8);
+  const middle = to - from < VIEWED_BYTES_MIN ? from : to - ((to - from) % 8);
+  let crc = middle === from ? ~before : inSteps(viewOf(bytes), ~before, from, middle);
+  for (let at = middle; at < to; at++) crc = word(0, crc ^ (bytes[at] as number)) ^ (crc >>> 8);
   return ~crc >>> 0;
 }
 
-type Table = Int32Array;
-type Tables = readonly [Table, Table, Table, Table, Table, Table, Table, Table];
-
-function byte(bytes: Uint8Array, at: number): number {
-  return bytes[at] as number;
+function inSteps(view: DataView, before: number, from: number, to: number): number {
+  let crc = before;
+  for (let at = from; at < to; at += 8) {
+    const low = crc ^ view.getInt32(at, true);
+    const high = view.getInt32(at + 4, true);
+    crc =
+      word(7, low) ^
+      word(6, low >> 8) ^
+      word(5, low >> 16) ^
+      word(4, low >> 24) ^
+      word(3, high) ^
+      word(2, high >> 8) ^
+      word(1, high >> 16) ^
+      word(0, high >> 24);
+  }
+  return crc;
 }
 
-function word(table: Table, at: number): number {
-  return table[at] as number;
+/** The word of a slice for the lowest byte of `bits`. */
+function word(slice: number, bits: number): number {
+  return TABLE[(slice << 8) | (bits & 0xff)] as number;
 }
 
-function tables(): Tables {
-  const all: Tables = [table(), table(), table(), table(), table(), table(), table(), table()];
+function table(): Int32Array {
+  const words = new Int32Array(8 * 256);
   for (let value = 0; value < 256; value++) {
     let crc = value;
     for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ POLYNOMIAL : crc >>> 1;
-    all[0][value] = crc;
+    words[value] = crc;
   }
-  for (let slice = 1; slice < 8; slice++) {
-    const before = all[slice - 1] as Table;
-    for (let value = 0; value < 256; value++) {
-      const crc = word(before, value);
-      (all[slice] as Table)[value] = word(all[0], crc & 0xff) ^ (crc >>> 8);
-    }
+  for (let at = 256; at < words.length; at++) {
+    const before = words[at - 256] as number;
+    words[at] = (words[before & 0xff] as number) ^ (before >>> 8);
   }
-  return all;
-}
-
-function table(): Table {
-  return new Int32Array(256);
+  return words;
 }
