@@ -1,7 +1,7 @@
 // One call over HTTP: the request body as text, the answers as lines of JSON.
 import { StringDecoder } from "node:string_decoder";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { type DescMessage, type MessageInitShape, type MessageShape, toBinary } from "@bufbuild/protobuf";
+import { type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { AssertionError } from "../base/index.ts";
 import { clientOf } from "./connection-failure.ts";
 import { readTimeout } from "./grpc/index.ts";
@@ -9,9 +9,7 @@ import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 import { toJsonText } from "./json-text.ts";
 import { roomInTime } from "./room-in-time.ts";
 import { RpcError } from "./rpc-error.ts";
-import type { BoundMethod, Call, PreparedSeries, Responses } from "./service.ts";
-
-type Init = MessageInitShape<DescMessage>;
+import type { BoundMethod, Call, Init, PreparedSeries, Responses } from "./service.ts";
 
 /** The prefix of HTTP headers that stand for gRPC metadata. */
 const METADATA_PREFIX = "grpc-metadata-";

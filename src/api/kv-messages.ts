@@ -14,8 +14,6 @@ import type {
 import type * as pb from "./proto/index.ts";
 import { RpcError } from "./rpc-error.ts";
 
-type Init<Schema extends Parameters<typeof import("@bufbuild/protobuf").create>[0]> = MessageInitShape<Schema>;
-
 const SORT_ORDERS: readonly NonNullable<RangeRequest["sortOrder"]>[] = ["none", "ascend", "descend"];
 const SORT_TARGETS: readonly SortTarget[] = ["key", "version", "create", "mod", "value"];
 const COMPARE_RESULTS: readonly Compare["result"][] = ["equal", "greater", "less", "not-equal"];
@@ -100,7 +98,7 @@ function comparison({ key, rangeEnd, result: number, target, targetUnion }: pb.C
 }
 
 /** A version of a key as a message. */
-export function keyValueMessage(kv: KeyValue): Init<typeof pb.KeyValueSchema> {
+export function keyValueMessage(kv: KeyValue): MessageInitShape<typeof pb.KeyValueSchema> {
   return {
     key: kv.key,
     value: kv.value,

@@ -108,7 +108,8 @@ export type Handlers<Service extends DescService> = {
   readonly [Name in keyof Service["method"]]: Handler<Service["method"][Name]>;
 };
 
-type Init = MessageInitShape<DescMessage>;
+/** Any message, as a handler returns it. */
+export type Init = MessageInitShape<DescMessage>;
 type Shape = MessageShape<DescMessage>;
 
 interface AnyMethod {

@@ -1,5 +1,5 @@
 // One gRPC call on one stream: decodes its messages, calls the handler, and sends the answers and the status.
-import { create, type DescMessage, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
 import { AssertionError } from "../../base/index.ts";
 import {
   type HeaderField,
@@ -11,9 +11,11 @@ import {
 import { roomInTime } from "../room-in-time.ts";
 import { RpcError } from "../rpc-error.ts";
 import {
+  type Answer,
   type BoundMethod,
   type Call,
   Encoded,
+  type Init,
   type PreparedSeries,
   type Responses,
   WHOLE_BYTES_MAX,
@@ -21,9 +23,6 @@ import {
 import { decodeRequest } from "./decode-request.ts";
 import { OK_TRAILERS, RESPONSE_HEADERS, statusTrailers } from "./header-blocks.ts";
 import { RequestQueue } from "./request-queue.ts";
-
-type Init = MessageInitShape<DescMessage>;
-type Answer = Init | Encoded;
 
 /** A stream with more queued bytes has no room. */
 const ROOM_BYTES = 65_536;
@@ -159,7 +158,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     return this.#stream.queuedBytes < ROOM_BYTES;
   }
 
-  send(response: Answer): void {
+  send(response: Answer<Init>): void {
     if (this.#state === "over") return;
     this.#begin();
     this.#sendMessage(this.#encoded(response));
@@ -222,7 +221,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   }
 
   /** Answers in the same turn if the handler does, without waiting for a promise. */
-  #answerUnary(handle: () => Promise<Answer> | Answer, message: Uint8Array): void {
+  #answerUnary(handle: () => Promise<Answer<Init>> | Answer<Init>, message: Uint8Array): void {
     try {
       const response = handle();
       if (response instanceof Promise)
@@ -248,7 +247,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     }
   }
 
-  #succeed(response: Answer, message: Uint8Array): void {
+  #succeed(response: Answer<Init>, message: Uint8Array): void {
     try {
       const answer = this.#encoded(response);
       if (answer.length > WHOLE_BYTES_MAX) void this.#answerStream(() => this.#sendPortions(answer));
@@ -331,7 +330,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     }
   }
 
-  #encoded(response: Answer): Encoded {
+  #encoded(response: Answer<Init>): Encoded {
     const { output } = this.#method;
     return response instanceof Encoded ? response : Encoded.whole([toBinary(output, create(output, response))]);
   }
