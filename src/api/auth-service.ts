@@ -8,7 +8,7 @@ import { type Header, headerOf } from "./headers.ts";
 import { issueJwt } from "./jwt.ts";
 import type { Member } from "./member.ts";
 import type { ApiOptions } from "./options.ts";
-import { Passwords } from "./passwords.ts";
+import { givenHash, Passwords } from "./passwords.ts";
 import { Auth, Permission_Type, type Permission as PermissionMessage, type PermissionSchema } from "./proto/index.ts";
 import { RpcError } from "./rpc-error.ts";
 import { type BoundMethod, bind, type Call } from "./service.ts";
@@ -18,6 +18,11 @@ const TOKEN_KEY_BYTES = 32;
 /** Root may do everything, whatever is in its role. */
 const ALL_KEYS: Permission = { type: "readwrite", key: new Uint8Array(0), rangeEnd: new Uint8Array([0]) };
 
+interface NewPassword {
+  readonly password: string;
+  readonly hashedPassword: string;
+}
+
 export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): readonly BoundMethod[] {
   const passwords = new Passwords({ cost: bcryptCost });
   const answer = (): { readonly header: Header } => ({ header: headerOf(member) });
@@ -25,6 +30,9 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
     await member.changeUsers({ type: "auth", change: changed, by: signer });
     return answer();
   };
+  /** As in etcd, a password takes precedence over a hash. */
+  const hashOf = async ({ password, hashedPassword }: NewPassword): Promise<string> =>
+    password === "" && hashedPassword !== "" ? givenHash(hashedPassword) : passwords.hash(password);
   return bind(Auth, {
     authEnable: (_request, call) => change({ type: "enable", tokenKey: randomBytes(TOKEN_KEY_BYTES) }, call),
     authDisable: (_request, call) => change({ type: "disable" }, call),
@@ -36,9 +44,9 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
       const token = await signIn(member, { name, password }, { passwords, jwt });
       return { ...answer(), token };
     },
-    async userAdd({ name, password, options }, call) {
+    async userAdd({ name, options, ...given }, call) {
       if (name === "") throw new RpcError("invalid-argument", "etcdserver: user name is empty");
-      const passwordHash = options?.noPassword === true ? undefined : await passwords.hash(password);
+      const passwordHash = options?.noPassword === true ? undefined : await hashOf(given);
       return change({ type: "user-add", user: name, passwordHash }, call);
     },
     async userGet({ name }, { signer }) {
@@ -53,8 +61,8 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
       return { ...answer(), users: member.auth.users.map(({ name }) => name) };
     },
     userDelete: ({ name }, call) => change({ type: "user-delete", user: name }, call),
-    async userChangePassword({ name, password }, call) {
-      const passwordHash = password === "" ? "" : await passwords.hash(password);
+    async userChangePassword({ name, ...given }, call) {
+      const passwordHash = given.password === "" && given.hashedPassword === "" ? "" : await hashOf(given);
       return change({ type: "user-password", user: name, passwordHash }, call);
     },
     userGrantRole: ({ user, role }, call) => change({ type: "user-grant", user, role }, call),

@@ -7,6 +7,8 @@ import { RpcError } from "./rpc-error.ts";
 const PASSWORD_BYTES_MAX = 72;
 /** In a hash, after the version and the cost. */
 const SALT_AND_HASH_LENGTH = 53;
+/** Version, cost from 4 to 31, salt and hash. */
+const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z\d]{53}$/;
 /** Attempts that wait for the threads, of all users together. */
 const WAITING_MAX = 200;
 /** Attempts that wait for one user name: far fewer, so that one name doesn't lock out the others. */
@@ -70,6 +72,13 @@ export class Passwords {
     }
     return this.#decoy.passwordHash;
   }
+}
+
+/** The hash in a request's `hashedPassword`, which has it in base64. Throws RpcError if it is not one of bcrypt. */
+export function givenHash(hashedPassword: string): string {
+  const passwordHash = Buffer.from(hashedPassword, "base64").toString("latin1");
+  if (BCRYPT_HASH.test(passwordHash)) return passwordHash;
+  throw new RpcError("invalid-argument", "etcdserver: hashedPassword is not a bcrypt hash in base64");
 }
 
 /** 0 if there is no hash. */

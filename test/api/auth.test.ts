@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { createPublicKey, generateKeyPairSync } from "node:crypto";
 import { test } from "node:test";
 import type { DescService } from "@bufbuild/protobuf";
+import { hash } from "@node-rs/bcrypt";
 import { decodeJwt, SignJWT } from "jose";
 import { type AccessEvent, type ApiOptions, type ApiServerOptions, jwtKeys, requireUser } from "../../src/api/index.ts";
 import { Auth, Cluster, Election, KV, Lease, Lock, Maintenance, Watch } from "../../src/api/proto/index.ts";
@@ -238,6 +239,22 @@ test("a user without a password can't sign in with one, and root can't be locked
   assert.deepEqual(await failureOf(client.call(Auth, "userDelete", { name: "root" }, root)), needed);
   assert.deepEqual(await failureOf(client.call(Auth, "userRevokeRole", { name: "root", role: "root" }, root)), needed);
   assert.equal((await failureOf(client.call(Auth, "userAdd", { name: "x", password: "é".repeat(37) }, root))).code, 3);
+});
+
+test("a password can be set by its hash, and the user then has no empty password", async () => {
+  await using users = await serveUsers();
+  const { client, root } = users;
+  const hashedPassword = btoa(await hash("hashed", { cost: 4 }));
+  await client.call(Auth, "userAdd", { name: "ben", hashedPassword }, root);
+  await client.call(Auth, "userChangePassword", { name: "ann", hashedPassword }, root);
+  for (const name of ["ann", "ben"]) {
+    await users.signIn(name, "hashed");
+    assert.equal((await failureOf(users.signIn(name, ""))).code, 3);
+  }
+  const noHash = client.call(Auth, "userChangePassword", { name: "ann", hashedPassword: btoa("hashed") }, root);
+  assert.match((await failureOf(noHash)).details, /is not a bcrypt hash/);
+  await client.call(Auth, "userChangePassword", { name: "ann", password: "plain", hashedPassword }, root);
+  await users.signIn("ann", "plain");
 });
 
 test("a permission is one of keys: none that ends before it begins, nor one without a key", async () => {
