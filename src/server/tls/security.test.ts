@@ -15,6 +15,7 @@ interface Line {
   readonly level: number;
   readonly msg: string;
   readonly error?: string;
+  readonly side?: string;
 }
 
 function recordingLog(): { readonly log: Logger; readonly lines: Line[] } {
@@ -82,7 +83,10 @@ test("changed files are used without a restart; a broken one changes nothing, an
   await security.reload();
   assert.equal(await greeting(port, authority, client), "server");
   const errors = lines.filter(({ level }) => level === 50);
-  assert.equal(errors.length, 1);
+  assert.deepEqual(
+    errors.map(({ side }) => side),
+    ["client"],
+  );
   assert.match(errors[0]?.error ?? "", /server\.key is not the private key of the certificate in .*server\.pem$/);
   copyFileSync(next.keyFile, keyFile);
   await security.reload();

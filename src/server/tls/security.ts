@@ -117,7 +117,7 @@ async function openSide(settings: TlsSettings, log: Logger): Promise<Side> {
       tellMistakes(changed);
       sockets.replaceContext(changed);
     },
-    log,
+    log: log.child({ side }), // both sides often use the same files, and each reports their changes
   });
   tellMistakes(context.value);
   const refused = (address: string, reason: string | undefined): void => failures.refused(address, reason);
