@@ -15,6 +15,7 @@ test("as in etcd, a CA for clients makes their certificates necessary", () => {
 test("certificates name users only with --client-cert-auth", () => {
   const identityOf = (...flags: string[]) => securityOf("--trusted-ca-file=ca.pem", ...flags).clientIdentity;
   assert.deepEqual([identityOf(), identityOf("--client-cert-auth")], [undefined, "cn"]);
+  assert.equal(identityOf("--client-cert-auth", "--client-cert-identity=uri"), "uri");
 });
 
 test("cipher suites have Go's and IANA's names, and those of TLS 1.3 are always there", () => {

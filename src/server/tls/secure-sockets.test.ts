@@ -2,8 +2,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import net from "node:net";
+import { Duplex } from "node:stream";
 import { type TestContext, test } from "node:test";
 import tls from "node:tls";
+import fc from "fast-check";
+import "../../../test/seeded-properties.ts";
 import { TestAuthority, type TestCertificate } from "../../../test/server/authority.ts";
 import { loadConfig } from "../config/server-config.ts";
 import type { TlsSettings } from "../config/tls-flags.ts";
@@ -90,6 +93,55 @@ test("clients need a certificate from the CA, and an own version of TLS", async 
   assert.equal(certificateUser(alice, "cn"), "alice");
   assert.equal(certificateUser(alice, "uri"), "spiffe://cluster/alice");
   assert.equal(certificateUser(alice, "dns"), "alice.example");
+});
+
+test("only the versions from --tls-min-version to --tls-max-version are spoken", async (t) => {
+  const authority = new TestAuthority(t);
+  const flags = serverFlags(authority.issue("server"), authority);
+  const { cert, key } = authority.issue("alice");
+  const accepts = async (limit: string): Promise<readonly boolean[]> => {
+    const port = await listen(t, [...flags, limit]);
+    const speaks = (version: tls.SecureVersion): Promise<boolean> =>
+      isGreeted(t, port, { ca: authority.ca, cert, key, minVersion: version, maxVersion: version });
+    return [await speaks("TLSv1.2"), await speaks("TLSv1.3")];
+  };
+  assert.deepEqual(await accepts("--tls-min-version=TLS1.3"), [false, true]);
+  assert.deepEqual(await accepts("--tls-max-version=TLS1.2"), [true, false]);
+});
+
+/** The first message of a client's handshake. */
+function clientHello(t: TestContext): Promise<Buffer> {
+  return new Promise((resolve) => {
+    const socket = tls.connect({ socket: new Duplex({ read: () => undefined, write: resolve }) });
+    t.after(() => socket.destroy());
+  });
+}
+
+test("a handshake that is damaged or cut off ends its connection, is counted once, and keeps no client out", async (t) => {
+  const authority = new TestAuthority(t);
+  const port = await listen(t, serverFlags(authority.issue("server"), authority));
+  const hello = await clientHello(t);
+  const position = fc.nat({ max: hello.length - 1 });
+  const damage = fc.array(fc.tuple(position, fc.nat({ max: 255 })), { maxLength: 4 });
+  let attempts = 0;
+  await fc.assert(
+    fc.asyncProperty(damage, fc.option(position, { nil: undefined, freq: 2 }), async (changes, length) => {
+      const bytes = Buffer.from(hello);
+      for (const [at, byte] of changes) bytes[at] = byte;
+      const socket = net.connect(port.port, LOCALHOST).end(bytes.subarray(0, length));
+      await new Promise((resolve) =>
+        socket
+          .on("error", () => undefined)
+          .on("close", resolve)
+          .resume(),
+      );
+      attempts++;
+      assert.equal(port.accepted.length, 0);
+    }),
+  );
+  const { cert, key } = authority.issue("alice");
+  assert.equal(await isGreeted(t, port, { ca: authority.ca, cert, key }), true);
+  assert.equal(port.refusals.length, attempts);
 });
 
 test("an intermediate authority is trusted without its root, and what is no authority vouches for no one: both as in etcd", async (t) => {
