@@ -133,7 +133,7 @@ export class LeaderLeases {
   answerQuestions(now: number, appliedIndex: LogIndex): void {
     this.#stopUnlessLeading();
     this.#forgiveStandstill(now);
-    // If there may be another leader, a promise made here could be broken by it.
+    // After an election timeout without a majority, a successor may have given the leases less time than is promised here.
     if (this.#clock === undefined || this.#questions.length === 0 || !this.#node.leadsByClock(now)) return;
     const questions = this.#questions;
     this.#questions = [];
