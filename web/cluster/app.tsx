@@ -1,6 +1,6 @@
 // The cluster page: what the cluster is doing, its keys, and what clients hold.
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type KeyList, KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { Acts } from "./acts.tsx";
@@ -230,7 +230,7 @@ function useSelection(): [Bytes | undefined, (key: Bytes | undefined) => void] {
 /** P enlarges everything, for projectors; ? lists the keys. */
 function usePageKeys(): { readonly areKeysShown: boolean; readonly hideKeys: () => void } {
   const [areKeysShown, setKeysShown] = useState(false);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const pressed = ({ key, target, ctrlKey, metaKey, altKey }: KeyboardEvent): void => {
       if (ctrlKey || metaKey || altKey || (target instanceof Element && target.matches("input, textarea, select")))
         return;

@@ -1,6 +1,6 @@
 // The keys as a tree, with a search for prefixes.
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Bytes, bytesOf, nameOf, textOf } from "./bytes.ts";
 import { type Level, ROWS, type Row, readLevel } from "./key-tree.ts";
 import type { Leases } from "./leases.ts";
@@ -343,7 +343,7 @@ function walk(event: KeyboardEvent): void {
 
 /** The slash goes to the search, as everywhere in these pages. */
 function useSlash(field: { readonly current: HTMLInputElement | null }): void {
-  useEffect(() => {
+  useLayoutEffect(() => {
     const pressed = (event: KeyboardEvent): void => {
       if (event.key !== "/" || (event.target instanceof Element && event.target.matches("input, textarea, select")))
         return;

@@ -1,6 +1,6 @@
 // The page as a whole: one sentence, the stage, what to do, and the time axis.
 import type { JSX } from "preact";
-import { useEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import { headline, type Recording, story } from "../../src/explain/index.ts";
 import { KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
@@ -300,7 +300,7 @@ function usePlay(playground: Playground): void {
 function useKeys(pressed: (event: KeyboardEvent) => boolean): void {
   const latest = useRef(pressed);
   latest.current = pressed;
-  useEffect(() => {
+  useLayoutEffect(() => {
     const listen = (event: KeyboardEvent) => {
       if (latest.current(event)) event.preventDefault();
     };

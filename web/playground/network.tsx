@@ -1,6 +1,6 @@
 // The links between the members, and what travels on them.
 import type { JSX } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { termColour } from "../shared/term-colour.ts";
 import { type Arc, arcBetween, isCut, pathOf, pointOn } from "./links.ts";
 import { type Chip, isUp, type Moment } from "./moment.ts";
@@ -66,7 +66,7 @@ function usePointer(props: NetworkProps): { current: SVGSVGElement | null } {
   const drawing = useRef<SVGSVGElement>(null);
   const latest = useRef(props);
   latest.current = props;
-  useEffect(() => {
+  useLayoutEffect(() => {
     const { current } = drawing;
     const linkOf = (target: EventTarget | null) => {
       const { from, to } = target instanceof SVGElement ? target.dataset : {};

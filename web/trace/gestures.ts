@@ -1,6 +1,6 @@
 // What wheel, fingers and mouse do on a timeline: they zoom and pan its range of time, and click.
 import type { RefObject } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { msAt, type TimeRange, type TimeScale } from "../shared/timeline/time-scale.ts";
 
 export interface Gestures {
@@ -78,7 +78,7 @@ export function useGestures(canvas: RefObject<HTMLCanvasElement | null>, effects
 
 function useWheel(canvas: RefObject<HTMLCanvasElement | null>, effects: { readonly current: GestureEffects }): void {
   // A listener that may keep the page from scrolling has to say so.
-  useEffect(() => {
+  useLayoutEffect(() => {
     const turn = (wheel: WheelEvent): void => {
       wheel.preventDefault();
       const { scaleAt, onRange } = effects.current;

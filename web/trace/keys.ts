@@ -1,5 +1,5 @@
 // The page's keys. The list that `?` shows is made of the same table.
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { TraceNodeId } from "../../src/trace/index.ts";
 import type { KeyList } from "../shared/keys-dialog.tsx";
 import type { Goal, Walk } from "./navigation.ts";
@@ -26,7 +26,7 @@ export function usePageKeys(search?: () => void): {
   readonly hideKeys: () => void;
 } {
   const [areKeysShown, setKeysShown] = useState(false);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const press = (event: KeyboardEvent): void => {
       if (hasOtherUse(event)) return;
       if (event.key === "/" && search !== undefined) search();
@@ -60,7 +60,8 @@ const PLAY_MS = 250;
 export function useKeys(acts: Acts): void {
   const latest = useRef(acts);
   latest.current = acts;
-  useEffect(() => {
+  // Not useEffect, which runs after the next frame: a key that is pressed as soon as the run appears would be lost.
+  useLayoutEffect(() => {
     let playing: ReturnType<typeof setInterval> | undefined;
     const press = (event: KeyboardEvent): void => {
       const { target, key, shiftKey } = event;

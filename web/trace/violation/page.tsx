@@ -1,6 +1,6 @@
 // A recorded history that is not linearizable: the operation that fits nowhere, and the order that it doesn't fit into.
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { PicturedOperation, ViolationPicture } from "../../../src/checker/index.ts";
 import { Causes } from "../../shared/causes.tsx";
 import { type KeyList, KeysDialog } from "../../shared/keys-dialog.tsx";
@@ -41,7 +41,7 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
   const [chosen, setChosen] = useState<PicturedOperation>();
   const selected = chosen ?? misfit;
   const { areKeysShown, hideKeys } = usePageKeys();
-  useEffect(() => {
+  useLayoutEffect(() => {
     const press = (event: KeyboardEvent): void => {
       const by = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
       if (hasOtherUse(event) || (by === undefined && event.key.toLowerCase() !== "v")) return;
