@@ -310,7 +310,9 @@ interface EditProps {
   readonly saved: () => void;
 }
 
-function Edit({ calls, name, newest, from, close, saved }: EditProps): JSX.Element {
+function Edit({ calls, name, newest, from: shown, close, saved }: EditProps): JSX.Element {
+  // Kept, because the history is empty for a moment when its watch reconnects.
+  const [from] = useState(shown);
   const begin = from === undefined ? "" : textOf(from.value);
   const [text, setText] = useState(begin ?? "");
   // What the user has seen: a change by someone else meanwhile must not be lost.

@@ -38,12 +38,17 @@ function useLevels(calls: MemberCalls, root: Bytes, revision: number) {
   /** How many rows of each open level are wanted. */
   const wanted = useRef(new Map<Bytes, number>());
   const state = useRef({ readAt: Number.NEGATIVE_INFINITY, readRevision: -1, timer: 0, isOpened: false });
+  /** Reads are numbered, because a slow one can end after a later one. `shown` has the number of each level's rows. */
+  const reads = useRef({ begun: 0, shown: new Map<Bytes, number>() }).current;
   const read = async (prefix: Bytes): Promise<void> => {
+    const number = ++reads.begun;
     const level = await readLevel(calls, prefix, wanted.current.get(prefix)).catch((error: unknown) => {
       if (error instanceof CallError) return error;
       throw error;
     });
-    if (wanted.current.has(prefix)) setLevels((before) => new Map(before).set(prefix, level));
+    if (!wanted.current.has(prefix) || number < (reads.shown.get(prefix) ?? 0)) return;
+    reads.shown.set(prefix, number);
+    setLevels((before) => new Map(before).set(prefix, level));
   };
   const open = (prefix: Bytes, rows = ROWS): void => {
     wanted.current.set(prefix, rows);
