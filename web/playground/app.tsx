@@ -102,7 +102,9 @@ export function App(): JSX.Element {
             <h1 aria-live={playground.isPlaying ? "off" : "polite"}>
               {told === undefined ? `Simulating ${plan.size} members` : <Words phrase={told.title} />}
             </h1>
-            <p class="second">{notice ?? (detail === undefined ? "" : <Words phrase={detail} />)}</p>
+            <p class="second" data-is-notice={notice !== undefined || undefined}>
+              {notice ?? (detail === undefined ? "" : <Words phrase={detail} />)}
+            </p>
           </div>
           {broken === undefined && <Verdict {...{ recording }} event={moment.event} />}
         </header>
