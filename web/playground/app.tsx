@@ -231,42 +231,52 @@ function usePlayground(): {
 /** The address holds the run and the moment; whoever changes it gets what it says. */
 function useLink(playground: Playground, files: RunFiles, teach: (lesson: Lesson) => void): string {
   const [link, setLink] = useState("#");
-  const own = useRef("");
+  /** The address that the page has opened or written last. Any other one is the visitor's, and is about to be opened. */
+  const own = useRef<string>(undefined);
   useEffect(() => {
-    const open = async () => {
-      if (location.hash === own.current && own.current !== "") return;
+    const show = async (hash: string) => {
       // `keelson playground FILE` serves the file beside the page.
       const file = new URLSearchParams(location.search).get("file");
-      if (file !== null && location.hash === "") {
+      if (file !== null && hash === "") {
         const response = await fetch(file);
         await files.open(new File([await response.text()], file.replace(/.*\//s, "")));
         return;
       }
-      const lesson = lessons.find(({ name }) => location.hash === `#lesson=${name}`);
+      const lesson = lessons.find(({ name }) => hash === `#lesson=${name}`);
       if (lesson !== undefined) {
         playground.open(lesson.plan, lesson.questions[0]?.at ?? 0);
         teach(lesson);
         return;
       }
-      const { plan, at, version, misread } = await readLink(location.hash);
+      const { plan, at, version, misread } = await readLink(hash);
       playground.open(plan, at);
       if (misread.length > 0) playground.notice = `This link has parts that mean nothing here: ${misread.join(", ")}`;
       else if (version !== undefined && version !== KEELSON_VERSION) {
         playground.notice = `This link was made by Keelson ${version}. This is ${KEELSON_VERSION}, and may show another run.`;
       }
-      if (location.hash === "") playground.isPlaying = true;
+      playground.isPlaying = hash === "";
+    };
+    const open = async () => {
+      const { hash } = location;
+      if (hash === own.current) return;
+      await show(hash).finally(() => {
+        own.current = hash;
+      });
     };
     open();
     addEventListener("hashchange", open);
     return () => removeEventListener("hashchange", open);
   }, []);
   useEffect(() => {
+    let written = "";
     const timer = setInterval(async () => {
-      if (playground.reachedMs === 0) return;
+      const { hash } = location;
+      if (playground.reachedMs === 0 || hash !== own.current) return;
       const made = await formatLink(playground, KEELSON_VERSION);
-      if (made === own.current) return;
-      own.current = made;
+      if (made === written || hash !== location.hash) return;
+      written = made;
       history.replaceState(null, "", made);
+      own.current = location.hash;
       setLink(made);
     }, LINK_EVERY_MS);
     return () => clearInterval(timer);
