@@ -2,12 +2,14 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import path from "node:path";
-import { type Browser, chromium, type Page } from "playwright-core";
+import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 
 const root = path.dirname(path.dirname(import.meta.dirname));
 
 /** Where tests leave pictures of what they saw; not part of the repository. */
 const PICTURES = path.join(root, "test-output", "web");
+
+const WAIT_MS_MAX = 120_000;
 
 /** Debian's Chromium, or the one that KEELSON_CHROMIUM names; undefined where there is none. */
 const chromiumPath = process.env["KEELSON_CHROMIUM"] ?? onPath("chromium");
@@ -20,6 +22,13 @@ export function openBrowser(): Promise<Browser> {
   if (chromiumPath === undefined) throw new Error("there is no Chromium");
   const args = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-quic"];
   return chromium.launch({ executablePath: chromiumPath, args });
+}
+
+/** A page with a context of its own, which closes with it. It waits long enough for a busy machine. */
+export async function newPage(browser: Browser, options: BrowserContextOptions = {}): Promise<Page> {
+  const page = await browser.newPage(options);
+  page.context().setDefaultTimeout(WAIT_MS_MAX);
+  return page;
 }
 
 /** Keeps a picture of a page in test-output/web/NAME.png. */

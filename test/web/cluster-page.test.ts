@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
 import { buildSite } from "../../scripts/build-site.ts";
 import { Client } from "../../src/client/index.ts";
 import { freePortPairs } from "../etcd/cluster/ports.ts";
-import { keepPicture, openBrowser, skip } from "./browser.ts";
+import { keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 import { DevCluster, startMember, startServe } from "./dev-cluster.ts";
 
-const MS_MAX = 120_000;
 const directory = mkdtempSync(path.join(tmpdir(), "keelson-page-"));
 let browser: Browser;
 let cluster: DevCluster;
@@ -31,8 +31,7 @@ after(async () => {
 
 /** The page of a member. Everything that the browser complains about goes to `errors`. */
 async function openPage(member: number | string = 0, { width = 1440, height = 900 } = {}): Promise<Page> {
-  const page = await browser.newPage({ viewport: { width, height } });
-  page.setDefaultTimeout(MS_MAX);
+  const page = await newPage(browser, { viewport: { width, height } });
   errors = [];
   page.on("pageerror", (error) => errors.push(String(error)));
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
@@ -54,6 +53,12 @@ test("by keyboard alone: create a key, change it, and go through its history", {
   // A slow machine draws late, and the user types all the same.
   await page.addInitScript("requestAnimationFrame = (draw) => setTimeout(() => draw(performance.now()), 1000)");
   await page.reload();
+  // Its answers to writes are late, too.
+  await page.route("**/v3/kv/txn", async (route) => {
+    const response = await route.fetch();
+    await delay(500);
+    await route.fulfill({ response });
+  });
   await page.getByRole("button", { name: "New key" }).press("Enter");
   await page.keyboard.type("config/limits");
   await page.keyboard.press("Tab");
@@ -67,6 +72,8 @@ test("by keyboard alone: create a key, change it, and go through its history", {
   await page.keyboard.type('{"perMinute":120}');
   await page.getByRole("button", { name: "Save" }).press("Enter");
   await versions.filter({ hasText: "60 → 120" }).waitFor();
+  // The watch can deliver the change before the save is answered. Until then the dialog is open, and keeps the focus.
+  await page.getByRole("dialog").waitFor({ state: "detached" });
   await page.getByRole("slider", { name: "Revision" }).press("ArrowLeft");
   await page.getByRole("button", { name: "Restore this value" }).waitFor();
   assert.match((await page.locator("pre.value-shown").textContent()) ?? "", /"perMinute": 60/);
@@ -153,17 +160,17 @@ test("from a follower's page: add a member, give it a vote, remove it, hand lead
 test("a killed member is named, and what still works; the last seconds open as a trace", { skip }, async () => {
   const page = await openPage(1);
   await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
-  process.kill(cluster.pidOf("m1"), "SIGKILL");
-  await page
-    .getByRole("heading", { name: "m1 does not answer. Writes still commit, but no other member may fail." })
-    .waitFor();
-  await keepPicture(page, "cluster-member-down");
+  await cluster.whileKilled("m1", async () => {
+    await page
+      .getByRole("heading", { name: "m1 does not answer. Writes still commit, but no other member may fail." })
+      .waitFor();
+    await keepPicture(page, "cluster-member-down");
+  });
   await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
   const [trace] = await Promise.all([
     page.waitForEvent("popup"),
     page.getByRole("button", { name: /last 30 s/ }).click(),
   ]);
-  trace.setDefaultTimeout(MS_MAX);
   await trace
     .getByText(/leads term \d/)
     .first()
@@ -197,9 +204,10 @@ test("with users: nothing without signing in, and then what the user may see", {
 
 test("a member as `keelson serve` starts it: its page reads, and the member refuses it everything else", {
   skip,
-}, async () => {
+}, async (t) => {
   const [port = 0] = await freePortPairs(1);
   const member = await startMember(path.join(directory, "alone"), port);
+  t.after(() => member.stop());
   const page = await openPage(member.url, { width: 390, height: 800 });
   await page.getByRole("heading", { name: /^The only member is up/ }).waitFor();
   assert.equal(await page.getByRole("button", { name: /New key|Add a member/ }).count(), 0);
@@ -211,5 +219,4 @@ test("a member as `keelson serve` starts it: its page reads, and the member refu
   assert.deepEqual([await statusOf("range"), await statusOf("put"), await statusOf("txn")], [200, 403, 403]);
   await keepPicture(page, "cluster-narrow");
   await page.close();
-  await member.stop();
 });

@@ -63,9 +63,16 @@ export class DevCluster {
     return cluster;
   }
 
-  /** Of a member that was not restarted yet. */
-  pidOf(member: string): number {
-    return Number(new RegExp(`^ +${member} .*process (\\d+)$`, "m").exec(this.#output)?.[1]);
+  /** Kills a member that was not restarted yet. `keelson dev` is suspended during `look`, so the restart waits for it. */
+  async whileKilled(member: string, look: () => Promise<void>): Promise<void> {
+    const pid = Number(new RegExp(`^ +${member} .*process (\\d+)$`, "m").exec(this.#output)?.[1]);
+    this.#child.kill("SIGSTOP");
+    try {
+      process.kill(pid, "SIGKILL");
+      await look();
+    } finally {
+      this.#child.kill("SIGCONT");
+    }
   }
 
   async stop(): Promise<void> {

@@ -5,14 +5,14 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
-import type { Browser, BrowserContext, Page } from "playwright-core";
+import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { buildSite } from "../../scripts/build-site.ts";
 import { serveSite } from "../../src/cli/site/index.ts";
 import { runScenario } from "../../src/simulator/index.ts";
 import { parseScenarioFile } from "../../src/simulator/scenario-file/index.ts";
 import { readLink } from "../../web/playground/link.ts";
 import { scenarioFor } from "../../web/playground/plan.ts";
-import { keepPicture, openBrowser, skip } from "./browser.ts";
+import { keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 
 const directory = mkdtempSync(path.join(tmpdir(), "keelson-playground-"));
 const place = pathToFileURL(path.join(directory, "index.html")).href;
@@ -29,9 +29,8 @@ after(async () => {
 });
 
 /** The page in a browser of its own, without any error. */
-async function visit(hash = "", options: Parameters<Browser["newContext"]>[0] = {}): Promise<Page> {
-  const context: BrowserContext = await browser.newContext({ viewport: { width: 1440, height: 900 }, ...options });
-  const page = await context.newPage();
+async function visit(hash = "", options: BrowserContextOptions = {}): Promise<Page> {
+  const page = await newPage(browser, { viewport: { width: 1440, height: 900 }, ...options });
   page.on("pageerror", (error) => assert.fail(String(error)));
   await page.goto(place + hash);
   return page;
@@ -52,10 +51,11 @@ async function savedFile(page: Page): Promise<{ readonly text: string; readonly 
 }
 
 test("an election begins by itself, and can be stepped through and back", { skip }, async () => {
-  const page = await visit();
-  await titleOf(page, /a3 leads/);
-  await page.goto(`${place}#seed=1&at=100`);
-  await page.reload();
+  const playing = await visit();
+  await titleOf(playing, /a3 leads/);
+  await playing.context().close();
+  // Not the same page: one that plays keeps writing its address, which would race with a navigation.
+  const page = await visit("#seed=1&at=100");
   await titleOf(page, /No leader/);
   await page.keyboard.press("e");
   await titleOf(page, /a3 wins the election for term 1/);
@@ -69,6 +69,19 @@ test("an election begins by itself, and can be stepped through and back", { skip
   await page.keyboard.press("Enter");
   await page.keyboard.press("Enter");
   await member(page, "a1", /down/);
+  await page.context().close();
+});
+
+test("a link that is entered while the run plays is not overwritten by the page's own", { skip }, async () => {
+  const page = await visit();
+  await page.waitForFunction("/&v=/.test(location.hash)");
+  // On a busy machine the page's timer can run between the change of the address and its event.
+  await page.evaluate(`{
+    history.replaceState(null, "", "#seed=7&at=100");
+    setTimeout(() => dispatchEvent(new Event("hashchange")), 1000);
+  }`);
+  await page.getByText("seed 7", { exact: true }).waitFor();
+  await page.waitForFunction("/seed=7.*&v=/.test(location.hash)");
   await page.context().close();
 });
 
@@ -148,8 +161,8 @@ test("a saved scenario replays to the same hash, and opens with the visitor's ac
   await other.context().close();
 });
 
-test("a link of another version says so, and runs all the same", { skip }, async () => {
-  const page = await visit("#seed=1&at=1000&v=0.0.7");
+test("a link of another version says so, also on a phone, and runs all the same", { skip }, async () => {
+  const page = await visit("#seed=1&at=1000&v=0.0.7", { viewport: { width: 390, height: 844 } });
   await page.getByText(/made by Keelson 0\.0\.7/).waitFor();
   await titleOf(page, /a3 leads/);
   await page.context().close();
@@ -185,7 +198,7 @@ test("keelson playground FILE opens the file, served under a strict policy", { s
   const scenario = { format: "keelson-scenario", version: 1, seed: "5", system: "members", expect: "passes" };
   writeFileSync(file, JSON.stringify({ ...scenario, settings, decisions }));
   const site = await serveSite({ page: "index.html", files: [file] });
-  const page = await browser.newPage();
+  const page = await newPage(browser);
   const errors: string[] = [];
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
   try {

@@ -5,9 +5,10 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
+import { gzipSync } from "node:zlib";
 import type { Browser } from "playwright-core";
 import { buildSite } from "../../scripts/build-site.ts";
-import { openBrowser, skip } from "./browser.ts";
+import { newPage, openBrowser, skip } from "./browser.ts";
 
 const site = mkdtempSync(path.join(tmpdir(), "keelson-site-"));
 let browser: Browser;
@@ -25,7 +26,7 @@ after(async () => {
 // cluster.html needs a member that serves it: see cluster-page.test.ts.
 for (const file of ["index.html", "trace.html"]) {
   test(`${file} opens from disk without an error`, { skip }, async () => {
-    const page = await browser.newPage();
+    const page = await newPage(browser);
     const errors: string[] = [];
     page.on("pageerror", (error) => errors.push(String(error)));
     page.on("console", (message) => message.type() === "error" && errors.push(message.text()));

@@ -11,7 +11,7 @@ import type { Browser, Page } from "playwright-core";
 import { type ServedSite, serveSite } from "../../src/cli/site/index.ts";
 import { TraceFile } from "../../src/course/log/index.ts";
 import { simulateSeed } from "../../src/simulator/index.ts";
-import { keepPicture, openBrowser, skip } from "./browser.ts";
+import { keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 
 const directory = mkdtempSync(path.join(tmpdir(), "keelson-trace-page-"));
 const plain = path.join(directory, "run.jsonl");
@@ -41,7 +41,7 @@ after(async () => {
 async function open(files: readonly string[], fragment?: string): Promise<{ page: Page; errors: readonly string[] }> {
   const site = await serveSite({ page: "trace.html", files, ...(fragment !== undefined && { fragment }) });
   sites.push(site);
-  const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+  const page = await newPage(browser, { viewport: { width: 1440, height: 900 } });
   const errors: string[] = [];
   page.on("pageerror", (error) => errors.push(String(error)));
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
@@ -103,7 +103,8 @@ test("a search finds events by member and type, and stepping follows it", { skip
   const { page } = await open([plain]);
   await title(page, /^No rule broken/);
   await page.keyboard.press("/");
-  await page.keyboard.type("n3 RequestVote term:6");
+  // In one piece: after a pause between two keys, the page would count the matches of half the query.
+  await page.keyboard.insertText("n3 RequestVote term:6");
   const found = page.getByRole("status");
   await found.waitFor();
   const count = Number(await found.textContent());
@@ -151,7 +152,7 @@ test("`keelson trace html` writes one file that asks for nothing, and saves itse
   const saved = path.join(directory, "saved.html");
   const command = spawn(keelson, ["trace", "html", packed, "-o", saved], { stdio: "ignore" });
   assert.deepEqual(await once(command, "exit"), [0, null]);
-  const page = await browser.newPage();
+  const page = await newPage(browser);
   const asked: string[] = [];
   page.on("request", (request) => asked.push(request.url()));
   const address = pathToFileURL(saved).href;
@@ -177,7 +178,7 @@ test("`keelson check --html` writes one file that shows what fits nowhere", { sk
   const saved = path.join(directory, "violation.html");
   const command = spawn(keelson, ["check", history, "--html", saved], { stdio: "ignore" });
   assert.deepEqual(await once(command, "exit"), [1, null]);
-  const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+  const page = await newPage(browser, { viewport: { width: 1440, height: 900 } });
   const asked: string[] = [];
   page.on("request", (request) => asked.push(request.url()));
   await page.goto(pathToFileURL(saved).href);
@@ -196,7 +197,7 @@ test("`keelson trace view` prints an address that shows the file", { skip }, asy
   const command = spawn(keelson, ["trace", "view", "--no-open", plain], { stdio: ["ignore", "ignore", "pipe"] });
   try {
     const [text] = await once(command.stderr.setEncoding("utf8"), "data");
-    const page = await browser.newPage();
+    const page = await newPage(browser);
     await page.goto(/http:\S+/.exec(text)?.[0] ?? "");
     await title(page, /^No rule broken/);
   } finally {
