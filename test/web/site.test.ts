@@ -1,6 +1,6 @@
 // The site as `npm run site` builds it: static files that also work from disk.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, test } from "node:test";
@@ -35,3 +35,21 @@ for (const file of ["index.html", "trace.html"]) {
     assert.deepEqual(errors, []);
   });
 }
+
+// docs/playground.md quotes the figures that this test prints.
+test("all that the playground loads is under 300 KB gzipped", { skip }, async (t) => {
+  const page = await newPage(browser, { viewport: { width: 1440, height: 900 } });
+  const files: URL[] = [];
+  page.on("request", (request) => request.url().startsWith("file:") && files.push(new URL(request.url())));
+  await page.goto(pathToFileURL(path.join(site, "index.html")).href);
+  const drawn = await page.waitForFunction("document.querySelector('[data-member]') && performance.now()");
+  const sizes = files.map((file) => ({
+    name: path.basename(file.pathname),
+    bytes: gzipSync(readFileSync(file)).length,
+  }));
+  const bytes = sizes.reduce((sum, size) => sum + size.bytes, 0);
+  t.diagnostic(`${bytes} bytes gzipped: ${sizes.map((size) => `${size.name} ${size.bytes}`).join(", ")}`);
+  t.diagnostic(`the members are drawn after ${Math.round(Number(await drawn.jsonValue()))} ms`);
+  assert.ok(sizes.some(({ name }) => name === "playground.js"));
+  assert.ok(bytes < 300_000, `${bytes} bytes`);
+});
