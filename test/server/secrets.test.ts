@@ -52,6 +52,9 @@ async function startTalkative(
       ...["--log-level=debug", "--access-log=stdout", "--warning-apply-duration=1ms", "--bcrypt-cost=4"],
       ...[`--cert-file=${own.certFile}`, `--key-file=${own.keyFile}`, `--peer-secret-file=${peerSecretFile}`],
       `--auth-token=jwt,sign-method=ES256,priv-key=${tokens.keyFile}`,
+      ...["--discovery-password", PASSWORD, "-discovery-password", PASSWORD, `--discovery-password=${PASSWORD}`],
+      ...[`-discovery-user=ann:${PASSWORD}`, `--initial-cluster-token=${MARK}`],
+      `--discovery-cacert=http://127.0.0.1:1,http://ann:${PASSWORD}@${MARK}@127.0.0.1:2/ca`,
     ],
   });
   t.after(() => cluster.stop());
@@ -146,6 +149,8 @@ test("no secret is in the log, the access log, the metrics or an error", async (
 
   assert.ok(isIn(TOLD, output), "the access log tells the key");
   assert.match(output, /^etcd_server_has_leader 1$/m);
+  assert.match(output, /--discovery-password is ignored/);
+  assert.ok(output.includes('"--discovery-cacert=http://127.0.0.1:1,http://ann:***@127.0.0.1:2/ca"'));
   assert.ok(keys.length >= 4 && tokens.length === 2);
   const signatures = tokens.map((token) => token.split(".").at(-1) ?? token);
   for (const secret of [MARK, "$2a$04$", ...signatures, ...keys]) {

@@ -6,12 +6,18 @@ import { openFilesMax } from "../open-files.ts";
 /** The part of a member that is shown. */
 export type ShownMember = Pick<Member, "memberId" | "leader" | "raftTerm" | "status">;
 
+/** Flags whose values are credentials. etcd's --discovery-user takes "name:password". */
+const SECRET_FLAG = /^--?(?:discovery-(?:password|user|token)|initial-cluster-token)(?==|$)/;
+const URL_PASSWORD = /(?<=:\/\/[^/:]*:)[^/]*(?=@)/g;
+const MASK = "***";
+
+/** The page needs no user, so it must contain no secret. */
 export function debugVars(member: ShownMember): object {
   const { memberId, leader, raftTerm } = member;
   const { heapUsed, heapTotal, rss } = process.memoryUsage();
   const { raftIndex, raftAppliedIndex } = member.status();
   return {
-    cmdline: process.argv,
+    cmdline: withoutSecrets(process.argv),
     file_descriptor_limit: openFilesMax() ?? 0,
     memstats: {
       Alloc: heapUsed,
@@ -30,4 +36,12 @@ export function debugVars(member: ShownMember): object {
       applied: raftAppliedIndex,
     },
   };
+}
+
+function withoutSecrets(words: readonly string[]): readonly string[] {
+  return words.map((word, at) => {
+    const previous = words[at - 1] ?? "";
+    if (SECRET_FLAG.test(previous) && !previous.includes("=")) return MASK;
+    return SECRET_FLAG.test(word) ? word.replace(/=.*/s, `=${MASK}`) : word.replace(URL_PASSWORD, MASK);
+  });
 }
