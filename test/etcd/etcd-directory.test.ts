@@ -12,13 +12,14 @@ import { MemberProcess } from "./cluster/member-process.ts";
 import { skipWithout } from "./programs.ts";
 
 const skip = skipWithout("etcd", "etcdctl");
+const [ROOT, ANN] = ["--user=root:first", "--user=ann:second"];
 
 /** The same member, served by Keelson. */
 function succeeded({ name, clientUrl, logFile, flags }: MemberProcess): MemberProcess {
   return new MemberProcess({ product: "keelson", name, clientUrl, logFile, flags });
 }
 
-/** Deleted and compacted keys, a lease with a key, and last a change that is no write of a key. */
+/** Deleted and compacted keys, users, a lease with a key, and last a change that is no write of a key. */
 async function fill(endpoint: string): Promise<{ readonly lease: string }> {
   await using client = new Client({ endpoints: [endpoint] });
   for (let from = 0; from < 2000; from += 100)
@@ -28,9 +29,33 @@ async function fill(endpoint: string): Promise<{ readonly lease: string }> {
   const ctl = new Etcdctl(endpoint);
   await ctl.prints("compaction", "--physical", "100");
   const lease = /lease (\S+)/.exec(await ctl.prints("lease", "grant", "6000"))?.[1] ?? "";
-  await ctl.prints("put", `--lease=${lease}`, "leased", "x");
-  await ctl.prints("lease", "revoke", /lease (\S+)/.exec(await ctl.prints("lease", "grant", "6000"))?.[1] ?? "");
+  await addUsers(ctl); // before a put: only then does etcd 3.4 record that it has applied them
+  await ctl.prints(ROOT, "put", `--lease=${lease}`, "leased", "x");
+  await ctl.prints(
+    ROOT,
+    "lease",
+    "revoke",
+    /lease (\S+)/.exec(await ctl.prints(ROOT, "lease", "grant", "6000"))?.[1] ?? "",
+  );
   return { lease };
+}
+
+/** Turns authentication on. Ann may read the keys that begin with "key", and write "new". */
+async function addUsers(ctl: Etcdctl): Promise<void> {
+  const commands = [
+    ...["user add root:first", "user grant-role root root", "user add ann:second", "role add reader"],
+    ...["role grant-permission --prefix reader read key", "role grant-permission reader write new"],
+    ...["user grant-role ann reader", "auth enable"],
+  ];
+  for (const command of commands) await ctl.prints(...command.split(" "));
+}
+
+async function assertUsersHold(ctl: Etcdctl): Promise<void> {
+  assert.match(await ctl.fails("get", "key1"), /user name is empty/);
+  assert.match(await ctl.fails("--user=ann:first", "get", "key1"), /authentication failed/);
+  assert.deepEqual(await ctl.lines(ANN, "get", "--keys-only", "key1"), ["key1"]);
+  assert.match(await ctl.fails(ANN, "put", "key1", "x"), /permission denied/);
+  assert.match(await ctl.fails(ANN, "get", "changed"), /permission denied/);
 }
 
 async function stop(member: MemberProcess): Promise<void> {
@@ -38,31 +63,41 @@ async function stop(member: MemberProcess): Promise<void> {
   await member.ended();
 }
 
-const hashOf = async (ctl: Etcdctl): Promise<string> => (await ctl.prints("endpoint", "hashkv")).split(", ")[1] ?? "";
+const hashOf = async (ctl: Etcdctl): Promise<string> =>
+  (await ctl.prints(ROOT, "endpoint", "hashkv")).split(", ")[1] ?? "";
 
-test("a cluster of one that was shut down goes on with its keys, history, lease and ids", { skip }, async () => {
-  const cluster = await Cluster.start({ product: "etcd" });
+test("a cluster of one that was shut down goes on with its keys, history, lease, users and ids", { skip }, async () => {
+  const cluster = await Cluster.start({ product: "etcd", flags: ["--bcrypt-cost=4"] });
   const successor = succeeded(cluster.member(0));
   try {
     const ctl = new Etcdctl(cluster);
     const { lease } = await fill(cluster.endpoints);
     const hash = await hashOf(ctl);
-    const [id] = (await ctl.prints("member", "list")).split(",");
-    const { header } = JSON.parse(await ctl.prints("get", "changed", "-w=json")) as { header: { revision: number } };
+    const [id] = (await ctl.prints(ROOT, "member", "list")).split(",");
+    const { header } = JSON.parse(await ctl.prints(ROOT, "get", "changed", "-w=json")) as {
+      header: { revision: number };
+    };
+    const role = await ctl.prints(ROOT, "role", "get", "reader");
     await stop(cluster.member(0));
 
     successor.start();
     await successor.ready();
+    await assertUsersHold(ctl);
+    assert.equal(await ctl.prints(ROOT, "role", "get", "reader"), role);
     assert.equal(await hashOf(ctl), hash);
-    assert.match(await ctl.prints("member", "list"), new RegExp(`^${id}, started, m1, `));
-    assert.equal(await ctl.prints("get", "changed", `--rev=${header.revision - 3}`), "changed\n2\n");
-    assert.match(await ctl.prints("lease", "timetolive", "--keys", lease), /attached keys\(\[leased\]\)/);
-    await using client = new Client({ endpoints: [cluster.endpoints] });
+    assert.match(await ctl.prints(ROOT, "member", "list"), new RegExp(`^${id}, started, m1, `));
+    assert.equal(await ctl.prints(ROOT, "get", "changed", `--rev=${header.revision - 3}`), "changed\n2\n");
+    assert.match(await ctl.prints(ROOT, "lease", "timetolive", "--keys", lease), /attached keys\(\[leased\]\)/);
+    await using client = new Client({
+      endpoints: [cluster.endpoints],
+      credentials: { user: "ann", password: "second" },
+    });
     assert.equal((await client.put("new", "key")).header.revision, header.revision + 1);
     await stop(successor);
     successor.start();
     await successor.ready();
-    assert.equal(await ctl.prints("get", "new"), "new\nkey\n");
+    assert.equal(await ctl.prints(ROOT, "get", "new"), "new\nkey\n");
+    assert.match(await ctl.fails("get", "new"), /user name is empty/);
   } finally {
     await successor.kill();
     successor.closeLog();
@@ -106,13 +141,13 @@ test("three members that etcdctl has restored become a cluster; those of a runni
   skip,
 }, async () => {
   const directory = mkdtempSync(path.join(tmpdir(), "keelson-moved-"));
-  const old = await Cluster.start({ product: "etcd", size: 3 });
+  const old = await Cluster.start({ product: "etcd", size: 3, flags: ["--bcrypt-cost=4"] });
   const cluster = await Cluster.create({ product: "keelson", size: 3, directory: path.join(directory, "new") });
   try {
     await fill(old.member(0).clientUrl);
     const hash = await hashOf(new Etcdctl(old.member(0).clientUrl));
     const backup = path.join(directory, "backup.db");
-    await new Etcdctl(old.member(1).clientUrl).prints("snapshot", "save", backup);
+    await new Etcdctl(old.member(1).clientUrl).prints(ROOT, "snapshot", "save", backup);
     await Promise.all(old.members.map(stop));
     const refused = await runKeelson(["serve", ...old.member(0).flags]);
     assert.match(refused.stderr, /it is one of 3 members\. Take a backup of the cluster/);
@@ -130,11 +165,12 @@ test("three members that etcdctl has restored become a cluster; those of a runni
     for (const member of [first, second]) member.start();
     await Promise.all([first.ready(), second.ready()]);
     assert.equal(await hashOf(new Etcdctl(first.clientUrl)), hash);
-    await using client = new Client({ endpoints: [first.clientUrl] });
+    await using client = new Client({ endpoints: [first.clientUrl], credentials: { user: "root", password: "first" } });
     await client.put("before", "the third");
     third.start();
     await third.ready();
-    assert.equal(await new Etcdctl(third.clientUrl).prints("get", "before"), "before\nthe third\n");
+    await assertUsersHold(new Etcdctl(third.clientUrl));
+    assert.equal(await new Etcdctl(third.clientUrl).prints(ROOT, "get", "before"), "before\nthe third\n");
     assert.equal((await client.cluster.members()).length, 3);
     assert.equal((await client.getKey("key1999"))?.value.length, 500);
   } finally {
