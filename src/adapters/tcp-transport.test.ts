@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import http from "node:http";
 import net from "node:net";
@@ -8,8 +9,10 @@ import test, { type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Prng } from "../base/index.ts";
 import { NEWEST_VERSION, type PeerMessage, type StoreChunk } from "../replica/index.ts";
-import { frameOf } from "./peers/frames.ts";
-import { PREAMBLE, writeHelloAnswer } from "./peers/hello.ts";
+import { ClusterSecret } from "./peers/cluster-secret.ts";
+import { bodyOf, FrameReader, frameOf } from "./peers/frames.ts";
+import { type Opening, PREAMBLE, readChallenge, writeHello, writeHelloAnswer, writeProof } from "./peers/hello.ts";
+import { encodeMessage } from "./peers/message-codec.ts";
 import { TcpTransport, type TransportOptions } from "./tcp-transport.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
@@ -301,6 +304,88 @@ async function recordCall(t: TestContext, to: string): Promise<Buffer> {
   caller.transport.send([heartbeat("b", to, 1, 500)]);
   await until("the message was recorded", () => real.received.length === 1);
   return Buffer.concat(said);
+}
+
+test(`with a secret, only the right proof gets a message accepted (KEELSON_SEED=${seed})`, async (t) => {
+  const random = new Prng(`${seed}/proofs`);
+  const secret = new ClusterSecret(["the secret of this cluster"], { isRequired: true });
+  const a = await start(t, "a", { clusterId: 1n, secret: () => secret });
+  const proven: number[] = [];
+  let earlier: Buffer = Buffer.alloc(0);
+  for (let round = 0; round < 200; round++) {
+    const { socket, closed, parts, theirs } = await challenged(a, random);
+    const right = secret.prove({ role: "caller", parts });
+    const wrongProofs = [
+      theirs,
+      earlier,
+      new ClusterSecret(["that of another cluster"], { isRequired: true }).prove({ role: "caller", parts }),
+      secret.prove({ role: "asking", parts }),
+      secret.prove({ role: "caller", parts: parts.map((part, at) => (at === 0 ? flipped(part, random) : part)) }),
+      flipped(right, random),
+      right.subarray(0, random.integer({ from: 0, to: right.length - 1 })),
+      Buffer.concat([right, randomBytes(random, 1)]),
+    ];
+    // Mostly whole frames with right checksums, so that they reach the check of the proof.
+    const wrongFrames = [
+      ...wrongProofs.map(proofFrame),
+      flipped(proofFrame(right), random),
+      helloFrame(undefined),
+      frameOf((writer) => writeHelloAnswer(writer, { version: NEWEST_VERSION })),
+      randomBytes(random, 41),
+    ];
+    const isRight = round % 10 === 0;
+    if (isRight) proven.push(round);
+    const count = random.integer({ from: 0, to: 3 });
+    const frames = isRight ? [proofFrame(right)] : Array.from({ length: count }, () => random.pick(wrongFrames));
+    socket.end(Buffer.concat([...frames, frameOf((writer) => encodeMessage(writer, heartbeat("b", "a", round)))]));
+    await closed;
+    earlier = right;
+  }
+  assert.deepEqual(
+    a.received.map((message) => message.type === "AppendEntries" && message.round),
+    proven,
+  );
+});
+
+/** Calls member "a" as "b", up to the challenge. `parts`: what the proofs cover; `theirs`: the proof of the called member. */
+async function challenged({ url }: Member, random: Prng) {
+  const socket = net.connect(Number(new URL(url).port), LOCALHOST).on("error", () => undefined);
+  const closed = new Promise((resolve) => socket.on("close", resolve));
+  // The same few openings recur, so only the called member's random bytes make an earlier proof wrong.
+  const hello = helloFrame({
+    random: Buffer.alloc(32, random.integer({ from: 0, to: 1 })),
+    isBound: random.chance(0.5),
+  });
+  socket.write(Buffer.concat([PREAMBLE, hello]));
+  const reader = new FrameReader();
+  let body: Uint8Array | undefined;
+  while (body === undefined) [body] = reader.push((await once(socket, "data"))[0]);
+  const challenge = readChallenge(body);
+  assert.ok(challenge !== undefined);
+  return { socket, closed, parts: [bodyOf(hello), challenge.random, new Uint8Array(0)], theirs: challenge.proof };
+}
+
+function helloFrame(opening: Opening | undefined): Buffer {
+  const versions = { versionMin: 1, versionMax: NEWEST_VERSION };
+  return frameOf((writer) =>
+    writeHello(writer, { clusterId: 1n, from: "b", to: "a", lane: "urgent", ...versions, opening }),
+  );
+}
+
+function proofFrame(proof: Uint8Array): Buffer {
+  return frameOf((writer) => writeProof(writer, proof));
+}
+
+function randomBytes(random: Prng, length: number): Buffer {
+  return Buffer.from(Array.from({ length }, () => random.integer({ from: 0, to: 255 })));
+}
+
+/** A copy that differs in one bit. */
+function flipped(bytes: Uint8Array, random: Prng): Buffer {
+  const copy = Buffer.from(bytes);
+  const at = random.integer({ from: 0, to: copy.length - 1 });
+  copy[at] = (copy[at] ?? 0) ^ (1 << random.integer({ from: 0, to: 7 }));
+  return copy;
 }
 
 test("HTTP on the peer port is handed on; without a handler it is closed", async (t) => {
