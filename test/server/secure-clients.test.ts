@@ -11,6 +11,8 @@ import { freePorts } from "../etcd/cluster/ports.ts";
 import { skipWithout } from "../etcd/programs.ts";
 import { TestAuthority } from "./authority.ts";
 
+const ALICE = "spiffe://keelson.test/alice";
+
 /** The common name of the certificate that a port shows. */
 function nameAt(port: number, ca: Buffer): Promise<string> {
   return new Promise((resolve, reject) => {
@@ -22,12 +24,12 @@ function nameAt(port: number, ca: Buffer): Promise<string> {
   });
 }
 
-test("etcdctl and curl use a member with TLS, and SIGHUP gives it a new certificate", {
+test("etcdctl and curl use a member with TLS, a SAN names the user, and SIGHUP gives the member a new certificate", {
   skip: skipWithout("etcdctl", "curl"),
 }, async (t) => {
   const authority = new TestAuthority(t);
   const { certFile, keyFile } = authority.issue("member");
-  const alice = authority.issue("alice");
+  const alice = authority.issue("alice", { san: `DNS:alice.test,URI:${ALICE}` });
   const cluster = await Cluster.create({ product: "keelson" });
   t.after(() => cluster.stop());
   const member = cluster.member(0);
@@ -37,7 +39,7 @@ test("etcdctl and curl use a member with TLS, and SIGHUP gives it a new certific
   member.flags = [
     ...member.flags.map((flag, at) => (member.flags[at - 1] === "--listen-client-urls" ? `${flag},${url}` : flag)),
     ...[`--listen-metrics-urls=${metricsUrl}`, `--cert-file=${certFile}`, `--key-file=${keyFile}`],
-    `--trusted-ca-file=${authority.caFile}`,
+    ...[`--trusted-ca-file=${authority.caFile}`, "--client-cert-auth", "--client-cert-identity=uri"],
   ];
   member.start();
   await member.ready();
@@ -52,8 +54,23 @@ test("etcdctl and curl use a member with TLS, and SIGHUP gives it a new certific
   assert.match((await runProgram("curl", [...curl, `${url}/health`])).stdout, /"health":"true"/);
   const metrics = (await runProgram("curl", [...curl, `${metricsUrl}/metrics`])).stdout;
   assert.match(metrics, /keelson_certificate_expiry_timestamp_seconds\{file="[^"]+member\.pem"\} \d+/);
+  assert.match(metrics, /^keelson_tls_handshake_failures_total\{side="client"\} 0$/m);
   const stranger = await runProgram("curl", ["--silent", "--cacert", authority.caFile, `${url}/health`]);
   assert.equal(stranger.stdout, "");
+  const counted = (await runProgram("curl", [...curl, `${metricsUrl}/metrics`])).stdout;
+  assert.match(counted, /^keelson_tls_handshake_failures_total\{side="client"\} 1$/m);
+  assert.match(counted, /^keelson_tls_handshake_failures_total\{side="peer"\} 0$/m);
+
+  const asAlice = (command: string) => runProgram("etcdctl", [...etcdctl, ...command.split(" ")], options);
+  for (const name of ["root", ALICE]) {
+    await asAlice(`user add --no-password ${name}`);
+    await asAlice(`user grant-role ${name} root`);
+  }
+  assert.equal((await asAlice("auth enable")).stdout, "Authentication Enabled\n");
+  assert.equal((await asAlice("get greeting")).stdout, "greeting\nhello\n");
+  const named = authority.issue("root", { san: "URI:spiffe://keelson.test/other" });
+  const byCommonName = await asAlice(`--cert=${named.certFile} --key=${named.keyFile} get greeting`);
+  assert.match(byCommonName.stderr, /permission denied/);
 
   const next = authority.issue("next");
   copyFileSync(next.certFile, certFile);

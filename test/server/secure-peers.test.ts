@@ -89,8 +89,11 @@ async function startCluster(t: TestContext, flags: readonly string[] = []): Prom
 
 test("a running cluster moves to TLS and a secret without an outage, and a new member joins", async (t) => {
   const authority = new TestAuthority(t);
-  const { certFile, keyFile } = authority.issue("member");
+  // This certificate is for servers only, so members connect only if they call with the second one.
+  const { certFile, keyFile } = authority.issue("member", { san: "IP:127.0.0.1\nextendedKeyUsage=serverAuth" });
+  const caller = authority.issue("caller");
   const tlsFlags = [
+    ...[`--peer-client-cert-file=${caller.certFile}`, `--peer-client-key-file=${caller.keyFile}`],
     `--peer-cert-file=${certFile}`,
     `--peer-key-file=${keyFile}`,
     `--peer-trusted-ca-file=${authority.caFile}`,
