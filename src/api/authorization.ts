@@ -77,6 +77,8 @@ const FORGED: Signer = { name: "", since: 1 };
 export function authorized(method: BoundMethod, options: AuthorizationOptions): BoundMethod {
   const { member } = options;
   const need = needOf(method);
+  // Also without users, so that the first call of a new service shows that its entry is missing.
+  if (need === undefined) return { ...method, handle: () => Promise.reject(authError("permission-denied")) };
   // With users, authentication may be on already, and this member not have heard of it.
   const isOpen = (): boolean => !member.auth.isEnabled && member.auth.users.length === 0;
   switch (method.kind) {

@@ -19,7 +19,9 @@ export type Need =
 
 type Needs<Service extends DescService> = { readonly [Method in keyof Service["method"]]: Need };
 
-const TABLE: readonly (readonly [path: string, need: Need])[] = [
+type Entry = readonly [path: string, need: Need | undefined];
+
+const TABLE: readonly Entry[] = [
   ...needs(KV, { range: "user", rangeStream: "user", put: "user", deleteRange: "user", txn: "user", compact: "user" }),
   // Each watcher is checked when it is created, and its client is told why.
   ...needs(Watch, { watch: "nothing" }),
@@ -74,20 +76,14 @@ const TABLE: readonly (readonly [path: string, need: Need])[] = [
   ...needs(Health, { check: "nothing", watch: "nothing" }),
 ];
 
-const BY_PATH: ReadonlyMap<string, Need> = new Map(TABLE);
+const BY_PATH: ReadonlyMap<string, Need | undefined> = new Map(TABLE);
 
-/** What is not in the table is left to root. */
-export function needOf({ path }: Pick<BoundMethod, "path">): Need {
-  return BY_PATH.get(path) ?? "root";
+/** Undefined: the method is not in the table, and is denied to every caller. */
+export function needOf({ path }: Pick<BoundMethod, "path">): Need | undefined {
+  return BY_PATH.get(path);
 }
 
-function needs<Service extends DescService>(
-  service: Service,
-  needed: Needs<Service>,
-): (readonly [path: string, need: Need])[] {
+function needs<Service extends DescService>(service: Service, needed: Needs<Service>): Entry[] {
   const byName = new Map<string, Need>(Object.entries(needed));
-  return service.methods.map(({ name, localName }) => [
-    `/${service.typeName}/${name}`,
-    byName.get(localName) ?? "root",
-  ]);
+  return service.methods.map(({ name, localName }) => [`/${service.typeName}/${name}`, byName.get(localName)]);
 }

@@ -1,0 +1,22 @@
+// The table of permissions is closed: what it doesn't name is denied.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { create } from "@bufbuild/protobuf";
+import { authorized } from "../../src/api/authorization.ts";
+import { Health } from "../../src/api/proto/index.ts";
+import { bind } from "../../src/api/service.ts";
+import { MemoryMember } from "./memory-member.ts";
+
+test("a method that is not in the table is denied, even while authentication is off", async () => {
+  const [listed] = bind(Health, { check: () => ({}), watch: () => Promise.resolve() });
+  assert.ok(listed !== undefined);
+  const member = new MemoryMember();
+  const callAt = async (path: string): Promise<unknown> => {
+    const method = authorized({ ...listed, path }, { member });
+    assert.ok(method.kind === "unary");
+    const call = { requestBytes: 0, metadata: () => undefined, onCancel: () => undefined };
+    return await method.handle(create(method.input), call);
+  };
+  assert.deepEqual(await callAt(listed.path), {});
+  await assert.rejects(callAt("/etcdserverpb.KV/Unlisted"), { code: "permission-denied" });
+});
