@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { type Command, type Compare, checkTxn, type RangeRequest, type TxnRequest } from "../../src/mvcc/index.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
-const KEYS = ["a", "a\0", "aa", "ab", "b", "b\xff", "c", "\xff", "long".repeat(30)].map(bytes);
+export const KEYS = ["a", "a\0", "aa", "ab", "b", "b\xff", "c", "\xff", "long".repeat(30)].map(bytes);
 const ENDS = [...KEYS, "\0", "", "ac", "d"].map((end) => (typeof end === "string" ? bytes(end) : end));
 
 const key = fc.constantFrom(...KEYS);
@@ -91,7 +91,7 @@ const { txn } = fc.letrec<{ txn: TxnRequest; op: TxnRequest["success"][number] }
 }));
 
 /** A transaction that passes the checks of the edge, as all do that reach the store. */
-const txnRequest = txn.filter((request) => checkTxn(request) === undefined);
+export const txnRequest = txn.filter((request) => checkTxn(request) === undefined);
 
 const leaseId = fc.constantFrom(1n, 2n, 3n, 0x7fffffffffffffffn);
 
