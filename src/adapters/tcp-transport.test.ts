@@ -337,6 +337,8 @@ test(`with a secret, only the right proof gets a message accepted (KEELSON_SEED=
     if (isRight) proven.push(round);
     const count = random.integer({ from: 0, to: 3 });
     const frames = isRight ? [proofFrame(right)] : Array.from({ length: count }, () => random.pick(wrongFrames));
+    // There is one attempt: the right proof comes too late after a wrong one.
+    if (round % 10 === 5) frames.splice(0, frames.length, proofFrame(theirs), proofFrame(right));
     socket.end(Buffer.concat([...frames, frameOf((writer) => encodeMessage(writer, heartbeat("b", "a", round)))]));
     await closed;
     earlier = right;

@@ -123,7 +123,8 @@ class IncomingConnection {
       if (this.#hello !== undefined) this.#receiveFrame(body, this.#hello);
       else if (this.#candidate !== undefined) this.#receiveProof(body, this.#candidate);
       else this.#receiveHello(body);
-      if (this.#socket.destroyed) return;
+      // Closed, or refused: a caller has one attempt.
+      if (this.#socket.destroyed || this.#socket.writableEnded) return;
     }
     this.#options.budget.hold(this.#socket, this.#reader.unfinishedBytes);
     if (this.#reader.wrong !== undefined) this.#hangUp(this.#reader.wrong);
