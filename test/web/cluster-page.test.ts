@@ -1,6 +1,8 @@
 // The cluster page on a real cluster of three: a member that is killed, a write and its history, users, and a page that only reads.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, test } from "node:test";
@@ -13,6 +15,7 @@ import { keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 import { DevCluster, startMember, startServe } from "./dev-cluster.ts";
 
 const directory = mkdtempSync(path.join(tmpdir(), "keelson-page-"));
+const keelson = path.join(import.meta.dirname, "../../bin/keelson");
 let browser: Browser;
 let cluster: DevCluster;
 let errors: string[] = [];
@@ -107,6 +110,75 @@ test("keys and values are text, never markup; other bytes are shown as such", { 
   await page.getByText("89 50 4e 47").waitFor();
   assert.deepEqual(errors, []);
   await page.close();
+});
+
+test("a watch shows the changes below its prefix, newest first, and no others", { skip }, async () => {
+  await using client = new Client({ endpoints: cluster.endpoints });
+  const page = await openPage();
+  await page.getByRole("searchbox").fill("jobs/");
+  await page.getByRole("button", { name: "Watch jobs/" }).click();
+  const events = page.locator(".events li");
+  // Only an event proves that the member has created the watch.
+  while ((await events.count()) === 0) await client.put("jobs/first", "ready");
+  await client.put("jobs/mail", "queued");
+  await client.put("jobs0", "just outside");
+  await client.delete("jobs/mail");
+  await events.filter({ hasText: "deleted" }).waitFor();
+  const [newest = "", previous = ""] = await events.allTextContents();
+  assert.match(newest, /^jobs\/mail[\d,]+deleted$/);
+  assert.match(previous, /^jobs\/mail[\d,]+queued$/);
+  await keepPicture(page, "cluster-watch");
+  await page.getByRole("button", { name: "Stop" }).click();
+  await events.first().waitFor({ state: "detached" });
+  assert.deepEqual(errors, []);
+  await page.close();
+});
+
+test("the backup is a snapshot that has the keys and can be restored", { skip }, async () => {
+  await using client = new Client({ endpoints: cluster.endpoints });
+  await client.put("precious", "must be in the backup");
+  const page = await openPage();
+  await page.getByRole("button", { name: "precious" }).waitFor();
+  await page.getByRole("button", { name: "Back up" }).click();
+  const [download] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("button", { name: "Download" }).click(),
+  ]);
+  assert.match(download.suggestedFilename(), /^m1-\d+\.db$/);
+  const file = await download.path();
+  assert.ok(readFileSync(file).includes("must be in the backup"));
+  // A restore checks the hash at the end of the file.
+  const words = ["snapshot", "restore", file, `--data-dir=${path.join(directory, "restored")}`];
+  assert.deepEqual(await once(spawn(keelson, words, { stdio: ["ignore", "ignore", "inherit"] }), "exit"), [0, null]);
+  assert.deepEqual(errors, []);
+  await page.close();
+});
+
+test("a lock shows its holder and its waiter, and a lease its time left", { skip }, async () => {
+  await using client = new Client({ endpoints: cluster.endpoints });
+  const lease = await client.grantLease(500);
+  await client.put("session", "open", { lease: lease.id });
+  // The times to live distinguish the holder from the waiter.
+  const held = await client.lock("nightly", { ttlSeconds: 3 * 3600 });
+  const waiting = client.lock("nightly", { ttlSeconds: 24 * 3600 });
+  const page = await openPage();
+  const lock = page.locator(".contests li").filter({ hasText: "nightly" });
+  await lock.getByText("1 waiting").waitFor();
+  assert.equal(await lock.locator(".who").textContent(), (await client.lockHolder("nightly"))?.holder);
+  await lock.getByText(/^1\d\d min left$/).waitFor();
+  const time = page
+    .locator(".leases li")
+    .filter({ hasText: "session" })
+    .getByText(/^\d+ s$/);
+  const seconds = Number.parseInt((await time.textContent()) ?? "", 10);
+  // A new leader extends leases by its election timeout.
+  assert.ok(seconds > 0 && seconds < 510, `${seconds} s`);
+  await time.filter({ hasNotText: `${seconds} s` }).waitFor();
+  await keepPicture(page, "cluster-leases");
+  await page.close();
+  await held.release();
+  await (await waiting).release();
+  await client.revokeLease(lease.id);
 });
 
 test("from a follower's page: add a member, give it a vote, remove it, hand leadership over", { skip }, async (t) => {

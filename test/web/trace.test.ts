@@ -11,6 +11,8 @@ import type { Browser, Page } from "playwright-core";
 import { type ServedSite, serveSite } from "../../src/cli/site/index.ts";
 import { TraceFile } from "../../src/course/log/index.ts";
 import { simulateSeed } from "../../src/simulator/index.ts";
+import { TRACE_FORMAT, TRACE_VERSION } from "../../src/trace/index.ts";
+import { REPLICAS, Run } from "../course/explain/events.ts";
 import { keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 
 const directory = mkdtempSync(path.join(tmpdir(), "keelson-trace-page-"));
@@ -48,6 +50,17 @@ async function open(files: readonly string[], fragment?: string): Promise<{ page
   await page.goto(site.url);
   return { page, errors };
 }
+
+/** Writes a run as the course runner does, and returns the file. */
+function courseTrace(name: string, { events }: Run): string {
+  const file = path.join(directory, name);
+  const format = { format: TRACE_FORMAT, version: TRACE_VERSION, producer: "keelson 0.1.0" };
+  const run = { type: "run", at: 0, ...format, name: "advanced-4", seed: "6", replicas: REPLICAS, clients: ["0015"] };
+  writeFileSync(file, [run, ...events].map((event) => `${JSON.stringify(event)}\n`).join(""));
+  return file;
+}
+
+const elected = (): Run => new Run().elect(1, "0000", ["0001", "0002"], { term: 1 });
 
 const title = (page: Page, text: string | RegExp) => page.getByRole("heading", { level: 1, name: text }).waitFor();
 const cursor = (page: Page) => page.getByRole("slider").getAttribute("aria-valuenow");
@@ -145,6 +158,46 @@ test("a broken rule opens at its cause, and several runs are listed with their v
   await keepPicture(page, "trace-broken");
   await page.getByRole("button", { name: "7 passed" }).click();
   await title(page, /^No rule broken/);
+  assert.deepEqual(errors, []);
+});
+
+test("two runs are compared at their first difference, also if one ends early", { skip }, async () => {
+  const { page, errors } = await open([
+    courseTrace("one.jsonl", elected().elect(2, "0001", ["0002", "0003"], { term: 2 })),
+    courseTrace("other.jsonl", elected().elect(3, "0004", ["0002", "0003"], { term: 2 })),
+    courseTrace("short.jsonl", elected()),
+  ]);
+  const shared = elected().events.length + 1;
+  await page.getByRole("combobox", { name: "Compare with" }).selectOption("1");
+  await title(page, "The runs part at 2.000 s");
+  await page.getByText(`Up to there, their ${shared} events are the same.`).waitFor();
+  const eventOf = (name: string) =>
+    page
+      .getByRole("region", { name })
+      .getByText(/^Event \d+:/)
+      .textContent();
+  assert.match((await eventOf("one.jsonl")) ?? "", new RegExp(`^Event ${shared + 1}: 0001 `));
+  assert.match((await eventOf("other.jsonl")) ?? "", new RegExp(`^Event ${shared + 1}: 0004 `));
+  await keepPicture(page, "trace-comparison");
+  await page.getByRole("button", { name: "Back to one run" }).click();
+  await page.getByRole("combobox", { name: "Compare with" }).selectOption("2");
+  await title(page, "One run ends at 1.002 s, and the other continues");
+  assert.match((await eventOf("one.jsonl")) ?? "", new RegExp(`^Event ${shared}: `));
+  assert.deepEqual(errors, []);
+});
+
+test("a student's failing run opens at its cause, and says what to change", { skip }, async () => {
+  const run = elected().event({ type: "partition", at: 2, groups: [REPLICAS.slice(0, 2), REPLICAS.slice(2)] });
+  run.ask(3, "put", { to: "0000", value: "v" })(3.001);
+  run.elect(4, "0002", ["0003", "0004"], { term: 2 }).event({ type: "heal", at: 5 });
+  run.ask(6, "get", { to: "0002" })(6.002, { returns: "", isWrong: true });
+  const { page, errors } = await open([courseTrace("student.jsonl", run)]);
+  await title(page, "Your replica confirmed a write, then lost it");
+  await page.getByText("Answer a put once it is committed.").waitFor();
+  await page.getByText("fits nowhere: v was written before").waitFor();
+  await keepPicture(page, "trace-student");
+  await page.locator(".causes [data-broken]").getByText("0000 got the put and answered ok after 1 ms").click();
+  await page.getByRole("heading", { name: "What changed at 3.001 s" }).waitFor();
   assert.deepEqual(errors, []);
 });
 

@@ -27,10 +27,14 @@ export function Comparison({ sources: [one, other], palette, onClose }: Comparis
   const isReady = [first, second].every((reading) => reading !== undefined && reading.progress.state !== "reading");
   const runs = isReady && first !== undefined && second !== undefined ? [first.recording, second.recording] : [];
   const [left, right] = runs;
-  const event = useMemo(
+  const difference = useMemo(
     () => (left === undefined || right === undefined ? undefined : firstDifference(left, right)),
     [left, right],
   );
+  // A run that is the beginning of the other is shown at its last event.
+  const counts = runs.map(({ eventCount }) => eventCount);
+  const endsEarly = difference === undefined && counts[0] !== counts[1] && !counts.includes(0);
+  const event = endsEarly ? Math.min(...counts) : difference;
   const whole = { from: 0, to: Math.max(1, ...runs.map(({ endMs }) => endMs)) };
   useEffect(() => {
     if (left !== undefined && event !== undefined) {
@@ -47,10 +51,14 @@ export function Comparison({ sources: [one, other], palette, onClose }: Comparis
               ? "Reading both runs"
               : at === undefined
                 ? "The runs don't differ"
-                : `The runs part at ${(at / 1000).toFixed(3)} s`}
+                : endsEarly
+                  ? `One run ends at ${(at / 1000).toFixed(3)} s, and the other continues`
+                  : `The runs part at ${(at / 1000).toFixed(3)} s`}
           </h1>
           {event !== undefined && (
-            <p class="second">Up to there, their {(event - 1).toLocaleString("en")} events are the same.</p>
+            <p class="second">
+              Up to there, their {(endsEarly ? event : event - 1).toLocaleString("en")} events are the same.
+            </p>
           )}
         </div>
         <div class="verdict">

@@ -29,6 +29,7 @@ export function Page(): JSX.Element {
     history.replaceState(null, "", location.pathname);
     setProblem(undefined);
     setChosen(0);
+    setCompared(undefined);
     setSources(opened);
   }, []);
 
