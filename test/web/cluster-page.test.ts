@@ -181,51 +181,117 @@ test("a lock shows its holder and its waiter, and a lease its time left", { skip
   await client.revokeLease(lease.id);
 });
 
+/** Refusals that mean that an earlier call took effect, although it timed out. */
+const ALREADY_APPLIED = /Peer URLs already exists|can only promote a learner member"|member not found/;
+const RETRY_MS_MAX = 120_000;
+
+/**
+ * Presses a button of the open dialog until the change is applied: the cluster refuses changes for some seconds after an election, and
+ * votes for members that lag. Returns false if the page has not seen a successful answer.
+ */
+async function pressUntilApplied(page: Page, button: string): Promise<boolean> {
+  const dialog = page.getByRole("dialog");
+  // The dialog of a removed member closes without an answer, too.
+  const closed = dialog.waitFor({ state: "detached", timeout: 0 }).catch(() => undefined);
+  for (const deadline = Date.now() + RETRY_MS_MAX; ; ) {
+    const answered = Promise.all([
+      page.waitForResponse(/\/v3\/(cluster|maintenance)\//),
+      dialog.getByRole("button", { name: button, exact: true }).click(),
+    ]);
+    const [response] = (await Promise.race([answered, closed])) ?? [];
+    if (response === undefined) return false;
+    if (response.ok()) return true;
+    const refusal = await response.text();
+    if (ALREADY_APPLIED.test(refusal)) return false;
+    assert.ok(Date.now() < deadline, `${button}: ${refusal}`);
+  }
+}
+
+async function closeDialog(page: Page): Promise<void> {
+  await page.keyboard.press("Escape");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+}
+
+async function changeMember(
+  page: Page,
+  member: string,
+  { option, button }: { option: RegExp; button: string },
+): Promise<void> {
+  await page.locator(".members tbody").getByRole("button", { name: member }).click();
+  await page.getByRole("radio", { name: option }).check();
+  if (await pressUntilApplied(page, button)) await page.getByRole("dialog").waitFor({ state: "detached" });
+  else await closeDialog(page);
+}
+
+/** Returns the command that starts the new member. The page shows it only after a successful answer. */
+async function addMember(page: Page, peerUrl: string): Promise<string> {
+  for (;;) {
+    await page.getByRole("button", { name: "Add a member" }).click();
+    await page.getByRole("textbox", { name: /peer URL/ }).fill(peerUrl);
+    if (await pressUntilApplied(page, "Add"))
+      return (await page.getByRole("dialog").locator("pre").textContent()) ?? "";
+    await closeDialog(page);
+    await changeMember(page, "new member", { option: /Remove it/, button: "Remove the new member" });
+  }
+}
+
+/** Waits until the page shows a leader of this term or a later one. */
+async function leaderSince(page: Page, term: number): Promise<{ readonly name: string; readonly term: number }> {
+  const earlier = Array.from({ length: term }, (_, number) => number).join("|");
+  const label = new RegExp(`(m\\d)\\s*leads term (?!(?:${earlier})$)(\\d+)$`);
+  const text = await page.locator(".members tbody th").filter({ hasText: label }).first().textContent();
+  const [, name = "", shownTerm] = label.exec(text ?? "") ?? [];
+  return { name, term: Number(shownTerm) };
+}
+
+/** Until the page shows that the member leads. An election can make it the leader first, or depose it before the page sees it. */
+async function handOver(page: Page, name: string): Promise<void> {
+  const member = page.locator(".members tbody").getByRole("button", { name });
+  const option = page.getByRole("radio", { name: /Hand leadership over/ });
+  for (let leader = await leaderSince(page, 0); leader.name !== name; ) {
+    await member.click();
+    await page.getByRole("dialog").waitFor();
+    await option
+      .or(member.filter({ hasText: "leads" }))
+      .first()
+      .waitFor();
+    // In one step: the option disappears when the member wins an election.
+    const isChosen = await option.evaluateAll((radios) => radios.map((radio) => radio.click()).length > 0);
+    if (isChosen) {
+      await pressUntilApplied(page, `Let ${name} lead`);
+      await page.getByRole("dialog").waitFor({ state: "detached" });
+    } else await closeDialog(page);
+    leader = await leaderSince(page, leader.term + Number(isChosen));
+  }
+}
+
 test("from a follower's page: add a member, give it a vote, remove it, hand leadership over", { skip }, async (t) => {
   const page = await openPage();
-  const members = page.locator(".members tbody tr");
-  await members.filter({ hasText: "leads" }).waitFor();
-  const follower = (await members.allInnerTexts()).findIndex((text) => !text.includes("leads"));
+  const follower = (await leaderSince(page, 0)).name === "m1" ? 1 : 0;
   await page.goto(`${cluster.endpoints[follower]}/ui/`);
-  /** Until the cluster agrees: it refuses changes for some seconds after an election, and votes for members that lag. */
-  const press = async (button: string): Promise<void> => {
-    for (let isDone = false; !isDone; ) {
-      const [response] = await Promise.all([
-        page.waitForResponse(/\/v3\/(cluster|maintenance)\//),
-        page.getByRole("dialog").getByRole("button", { name: button, exact: true }).click(),
-      ]);
-      isDone = response.ok();
-    }
-  };
-  const change = async (member: string, option: RegExp, button: string): Promise<void> => {
-    await members.getByRole("button", { name: member }).click();
-    await page.getByRole("radio", { name: option }).check();
-    await press(button);
-    await page.getByRole("dialog").waitFor({ state: "detached" });
-  };
+  // The promotion takes effect but times out, as it can on a busy machine.
+  await page.route("**/v3/cluster/member/promote", async (route) => {
+    const response = await route.fetch({ timeout: 0 });
+    const timedOut = { status: 503, json: { code: 14, message: "etcdserver: request timed out" } };
+    await route.fulfill(response.ok() ? timedOut : { response });
+  });
   const [port = 0] = await freePortPairs(1);
-  await page.getByRole("button", { name: "Add a member" }).click();
-  await page.getByRole("textbox", { name: /peer URL/ }).fill(`http://127.0.0.1:${port + 1}`);
-  await press("Add");
-  const command = await page.getByRole("dialog").locator("pre").textContent();
-  const words = (command ?? "").replaceAll("NAME", "m4").split(/[\s\\]+/);
+  const command = await addMember(page, `http://127.0.0.1:${port + 1}`);
+  const words = command.replaceAll("NAME", "m4").split(/[\s\\]+/);
   await page.getByRole("button", { name: "Close" }).click();
   await page.getByText("It was added, and has not started yet.").waitFor();
   const member = await startServe([...words.slice(2), `--data-dir=${path.join(directory, "m4")}`]);
   t.after(() => member.child.kill("SIGKILL"));
-  await members.filter({ hasText: "m4" }).filter({ hasText: "learner" }).waitFor();
-  await change("m4", /Give it a vote/, "Give m4 a vote");
+  await page.locator(".members tbody tr").filter({ hasText: "m4" }).filter({ hasText: "learner" }).waitFor();
+  await changeMember(page, "m4", { option: /Give it a vote/, button: "Give m4 a vote" });
   await page.getByRole("heading", { name: /^All 4 members are up/ }).waitFor();
   await keepPicture(page, "cluster-four");
-  await change("m4", /Remove it/, "Remove m4");
+  await changeMember(page, "m4", { option: /Remove it/, button: "Remove m4" });
   await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
   await member.ended;
 
   // Last: an election would make the other changes wait.
-  for (const place of [follower, (follower + 1) % 3]) {
-    await change(`m${place + 1}`, /Hand leadership over/, `Let m${place + 1} lead`);
-    await members.nth(place).filter({ hasText: "leads" }).waitFor();
-  }
+  for (const place of [follower, follower + 1]) await handOver(page, `m${place + 1}`);
   await page.close();
 });
 
