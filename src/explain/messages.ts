@@ -25,9 +25,15 @@ export class Messages {
   readonly isQuiet = new Column(Uint8Array);
   readonly #heartbeats = new Heartbeats();
   readonly #rows = new Map<number, number>();
+  #quietCount = 0;
 
   get count(): number {
     return this.sent.length;
+  }
+
+  /** How many rows are heartbeats or answers to them. */
+  get quietCount(): number {
+    return this.#quietCount;
   }
 
   /** The row of the message with this id; of a duplicated one, that of its first copy. */
@@ -63,6 +69,7 @@ export class Messages {
     this.from.push(row.from);
     this.to.push(row.to);
     this.isQuiet.push(row.isQuiet);
+    this.#quietCount += row.isQuiet;
     this.ended.push(0);
     this.endedAt.push(Number.POSITIVE_INFINITY);
     this.fate.push(FATE.underway);

@@ -161,6 +161,30 @@ test("a broken rule opens at its cause, and several runs are listed with their v
   assert.deepEqual(errors, []);
 });
 
+test("hidden heartbeats and operations that don't fit are counted", { skip }, async () => {
+  const run = elected();
+  for (let beat = 1; beat <= 3; beat++) run.peer(1 + beat / 10, "0000", "0001", { more: { entries: [] } });
+  const answers = Array.from({ length: 18 }, () => run.ask(2, "get", { to: "0000" }));
+  for (const answer of answers) answer(3);
+  const { page, errors } = await open([courseTrace("crowded.jsonl", run)]);
+  await page.getByText(/^\d+ heartbeats hidden$/).waitFor();
+  // The words that were painted on the timeline since it was last cleared.
+  await page.evaluate(`{
+    const context = document.querySelector(".timeline canvas").getContext("2d");
+    const { fillRect, fillText } = context;
+    window.words = [];
+    window.painted = new Promise((resolve) => { window.counted = resolve; });
+    context.fillRect = (x, y, ...rest) => { if (x === 0 && y === 0) words = []; fillRect.call(context, x, y, ...rest); };
+    context.fillText = (text, ...rest) => { words.push(text); fillText.call(context, text, ...rest); if (/ more$/.test(text)) counted(); };
+  }`);
+  await page.setViewportSize({ width: 1280, height: 720 });
+  const words = await page.evaluate<string[]>("painted.then(() => words)");
+  const rows = words.filter((text) => text === " get ").length;
+  assert.ok(rows > 0 && words.includes(`${18 - rows} more`), words.join());
+  await keepPicture(page, "trace-crowded");
+  assert.deepEqual(errors, []);
+});
+
 test("two runs are compared at their first difference, also if one ends early", { skip }, async () => {
   const { page, errors } = await open([
     courseTrace("one.jsonl", elected().elect(2, "0001", ["0002", "0003"], { term: 2 })),

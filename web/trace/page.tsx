@@ -161,13 +161,15 @@ function OpenRun({
   );
 }
 
-/** "seed 7", "5 members", "27.1 s", "12,037 messages". */
+/** "seed 7", "5 members", "27.1 s", "12,037 messages", "3,412 heartbeats hidden". */
 function factsOf({ run, replicas, endMs, messages }: Recording, { name }: Source): readonly string[] {
   const title = run === undefined || run.name === "simulate" || run.name === "" ? [] : [run.name];
+  const quiet = messages.quietCount;
   return [
     ...(run === undefined ? [name] : run.seed === "" ? title : [...title, `seed ${run.seed}`]),
     `${replicas.length} members`,
     `${(endMs / 1000).toFixed(1)} s`,
     `${messages.count.toLocaleString("en")} messages`,
+    ...(quiet === 0 ? [] : [`${quiet.toLocaleString("en")} ${quiet === 1 ? "heartbeat" : "heartbeats"} hidden`]),
   ];
 }

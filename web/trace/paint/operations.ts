@@ -8,6 +8,7 @@ import type { OperationIndex } from "../operation-index.ts";
 
 /** In px, as all sizes here; `unit` is 1.25 when the user has enlarged the type. */
 export const ROW_HEIGHT = 26;
+const MORE_HEIGHT = 20;
 const COLUMN = 2;
 
 /** Of a key or value; and where there is little room. */
@@ -68,15 +69,38 @@ export function rowY({ top, unit }: { readonly top: number; readonly unit: numbe
   return top + (row * ROW_HEIGHT + 25) * unit;
 }
 
+/** The operations whose rows fit. If some don't, the last line is left free for their number. */
+export function operationsThatFit(
+  operations: readonly Operation[],
+  { rows, height, unit }: Pick<OperationsPicture, "rows" | "height" | "unit">,
+): readonly Operation[] {
+  const above = (bottom: number): readonly Operation[] =>
+    operations.filter(({ invoked }) => rowY({ top: 0, unit }, rows.get(invoked.operation) ?? 0) <= bottom);
+  return above(height).length === operations.length ? operations : above(height - MORE_HEIGHT * unit);
+}
+
+/** "4 more", below the last row. */
+export function paintMore(
+  context: CanvasRenderingContext2D,
+  palette: Palette,
+  count: number,
+  { scale, unit, top, height }: Pick<OperationsPicture, "scale" | "unit" | "top" | "height">,
+): void {
+  context.font = font({ size: 12 * unit, weight: 650 });
+  context.textAlign = "left";
+  context.textBaseline = "middle";
+  context.fillStyle = palette.ink2;
+  context.fillText(`${count} more`, scale.left + 6, top + height - (MORE_HEIGHT / 2 - 1) * unit);
+}
+
 export function paintOperations(
   context: CanvasRenderingContext2D,
   palette: Palette,
   visible: readonly Operation[],
-  { scale, unit, top, height, rows, selected, broken }: OperationsPicture,
+  { scale, unit, top, rows, selected, broken }: OperationsPicture,
 ): void {
   for (const { invoked, returned } of visible) {
     const y = rowY({ top, unit }, rows.get(invoked.operation) ?? 0);
-    if (y > top + height) continue;
     const isBroken = broken.has(invoked.operation);
     const isKnown = returned !== undefined && returned.outcome !== "unknown";
     const [from, to] = [xAt(scale, invoked.at), xAt(scale, returned?.at ?? scale.to)];

@@ -9,7 +9,16 @@ import type { MessageIndex } from "../message-index.ts";
 import type { OperationIndex } from "../operation-index.ts";
 import { type ArrowsPicture, type Highlight, paintArrows, wayOf } from "./arrows.ts";
 import type { Detail } from "./detail.ts";
-import { OperationRows, paintAnswerTimes, paintOperations, ROW_HEIGHT, roomFor, rowY } from "./operations.ts";
+import {
+  OperationRows,
+  operationsThatFit,
+  paintAnswerTimes,
+  paintMore,
+  paintOperations,
+  ROW_HEIGHT,
+  roomFor,
+  rowY,
+} from "./operations.ts";
 import { paintVolume } from "./volume.ts";
 
 /** Heights, in px; they add up to the canvas. */
@@ -154,9 +163,13 @@ function paintPanel(
   const arrows = { recording, layout, rows, highlights, isDense: level !== "arrows", clientY };
   if (level === "volume") paintVolume(context, palette, { times: index.timesOf(found), layout });
   const area = { scale, unit, top: lanesEnd, height: heights.clients };
+  const shown = operationsThatFit(operations, { ...area, rows: operationRows });
+  // A comparison has no room for clients at all.
+  if (shown.length < operations.length && heights.clients > 0)
+    paintMore(context, palette, operations.length - shown.length, area);
   if (areRows) {
     const { selectedOperation: selected, brokenOperations: broken } = picture;
-    paintOperations(context, palette, operations, { ...area, rows: operationRows, selected, broken });
+    paintOperations(context, palette, shown, { ...area, rows: operationRows, selected, broken });
   } else paintAnswerTimes(context, palette, operationIndex, area);
   paintArrows(context, palette, arrows);
   paintViolations(context, palette, { recording, scale, to: bottom, from: heights.axis });
@@ -166,7 +179,7 @@ function paintPanel(
     const cursor = { scale, ms: cursorMs, from, to: bottom, size: 12 * unit };
     paintCursor(context, palette, { ...cursor, ...(label !== undefined && { label }) });
   }
-  return { scale, rows, operations, operationRows, arrows };
+  return { scale, rows, operations: shown, operationRows, arrows };
 }
 
 function paintHeading(
