@@ -161,10 +161,20 @@ test("a saved scenario replays to the same hash, and opens with the visitor's ac
   await other.context().close();
 });
 
-test("a link of another version says so, also on a phone, and runs all the same", { skip }, async () => {
+test("a link of another version says so, also on a phone, and runs only if the visitor agrees", { skip }, async () => {
   const page = await visit("#seed=1&at=1000&v=0.0.7", { viewport: { width: 390, height: 844 } });
-  await page.getByText(/made by Keelson 0\.0\.7/).waitFor();
+  await page
+    .getByRole("dialog")
+    .getByText(/made by Keelson 0\.0\.7/)
+    .waitFor();
+  await titleOf(page, /The run has not started/);
+  await keepPicture(page, "playground-other-version");
+  await page.keyboard.press("Enter");
   await titleOf(page, /a3 leads/);
+  await page.waitForFunction("!location.hash.endsWith('v=0.0.7')");
+  await page.evaluate("location.hash = '#seed=7&at=100&v=0.0.8'");
+  await page.getByRole("button", { name: "Start a new run" }).click();
+  await page.waitForFunction("location.hash.startsWith('#seed=1&writer=1')");
   await page.context().close();
 });
 

@@ -22,6 +22,7 @@ import { Stage } from "./stage.tsx";
 import { Strip } from "./strip.tsx";
 import type { Selection } from "./suggestions.ts";
 import type { RunFiles } from "./this-run.tsx";
+import { VersionDialog, type VersionQuestion } from "./version-dialog.tsx";
 import type { News, Order } from "./worker.ts";
 import { script } from "./worker.ts?script";
 
@@ -39,7 +40,7 @@ export function App(): JSX.Element {
   const closePanel = () => setPanel(undefined);
   const [selection, select] = useState<Selection>();
   const [showsKeys, setShowsKeys] = useState(false);
-  const link = useLink(playground, files, (named) => {
+  const { link, question } = useLink(playground, files, (named) => {
     setLesson(named);
     setPanel("lessons");
   });
@@ -61,6 +62,7 @@ export function App(): JSX.Element {
   const told = broken ?? said;
   const isUntouched = panel === undefined && plan.acts.length === 0 && plan.opened === undefined;
   const detail = told?.detail ?? (isUntouched ? INTRODUCTION : undefined);
+  const beforeRun = question === undefined ? `Simulating ${plan.size} members` : "The run has not started";
   useKeys((event) => {
     return press(event, { playground, members, selection, select, toggleHelp: () => setShowsKeys((shows) => !shows) });
   });
@@ -100,7 +102,7 @@ export function App(): JSX.Element {
           <div>
             {broken !== undefined && <p class="badge">✕ {broken.badge}</p>}
             <h1 aria-live={playground.isPlaying ? "off" : "polite"}>
-              {told === undefined ? `Simulating ${plan.size} members` : <Words phrase={told.title} />}
+              {told === undefined ? beforeRun : <Words phrase={told.title} />}
             </h1>
             <p class="second" data-is-notice={notice !== undefined || undefined}>
               {notice ?? (detail === undefined ? "" : <Words phrase={detail} />)}
@@ -134,6 +136,7 @@ export function App(): JSX.Element {
           <Strip {...{ playground, members }} />
         </footer>
       </main>
+      {question !== undefined && <VersionDialog {...question} />}
       {showsKeys && <KeysDialog keys={KEYS} onClose={() => setShowsKeys(false)} />}
     </>
   );
@@ -229,12 +232,24 @@ function usePlayground(): {
 }
 
 /** The address holds the run and the moment; whoever changes it gets what it says. */
-function useLink(playground: Playground, files: RunFiles, teach: (lesson: Lesson) => void): string {
+function useLink(
+  playground: Playground,
+  files: RunFiles,
+  teach: (lesson: Lesson) => void,
+): { readonly link: string; readonly question: VersionQuestion | undefined } {
   const [link, setLink] = useState("#");
+  const [question, setQuestion] = useState<VersionQuestion>();
   /** The address that the page has opened or written last. Any other one is the visitor's, and is about to be opened. */
   const own = useRef<string>(undefined);
   useEffect(() => {
-    const show = async (hash: string) => {
+    /** The address stays as it is until the answer. Never resolves if the visitor enters another address first. */
+    const ask = async (version: string): Promise<boolean> => {
+      playground.isPlaying = false;
+      const shouldRun = await new Promise<boolean>((answer) => setQuestion({ version, answer }));
+      setQuestion(undefined);
+      return shouldRun;
+    };
+    const show = async (hash: string): Promise<void> => {
       // `keelson playground FILE` serves the file beside the page.
       const file = new URLSearchParams(location.search).get("file");
       if (file !== null && hash === "") {
@@ -249,15 +264,14 @@ function useLink(playground: Playground, files: RunFiles, teach: (lesson: Lesson
         return;
       }
       const { plan, at, version, misread } = await readLink(hash);
+      if (version !== undefined && version !== KEELSON_VERSION && !(await ask(version))) return show("");
       playground.open(plan, at);
       if (misread.length > 0) playground.notice = `This link has parts that mean nothing here: ${misread.join(", ")}`;
-      else if (version !== undefined && version !== KEELSON_VERSION) {
-        playground.notice = `This link was made by Keelson ${version}. This is ${KEELSON_VERSION}, and may show another run.`;
-      }
       playground.isPlaying = hash === "";
     };
     const open = async () => {
       const { hash } = location;
+      setQuestion(undefined);
       if (hash === own.current) return;
       await show(hash).finally(() => {
         own.current = hash;
@@ -281,7 +295,7 @@ function useLink(playground: Playground, files: RunFiles, teach: (lesson: Lesson
     }, LINK_EVERY_MS);
     return () => clearInterval(timer);
   }, []);
-  return link;
+  return { link, question };
 }
 
 /** Lets virtual time pass while the page plays. */
