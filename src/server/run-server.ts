@@ -1,6 +1,7 @@
 // Runs a member until a signal or a fatal error ends it.
 import type { ServerConfig } from "./config/server-config.ts";
 import { isDiskFull } from "./disk-full.ts";
+import { limitHeapGrowth } from "./heap-growth.ts";
 import { writeLastLinesAtExit } from "./last-lines.ts";
 import { type Logger, openLog } from "./log.ts";
 import { type ServerNews, startMember } from "./member-server.ts";
@@ -60,6 +61,7 @@ async function run(
     log.info("stopped during startup"); // as safe as a crash at this point: the next start repairs or repeats what was begun
     return 0;
   }
+  limitHeapGrowth();
   const end = await Promise.race([told, server.ended]);
   if (end !== "stop") return end === "removed" ? 0 : 1;
   await server.stop();
