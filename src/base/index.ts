@@ -9,4 +9,5 @@ export { Prng } from "./prng.ts";
 export { MessageReader, MessageWriter } from "./protobuf.ts";
 export { Slab, unshared } from "./slab.ts";
 export { isSystemError } from "./system-error.ts";
+export { TransientMap } from "./transient-map.ts";
 export { decodeText, encodeText } from "./utf8.ts";

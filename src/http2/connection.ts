@@ -1,6 +1,6 @@
 // What both sides of an HTTP/2 connection do with their streams (RFC 9113), as a function of bytes: no socket, no clock. receiver.ts reads the
 // peer's frames, sender.ts makes ours.
-import { unreachable } from "../base/index.ts";
+import { TransientMap, unreachable } from "../base/index.ts";
 import { ConnectionError, DEFAULT_WINDOW_BYTES, ERROR, FRAME, SETTING, type Settings } from "./frames.ts";
 import type { Headers } from "./header-reader.ts";
 import { HeaderBlockError } from "./hpack/decoder.ts";
@@ -26,7 +26,7 @@ const NO_BYTES = new Uint8Array(0);
 /** The shell passes on what the socket receives, and writes what `takeOutput` returns. */
 export abstract class Connection<S extends Stream> {
   protected readonly sender: Sender;
-  protected readonly streams = new Map<number, S>();
+  protected readonly streams = new TransientMap<number, S>();
   protected readonly windowBytes: number;
   protected state: "open" | "going-away" | "closed" = "open";
   readonly #receiver: Receiver;

@@ -1,9 +1,10 @@
 // Commands that were decoded when a peer sent them, kept until they are applied, so that none is decoded twice.
+import { TransientMap } from "../base/index.ts";
 import type { LogIndex } from "../raft/index.ts";
 import type { MemberCommand } from "./member-command.ts";
 
 export class DecodedCommands {
-  readonly #commands = new Map<LogIndex, { readonly bytes: Uint8Array; readonly command: MemberCommand }>();
+  readonly #commands = new TransientMap<LogIndex, { readonly bytes: Uint8Array; readonly command: MemberCommand }>();
 
   /** `index`: the place of the bytes in the log, unless another leader replaces them. */
   keep(index: LogIndex, bytes: Uint8Array, command: MemberCommand): void {
@@ -12,8 +13,7 @@ export class DecodedCommands {
 
   /** Removes and returns the command at this index, if it was decoded from these bytes. */
   take(index: LogIndex, bytes: Uint8Array): MemberCommand | undefined {
-    const decoded = this.#commands.get(index);
-    this.#commands.delete(index);
+    const decoded = this.#commands.delete(index);
     return decoded?.bytes === bytes ? decoded.command : undefined;
   }
 

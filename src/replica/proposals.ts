@@ -12,7 +12,7 @@
 //   1         crashes. Member 3 leads in term 6; it may have the entry, or not
 //   2         applies the rest of term 5. If the put is there, the client gets its response
 //   2         applies the first entry of term 6. If the put has not come before, it goes to member 3
-import { uint64, viewOf } from "../base/index.ts";
+import { TransientMap, uint64, viewOf } from "../base/index.ts";
 import type { NodeId, Term } from "../raft/index.ts";
 import { commandAt } from "./cluster-version.ts";
 import { encodeProposal } from "./command-codec.ts";
@@ -47,7 +47,7 @@ interface Pending extends Claim {
 export class Proposals {
   readonly #shared: Shared;
   readonly #log: LeaderLog;
-  readonly #pending = new Map<RequestId, Pending>();
+  readonly #pending = new TransientMap<RequestId, Pending>();
   #pendingBytes = 0;
   #waiting: Pending[] = [];
   #lastNumber = 0;

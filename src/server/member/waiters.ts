@@ -1,6 +1,8 @@
 // Pending promises by id, all with the same timeout: so the oldest expire first.
+import { TransientMap } from "../../base/index.ts";
 
 interface Waiter<Value> {
+  readonly id: number;
   readonly startedAt: number;
   readonly resolve: (value: Value) => void;
   readonly reject: (error: Error) => void;
@@ -8,7 +10,7 @@ interface Waiter<Value> {
 
 /** Times in ms of the monotonic clock. */
 export class Waiters<Value> {
-  readonly #waiting = new Map<number, Waiter<Value>>();
+  readonly #waiting = new TransientMap<number, Waiter<Value>>();
   readonly #timeoutMs: number;
 
   constructor(timeoutMs: number) {
@@ -21,22 +23,22 @@ export class Waiters<Value> {
 
   wait(id: number, now: number): Promise<Value> {
     return new Promise((resolve, reject) => {
-      this.#waiting.set(id, { startedAt: now, resolve, reject });
+      this.#waiting.set(id, { id, startedAt: now, resolve, reject });
     });
   }
 
   /** Does nothing if no promise is pending for `id`. */
   resolve(id: number, value: Value): void {
-    this.#take(id)?.resolve(value);
+    this.#waiting.delete(id)?.resolve(value);
   }
 
   reject(id: number, error: Error): void {
-    this.#take(id)?.reject(error);
+    this.#waiting.delete(id)?.reject(error);
   }
 
   /** Rejects the promises whose timeout has passed, each with what `errorOf` returns for it. */
   expire(now: number, errorOf: (id: number, startedAt: number) => Error): void {
-    for (const [id, { startedAt }] of this.#waiting) {
+    for (const { id, startedAt } of this.#waiting.values()) {
       if (now - startedAt < this.#timeoutMs) return;
       this.reject(id, errorOf(id, startedAt));
     }
@@ -45,11 +47,5 @@ export class Waiters<Value> {
   /** Rejects every pending promise. */
   rejectAll(error: Error): void {
     for (const id of [...this.#waiting.keys()]) this.reject(id, error);
-  }
-
-  #take(id: number): Waiter<Value> | undefined {
-    const waiter = this.#waiting.get(id);
-    this.#waiting.delete(id);
-    return waiter;
   }
 }
