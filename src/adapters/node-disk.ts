@@ -87,7 +87,7 @@ export class NodeDisk implements DiskReader {
 
   /** Performs the write that `durableWriteOf` returned, and blocks until it is durable. */
   writeNow({ name, at, bytes }: Write): void {
-    attempt("write", this.#path(name), () => {
+    try {
       const descriptor = this.#files.get(name)?.handle.fd;
       if (descriptor === undefined) throw new Error("it is not open");
       for (let done = 0; done < bytes.length; ) {
@@ -95,7 +95,9 @@ export class NodeDisk implements DiskReader {
         if (written === 0) throw new Error("no byte could be written");
         done += written;
       }
-    });
+    } catch (error) {
+      throw storageError("write", this.#path(name), error);
+    }
   }
 
   async close(): Promise<void> {

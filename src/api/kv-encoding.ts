@@ -86,7 +86,11 @@ let idFields: { readonly clusterId: bigint; readonly memberId: bigint; readonly 
   bytes: new Uint8Array(0),
 };
 
+const NO_IDS = new Uint8Array(0);
+
 function encodedIds({ clusterId, memberId }: HeaderNumbers): Uint8Array {
+  // The headers within a transaction must not push the member's ids out.
+  if (clusterId === 0n && memberId === 0n) return NO_IDS;
   if (idFields.clusterId !== clusterId || idFields.memberId !== memberId) {
     const writer = new MessageWriter(new Uint8Array(int64Length(clusterId) + int64Length(memberId)));
     writer.int64(1, clusterId);

@@ -32,7 +32,6 @@ const PORTION: Portion = { keysMax: 500, bytesMax: 131_072 };
 const RECORD_COST = 10;
 /** Smaller portions are joined. */
 const JOINED_BYTES_MAX = 16_384;
-const NO_HEADER = { clusterId: 0n, memberId: 0n, raftTerm: 0 };
 
 /**
  * Reads a range from the store as etcdserverpb.RangeResponse. gRPC sends the length first, so a large answer is read twice: to count its bytes,
@@ -124,7 +123,7 @@ function* txnPortions(
 ): Steps<readonly Uint8Array[]> {
   const portions: Uint8Array[] = [encodeTxnFields(succeeded, header)];
   for (const op of responses) {
-    const answer = yield* opPortions(op, pace);
+    const answer = op.type === "put" ? [encodePutResponse(op.response, headerOfOp(op))] : yield* opPortions(op, pace);
     portions.push(headOfOp(op.type, lengthOf(answer)));
     for (const portion of answer) portions.push(portion);
   }
@@ -132,13 +131,17 @@ function* txnPortions(
 }
 
 /** Within a transaction, a header has only the revision, so that no answer is empty. */
-function* opPortions({ type, response }: ResponseOp, pace: Pace): Steps<readonly Uint8Array[]> {
-  const header = { ...NO_HEADER, revision: response.revision };
+function headerOfOp({ response }: ResponseOp): HeaderNumbers {
+  return { clusterId: 0n, memberId: 0n, revision: response.revision, raftTerm: 0 };
+}
+
+/** The answers that may be large. */
+function* opPortions(op: Exclude<ResponseOp, { type: "put" }>, pace: Pace): Steps<readonly Uint8Array[]> {
+  const { type, response } = op;
+  const header = headerOfOp(op);
   switch (type) {
     case "range":
       return yield* rangePortions(response, header, pace);
-    case "put":
-      return [encodePutResponse(response, header)];
     case "delete-range":
       return yield* deletionPortions(response, header, pace);
     default:
@@ -151,7 +154,7 @@ const OP_FIELDS = { range: 1, put: 2, "delete-range": 3, txn: 4 } as const;
 /** What precedes an answer in etcdserverpb.TxnResponse: tag and length of etcdserverpb.ResponseOp and of its field. */
 function headOfOp(type: ResponseOp["type"], length: number): Uint8Array {
   const inner = 1 + MessageWriter.varintLength(length);
-  const writer = new MessageWriter(new Uint8Array(1 + MessageWriter.varintLength(inner + length) + inner));
+  const writer = new MessageWriter(Buffer.allocUnsafe(1 + MessageWriter.varintLength(inner + length) + inner));
   writer.message(3, inner + length);
   writer.message(OP_FIELDS[type], length);
   return writer.finish();

@@ -1,5 +1,5 @@
 // Revisions: the order of all changes, and their form as keys of the engine (etcd's, byte for byte).
-import { assert } from "../base/index.ts";
+import { assert, Slab } from "../base/index.ts";
 
 /** One change. `main` counts the transactions that changed something; `sub` counts the changes within one, from 0. */
 export interface Revision {
@@ -11,10 +11,12 @@ const REVISION_BYTES = 17;
 const TOMBSTONE_MARK = 0x74; // "t"
 const SEPARATOR = 0x5f; // "_"
 const TWO_TO_32 = 2 ** 32;
+/** Keys are dropped when they are committed, or looked up. */
+const keys = new Slab();
 
 /** 8 bytes main, "_", 8 bytes sub, big-endian, and a "t" if the change is a deletion: sorts as revisions do. */
 export function revisionKey({ main, sub }: Revision, change: "put" | "tombstone" = "put"): Uint8Array {
-  const key = new Uint8Array(change === "tombstone" ? REVISION_BYTES + 1 : REVISION_BYTES);
+  const key = keys.allocate(change === "tombstone" ? REVISION_BYTES + 1 : REVISION_BYTES);
   writeUint64(key, 0, main);
   key[8] = SEPARATOR;
   writeUint64(key, 9, sub);
@@ -48,6 +50,7 @@ function readUint64(bytes: Uint8Array, at: number): number {
 }
 
 function readUint32(bytes: Uint8Array, at: number): number {
-  const [a = 0, b = 0, c = 0, d = 0] = [bytes[at], bytes[at + 1], bytes[at + 2], bytes[at + 3]];
-  return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
+  let value = 0;
+  for (let byte = at; byte < at + 4; byte++) value = value * 256 + (bytes[byte] ?? 0);
+  return value;
 }

@@ -46,6 +46,7 @@ export class SyncedWatchers<Watcher extends Wishes> {
 
   /** Calls `tell` for each watcher that wants some of `events`, with those events in order. `tell` may delete the watcher. */
   forConcerned(events: readonly KeyEvent[], tell: (watcher: Watcher, wanted: readonly KeyEvent[]) => void): void {
+    if (this.#ofKeys.size === 0 && this.#ofRanges.size === 0) return;
     const [first] = events;
     if (events.length === 1 && first !== undefined) {
       // All watchers of a single event share one array. watch-encoding.ts recognizes it, and encodes the event once.
