@@ -13,6 +13,7 @@ import { ClusterSecret } from "./peers/cluster-secret.ts";
 import { bodyOf, FrameReader, frameOf } from "./peers/frames.ts";
 import { type Opening, PREAMBLE, readChallenge, writeHello, writeHelloAnswer, writeProof } from "./peers/hello.ts";
 import { encodeMessage } from "./peers/message-codec.ts";
+import { type PeerSockets, TCP_SOCKETS } from "./peers/sockets.ts";
 import { TcpTransport, type TransportOptions } from "./tcp-transport.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
@@ -106,6 +107,43 @@ test("messages arrive whole and in order, both ways, and are counted", async (t)
   assert.equal(counted?.sentMessages, 500);
   assert.ok((counted?.sentBytes ?? 0) > 500 * 499 * 20);
   assert.equal(b.transport.statistics().get("a")?.receivedMessages, 500);
+});
+
+test("a network that resets all connections again and again is no death; a peer that ends is one", async (t) => {
+  const accepted: net.Socket[] = [];
+  const sockets: PeerSockets = {
+    ...TCP_SOCKETS,
+    listen: (address, accept) =>
+      TCP_SOCKETS.listen(address, (socket) => {
+        accepted.push(socket);
+        accept(socket);
+      }),
+  };
+  const dead: string[] = [];
+  const answering: string[] = [];
+  const options = {
+    sockets,
+    onDied: (peer: string) => dead.push(peer),
+    onRoundTrip: (peer: string) => answering.push(peer),
+  };
+  const [a, b] = [await start(t, "a", options), await start(t, "b", options)];
+  a.transport.setPeers(new Map([["b", [b.url]]]));
+  b.transport.setPeers(new Map([["a", [a.url]]]));
+  const areConnectedSince = (time: number): boolean =>
+    accepted.length >= 2 && [a.transport.activeSince("b"), b.transport.activeSince("a")].every((at = 0) => at > time);
+  for (let [flaps, resetAt] = [0, 0]; ; flaps++) {
+    await until("both are connected again", () => areConnectedSince(resetAt));
+    if (flaps === 8) break;
+    resetAt = performance.now();
+    for (const socket of accepted.splice(0)) if (!socket.destroyed) socket.resetAndDestroy();
+  }
+  assert.deepEqual(dead, []);
+  // An answer of b shows that a's own connection is accepted, not only the one that b made.
+  answering.length = 0;
+  await until("b answers a ping", () => answering.includes("b"));
+  b.transport.close();
+  await until("the death is noticed", () => dead.length > 0);
+  assert.deepEqual(dead, ["b"]);
 });
 
 test("members on one machine can use Unix sockets", async (t) => {
