@@ -1,6 +1,6 @@
 // How fast the simulator is on one core: the cluster of the speed goal (5 replicas, heartbeats every 100 ms, 50 operations a second, all
 // checks on), in calm weather and under faults, and the general swarm.
-// Usage: node bench/simulator.ts [virtual seconds per run, default 300] [runs per row, default 5]
+// Usage: node bench/simulator.ts [virtual seconds per run, default 60] [runs per row, default 10]
 import os from "node:os";
 import Table from "cli-table3";
 import { defaultDatabase, drawSettings, type Settings, simulateSeed } from "../src/simulator/index.ts";
@@ -8,7 +8,7 @@ import { defaultDatabase, drawSettings, type Settings, simulateSeed } from "../s
 const HEARTBEAT_MS = 100;
 const OPERATIONS_PER_SECOND = 50;
 
-const [seconds = 300, runs = 5] = process.argv.slice(2).map(Number);
+const [seconds = 60, runs = 10] = process.argv.slice(2).map(Number);
 if (!(seconds > 0 && Number.isInteger(runs) && runs > 0)) {
   process.stderr.write(`simulator: "${process.argv.slice(2).join(" ")}" is not virtual seconds and a number of runs\n`);
   process.exit(2);
@@ -29,10 +29,11 @@ const table = new Table({
   head: ["", "virtual s", "operations", "events", "events/s", "x real time", "slowest run", "x by CPU time"],
   style: { head: [], border: [] },
 });
-for (const [, settings] of rows) measure("1", settings); // compiles
 for (const [name, settings] of rows) {
   process.stderr.write(`${name}\n`);
-  const results = Array.from({ length: runs }, (_, at) => measure(String(at + 1), settings));
+  const measureFrom = (first: number) => Array.from({ length: runs }, (_, at) => measure(String(first + at), settings));
+  measureFrom(runs + 1); // A campaign runs for minutes: the seconds in which code is compiled don't count.
+  const results = measureFrom(1);
   const sum = (of: (result: Measured) => number) => results.reduce((total, result) => total + of(result), 0);
   const speed = (result: Measured) => result.virtualMs / result.wallMs;
   const whole = sum((result) => result.virtualMs) / sum((result) => result.wallMs);

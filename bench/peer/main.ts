@@ -152,10 +152,10 @@ async function runClients(clusters: Pair): Promise<void> {
 
 async function runWatches(clusters: Pair): Promise<void> {
   const rows = [
-    {
-      name: "watch, 1,000 watchers of a key",
-      measure: (cluster: Cluster) => measureFanOut(cluster, { watchers: 1000, seconds }),
-    },
+    ...[10, 100, 1000].map((watchers) => ({
+      name: `watch, ${watchers.toLocaleString("en-US")} watchers of a key`,
+      measure: (cluster: Cluster) => measureFanOut(cluster, { watchers, seconds }),
+    })),
     {
       name: "watch, one watcher at 500 puts/s",
       measure: (cluster: Cluster) => measureWatchLatency(cluster, { rate: 500, seconds }),
