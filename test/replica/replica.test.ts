@@ -294,7 +294,7 @@ test("a member that runs out of memory stops the cluster's puts, also if it only
   assert.notEqual(leader, small);
   let written = 0;
   while (tryPut(cluster, leader, `k${written}`) === "applied") written++;
-  assert.ok(written > 40 && written < 100, `${written} keys of about 350 bytes were written`);
+  assert.ok(written > 80 && written < 150, `${written} keys of about 160 bytes were written`);
   assert.deepEqual(leader.replica.alarms(), [{ memberId: 3n, type: "nospace" }]);
   assert.ok(small.replica.watchable.store.memoryBytes < 30_000);
   const alarm = { memberId: 3n, type: "nospace" } as const;
