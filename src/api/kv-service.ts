@@ -1,11 +1,12 @@
 // etcdserverpb.KV: reading, writing, transactions, compaction.
-import { accessesOf, readOf } from "../auth/index.ts";
+import { type Access, accessesOf, readOf } from "../auth/index.ts";
 import {
   checkDeleteRange,
   checkPut,
   checkRange,
   checkTxn,
   isReadOnly,
+  type Steps,
   type Store,
   type TxnRequest,
 } from "../mvcc/index.ts";
@@ -40,10 +41,8 @@ export function kvService(member: Member, { requestBytesMax, txnOperationsMax }:
       const request = rangeRequest(message);
       if (!message.serializable) await member.linearize();
       const headerAt = (revision: number) => headerNumbers(member, revision);
-      const read = function* (store: Store) {
-        requirePermission(member, call, readOf(request)); // a snapshot may have revoked it since the first attempt
-        return yield* readRange(store, request, headerAt);
-      };
+      const read = (store: Store) =>
+        permitted(readRange(store, request, headerAt), { member, call, accesses: readOf(request) });
       const answer = reading(member, read, call);
       return accepted(answer instanceof Promise ? await answer : answer);
     },
@@ -98,12 +97,22 @@ async function readTxn(
   }: { readonly request: TxnRequest; readonly serializable: boolean; readonly call: Call },
 ): Promise<Encoded> {
   if (!serializable) await member.linearize();
-  const read = function* (store: Store) {
-    requirePermission(member, call, accessesOf({ type: "txn", request })); // as in `range`
-    return yield* store.readTxn(request);
-  };
+  const read = (store: Store) =>
+    permitted(store.readTxn(request), { member, call, accesses: accessesOf({ type: "txn", request }) });
   const result = accepted(await reading(member, read, call));
   return inTurns(encodeTxn(result, headerNumbers(member, result.revision)), call);
+}
+
+/**
+ * Checks the permission in the first step of a read, at each attempt: a snapshot may have revoked it since the last one. Don't declare it within a
+ * handler: V8 makes a class in the old space for each generator function, which keeps the whole call alive and doubles the cost of a get.
+ */
+function* permitted<Result>(
+  read: Steps<Result>,
+  { member, call, accesses }: { readonly member: Member; readonly call: Call; readonly accesses: Iterable<Access> },
+): Steps<Result> {
+  requirePermission(member, call, accesses);
+  return yield* read;
 }
 
 type TxnMessage = Parameters<typeof txnRequest>[0];
