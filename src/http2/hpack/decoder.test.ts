@@ -146,3 +146,15 @@ test("any bytes are fields, or an error that ends the connection", () => {
     }),
   );
 });
+
+test("the same block means what the table says now, and a caller may reuse its bytes", () => {
+  const decoder = new HeaderDecoder({ listBytesMax: 1000 });
+  const remember = (value: string) => hex(`4001 78 01 ${Buffer.from(value).toString("hex")}`);
+  const newest = hex("be");
+  decoder.decode(remember("a"));
+  for (let times = 0; times < 2; times++) assert.deepEqual(lines(decoder.decode(newest)), ["x: a"]);
+  for (let times = 0; times < 2; times++) decoder.decode(remember("b"));
+  assert.deepEqual(lines(decoder.decode(newest)), ["x: b"]);
+  newest[0] = 0xc0;
+  assert.deepEqual(lines(decoder.decode(newest)), ["x: a"], "b was added twice");
+});

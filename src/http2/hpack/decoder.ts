@@ -24,6 +24,9 @@ export class HeaderDecoder {
   #tableBytesMax = TABLE_BYTES_MAX;
   #bytes: Uint8Array = new Uint8Array(0);
   #at = 0;
+  /** The last block, unless it changed the table. Clients that don't use the table send the same one for call after call. */
+  #last: { readonly block: Uint8Array; readonly fields: readonly ReceivedField[] } | undefined;
+  #isTableChanged = false;
 
   constructor({ listBytesMax }: { readonly listBytesMax: number }) {
     this.#listBytesMax = listBytesMax;
@@ -33,7 +36,16 @@ export class HeaderDecoder {
    * The fields of a block, in order; undefined if they have more than `listBytesMax` bytes. Such a block is read, too, since it changes the table.
    * Throws HeaderBlockError.
    */
-  decode(block: Uint8Array): ReceivedField[] | undefined {
+  decode(block: Uint8Array): readonly ReceivedField[] | undefined {
+    if (this.#last !== undefined && isSame(this.#last.block, block)) return this.#last.fields;
+    this.#last = undefined;
+    this.#isTableChanged = false;
+    const fields = this.#fieldsOf(block);
+    if (fields !== undefined && !this.#isTableChanged) this.#last = { block: new Uint8Array(block), fields };
+    return fields;
+  }
+
+  #fieldsOf(block: Uint8Array): readonly ReceivedField[] | undefined {
     this.#bytes = block;
     this.#at = 0;
     const fields: ReceivedField[] = [];
@@ -84,6 +96,7 @@ export class HeaderDecoder {
   }
 
   #evict(): void {
+    this.#isTableChanged = true;
     while (this.#dynamicBytes > this.#tableBytesMax) {
       const oldest = this.#dynamic.pop();
       if (oldest !== undefined) this.#dynamicBytes -= sizeOf(oldest);
@@ -127,6 +140,12 @@ export class HeaderDecoder {
 
 function sizeOf({ name, value }: HeaderField): number {
   return name.length + value.length + FIELD_OVERHEAD_BYTES;
+}
+
+function isSame(one: Uint8Array, other: Uint8Array): boolean {
+  if (one.length !== other.length) return false;
+  for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false;
+  return true;
 }
 
 function latin1(bytes: Uint8Array, { from, to }: { from: number; to: number }): string {
