@@ -1,4 +1,5 @@
 // Runs a member until a signal or a fatal error ends it.
+import { flushCompileCache } from "node:module";
 import type { ServerConfig } from "./config/server-config.ts";
 import { isDiskFull } from "./disk-full.ts";
 import { limitHeapGrowth } from "./heap-growth.ts";
@@ -61,6 +62,8 @@ async function run(
     log.info("stopped during startup"); // as safe as a crash at this point: the next start repairs or repeats what was begun
     return 0;
   }
+  // Node would save compiled code only at a clean exit, and under V8's flags of that time. The next start needs it, also after a crash.
+  flushCompileCache();
   limitHeapGrowth();
   const end = await Promise.race([told, server.ended]);
   if (end !== "stop") return end === "removed" ? 0 : 1;
