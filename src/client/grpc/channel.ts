@@ -1,6 +1,8 @@
 // One connection to one server: calls and streams over a socket, written once per turn of the event loop, and a watch on whether the server
 // still answers.
+
 import type { Socket } from "node:net";
+import { TransientMap } from "../../base/index.ts";
 import { ClientConnection, type ClientStream, prefixOf, type ResponseListener } from "../../http2/index.ts";
 import { Liveness, type LivenessOptions } from "./liveness.ts";
 import { type Outcome, UnaryCall } from "./unary-call.ts";
@@ -29,7 +31,7 @@ export class Channel {
   readonly #options: ChannelOptions;
   readonly #connection: ClientConnection;
   readonly #liveness: Liveness;
-  readonly #waiting = new Map<ClientStream, Waiting>();
+  readonly #waiting = new TransientMap<number, { readonly stream: ClientStream; readonly waiting: Waiting }>();
   /** Calls among them. */
   #calls = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -108,7 +110,7 @@ export class Channel {
 
   /** Ends all calls as lost, sends last requests, and closes the connection when they are answered, or after FAREWELL_MS. */
   finish(requests: readonly { readonly headers: Uint8Array; readonly message: Uint8Array }[]): void {
-    for (const stream of this.#waiting.keys()) stream.abandon();
+    for (const { stream } of this.#waiting.values()) stream.abandon();
     if (this.canOpen) {
       for (const { headers, message } of requests)
         this.call(headers, message, { isMovable: false, finished: () => undefined });
@@ -142,14 +144,13 @@ export class Channel {
     const stream = this.#connection.open(headers, listener);
     if (this.#waiting.size === 0) this.#socket.ref();
     if (this.#waiting.size === 0 || (waiting !== "stream" && this.#calls === 0)) this.#owed();
-    this.#waiting.set(stream, waiting);
+    this.#waiting.set(stream.id, { stream, waiting });
     if (waiting !== "stream") this.#calls++;
     return stream;
   }
 
   #streamClosed(stream: ClientStream): void {
-    if (this.#waiting.get(stream) !== "stream") this.#calls--;
-    this.#waiting.delete(stream);
+    if (this.#waiting.delete(stream.id)?.waiting !== "stream") this.#calls--;
     if (this.#waiting.size > 0) return;
     this.#socket.unref();
     if (!this.isUsable) this.retire();
@@ -215,6 +216,6 @@ export class Channel {
     this.#state = "failed";
     clearTimeout(this.#timer);
     if (wasOpen) this.#options.failed(error);
-    for (const [stream, waiting] of this.#waiting) if (waiting !== "call") stream.abandon();
+    for (const { stream, waiting } of this.#waiting.values()) if (waiting !== "call") stream.abandon();
   }
 }
