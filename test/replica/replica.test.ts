@@ -305,7 +305,7 @@ test("a member that runs out of memory stops the cluster's puts, also if it only
   small.turn((replica, now) =>
     assert.deepEqual(replica.propose(deleteAll, now), { accepted: false, reason: "too-many-deletions" }),
   );
-  resultOf(cluster.propose(small, { type: "delete-range", request: { key: bytes("k1"), rangeEnd: bytes("k11") } }));
+  resultOf(cluster.propose(small, { type: "delete-range", request: { key: bytes("k2"), rangeEnd: bytes("k21") } }));
   resultOf(cluster.propose(leader, deleteAll));
   resultOf(cluster.propose(leader, { type: "compact", revision: leader.replica.watchable.store.revision }));
   cluster.run(2000);
