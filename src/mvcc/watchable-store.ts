@@ -195,6 +195,8 @@ export class WatchableStore {
     const candidates = begun === undefined ? this.#unsynced : wanted.keys();
     const served = new Set([...candidates].filter((one) => this.#unsynced.has(one) && one.stream.hasRoom));
     for (const watcher of served) if (watcher.next < first.next) served.delete(watcher);
+    // A watcher that misses this part of a revision must not get the rest: it reads the whole revision again later.
+    for (const watcher of wanted.keys()) if (!served.has(watcher)) wanted.delete(watcher);
     for (const { revision, events } of revisions) {
       for (const watcher of served) {
         if (watcher.next > revision) continue;

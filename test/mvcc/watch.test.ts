@@ -114,3 +114,21 @@ test("a revision with 20,000 changes is read in small portions, and told as a wh
   assert.deepEqual(told, [[count], [1]]);
   assert.ok(longest <= 501, `${longest} rows in one portion`);
 });
+
+test("a watcher whose stream is full for a part of a long revision still gets all of it", () => {
+  const watchable = new WatchableStore(new Store(new MemoryEngine()), { streamBytesMax: 1 });
+  const put = (key: string) => ({ type: "put", request: { key: Buffer.from(key), value: Buffer.from("v") } }) as const;
+  watchable.apply(put("a"));
+  watchable.apply({ type: "txn", request: { compare: [], success: ["b", "c", "d", "e"].map(put), failure: [] } });
+  // The first one leads the reading of the history, and has room all the time.
+  watchable.openStream().watch({ key: Buffer.from("z"), startRevision: 2 });
+  const stream = watchable.openStream();
+  stream.watch({ key: Buffer.from("a"), rangeEnd: Buffer.from("f"), startRevision: 2 });
+  const keysTaken = () =>
+    stream.take().flatMap((response) => (response.type === "events" ? response.events : []).map(({ kv }) => kv.key));
+  watchable.syncWatchers(2); // a, which fills the stream, and b
+  watchable.syncWatchers(2); // c and d
+  const keys = keysTaken();
+  while (!watchable.syncWatchers(2)) keys.push(...keysTaken());
+  assert.equal(Buffer.concat([...keys, ...keysTaken()]).toString(), "abcde");
+});
