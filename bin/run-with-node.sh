@@ -41,7 +41,8 @@ has_bundle() {
 find_node() {
   found=none
   for node in "$root/node_modules/node/bin/node" node; do
-    version=$("$node" --version 2>/dev/null) || continue
+    # A mistake in the user's options is for the program's own Node to report.
+    version=$(NODE_OPTIONS= "$node" --version 2>/dev/null) || continue
     major=${version#v}
     major=${major%%.*}
     [ "$major" -ge 24 ] 2>/dev/null && return 0
