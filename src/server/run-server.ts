@@ -2,12 +2,12 @@
 import { flushCompileCache } from "node:module";
 import type { ServerConfig } from "./config/server-config.ts";
 import { isDiskFull } from "./disk-full.ts";
-import { limitHeapGrowth } from "./heap-growth.ts";
 import { writeLastLinesAtExit } from "./last-lines.ts";
 import { type Logger, openLog } from "./log.ts";
 import { type ServerNews, startMember } from "./member-server.ts";
 import { startReadOnly } from "./read-only-server.ts";
 import { startError } from "./start-error.ts";
+import { configureV8 } from "./v8-settings.ts";
 
 export interface RunOptions {
   /** Ignored settings, for the log. */
@@ -64,7 +64,7 @@ async function run(
   }
   // Node would save compiled code only at a clean exit, and under V8's flags of that time. The next start needs it, also after a crash.
   flushCompileCache();
-  limitHeapGrowth();
+  configureV8();
   const end = await Promise.race([told, server.ended]);
   if (end !== "stop") return end === "removed" ? 0 : 1;
   await server.stop();
