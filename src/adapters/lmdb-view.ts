@@ -1,8 +1,16 @@
 // What readers of an lmdb engine see: the rows of the file, with those of commits on top that are not visible in it yet.
-import type { Bounds, EngineView, Row, Table } from "../mvcc/index.ts";
+import {
+  type Bounds,
+  type EngineView,
+  findWrite,
+  type Row,
+  rowsAfter,
+  type Table,
+  writesWithin,
+} from "../mvcc/index.ts";
 import { StorageError } from "../wal/index.ts";
 import type { LmdbFile, ReadTransaction } from "./lmdb-file.ts";
-import { mergeRows, type PendingRows } from "./pending-rows.ts";
+import type { PendingRows } from "./pending-rows.ts";
 
 /** Where rows are read: the file, and what is committed on top of it. */
 interface Source {
@@ -14,8 +22,8 @@ interface Source {
 /** A row as the newest commit leaves it. */
 export function getFrom({ file, pending, transaction }: Source, table: Table, key: Uint8Array): Uint8Array | undefined {
   for (let at = pending.length - 1; at >= 0; at--) {
-    const found = pending[at]?.find(table, key);
-    if (found !== undefined) return found[1];
+    const found = findWrite(pending[at]?.sorted(table) ?? [], key);
+    if (found !== undefined) return found.value;
   }
   return file.get(table, key, transaction);
 }
@@ -24,8 +32,8 @@ export function getFrom({ file, pending, transaction }: Source, table: Table, ke
 export function rangeFrom({ file, pending, transaction }: Source, table: Table, bounds: Bounds): Iterable<Row> {
   let rows: Iterable<Row> = file.range(table, bounds, transaction);
   for (const commit of pending) {
-    const over = commit.within(table, bounds);
-    if (over.length > 0) rows = mergeRows(rows, over);
+    const over = writesWithin(commit.sorted(table), bounds);
+    if (over.length > 0) rows = rowsAfter(rows, over);
   }
   return rows;
 }

@@ -1,4 +1,5 @@
 // Executes a command of the datastore in the cluster.
+import type { Signed } from "../auth/index.ts";
 import { assert } from "../base/index.ts";
 import type { Command, CommandResult, Refused } from "../mvcc/index.ts";
 import type { Member } from "./member.ts";
@@ -19,26 +20,36 @@ export type ResultOf<Type extends CommandResult["type"], Result = CommandResult>
   : never;
 
 /** Resolves with the result of a command of the caller. Rejects with RpcError if it is refused, or if its outcome is unknown. */
-export async function execute<Type extends CommandResult["type"]>(
+export function execute<Type extends CommandResult["type"]>(
   member: Member,
   command: Extract<Command, { readonly type: Type }>,
   caller: Caller,
 ): Promise<ResultOf<Type>> {
-  return accepted(await tryExecute(member, command, caller));
+  const { type } = command;
+  return member.execute(signed(command, caller)).then((result) => accepted(resultOf<Type>(result, type)));
 }
 
 /** The same, but resolves with a refusal. */
 export async function tryExecute<Type extends CommandResult["type"]>(
   member: Member,
   command: Extract<Command, { readonly type: Type }>,
-  { signer }: Caller,
+  caller: Caller,
 ): Promise<ResultOf<Type> | Refused> {
-  const signed: Command = signer === undefined ? command : { ...command, by: signer };
-  const result: CommandResult | Refused = await member.execute(signed);
+  return resultOf<Type>(await member.execute(signed(command, caller)), command.type);
+}
+
+function signed(command: Command, { signer }: Caller): Command & Signed {
+  return signer === undefined ? command : { ...command, by: signer };
+}
+
+function resultOf<Type extends CommandResult["type"]>(
+  result: CommandResult | Refused,
+  type: Type,
+): ResultOf<Type> | Refused {
   if ("isCut" in result) {
     throw new RpcError("resource-exhausted", "the request was carried out, but the answer is too large");
   }
-  assert(isAnswerTo(result, command.type), "the answer is of the type of the command");
+  assert(isAnswerTo(result, type), "the answer is of the type of the command");
   return result;
 }
 

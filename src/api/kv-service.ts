@@ -6,6 +6,7 @@ import {
   checkRange,
   checkTxn,
   isReadOnly,
+  type PutResult,
   type Steps,
   type Store,
   type TxnRequest,
@@ -35,6 +36,8 @@ export function kvService(member: Member, { requestBytesMax, txnOperationsMax }:
     if (requestBytes + ENTRY_OVERHEAD_BYTES <= requestBytesMax) return;
     throw new RpcError("invalid-argument", "etcdserver: request is too large");
   };
+  const putResponse = (result: PutResult): Encoded =>
+    Encoded.whole([encodePutResponse(result, headerNumbers(member, result.revision))]);
   const handlers: Handlers<typeof KV> = {
     async range(message, call) {
       throwIfRefused(checkRange({ key: message.key }));
@@ -47,12 +50,11 @@ export function kvService(member: Member, { requestBytesMax, txnOperationsMax }:
       return accepted(answer instanceof Promise ? await answer : answer);
     },
     rangeStream: (message, responses, call) => streamRange(member, { message, responses, call }),
-    async put(message, call) {
+    put(message, call) {
       const request = putRequest(message);
       throwIfRefused(checkPut(request));
       checkSize(call);
-      const result = await execute(member, { type: "put", request }, call);
-      return Encoded.whole([encodePutResponse(result, headerNumbers(member, result.revision))]);
+      return execute(member, { type: "put", request }, call).then(putResponse);
     },
     async deleteRange(message, call) {
       const request = deleteRangeRequest(message);

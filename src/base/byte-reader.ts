@@ -9,14 +9,14 @@ const NO_BYTES = new Uint8Array(0);
 export class ByteReader {
   readonly #lengths: Lengths;
   readonly #bytes: Uint8Array;
-  readonly #view: DataView;
+  /** Made when it is needed: that takes as long as reading a put. */
+  #view: DataView | undefined;
   #at = 0;
   #wrong: string | undefined;
 
   constructor(bytes: Uint8Array, lengths: Lengths = "varint") {
     this.#lengths = lengths;
     this.#bytes = bytes;
-    this.#view = viewOf(bytes);
   }
 
   get wrong(): string | undefined {
@@ -65,16 +65,16 @@ export class ByteReader {
   }
 
   uint32(): number {
-    return this.#take(4) ? this.#view.getUint32(this.#at - 4, true) : 0;
+    return this.#take(4) ? this.#numbers.getUint32(this.#at - 4, true) : 0;
   }
 
   /** An integer from 0 to 2^53 - 1. */
   uint64(): number {
-    return this.#take(8) ? this.#safe(uint64(this.#view, this.#at - 8)) : 0;
+    return this.#take(8) ? this.#safe(uint64(this.#numbers, this.#at - 8)) : 0;
   }
 
   int64(): bigint {
-    return this.#take(8) ? this.#view.getBigInt64(this.#at - 8, true) : 0n;
+    return this.#take(8) ? this.#numbers.getBigInt64(this.#at - 8, true) : 0n;
   }
 
   uint64AsBigInt(): bigint {
@@ -83,7 +83,7 @@ export class ByteReader {
 
   /** Any number, also NaN and the infinite ones. */
   float64(): number {
-    return this.#take(8) ? this.#view.getFloat64(this.#at - 8, true) : 0;
+    return this.#take(8) ? this.#numbers.getFloat64(this.#at - 8, true) : 0;
   }
 
   /** A float64 that is finite. */
@@ -94,7 +94,9 @@ export class ByteReader {
 
   /** A float64 that is an integer from 0 to 2^53 - 1. */
   integer(): number {
-    return this.#safe(this.float64());
+    const value = this.#safe(this.float64());
+    // As a float it would take an object of its own in each entry and message, and be slow as an index.
+    return value < 2 ** 31 ? value | 0 : value;
   }
 
   /** A view of the record, not a copy. */
@@ -123,6 +125,11 @@ export class ByteReader {
     const elements: Element[] = [];
     while (elements.length < count && this.#wrong === undefined) elements.push(element(elements.length));
     return elements;
+  }
+
+  get #numbers(): DataView {
+    this.#view ??= viewOf(this.#bytes);
+    return this.#view;
   }
 
   #count(): number {

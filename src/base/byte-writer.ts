@@ -133,9 +133,10 @@ export class ByteWriter {
 
   /** What was written, in one piece. */
   finish(): Uint8Array {
-    const pieces = this.take();
-    const [first] = pieces;
-    return first !== undefined && pieces.length === 1 ? first : concatBytes(pieces);
+    if (this.#pieces.length > 0) return concatBytes(this.take());
+    const record = this.#block.subarray(this.#from, this.#at);
+    this.#from = this.#at;
+    return record;
   }
 
   #endPiece(): void {

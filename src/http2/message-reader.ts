@@ -1,9 +1,12 @@
 // Splits the data of a gRPC stream into messages: a flag, a length, and that many bytes.
+import { Slab } from "../base/index.ts";
 
 /** Before every message: whether it is compressed, and its length. */
 export const PREFIX_BYTES = 5;
 /** The first allocation for a message that is still arriving. */
 const FIRST_BYTES = 4096;
+
+const prefixes = new Slab();
 
 /** Why the rest of a stream can't be read. */
 export type MessageFault = { readonly fault: "compressed" } | { readonly fault: "too large"; readonly bytes: number };
@@ -11,12 +14,13 @@ export type MessageFault = { readonly fault: "compressed" } | { readonly fault: 
 /** Joins the messages of one stream. */
 export class MessageReader {
   readonly #bytesMax: number;
-  #prefix = new Uint8Array(PREFIX_BYTES);
+  /** Of the current message: how much of its prefix has arrived, and what that says. */
   #prefixBytes = 0;
+  #isCompressed = false;
+  #length = 0;
   /** The current message. Memory is allocated for what has arrived, not for the length in its prefix. */
   #message: Uint8Array | undefined;
   #messageBytes = 0;
-  #length = 0;
 
   /** A message of more than `bytesMax` bytes is a fault. */
   constructor(bytesMax: number) {
@@ -49,19 +53,21 @@ export class MessageReader {
 
   #readPrefix(bytes: Uint8Array, from: number): number {
     let at = from;
-    while (at < bytes.length && this.#prefixBytes < PREFIX_BYTES) this.#prefix[this.#prefixBytes++] = bytes[at++] ?? 0;
+    for (; at < bytes.length && this.#prefixBytes < PREFIX_BYTES; this.#prefixBytes++) {
+      const byte = bytes[at++] ?? 0;
+      if (this.#prefixBytes === 0) this.#isCompressed = byte !== 0;
+      this.#length = this.#prefixBytes === 0 ? 0 : this.#length * 256 + byte;
+    }
     return at;
   }
 
   #beginMessage(available: number): MessageFault | undefined {
     if (this.#prefixBytes < PREFIX_BYTES) return undefined;
-    const [flag, a = 0, b = 0, c = 0, d = 0] = this.#prefix;
-    if (flag !== 0) return { fault: "compressed" };
-    const length = ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
+    if (this.#isCompressed) return { fault: "compressed" };
+    const length = this.#length;
     if (length > this.#bytesMax) return { fault: "too large", bytes: length };
     this.#message = new Uint8Array(Math.min(length, Math.max(available, FIRST_BYTES)));
     this.#messageBytes = 0;
-    this.#length = length;
     return undefined;
   }
 
@@ -90,5 +96,7 @@ export class MessageReader {
 
 /** The prefix of a message in the data of a stream. */
 export function prefixOf({ length }: { readonly length: number }): Uint8Array {
-  return Uint8Array.of(0, length >>> 24, length >>> 16, length >>> 8, length);
+  const prefix = prefixes.allocate(PREFIX_BYTES);
+  for (let at = 1; at < PREFIX_BYTES; at++) prefix[at] = length >>> (32 - 8 * at);
+  return prefix;
 }

@@ -12,12 +12,19 @@ export const NO_BYTES: Uint8Array = new Uint8Array(0);
 const CHARACTERS_PER_CALL = 4096;
 
 export function textOf(bytes: Uint8Array): KeyText {
-  if (bytes.length <= CHARACTERS_PER_CALL) return Reflect.apply(String.fromCharCode, undefined, bytes);
+  if (bytes.length <= CHARACTERS_PER_CALL) return textOfFew(bytes);
   let text = "";
   for (let at = 0; at < bytes.length; at += CHARACTERS_PER_CALL) {
-    text += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + CHARACTERS_PER_CALL));
+    text += textOfFew(bytes.subarray(at, at + CHARACTERS_PER_CALL));
   }
   return text;
+}
+
+/** V8 takes arguments from an array faster than from bytes. */
+function textOfFew(bytes: Uint8Array): KeyText {
+  const codes = new Array<number>(bytes.length);
+  for (let at = 0; at < bytes.length; at++) codes[at] = bytes[at] as number;
+  return Reflect.apply(String.fromCharCode, undefined, codes);
 }
 
 export function bytesOf(text: KeyText): Uint8Array {

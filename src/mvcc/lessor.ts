@@ -90,7 +90,8 @@ export class Lessor {
 
   /** The lease that a key is attached to, 0n if none. */
   leaseOf(key: KeyText): LeaseId {
-    return this.#leaseOf.get(key) ?? 0n;
+    // Even an empty Map computes the hash of the key.
+    return this.#leaseOf.size === 0 ? 0n : (this.#leaseOf.get(key) ?? 0n);
   }
 
   grant(lease: Lease): void {

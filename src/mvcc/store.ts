@@ -174,27 +174,37 @@ export class Store {
     }
   }
 
-  /** `applying` at once. */
-  apply(command: Command): Applied {
-    return finish(this.applying(command));
+  /** `applying` at once. A put has no steps, and generators would take as long as the put itself. */
+  apply(command: Command, options: ApplyingOptions = {}): Applied {
+    if (command.type !== "put") return finish(this.applying(command, options));
+    const run = this.#begin(options);
+    return this.#end(run, answer(command.type, run.txn.put(command.request)));
   }
 
   /**
    * Applies a command that check-request.ts has accepted. Between two steps, readers see the store as it was before, and nothing may be applied,
    * committed or hashed.
    */
-  *applying(command: Command, { pace = new Pace(), isAnswered = true }: ApplyingOptions = {}): Steps<Applied> {
+  *applying(command: Command, options: ApplyingOptions = {}): Steps<Applied> {
+    const run = this.#begin(options);
+    const result = yield* this.#carryOut(command, run);
+    if (command.type === "txn") this.operations.txns++;
+    return this.#end(run, result);
+  }
+
+  #begin({ pace = new Pace(), isAnswered = true }: ApplyingOptions): TxnRun {
     assert(!this.#isApplying, "commands are applied one after the other");
     this.#isApplying = true;
     const answer = new AnswerRecords({ isAnswered });
-    const run = { pace, answer, txn: new WriteTxn(this.#state, { pace, answer }) };
-    const whole = yield* this.#carryOut(command, run);
+    return { pace, answer, txn: new WriteTxn(this.#state, { pace, answer }) };
+  }
+
+  #end({ txn, answer }: TxnRun, whole: CommandResult | Refused): Applied {
     const result = answer.isCut ? { ...whole, isCut: true as const } : whole;
-    const events = run.txn.finish();
+    const events = txn.finish();
     this.#isApplying = false;
-    if (command.type === "txn") this.operations.txns++;
-    this.operations.puts += run.txn.puts;
-    this.operations.deletes += run.txn.deletes;
+    this.operations.puts += txn.puts;
+    this.operations.deletes += txn.deletes;
     return { result, events };
   }
 
@@ -327,8 +337,7 @@ export class Store {
    */
   commitAhead(rowCount: number): boolean {
     assert(!this.#isApplying, "a command is committed as a whole");
-    const from = revisionKey({ main: this.#committedRevision + 1, sub: 0 });
-    const isAhead = this.#state.buffer.commitAhead(from, rowCount);
+    const isAhead = this.#state.buffer.commitAhead(rowCount);
     this.#isCommitting ||= isAhead;
     return isAhead;
   }

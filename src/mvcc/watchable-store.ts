@@ -9,7 +9,7 @@
 import { type KeyRange, keyRange } from "./key-index.ts";
 import type { Applied, Command, KeyEvent } from "./requests.ts";
 import type { Revision } from "./revision.ts";
-import { finish, type Steps } from "./steps.ts";
+import type { Steps } from "./steps.ts";
 import type { ApplyingOptions, Store } from "./store.ts";
 import { SyncedWatchers } from "./synced-watchers.ts";
 import {
@@ -73,16 +73,20 @@ export class WatchableStore {
   }
 
   /** `applying` at once. */
-  apply(command: Command): Applied {
-    return finish(this.applying(command));
+  apply(command: Command, options?: ApplyingOptions): Applied {
+    const { revision } = this.#store;
+    return this.#announce(this.#store.apply(command, options), revision);
   }
 
   /** Applies a command in steps, as Store does. The last step notifies the watchers. */
   *applying(command: Command, options?: ApplyingOptions): Steps<Applied> {
     const { revision } = this.#store;
-    const applied = yield* this.#store.applying(command, options);
+    return this.#announce(yield* this.#store.applying(command, options), revision);
+  }
+
+  #announce(applied: Applied, revisionBefore: number): Applied {
     if (applied.events.length > 0) this.#notify(applied.events);
-    else if (this.#store.revision > revision) this.#leaveBehind();
+    else if (this.#store.revision > revisionBefore) this.#leaveBehind();
     return applied;
   }
 

@@ -3,8 +3,9 @@ import { crc32c } from "../base/index.ts";
 import { bytesOf, compareBytes } from "./bytes.ts";
 import { type Bounds, type Engine, type EngineReader, type Row, TABLES, type Table, type Write } from "./engine.ts";
 import { entriesWithin, type SortedMap, sortedByBytes } from "./sorted-map.ts";
+import { findWrite, rowsAfter, writesWithin } from "./sorted-writes.ts";
 
-type Pending = SortedMap<Uint8Array, Uint8Array | undefined>;
+type Pending = SortedMap<Uint8Array, Write>;
 
 /** The row of the table "meta" that holds the checksum of all others. */
 const CHECKSUM_KEY = bytesOf("checksum");
@@ -12,6 +13,9 @@ const CHECKSUM_KEY = bytesOf("checksum");
 /** Collects writes for one large commit. Acknowledgements wait for the log, not for the engine. */
 export class WriteBuffer implements EngineReader {
   readonly #engine: Engine;
+  /** New rows of "key". They come in order, so they need no tree. */
+  #appended: Write[] = [];
+  /** All other writes, on top of those. */
   readonly #pending: Readonly<Record<Table, Pending>> = {
     key: sortedByBytes(),
     lease: sortedByBytes(),
@@ -73,19 +77,19 @@ export class WriteBuffer implements EngineReader {
   /** How many rows wait to be committed. */
   get pendingWrites(): number {
     const { key, lease, meta } = this.#pending;
-    return key.size + lease.size + meta.size;
+    return this.#appended.length + key.size + lease.size + meta.size;
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
-    const pending = this.#pending[table];
-    if (pending.size === 0) return this.#engine.get(table, key);
-    const value = pending.get(key);
-    return value !== undefined || pending.has(key) ? value : this.#engine.get(table, key);
+    const write = this.#pending[table].get(key) ?? (table === "key" ? findWrite(this.#appended, key) : undefined);
+    return write === undefined ? this.#engine.get(table, key) : write.value;
   }
 
   range(table: Table, bounds: Bounds): Iterable<Row> {
-    const committed = this.#engine.range(table, bounds);
-    return this.#pending[table].size === 0 ? committed : merged(committed, entriesWithin(this.#pending[table], bounds));
+    let rows = this.#engine.range(table, bounds);
+    const appended = table === "key" ? writesWithin(this.#appended, bounds) : [];
+    if (appended.length > 0) rows = rowsAfter(rows, appended);
+    return this.#pending[table].size === 0 ? rows : rowsAfter(rows, pendingWithin(this.#pending[table], bounds));
   }
 
   put(table: Table, key: Uint8Array, value: Uint8Array): void {
@@ -94,15 +98,15 @@ export class WriteBuffer implements EngineReader {
     if (replaced === undefined) this.#rows++;
     const before = replaced === undefined ? 0 : checksumOf(table, key, replaced);
     this.#checksum = (this.#checksum + checksumOf(table, key, value) - before) >>> 0;
-    this.#pending[table].set(key, value);
+    this.#pending[table].set(key, { table, key, value });
   }
 
-  /** `put` of a row whose key is above all others of its table: saves looking for the row that it replaces. */
-  append(table: Table, key: Uint8Array, value: Uint8Array): void {
+  /** Adds a row to "key", with a key above all others there. */
+  append(key: Uint8Array, value: Uint8Array): void {
     this.#sizeBytes += key.length + value.length;
     this.#rows++;
-    this.#checksum = (this.#checksum + checksumOf(table, key, value)) >>> 0;
-    this.#pending[table].set(key, value);
+    this.#checksum = (this.#checksum + checksumOf("key", key, value)) >>> 0;
+    this.#appended.push({ table: "key", key, value });
   }
 
   remove(table: Table, key: Uint8Array): void {
@@ -111,23 +115,16 @@ export class WriteBuffer implements EngineReader {
     this.#sizeBytes -= key.length + removed.length;
     this.#rows--;
     this.#checksum = (this.#checksum - checksumOf(table, key, removed)) >>> 0;
-    this.#pending[table].set(key, undefined);
+    this.#pending[table].set(key, { table, key, value: undefined });
   }
 
   /**
-   * Commits `rowCount` rows of "key" from `from` on before the others: rows of revisions that the engine does not know yet, which a start
+   * Commits `rowCount` appended rows before the others: rows of revisions that the engine does not know yet, which a start
    * passes over until their own commit has come (see openingState). So no commit is so large that the engine needs long to take it. False when there are fewer.
    */
-  commitAhead(from: Uint8Array, rowCount: number): boolean {
-    const pending = this.#pending.key;
-    const writes: Write[] = [];
-    for (const [key, value] of entriesWithin(pending, { from })) {
-      if (writes.length === rowCount) break;
-      writes.push({ table: "key", key, value });
-    }
-    if (writes.length < rowCount) return false;
-    for (const { key } of writes) pending.delete(key);
-    this.#engine.commit(writes);
+  commitAhead(rowCount: number): boolean {
+    if (this.#appended.length < rowCount) return false;
+    this.#engine.commit(this.#appended.splice(0, rowCount));
     return true;
   }
 
@@ -135,33 +132,18 @@ export class WriteBuffer implements EngineReader {
     const checksum = new Uint8Array(4);
     new DataView(checksum.buffer).setUint32(0, this.#checksum);
     this.put("meta", CHECKSUM_KEY, checksum);
-    const writes: Write[] = [];
+    const writes = this.#appended;
+    this.#appended = [];
     for (const table of TABLES) {
-      this.#pending[table].forEachPair((key, value) => {
-        writes.push({ table, key, value });
-      });
+      this.#pending[table].forEachPair((_, write) => void writes.push(write));
       this.#pending[table].clear();
     }
     this.#engine.commit(writes);
   }
 }
 
-/** Two sorted runs as one; where both have a key, the row of `upper` holds, and none if its value is undefined. */
-function* merged(
-  lower: Iterable<Row>,
-  upper: Iterable<readonly [Uint8Array, Uint8Array | undefined]>,
-): Generator<Row, void, undefined> {
-  const below = lower[Symbol.iterator]();
-  let committed = below.next();
-  for (const [key, value] of upper) {
-    while (committed.done !== true && compareBytes(committed.value[0], key) < 0) {
-      yield committed.value;
-      committed = below.next();
-    }
-    if (committed.done !== true && compareBytes(committed.value[0], key) === 0) committed = below.next();
-    if (value !== undefined) yield [key, value];
-  }
-  for (; committed.done !== true; committed = below.next()) yield committed.value;
+function* pendingWithin(pending: Pending, bounds: Bounds): Generator<Write, void, undefined> {
+  for (const [, write] of entriesWithin(pending, bounds)) yield write;
 }
 
 /** 0 for the row that holds the sum. */

@@ -115,7 +115,7 @@ export class WriteTxn {
     const { buffer, index, lessor } = this.#state;
     assert(this.#state.revision < this.#next, "a finished transaction changes nothing");
     const revision = { main: this.#next, sub: this.#changes };
-    buffer.append("key", revisionKey(revision, type === "put" ? "put" : "tombstone"), encodeKeyValue(kv));
+    buffer.append(revisionKey(revision, type === "put" ? "put" : "tombstone"), encodeKeyValue(kv));
     if (type === "put") index.put(key, revision);
     else index.tombstone(key, revision);
     lessor.attach(key, kv.lease);

@@ -29,6 +29,8 @@ interface PendingChange {
   readonly claim: Claim | undefined;
 }
 
+type CommandEntry = Extract<Entry, { readonly type: "command" }>;
+
 interface AppliedCommand {
   readonly claim: Claim | undefined;
   readonly command: MemberCommand;
@@ -70,16 +72,6 @@ export class Applier {
   /** Applies the next entry, or its first step. */
   apply(entry: Entry): void {
     assert(!this.isBusy, "entries are carried out one after the other");
-    this.#underway = this.#applyEntry(entry);
-    this.proceed();
-  }
-
-  /** Takes the next step. */
-  proceed(): void {
-    if (this.#underway?.next().done === true) this.#underway = undefined;
-  }
-
-  *#applyEntry(entry: Entry): Steps<void> {
     const { index, term } = entry;
     if (term > this.#appliedTerm) {
       this.#appliedTerm = term;
@@ -88,32 +80,54 @@ export class Applier {
     // A store received from the leader may be ahead of the log that came with it.
     if (index <= this.#appliedIndex) return;
     assert(index === this.#appliedIndex + 1, "entries are applied in order, each once");
-    const change = this.#pendingChange;
-    this.#pendingChange = undefined;
-    const applied = entry.type === "command" ? yield* this.#execute(entry.command, index) : undefined;
-    this.#appliedIndex = index;
-    if (entry.type === "no-op") this.#listener.reached(term);
-    if (applied !== undefined) this.#endCommand(applied, { index, term });
-    const result = entry.type === "membership" ? this.#changeMembership(entry.membership) : undefined;
-    if (change?.claim !== undefined) this.#endChange(change, { claim: change.claim, entry, result });
-    this.#listener.entryApplied(index);
+    if (entry.type === "command") this.#execute(entry);
+    else this.#end(entry, undefined);
   }
 
-  *#execute(bytes: Uint8Array, index: LogIndex): Steps<AppliedCommand> {
-    const { proposals, leaderLog } = this.#writes;
-    const claim = proposals.claim(bytes);
-    const command = claim?.command ?? leaderLog.decoded.take(index, bytes) ?? decodeProposal(bytes);
+  /** Takes the next step. */
+  proceed(): void {
+    if (this.#underway?.next().done === true) this.#underway = undefined;
+  }
+
+  #execute(entry: CommandEntry): void {
+    const { command: bytes, index } = entry;
+    const { auth, watchable } = this.#shared;
+    const claim = this.#writes.proposals.claim(bytes);
+    const command = claim?.command ?? decodeProposal(bytes);
     if (command === undefined) {
       throw new IncompatibleError(`entry ${index} of the log is a command that this version does not know`);
     }
-    if (isClusterCommand(command)) return { claim, command, result: this.#changeCluster(command) };
-    if (command.type === "auth") return { claim, command, result: this.#shared.auth().apply(command) };
-    const refused = this.#shared.auth().refusalOfCommand(command) ?? this.#refusedByAlarm(command);
-    if (refused !== undefined) return { claim, command, result: { refused } };
+    const end = (result: MemberCommandResult): void => this.#end(entry, { claim, command, result });
+    if (isClusterCommand(command)) return end(this.#changeCluster(command));
+    if (command.type === "auth") return end(auth().apply(command));
+    const refused = auth().refusalOfCommand(command) ?? this.#refusedByAlarm(command);
+    if (refused !== undefined) return end({ refused });
     const isAnswered = claim !== undefined && !claim.isSilent;
+    if (command.type === "put") return end(watchable.apply(command, { isAnswered }).result);
+    this.#underway = this.#inSteps(command, { isAnswered, end });
+    this.proceed();
+  }
+
+  *#inSteps(
+    command: Command,
+    { isAnswered, end }: { isAnswered: boolean; end: (result: MemberCommandResult) => void },
+  ): Steps<void> {
     const pace = new Pace(this.#shared.limits.stepUnits);
     const { result } = yield* this.#shared.watchable.applying(command, { isAnswered, pace });
-    return { claim, command, result };
+    end(result);
+  }
+
+  /** Does what follows from an entry whose command, if it has one, was applied. */
+  #end(entry: Entry, applied: AppliedCommand | undefined): void {
+    const { index, term } = entry;
+    const change = this.#pendingChange;
+    this.#pendingChange = undefined;
+    this.#appliedIndex = index;
+    if (entry.type === "no-op") this.#listener.reached(term);
+    if (applied !== undefined) this.#endCommand(applied, entry);
+    const result = entry.type === "membership" ? this.#changeMembership(entry.membership) : undefined;
+    if (change?.claim !== undefined) this.#endChange(change, { claim: change.claim, entry, result });
+    this.#listener.entryApplied(index);
   }
 
   #endCommand({ claim, command, result }: AppliedCommand, { index, term }: { index: LogIndex; term: Term }): void {

@@ -5,6 +5,7 @@ import {
   type AlarmType,
   ByteReader,
   ByteWriter,
+  int32,
   type MemberAttributes,
   type MemberId,
   unreachable,
@@ -50,9 +51,12 @@ export interface ProposalId {
   readonly number: number;
 }
 
+/** Proposals share its blocks, because they leave the log in about the order in which they were made. */
+const proposals = new ByteWriter(4096);
+
 /** The bytes as they are in the log. */
 export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Array {
-  const writer = new ByteWriter(HEADER_BYTES + lengthHint(command));
+  const writer = proposals;
   writer.uint8(FORMAT_VERSION);
   writer.uint8(TYPE_NUMBERS.get(command.type) ?? 0);
   writer.int64(id.member);
@@ -61,6 +65,11 @@ export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Arr
   writeCommand(writer, command);
   if (command.by !== undefined) writeSigner(writer, command.by);
   return writer.finish();
+}
+
+/** ProposalId.number of bytes that encodeProposal has written. */
+export function proposalNumberOf(bytes: Uint8Array): number {
+  return (int32(bytes, HEADER_BYTES - 8) >>> 0) + int32(bytes, HEADER_BYTES - 4) * 2 ** 32;
 }
 
 /** The id of the proposal in these bytes; undefined if they are no proposal. */
@@ -82,19 +91,6 @@ export function decodeProposal(bytes: Uint8Array): MemberCommand | undefined {
   const command = readCommand(reader, type);
   const signed = reader.isWhole ? command : { ...command, by: readSigner(reader) };
   return reader.isWhole ? signed : undefined;
-}
-
-/** Enough for a put, which then needs no second array; other commands grow it. */
-function lengthHint(command: MemberCommand): number {
-  if (command.type !== "put") return 64;
-  const { key, value, lease = 0n } = command.request;
-  return (
-    1 + varintLength(key.length) + key.length + varintLength(value.length) + value.length + (lease === 0n ? 0 : 8) + 7
-  );
-}
-
-function varintLength(value: number): number {
-  return value < 128 ? 1 : value < 16_384 ? 2 : value < 2_097_152 ? 3 : 8;
 }
 
 function writeCommand(writer: ByteWriter, command: MemberCommand): void {

@@ -2,7 +2,6 @@
 import type { AuthState } from "../auth/index.ts";
 import type { MembershipChange, NodeId, RaftNode, Term } from "../raft/index.ts";
 import { decodeProposal, proposalIdOf } from "./command-codec.ts";
-import { DecodedCommands } from "./decoded-commands.ts";
 import type { Outbox } from "./effects.ts";
 import type { MemberCommand } from "./member-command.ts";
 import { MembershipRules } from "./membership-rules.ts";
@@ -13,8 +12,6 @@ import type { Shared } from "./shared.ts";
 export type Appended = { readonly term: Term } | { readonly refused: RefusedBy };
 
 export class LeaderLog {
-  /** Commands from peers, until they are applied. */
-  readonly decoded = new DecodedCommands();
   readonly #self: NodeId;
   readonly #node: RaftNode;
   readonly #rules: MembershipRules;
@@ -79,9 +76,7 @@ export class LeaderLog {
     const command = decodeProposal(bytes);
     if (command === undefined) return "invalid-change";
     const appended = this.append(bytes, command, now);
-    if ("refused" in appended) return appended.refused;
-    if (this.#rules.changeOf(command) === undefined) this.decoded.keep(this.#node.lastIndex, bytes, command);
-    return undefined;
+    return "refused" in appended ? appended.refused : undefined;
   }
 
   #appendChange(

@@ -4,7 +4,6 @@
 //   committed: the member stops when it applies the entry, at every start.
 import type { AppendEntries, LogIndex, Term } from "../raft/index.ts";
 import { decodeProposal } from "./command-codec.ts";
-import type { DecodedCommands } from "./decoded-commands.ts";
 import type { PeerMessage } from "./peer-message.ts";
 
 /** At one election per second, a cluster needs 136 years for so many terms. */
@@ -13,28 +12,21 @@ const TERMS_AHEAD_MAX = 2 ** 32;
 export interface Receiver {
   readonly term: Term;
   readonly appliedIndex: LogIndex;
-  readonly lastIndex: LogIndex;
 }
 
-/** What is wrong, in one line; undefined if nothing is. Keeps the commands that it decodes. */
-export function faultOf(message: PeerMessage, receiver: Receiver, decoded: DecodedCommands): string | undefined {
+/** What is wrong, in one line; undefined if nothing is. */
+export function faultOf(message: PeerMessage, receiver: Receiver): string | undefined {
   if ("term" in message && message.term > receiver.term + TERMS_AHEAD_MAX)
     return `term ${message.term} cannot be, this member is in term ${receiver.term}`;
-  return message.type === "AppendEntries" ? faultOfEntries(message, receiver, decoded) : undefined;
+  return message.type === "AppendEntries" ? faultOfEntries(message, receiver) : undefined;
 }
 
-function faultOfEntries(
-  { entries, prevLogIndex }: AppendEntries,
-  { appliedIndex, lastIndex }: Receiver,
-  decoded: DecodedCommands,
-): string | undefined {
-  decoded.forgetThrough(appliedIndex);
+/** The commands are decoded again when they are applied. That is cheaper than keeping them, which makes the garbage collector copy them. */
+function faultOfEntries({ entries }: AppendEntries, { appliedIndex }: Receiver): string | undefined {
   for (const entry of entries) {
     if (entry.type !== "command" || entry.index <= appliedIndex) continue;
-    const command = decodeProposal(entry.command);
-    if (command === undefined) return `entry ${entry.index} is no command that this version knows`;
-    // Raft refuses entries that leave a gap, and receives them again.
-    if (prevLogIndex <= lastIndex) decoded.keep(entry.index, entry.command, command);
+    if (decodeProposal(entry.command) === undefined)
+      return `entry ${entry.index} is no command that this version knows`;
   }
   return undefined;
 }

@@ -153,12 +153,7 @@ export class Replica {
    */
   receive(message: PeerMessage, now: number): string | undefined {
     this.#now = now;
-    const { term, lastIndex } = this.#node;
-    const fault = faultOf(
-      message,
-      { term, lastIndex, appliedIndex: this.appliedIndex },
-      this.#writes.leaderLog.decoded,
-    );
+    const fault = faultOf(message, { term: this.#node.term, appliedIndex: this.appliedIndex });
     if (fault === undefined) this.#step(message, now);
     return fault;
   }

@@ -25,7 +25,7 @@ export function writePut(writer: ByteWriter, request: PutRequest): void {
       (ignoreLease === true ? PUT.ignoreLease : 0),
   );
   writer.bytes(key);
-  writer.bytes(value);
+  writer.sharedBytes(value);
   if (lease !== 0n) writer.int64(lease);
 }
 

@@ -159,20 +159,14 @@ export class ReplicatedMember implements Member {
   /** Proposes a command, and waits for its outcome. Rejects with RpcError if the cluster refuses it, or if the outcome is unknown. */
   execute(command: Command & Signed): Promise<CommandResult | Refused>;
   execute(command: MemberCommand): Promise<MemberCommandResult>;
-  async execute(command: MemberCommand): Promise<MemberCommandResult> {
-    if (this.#stopped) throw stopped();
+  execute(command: MemberCommand): Promise<MemberCommandResult> {
+    if (this.#stopped) return Promise.reject(stopped());
     const proposed = this.#loop.handle((now) => ({ now, answer: this.#replica.propose(command, now) }));
-    if (proposed === undefined) throw this.#refusal();
+    if (proposed === undefined) return Promise.reject(this.#refusal());
     const { now, answer } = proposed;
-    if (!answer.accepted) {
-      this.counts.proposalsFailed++;
-      throw refusalError(answer.reason);
-    }
-    const result = await this.#proposals.wait(answer.id, now);
-    if (!("refused" in result)) return result;
-    if (isClusterRefusal(result.refused)) throw refusalError(result.refused);
-    if (isAuthRefusal(result.refused)) throw authError(result.refused);
-    return result;
+    if (answer.accepted) return this.#proposals.wait(answer.id, now);
+    this.counts.proposalsFailed++;
+    return Promise.reject(refusalError(answer.reason));
   }
 
   async changeUsers(command: AuthCommand & Signed): Promise<void> {
@@ -240,7 +234,9 @@ export class ReplicatedMember implements Member {
 
   #settle(outcome: Outcome): void {
     if (outcome.type === "applied") {
-      this.#proposals.resolve(outcome.id, outcome.result);
+      const error = errorOf(outcome.result);
+      if (error === undefined) this.#proposals.resolve(outcome.id, outcome.result);
+      else this.#proposals.reject(outcome.id, error);
       return;
     }
     this.counts.proposalsFailed++;
@@ -319,4 +315,11 @@ export class ReplicatedMember implements Member {
     this.#compactionWaiters = [];
     for (const release of waiting) release();
   }
+}
+
+/** The datastore's own refusals are results. */
+function errorOf(result: MemberCommandResult): RpcError | undefined {
+  if (!("refused" in result)) return undefined;
+  if (isClusterRefusal(result.refused)) return refusalError(result.refused);
+  return isAuthRefusal(result.refused) ? authError(result.refused) : undefined;
 }

@@ -222,9 +222,19 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 300,
     },
     [
-      "replica/decoded-commands.ts",
-      "return decoded?.bytes === bytes ? decoded.command : undefined;",
-      "return decoded?.command;",
+      "replica/leader-log.ts",
+      "export class LeaderLog {\n",
+      "export class LeaderLog {\n  readonly decoded = new Map<number, MemberCommand>();\n",
+    ],
+    [
+      "replica/leader-log.ts",
+      '    return "refused" in appended ?',
+      '    if ("term" in appended && command.type === "put") this.decoded.set(this.#node.lastIndex, command);\n    return "refused" in appended ?',
+    ],
+    [
+      "replica/applier.ts",
+      "claim?.command ?? decodeProposal(bytes);",
+      "claim?.command ?? this.#writes.leaderLog.decoded.get(index) ?? decodeProposal(bytes);",
     ],
   ),
   memberBug(
