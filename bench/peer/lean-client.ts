@@ -113,7 +113,8 @@ export class LeanClient {
 
   #receive(bytes: Uint8Array): void {
     let at = 0;
-    const all = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
+    const { buffer, byteOffset, byteLength } = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
+    const all = new Uint8Array(buffer, byteOffset, byteLength); // a view of a Buffer takes longer to make
     while (all.length - at >= FRAME_HEAD_BYTES) {
       const length = ((all[at] ?? 0) << 16) | ((all[at + 1] ?? 0) << 8) | (all[at + 2] ?? 0);
       const end = at + FRAME_HEAD_BYTES + length;

@@ -67,18 +67,14 @@ export function watchOf(key: Uint8Array): Uint8Array {
 /** How many events a response to a watcher holds: fields with number 11. They are only counted, so that it costs both sides' rows little. */
 export function eventsIn(watchResponse: Uint8Array): number {
   let events = 0;
-  let at = 0;
-  const varint = (): number => {
-    for (let value = 0, scale = 1; ; scale *= 128) {
-      const byte = watchResponse[at++] ?? 0;
+  for (let at = 0; at < watchResponse.length; ) {
+    const tag = watchResponse[at++] ?? 0; // its fields have numbers below 16
+    let value = 0;
+    for (let byte = 128, scale = 1; byte >= 128; scale *= 128) {
+      byte = watchResponse[at++] ?? 0;
       value += (byte & 127) * scale;
-      if (byte < 128) return value;
     }
-  };
-  while (at < watchResponse.length) {
-    const tag = varint();
     if (tag >>> 3 === 11) events++;
-    const value = varint();
     if ((tag & 7) === 2) at += value;
   }
   return events;

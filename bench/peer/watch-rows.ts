@@ -25,17 +25,19 @@ export async function measureFanOut(
   const connections = await connectTo(cluster, STREAMS);
   const key = keyOf(900_000_000);
   let seen = 0;
+  let awaited = 0;
   let wake: () => void = () => undefined;
   const created = await openWatchers(connections, {
     key,
     watchers,
     onEvents: (events) => {
       seen += events;
-      wake();
+      if (seen >= awaited) wake();
     },
   });
   const until = async (count: number): Promise<void> => {
-    while (seen < count)
+    awaited = count;
+    if (seen < count)
       await new Promise<void>((resolve) => {
         wake = resolve;
       });
