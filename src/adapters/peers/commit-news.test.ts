@@ -48,7 +48,7 @@ test("news that waits in vain is sent, and the next one goes at once", (t) => {
   const waiting = append({ commit: 4 });
   assert.deepEqual(news.pass(waiting, 4.5), []);
   t.mock.timers.tick(2);
-  assert.deepEqual(late, [waiting]);
+  assert.deepEqual(late, [{ ...waiting, replyWanted: false }]);
   news.pass(append({ entry: 5, commit: 4 }), 100);
   assert.equal(news.pass(append({ commit: 5 }), 101).length, 1);
 });
@@ -73,7 +73,7 @@ test("news that waits is sent before its connection is closed", (t) => {
   const waiting = append({ commit: 4 });
   news.pass(waiting, 4.5);
   news.flush();
-  assert.deepEqual(late, [waiting]);
+  assert.deepEqual(late, [{ ...waiting, replyWanted: false }]);
 });
 
 test("other messages, and appends of another term, come after the news", (t) => {
@@ -93,4 +93,14 @@ test("a heartbeat and a new round of reads are no news", (t) => {
   const { news } = inLoop(t);
   assert.equal(news.pass(append({ commit: 3 }), 4.5).length, 1);
   assert.equal(news.pass({ ...append({ commit: 4 }), round: 1 } as PeerMessage, 4.6).length, 1);
+});
+
+test("only the first news after entries goes without a reply, so that a follower that was given up is heard again", () => {
+  const news = new CommitNews(() => assert.fail("nothing waits"));
+  const messages = [append({ entry: 3, commit: 0 }), ...[1, 2, 3].map((commit) => append({ commit }))];
+  const sent = messages.flatMap((message, at) => news.pass(message, 100 * at));
+  assert.deepEqual(
+    sent.map((message) => "replyWanted" in message && message.replyWanted),
+    [true, false, true, true],
+  );
 });

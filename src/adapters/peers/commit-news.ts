@@ -11,6 +11,9 @@
 //   append 8        says that 7 is committed, too
 //
 // A client that waits at the follower for a put or a read would wait longer, so a follower that forwards any gets all news at once.
+//
+// The reply to news says nothing that the reply to the append before it doesn't. So the first news after entries asks for none; to Raft, that
+// reply was lost. Later news does ask: it may be a heartbeat to a follower that the leader has given up.
 import type { PeerMessage } from "../../replica/index.ts";
 
 type AppendEntries = Extract<PeerMessage, { readonly type: "AppendEntries" }>;
@@ -74,7 +77,8 @@ export class CommitNews {
     return term === last?.term && round === last.round && leaderCommit > last.leaderCommit;
   }
 
-  #passNews(message: AppendEntries, now: number): readonly PeerMessage[] {
+  #passNews(news: AppendEntries, now: number): readonly PeerMessage[] {
+    const message = this.#last?.entries.length === 0 ? news : { ...news, replyWanted: false };
     this.#last = message;
     this.#readyAt ??= now;
     if (this.#followed < FOLLOWED_MIN || now - this.#askedAt < ASKED_MS) {
