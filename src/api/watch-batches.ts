@@ -1,5 +1,5 @@
 // Joins the events that a watcher receives together: whole revisions, until the message has a good size.
-import { type EventsResponse, type WatchEvent, type WatchResponse, watchEventBytes } from "../mvcc/index.ts";
+import { type EventsResponse, type WatchEvent, type WatchResponse, watchResponseBytes } from "../mvcc/index.ts";
 
 const BATCH_BYTES = 262_144;
 /** The amount that fills the room of a client's stream. */
@@ -26,23 +26,25 @@ export function batched(responses: readonly WatchResponse[]): Iterable<WatchResp
 }
 
 /** Groups responses that are sent together: about `SERIES_BYTES` of events, or one response that isn't events. */
-export function* inSeries(
-  responses: Iterable<WatchResponse>,
-): Generator<readonly EventsResponse[] | OtherResponse, void, undefined> {
+export function inSeries(responses: Iterable<WatchResponse>): readonly (readonly EventsResponse[] | OtherResponse)[] {
+  const all: (readonly EventsResponse[] | OtherResponse)[] = [];
   let series: EventsResponse[] = [];
-  let bytes = 0;
+  let bytes = SERIES_BYTES;
   for (const response of responses) {
-    if (series.length > 0 && (response.type !== "events" || bytes >= SERIES_BYTES)) {
-      yield series;
+    if (response.type !== "events") {
+      all.push(response);
+      bytes = SERIES_BYTES;
+      continue;
+    }
+    if (bytes >= SERIES_BYTES) {
       series = [];
       bytes = 0;
+      all.push(series);
     }
-    if (response.type === "events") {
-      series.push(response);
-      bytes += bytesOf(response);
-    } else yield response;
+    series.push(response);
+    bytes += watchResponseBytes(response);
   }
-  if (series.length > 0) yield series;
+  return all;
 }
 
 /** A watcher gets one response per revision, so there is nothing to join. */
@@ -62,7 +64,7 @@ function* joinedByWatcher(responses: readonly WatchResponse[]): Generator<WatchR
       continue;
     }
     const { watchId } = response;
-    const bytes = bytesOf(response);
+    const bytes = watchResponseBytes(response);
     const batch = batches.get(watchId);
     if (batch !== undefined && batch.bytes + bytes <= BATCH_BYTES && batch.revisions < BATCH_REVISIONS) {
       batch.events.push(...response.events);
@@ -75,10 +77,6 @@ function* joinedByWatcher(responses: readonly WatchResponse[]): Generator<WatchR
     batches.set(watchId, { watchId, events: [...response.events], bytes, revisions: 1, last: response });
   }
   for (const batch of batches.values()) yield joined(batch);
-}
-
-function bytesOf({ events }: EventsResponse): number {
-  return events.reduce((sum, event) => sum + watchEventBytes(event), 0);
 }
 
 function joined({ events, revisions, last }: Batch): EventsResponse {

@@ -7,7 +7,7 @@ import { header, id, keyValue } from "../../test/api/arbitraries.ts";
 import { prefixOf } from "../http2/index.ts";
 import type { WatchEvent } from "../mvcc/index.ts";
 import { WatchResponseSchema } from "./proto/index.ts";
-import { encodeAhead, encodeEvents } from "./watch-encoding.ts";
+import { encodeAhead, encodeEvents, watchIdOf } from "./watch-encoding.ts";
 import { eventsMessage } from "./watch-messages.ts";
 
 test("events have the bytes that protobuf gives them", () => {
@@ -20,7 +20,7 @@ test("events have the bytes that protobuf gives them", () => {
       const all = headers.flatMap((numbers) =>
         lists.flatMap((events) =>
           ids.map((unsigned, at) => {
-            const watchId = BigInt.asIntN(64, unsigned);
+            const watchId = watchIdOf(BigInt.asIntN(64, unsigned));
             return { header: numbers, watchId, fragment: at % 5 === 4, events };
           }),
         ),

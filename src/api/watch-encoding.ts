@@ -1,6 +1,6 @@
 // Encodes events for watchers. Many watchers receive the same events, so what their messages share is encoded once.
 import { MessageWriter } from "../base/index.ts";
-import { PREFIX_BYTES, prefixOf } from "../http2/index.ts";
+import { PREFIX_BYTES, prefixOf, writePrefix } from "../http2/index.ts";
 import { Pace, type Steps, type WatchEvent } from "../mvcc/index.ts";
 import type { HeaderNumbers } from "./headers.ts";
 import { lengthOfHeader, lengthOfKeyValue, nestedLength, writeHeader, writeKeyValue } from "./kv-encoding.ts";
@@ -8,9 +8,15 @@ import { lengthOfHeader, lengthOfKeyValue, nestedLength, writeHeader, writeKeyVa
 /** The cost of encoding an event, in the units of Pace. */
 const EVENT_COST = 15;
 
+/** A client's id of a watcher, and its field in a message: a bigint is slow to encode. */
+export interface WatchId {
+  readonly value: bigint;
+  readonly field: readonly number[];
+}
+
 export interface EventsMessage {
   readonly header: HeaderNumbers;
-  readonly watchId: bigint;
+  readonly watchId: WatchId;
   readonly fragment: boolean;
   readonly events: readonly WatchEvent[];
 }
@@ -19,6 +25,7 @@ export interface EventsMessage {
 interface Shared {
   readonly header: HeaderNumbers;
   readonly fragment: boolean;
+  /** With room for gRPC's prefix. */
   readonly before: Uint8Array;
   readonly after: Uint8Array;
 }
@@ -26,20 +33,31 @@ interface Shared {
 const sharedByEvents = new WeakMap<readonly WatchEvent[], Shared>();
 const encodedEvents = new WeakMap<WatchEvent, Uint8Array>();
 
+export function watchIdOf(value: bigint): WatchId {
+  const writer = new MessageWriter(new Uint8Array(MessageWriter.int64Length(value)));
+  writer.int64(2, value);
+  return { value, field: [...writer.finish()] };
+}
+
 /** etcdserverpb.WatchResponse messages with events, each with gRPC's prefix. */
 export function encodeEvents(messages: readonly EventsMessage[]): Uint8Array {
-  const parts = messages.map(partsOf);
-  const bytes = parts.reduce((sum, { length }) => sum + PREFIX_BYTES + length, 0);
-  const writer = new MessageWriter(Buffer.allocUnsafe(bytes));
-  let prefix = { length: 0, bytes: prefixOf({ length: 0 }) };
-  for (const { length, watchId, before, after } of parts) {
-    if (length !== prefix.length) prefix = { length, bytes: prefixOf({ length }) };
-    writer.fields(prefix.bytes);
-    writer.fields(before);
-    writer.int64(2, watchId);
-    writer.fields(after);
+  const parts = messages.map(sharedOf);
+  let length = 0;
+  for (const { before, after } of parts) length += before.length + after.length;
+  for (const { watchId } of messages) length += watchId.field.length;
+  const bytes = Buffer.allocUnsafe(length);
+  let end = 0;
+  for (let at = 0; at < messages.length; at++) {
+    const { before, after } = parts[at] as Shared;
+    const begin = end;
+    bytes.set(before, begin);
+    end += before.length;
+    for (const byte of (messages[at] as EventsMessage).watchId.field) bytes[end++] = byte;
+    bytes.set(after, end);
+    end += after.length;
+    writePrefix(bytes, begin, end - begin - PREFIX_BYTES);
   }
-  return writer.finish();
+  return bytes;
 }
 
 /** Encodes events in steps, so that `encodeEvents` only has to join them. A revision may have any number of events. */
@@ -51,17 +69,6 @@ export function* encodeAhead(told: Iterable<{ readonly events: readonly WatchEve
       if (pace.spend(EVENT_COST + length / 1000)) yield;
     }
   }
-}
-
-function partsOf(message: EventsMessage): {
-  readonly length: number;
-  readonly watchId: bigint;
-  readonly before: Uint8Array;
-  readonly after: Uint8Array;
-} {
-  const { watchId } = message;
-  const { before, after } = sharedOf(message);
-  return { length: before.length + MessageWriter.int64Length(watchId) + after.length, watchId, before, after };
 }
 
 function sharedOf(message: EventsMessage): Shared {
@@ -80,7 +87,8 @@ function isSameHeader(a: HeaderNumbers, b: HeaderNumbers): boolean {
 
 function encodedHeader(header: HeaderNumbers): Uint8Array {
   const length = lengthOfHeader(header);
-  const writer = new MessageWriter(Buffer.allocUnsafe(nestedLength(length)));
+  const writer = new MessageWriter(Buffer.allocUnsafe(PREFIX_BYTES + nestedLength(length)));
+  writer.fields(prefixOf({ length: 0 }));
   writer.message(1, length);
   writeHeader(writer, header);
   return writer.finish();

@@ -12,7 +12,7 @@ export function eventsMessage({
   fragment,
   events,
 }: EventsMessage): MessageInitShape<typeof WatchResponseSchema> {
-  return { header: headerMessage(header), watchId, fragment, events: events.map(eventMessage) };
+  return { header: headerMessage(header), watchId: watchId.value, fragment, events: events.map(eventMessage) };
 }
 
 function eventMessage({ type, kv, prevKv }: WatchEvent): MessageInitShape<typeof EventSchema> {

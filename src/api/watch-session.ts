@@ -16,7 +16,7 @@ import { type ApiOptions, OVERHEAD_BYTES } from "./options.ts";
 import { type WatchCreateRequest, WatchCreateRequest_FilterType, type WatchResponseSchema } from "./proto/index.ts";
 import { type Call, PreparedSeries, type Responses } from "./service.ts";
 import { batched, inSeries, type OtherResponse } from "./watch-batches.ts";
-import { type EventsMessage, encodeAhead, encodeEvents } from "./watch-encoding.ts";
+import { type EventsMessage, encodeAhead, encodeEvents, type WatchId, watchIdOf } from "./watch-encoding.ts";
 import { eventsMessage } from "./watch-messages.ts";
 
 type Message = MessageInitShape<typeof WatchResponseSchema>;
@@ -36,7 +36,7 @@ const CREATE_REFUSALS = {
 
 interface Watched {
   /** The client's id of the watcher; the datastore has its own. */
-  readonly id: bigint;
+  readonly id: WatchId;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
   /** The keys that its client must be allowed to read. */
@@ -101,7 +101,13 @@ export class WatchSession {
     if ("refused" in created) return this.refuse(CREATE_REFUSALS[created.refused as keyof typeof CREATE_REFUSALS]);
     const id = watchId !== 0n ? watchId : this.#freeId();
     const { fragment, progressNotify } = request;
-    this.#byStoreId.set(created.watchId, { id, fragment, progressNotify, watches: { key, rangeEnd }, isQuiet: true });
+    this.#byStoreId.set(created.watchId, {
+      id: watchIdOf(id),
+      fragment,
+      progressNotify,
+      watches: { key, rangeEnd },
+      isQuiet: true,
+    });
     this.#storeIds.set(id, created.watchId);
     if (progressNotify) this.#progressTimer ??= this.#startProgress();
     this.#options.responses.send({ header: headerOf(this.#member), watchId: id, created: true });
@@ -139,7 +145,7 @@ export class WatchSession {
       this.#stream.cancel(storeId);
       this.#byStoreId.delete(storeId);
       const cancelReason = watchRefusalText(refusal);
-      responses.send({ header: headerOf(this.#member), watchId: id, canceled: true, cancelReason });
+      responses.send({ header: headerOf(this.#member), watchId: id.value, canceled: true, cancelReason });
     }
   }
 
@@ -200,7 +206,7 @@ export class WatchSession {
     const watched = this.#byStoreId.get(response.watchId);
     if (response.type === "progress") {
       // Without an id it would speak for all watchers, including unsynced ones.
-      const watchId = response.watchId === ALL_WATCHERS ? NO_WATCHER : watched?.id;
+      const watchId = response.watchId === ALL_WATCHERS ? NO_WATCHER : watched?.id.value;
       if (watchId !== undefined) responses.send({ header: headerOf(this.#member, response.revision), watchId });
       return;
     }
@@ -208,7 +214,7 @@ export class WatchSession {
     // As in etcd, the id stays in use until the client cancels the watcher.
     this.#byStoreId.delete(response.watchId);
     const compactRevision = BigInt(response.compactRevision);
-    responses.send({ header: headerOf(this.#member, 0), watchId: watched.id, canceled: true, compactRevision });
+    responses.send({ header: headerOf(this.#member, 0), watchId: watched.id.value, canceled: true, compactRevision });
   }
 
   #tellEvents(series: readonly EventsResponse[]): void {
@@ -220,8 +226,12 @@ export class WatchSession {
       if (watched === undefined) continue; // cancelled while its response waited
       watched.isQuiet = false;
       if (header.revision !== response.storeRevision) header = { ...header, revision: response.storeRevision };
-      for (const { fragment, events } of watched.fragment ? fragmentResponse(response, bytesMax) : [response])
-        told.push({ header, watchId: watched.id, fragment, events });
+      const watchId = watched.id;
+      if (!watched.fragment) told.push({ header, watchId, fragment: false, events: response.events });
+      else {
+        for (const { fragment, events } of fragmentResponse(response, bytesMax))
+          told.push({ header, watchId, fragment, events });
+      }
     }
     if (told.length === 0) return;
     this.#options.responses.sendSeries(

@@ -5,6 +5,6 @@ export type { ClientStream, ResponseListener, StreamEnd } from "./client-stream.
 export { ConnectionError, ERROR, PREFACE } from "./frames.ts";
 export { encodeHeaders } from "./hpack/encoder.ts";
 export type { HeaderField } from "./hpack/static-table.ts";
-export { MessageReader, PREFIX_BYTES, prefixOf } from "./message-reader.ts";
+export { MessageReader, PREFIX_BYTES, prefixOf, writePrefix } from "./message-reader.ts";
 export { ServerConnection, type ServerOptions } from "./server-connection.ts";
 export { ServerStream, type StreamListener } from "./server-stream.ts";

@@ -97,6 +97,12 @@ export class MessageReader {
 /** The prefix of a message in the data of a stream. */
 export function prefixOf({ length }: { readonly length: number }): Uint8Array {
   const prefix = prefixes.allocate(PREFIX_BYTES);
-  for (let at = 1; at < PREFIX_BYTES; at++) prefix[at] = length >>> (32 - 8 * at);
+  writePrefix(prefix, 0, length);
   return prefix;
+}
+
+/** Writes the prefix of a message of `length` bytes into `bytes`, from `at` on. */
+export function writePrefix(bytes: Uint8Array, at: number, length: number): void {
+  bytes[at] = 0;
+  for (let byte = 1; byte < PREFIX_BYTES; byte++) bytes[at + byte] = length >>> (32 - 8 * byte);
 }

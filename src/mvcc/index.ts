@@ -34,6 +34,6 @@ export {
   type WatchEvent,
   type WatchRequest,
   type WatchResponse,
-  watchEventBytes,
+  watchResponseBytes,
 } from "./watch.ts";
 export { ALL_WATCHERS, type StreamOptions, WatchableStore, type WatchFigures, WatchStream } from "./watchable-store.ts";

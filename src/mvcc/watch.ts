@@ -62,8 +62,14 @@ export function wantsType({ noPut, noDelete }: WatchRequest, type: KeyEvent["typ
 
 const EVENT_OVERHEAD_BYTES = 64;
 
-/** The estimated size of an event, in memory and in a message. */
-export function watchEventBytes({ kv, prevKv }: WatchEvent): number {
+/** The estimated size of a response, in memory and in a message. */
+export function watchResponseBytes(response: WatchResponse): number {
+  let bytes = 0;
+  if (response.type === "events") for (const event of response.events) bytes += watchEventBytes(event);
+  return bytes;
+}
+
+function watchEventBytes({ kv, prevKv }: WatchEvent): number {
   return kv.key.length + kv.value.length + (prevKv?.value.length ?? 0) + EVENT_OVERHEAD_BYTES;
 }
 

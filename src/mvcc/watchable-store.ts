@@ -18,7 +18,7 @@ import {
   type WatchRequest,
   type WatchResponse,
   wantedOf,
-  watchEventBytes,
+  watchResponseBytes,
 } from "./watch.ts";
 
 /** The id of a progress response for all watchers of a stream. */
@@ -312,7 +312,7 @@ export class WatchStream {
     this.#watchable.remove(watcher);
     this.#watchers.delete(watchId);
     this.#queue = this.#queue.filter((response) => response.watchId !== watchId);
-    this.#queuedBytes = this.#queue.reduce((sum, response) => sum + sizeOf(response), 0);
+    this.#queuedBytes = this.#queue.reduce((sum, response) => sum + watchResponseBytes(response), 0);
     return true;
   }
 
@@ -351,7 +351,7 @@ export class WatchStream {
   /** For the store: queues a response. */
   push(response: WatchResponse): void {
     this.#queue.push(response);
-    this.#queuedBytes += sizeOf(response);
+    this.#queuedBytes += watchResponseBytes(response);
     if (this.#queue.length === 1) this.#onResponses?.();
   }
 
@@ -360,8 +360,4 @@ export class WatchStream {
     this.#watchers.delete(watchId);
     this.push({ type: "compacted", watchId, compactRevision });
   }
-}
-
-function sizeOf(response: WatchResponse): number {
-  return response.type === "events" ? response.events.reduce((sum, event) => sum + watchEventBytes(event), 0) : 0;
 }
