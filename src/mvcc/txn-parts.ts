@@ -5,10 +5,16 @@ import type { Compare, RequestOp, TxnRequest } from "./requests.ts";
 export type TxnPart = { readonly type: "compare"; readonly request: Compare } | Exclude<RequestOp, { type: "txn" }>;
 
 /** All parts, whatever branches are taken. */
-export function* partsOf({ compare, success, failure }: TxnRequest): Generator<TxnPart, void, undefined> {
-  for (const request of compare) yield { type: "compare", request };
-  for (const op of [...success, ...failure]) {
-    if (op.type === "txn") yield* partsOf(op.request);
-    else yield op;
+export function partsOf(request: TxnRequest): readonly TxnPart[] {
+  const parts: TxnPart[] = [];
+  addParts(request, parts);
+  return parts;
+}
+
+function addParts({ compare, success, failure }: TxnRequest, parts: TxnPart[]): void {
+  for (const request of compare) parts.push({ type: "compare", request });
+  for (const op of success.concat(failure)) {
+    if (op.type === "txn") addParts(op.request, parts);
+    else parts.push(op);
   }
 }

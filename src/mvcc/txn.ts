@@ -27,10 +27,12 @@ const COMPARED_MAX = 100;
 /** Keys that are counted at once. */
 const VISITED_MAX = 1000;
 
+type Operation = Exclude<RequestOp, { type: "txn" }>;
+
 /** A branch that was chosen, with the choices of the transactions in it. */
 interface Branch {
   readonly succeeded: boolean;
-  readonly ops: readonly (Exclude<RequestOp, { type: "txn" }> | { readonly type: "txn"; readonly branch: Branch })[];
+  readonly ops: readonly (Operation | { readonly type: "txn"; readonly branch: Branch })[];
 }
 
 /** What a transaction is carried out with. */
@@ -59,12 +61,14 @@ export function* executeTxn(
   const visits = { left: visitsMax };
   const by = { sight, pace: run.pace, visits };
   const branch = yield* choose(state, request, by);
-  const refused = check(state, branch, sight);
+  const ops = operationsOf(branch);
+  const refused = check(state, ops, sight);
   if (refused !== undefined) return refused;
-  if (visitsMax < Number.POSITIVE_INFINITY) yield* countVisits(state, branch, by);
+  if (visitsMax < Number.POSITIVE_INFINITY) yield* countVisits(state, ops, by);
   if (visits.left < 0) return refuse("txn-too-large");
-  const result = yield* execute(state, branch, { ...run, compactRevision });
-  return isRefused(result) ? result : { ...result, revision: run.txn.revision };
+  const result = yield* execute(state, branch, { run, compactRevision });
+  if (isRefused(result)) return result;
+  return { revision: run.txn.revision, succeeded: result.succeeded, responses: result.responses };
 }
 
 interface Look {
@@ -130,8 +134,7 @@ function matches(difference: number, { result }: Compare): boolean {
 }
 
 /** Why a branch can't be executed, found before anything is written. In etcd's order: all its puts first, then all its ranges. */
-function check(state: StoreState, branch: Branch, sight: Sight): Refused | undefined {
-  const ops = [...operationsOf(branch)];
+function check(state: StoreState, ops: readonly Operation[], sight: Sight): Refused | undefined {
   for (const op of ops) {
     const refused = op.type === "put" ? checkPut(state, op.request) : undefined;
     if (refused !== undefined) return refused;
@@ -144,16 +147,17 @@ function check(state: StoreState, branch: Branch, sight: Sight): Refused | undef
 }
 
 /** The operations of a branch in their order, with those of the transactions in it. */
-function* operationsOf({ ops }: Branch): Generator<Exclude<RequestOp, { type: "txn" }>> {
+function operationsOf({ ops }: Branch, found: Operation[] = []): readonly Operation[] {
   for (const op of ops) {
-    if (op.type === "txn") yield* operationsOf(op.branch);
-    else yield op;
+    if (op.type === "txn") operationsOf(op.branch, found);
+    else found.push(op);
   }
+  return found;
 }
 
 /** Stops when there are none left. */
-function* countVisits(state: StoreState, branch: Branch, { sight, pace, visits }: Look): Steps<void> {
-  for (const op of operationsOf(branch)) {
+function* countVisits(state: StoreState, ops: readonly Operation[], { sight, pace, visits }: Look): Steps<void> {
+  for (const op of ops) {
     if (op.type === "put") continue;
     const { from, to } = keyRange(op.request.key, op.request.rangeEnd);
     for (let next: KeyText | undefined = from; next !== undefined && visits.left >= 0; ) {
@@ -184,13 +188,13 @@ function checkRevision({ revision, compactRevision }: Sight, asked: number): Ref
 function* execute(
   state: StoreState,
   { succeeded, ops }: Branch,
-  run: TxnRun & { readonly compactRevision: number },
+  { run, compactRevision }: { readonly run: TxnRun; readonly compactRevision: number },
 ): Steps<TxnResult | Refused> {
-  const { txn, pace, answer, compactRevision } = run;
+  const { txn, pace, answer } = run;
   const responses: ResponseOp[] = [];
   for (const op of ops) {
     if (op.type === "txn") {
-      const response = yield* execute(state, op.branch, run);
+      const response = yield* execute(state, op.branch, { run, compactRevision });
       if (isRefused(response)) return response;
       responses.push({ type: op.type, response });
     } else if (op.type === "put") responses.push({ type: op.type, response: carriedOut(txn.put(op.request)) });

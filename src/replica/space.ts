@@ -88,8 +88,10 @@ function spaceForAll(ops: readonly RequestOp[]): number {
 
 function rangesDeletedBy(command: MemberCommand): readonly DeleteRangeRequest[] {
   if (command.type === "put") return [];
-  const parts = command.type === "txn" ? [...partsOf(command.request)] : [command];
-  return parts.flatMap((part) =>
-    part.type === "delete-range" && part.request.rangeEnd !== undefined ? [part.request] : [],
-  );
+  const parts = command.type === "txn" ? partsOf(command.request) : [command];
+  const ranges: DeleteRangeRequest[] = [];
+  for (const part of parts) {
+    if (part.type === "delete-range" && part.request.rangeEnd !== undefined) ranges.push(part.request);
+  }
+  return ranges;
 }

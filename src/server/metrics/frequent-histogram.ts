@@ -36,7 +36,7 @@ export interface HistogramOptions {
   readonly buckets: readonly number[];
 }
 
-/** Series appear in the metrics with their first observation, as in etcd. */
+/** Series with labels appear in the metrics with their first observation, as in etcd. */
 export class FrequentHistogram {
   readonly name: string;
   readonly #options: HistogramOptions;
@@ -58,7 +58,9 @@ export class FrequentHistogram {
   /** For the registry. */
   get(): object {
     const { name, help } = this.#options;
-    const observed = this.#series.filter(({ counts }) => counts.some((count) => count > 0));
+    const observed = this.#series.filter(
+      ({ labels, counts }) => Object.keys(labels).length === 0 || counts.some((count) => count > 0),
+    );
     return { name, help, type: "histogram", aggregator: "sum", values: observed.flatMap((one) => this.#valuesOf(one)) };
   }
 

@@ -6,6 +6,7 @@ import type { OperationCounts, WatchFigures } from "../../mvcc/index.ts";
 import type { CheckReport } from "../http/health.ts";
 import { idText } from "../ids.ts";
 import { openFiles, openFilesMax } from "../open-files.ts";
+import { FrequentHistogram } from "./frequent-histogram.ts";
 import { DISK_BUCKETS, ROUND_TRIP_BUCKETS } from "./histograms.ts";
 
 /** The current values of all metrics. Counts are since the start. */
@@ -195,14 +196,17 @@ export class MemberMetrics {
   readonly registry = new Registry();
   /** The text that is being written. */
   #text: Promise<MetricsText> | undefined;
-  readonly walSync = this.#histogram(
-    "etcd_disk_wal_fsync_duration_seconds",
-    "Time to write and sync the write-ahead log.",
-  );
-  readonly engineCommit = this.#histogram(
-    "etcd_disk_backend_commit_duration_seconds",
-    "Time to commit to the store, until the commit is durable.",
-  );
+  readonly walSync = new FrequentHistogram(this.registry, {
+    name: "etcd_disk_wal_fsync_duration_seconds",
+    help: "Time to write and sync the write-ahead log.",
+    buckets: DISK_BUCKETS,
+  }).series({});
+  readonly engineCommit = new Histogram({
+    name: "etcd_disk_backend_commit_duration_seconds",
+    help: "Time to commit to the store, until the commit is durable.",
+    buckets: DISK_BUCKETS,
+    registers: [this.registry],
+  });
   readonly roundTrip = new Histogram({
     name: "etcd_network_peer_round_trip_time_seconds",
     help: "Round-trip time to a peer.",
@@ -317,10 +321,6 @@ export class MemberMetrics {
   #label(name: string, label: string, value: string): void {
     const help = `Always 1; the label ${label} has the value.`;
     new Gauge({ name, help, labelNames: [label], registers: [this.registry] }).set({ [label]: value }, 1);
-  }
-
-  #histogram(name: string, help: string): Histogram {
-    return new Histogram({ name, help, buckets: DISK_BUCKETS, registers: [this.registry] });
   }
 
   #counter(name: string, help: string): Counter {
