@@ -1,7 +1,7 @@
 // The format of a directory, and the member that it belongs to. Keeps programs from opening a directory that isn't theirs.
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import path from "node:path";
-import { z } from "zod";
+import * as z from "zod";
 import { CorruptionError, type Identity, IncompatibleError } from "../wal/index.ts";
 import { syncNow } from "./directories.ts";
 

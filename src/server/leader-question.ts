@@ -2,7 +2,7 @@
 //
 //   POST /leader?to=10501334649042878790
 //   200  {"outcome":"started"}
-import { z } from "zod";
+import * as z from "zod";
 import { addressOf } from "../adapters/index.ts";
 import type { MemberId, Replica } from "../replica/index.ts";
 import { ask, type PeerAccess } from "./bootstrap/index.ts";

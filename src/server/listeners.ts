@@ -1,10 +1,10 @@
 // Opens the ports of a member, and reports why one can't be opened.
 import { createServer, type Server, type Socket } from "node:net";
-import { z } from "zod";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { FlagName } from "./config/flags.ts";
 import { type Endpoint, isSecure } from "./config/values.ts";
 import { removeLeftSocket } from "./left-socket.ts";
+import { openFilesMax } from "./open-files.ts";
 import type { SecureSockets } from "./tls/index.ts";
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -30,16 +30,8 @@ const ROOM_SHARE = 0.9;
 
 /** The number of client connections that this process's limit for open files allows. */
 function connectionsAllowed(): number {
-  Object.assign(process.report, { excludeNetwork: true }); // it would ask for the names of all who are connected
-  const report: unknown = process.report.getReport();
-  const { data } = limitsSchema.safeParse(report);
-  const files = data?.userLimits.open_files.soft;
-  return typeof files === "number" ? Math.max(CONNECTIONS_MIN, files - RESERVED_FILES) : Number.POSITIVE_INFINITY;
+  return Math.max(CONNECTIONS_MIN, (openFilesMax() ?? Number.POSITIVE_INFINITY) - RESERVED_FILES);
 }
-
-const limitsSchema = z.object({
-  userLimits: z.object({ open_files: z.object({ soft: z.union([z.number(), z.literal("unlimited")]) }) }),
-});
 
 /** A connection was closed because there are `connectionsMax`. `isFirst`: the first one since there was room. */
 export type RefusalReport = (refusal: { readonly isFirst: boolean; readonly connectionsMax: number }) => void;

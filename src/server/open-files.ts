@@ -1,12 +1,22 @@
-// The files that this process has open, and how many it may have. Known on Linux only.
+// The files that this process has open, and how many it may have.
 import { readdirSync, readFileSync } from "node:fs";
+import * as z from "zod";
 
-/** Undefined: not on Linux, or there is no limit. */
+/** Undefined: there is no limit. */
 export function openFilesMax(): number | undefined {
-  const digits = /^Max open files\s+(\d+)/m.exec(readOr(() => readFileSync("/proc/self/limits", "utf8"), ""))?.[1];
-  return digits === undefined ? undefined : Number(digits);
+  const limit = /^Max open files\s+(\S+)/m.exec(readOr(() => readFileSync("/proc/self/limits", "utf8"), ""))?.[1];
+  if (limit === undefined) return reportedLimit();
+  return limit === "unlimited" ? undefined : Number(limit);
 }
 
+/** On other systems than Linux. Node takes some ms for a report. */
+function reportedLimit(): number | undefined {
+  Object.assign(process.report, { excludeNetwork: true }); // it would ask for the names of all who are connected
+  const schema = z.object({ userLimits: z.object({ open_files: z.object({ soft: z.number() }) }) });
+  return schema.safeParse(process.report.getReport()).data?.userLimits.open_files.soft;
+}
+
+/** 0 on other systems than Linux. */
 export function openFiles(): number {
   return readOr(() => readdirSync("/proc/self/fd").length, 0);
 }

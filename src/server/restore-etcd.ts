@@ -4,7 +4,7 @@
 import { createHash } from "node:crypto";
 import { closeSync, existsSync, openSync, readdirSync, readSync, rmSync, statSync } from "node:fs";
 import path from "node:path";
-import { z } from "zod";
+import * as z from "zod";
 import { AssertionError, MessageReader } from "../base/index.ts";
 import { BoltError, BoltFile } from "../mvcc/index.ts";
 import {

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import path from "node:path";
-import { z } from "zod";
+import * as z from "zod";
 import { ConfigError, messageOf } from "../flags.ts";
 import { certificateFiles } from "./dev-certificates.ts";
 

@@ -1,5 +1,5 @@
 // Reports a member's news to the process that started it, over the channel of a fork. `keelson dev` prints them, and its members stop with it.
-import { z } from "zod";
+import * as z from "zod";
 import type { ServerNews } from "../../server/index.ts";
 
 const newsSchema = z.discriminatedUnion("type", [

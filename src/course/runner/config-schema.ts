@@ -1,5 +1,5 @@
 // The shape of a config file: every setting with its type, range and default. Anything else in a file is an error.
-import { z } from "zod";
+import * as z from "zod";
 import { isAddress } from "../protocol.ts";
 
 const fraction = (standard: number) => number({ from: 0, to: 1, what: "a number from 0 to 1" }).default(standard);

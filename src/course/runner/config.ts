@@ -1,5 +1,5 @@
 // Reads a config: from the text of a file to values in ms that the runner trusts, or to problems that name their place.
-import type { z } from "zod";
+import type * as z from "zod";
 import { type Address, isReplicaId } from "../protocol.ts";
 import { type ConfigFile, configSchema, type EventFile } from "./config-schema.ts";
 import type { Metric } from "./result.ts";

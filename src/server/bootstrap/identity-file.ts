@@ -1,7 +1,7 @@
 // The identity file of a data directory: which member it belongs to, and how the cluster began. Written before anything else.
 import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import path from "node:path";
-import { z } from "zod";
+import * as z from "zod";
 import type { MemberAttributes } from "../../replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 

@@ -1,5 +1,5 @@
 // Asks other members, over the peer port, for their cluster and its members. A member needs this before it can join.
-import { z } from "zod";
+import * as z from "zod";
 import { addressOf } from "../../adapters/index.ts";
 import type { ClusterMember, StateHash } from "../../replica/index.ts";
 import { backupHash } from "./identity-file.ts";

@@ -1,5 +1,5 @@
 // The flags of a member: etcd's names, defaults and meanings. etcd's unsupported flags are in foreign-flags.ts.
-import type { z } from "zod";
+import type * as z from "zod";
 import { AUTH_FLAGS } from "./auth-flags.ts";
 import { TLS_FLAGS } from "./tls-flags.ts";
 import {

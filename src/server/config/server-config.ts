@@ -1,5 +1,5 @@
 // The configuration of a member: all settings parsed and checked against each other, with etcd's defaults.
-import { z } from "zod";
+import * as z from "zod";
 import type { JwtOptions } from "../../api/index.ts";
 import { jwtOf } from "./auth-flags.ts";
 import { ServerConfigError } from "./config-error.ts";
@@ -95,7 +95,7 @@ export function loadConfig(
 function parseValues({ settings }: GatheredSettings): FlagValues {
   const schema = z.object(Object.fromEntries(FLAG_NAMES.map((name) => [name, FLAGS[name].value])));
   const texts = Object.fromEntries(FLAG_NAMES.map((name) => [name, settings.get(name)?.text ?? FLAGS[name].default]));
-  const parsed = schema.safeParse(texts);
+  const parsed = schema.safeParse(texts, { jitless: true }); // compiling the schema takes longer than using it once
   // The schema is built from the same table as FlagValues.
   if (parsed.success) return parsed.data as unknown as FlagValues;
   const [issue] = parsed.error.issues;

@@ -1,6 +1,6 @@
 // Collects settings from the command line, the environment and a file, in this order of precedence.
 import { parse } from "yaml";
-import { z } from "zod";
+import * as z from "zod";
 import { readTextFile } from "../../input/index.ts";
 import { readArguments } from "./arguments.ts";
 import { ServerConfigError } from "./config-error.ts";

@@ -1,6 +1,6 @@
 // The flags for TLS, and for the identity of peers: etcd's names and meanings. docs/security.md shows how they work together.
 import type { SecureVersion } from "node:tls";
-import type { z } from "zod";
+import type * as z from "zod";
 import { opensslCiphers } from "../tls/cipher-suites.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { boolean, choice, integer, list, parsed, text } from "./values.ts";

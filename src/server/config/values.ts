@@ -1,6 +1,6 @@
 // Parses the texts of flags: a zod type for each kind of value. The message of an issue says what is allowed.
 import { isIP } from "node:net";
-import { z } from "zod";
+import * as z from "zod";
 
 /** A type that parses `text` to a value. Undefined is refused; `allowed` says what is correct. */
 export function parsed<T>(allowed: string, parse: (text: string) => T | undefined): z.ZodType<T, string> {
@@ -57,8 +57,8 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 /** Milliseconds of a duration in Go's syntax ("1h30m", "100ms", "0"), undefined if it is none. Negative ones are none. */
 export function durationMs(text: string): number | undefined {
   if (text === "0") return 0;
-  if (!/^(\d+(\.\d*)?(ns|us|µs|μs|ms|s|m|h))+$/.test(text)) return undefined;
-  const parts = [...text.matchAll(/(\d+(?:\.\d*)?)(ns|us|µs|μs|ms|s|m|h)/g)];
+  if (!/^(\d+(\.\d*)?(ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(text)) return undefined;
+  const parts = [...text.matchAll(/(\d+(?:\.\d*)?)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)];
   return parts.reduce((sum, [, count, unit]) => sum + Number(count) * (UNIT_MS[unit ?? ""] ?? 0), 0);
 }
 

@@ -1,7 +1,7 @@
 // The whole cluster, as one member sees it: its own figures, and those that the others answer on their peer ports. There members recognize each
 // other, by certificates or their secret, whatever their clients need.
 import { randomUUID } from "node:crypto";
-import { z } from "zod";
+import * as z from "zod";
 import { addressOf } from "../../adapters/index.ts";
 import { inTurns } from "../../api/index.ts";
 import type { Replica } from "../../replica/index.ts";
