@@ -6,7 +6,7 @@
 // The sources and the library keep their private fields. test/plain-fields.test.ts checks that nothing else changes, and that no names collide.
 import { readFileSync } from "node:fs";
 
-const FOLDERS = ["adapters", "api", "base", "http2", "mvcc", "raft", "replica", "server/member", "wal"];
+const FOLDERS = ["adapters", "api", "base", "http2", "mvcc", "raft", "replica", "server/member", "simulator", "wal"];
 /** What holds the secret of a cluster stays hidden from anything that prints an object. */
 const SECRETS = ["adapters/peers/cluster-secret.ts", "adapters/peers/proofs.ts"];
 
