@@ -1,13 +1,5 @@
 // What readers of an lmdb engine see: the rows of the file, with those of commits on top that are not visible in it yet.
-import {
-  type Bounds,
-  type EngineView,
-  findWrite,
-  type Row,
-  rowsAfter,
-  type Table,
-  writesWithin,
-} from "../mvcc/index.ts";
+import { type Bounds, type EngineView, findWrite, type Row, rowsWithin, type Table } from "../mvcc/index.ts";
 import { StorageError } from "../wal/index.ts";
 import type { LmdbFile, ReadTransaction } from "./lmdb-file.ts";
 import type { PendingRows } from "./pending-rows.ts";
@@ -31,10 +23,7 @@ export function getFrom({ file, pending, transaction }: Source, table: Table, ke
 /** Rows in the order of their keys, as the newest commit leaves them. */
 export function rangeFrom({ file, pending, transaction }: Source, table: Table, bounds: Bounds): Iterable<Row> {
   let rows: Iterable<Row> = file.range(table, bounds, transaction);
-  for (const commit of pending) {
-    const over = writesWithin(commit.sorted(table), bounds);
-    if (over.length > 0) rows = rowsAfter(rows, over);
-  }
+  for (const commit of pending) rows = rowsWithin(rows, commit.sorted(table), bounds);
   return rows;
 }
 

@@ -1,6 +1,6 @@
 // Reads what a ByteWriter wrote, also from bytes that anyone may have sent: nothing throws.
 import type { Lengths } from "./byte-writer.ts";
-import { uint64, viewOf } from "./bytes.ts";
+import { isSameBytes, uint64, viewOf } from "./bytes.ts";
 import { decodeText, encodeText } from "./utf8.ts";
 
 const NO_BYTES = new Uint8Array(0);
@@ -108,7 +108,7 @@ export class ByteReader {
   text(): string {
     const bytes = this.bytes();
     const text = decodeText(bytes);
-    if (!isSame(encodeText(text), bytes)) this.fail("a text is not UTF-8");
+    if (!isSameBytes(encodeText(text), bytes)) this.fail("a text is not UTF-8");
     return text;
   }
 
@@ -146,8 +146,4 @@ export class ByteReader {
   #safe(value: number): number {
     return Number.isSafeInteger(value) && value >= 0 ? value : this.fail("an integer is negative, broken or too large");
   }
-}
-
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, at) => byte === b[at]);
 }

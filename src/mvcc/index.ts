@@ -23,7 +23,7 @@ export { MemoryEngine } from "./memory-engine.ts";
 export type { Portion, RangeReading } from "./range.ts";
 export * from "./requests.ts";
 export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
-export { findWrite, rowsAfter, writesWithin } from "./sorted-writes.ts";
+export { findWrite, rowsWithin } from "./sorted-writes.ts";
 export { finish, Pace, STEP_UNITS, type Steps } from "./steps.ts";
 export { type ApplyingOptions, type OperationCounts, Store } from "./store.ts";
 export { partsOf, type TxnPart } from "./txn-parts.ts";

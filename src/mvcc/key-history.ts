@@ -23,6 +23,7 @@ export interface Dropped extends Revision {
 /** A change in an array: main, sub, the revision that created the key, version. */
 const MAIN = 0;
 const SUB = 1;
+const CREATED = 2;
 const VERSION = 3;
 const WIDTH = 4;
 /** The version of a deletion. */
@@ -91,9 +92,10 @@ export class KeyHistory {
       return { key, main: this.#main, sub: this.#sub, createRevision: this.#created, version: this.#version };
     }
     const older = this.#older ?? [];
-    const end = endOfRevision(older, at);
-    const [main = 0, sub = 0, createRevision = 0, version = TOMBSTONE] = older.slice(Math.max(0, end - WIDTH), end);
-    return version === TOMBSTONE ? undefined : { key, main, sub, createRevision, version };
+    const change = endOfRevision(older, at) - WIDTH;
+    const field = (place: number): number => older[change + place] ?? 0;
+    if (change < 0 || field(VERSION) === TOMBSTONE) return undefined;
+    return { key, main: field(MAIN), sub: field(SUB), createRevision: field(CREATED), version: field(VERSION) };
   }
 
   /**

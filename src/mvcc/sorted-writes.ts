@@ -8,8 +8,11 @@ export function findWrite(writes: readonly Write[], key: Uint8Array): Write | un
   return found !== undefined && compareBytes(found.key, key) === 0 ? found : undefined;
 }
 
-export function writesWithin(writes: readonly Write[], { from, to }: Bounds): readonly Write[] {
-  return writes.slice(from && lowerBound(writes, from), to && lowerBound(writes, to));
+/** The rows within `bounds`, as they are after the writes. What isn't read of them costs nothing. */
+export function rowsWithin(rows: Iterable<Row>, writes: readonly Write[], { from, to }: Bounds): Iterable<Row> {
+  const first = from === undefined ? 0 : lowerBound(writes, from);
+  const end = to === undefined ? writes.length : lowerBound(writes, to);
+  return first < end ? rowsAfter(rows, between(writes, first, end)) : rows;
 }
 
 /** Rows as they are after the writes. */
@@ -31,6 +34,10 @@ export function* rowsAfter(rows: Iterable<Row>, writes: Iterable<Write>): Genera
     const { key, value } = write.value;
     if (value !== undefined) yield [key, value];
   }
+}
+
+function* between(writes: readonly Write[], first: number, end: number): Generator<Write, void, undefined> {
+  for (let at = first; at < end; at++) yield writes[at] as Write;
 }
 
 /** The number of writes whose key is below `key`. */

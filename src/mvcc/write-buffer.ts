@@ -3,7 +3,7 @@ import { crc32c } from "../base/index.ts";
 import { bytesOf, compareBytes } from "./bytes.ts";
 import { type Bounds, type Engine, type EngineReader, type Row, TABLES, type Table, type Write } from "./engine.ts";
 import { entriesWithin, type SortedMap, sortedByBytes } from "./sorted-map.ts";
-import { findWrite, rowsAfter, writesWithin } from "./sorted-writes.ts";
+import { findWrite, rowsAfter, rowsWithin } from "./sorted-writes.ts";
 
 type Pending = SortedMap<Uint8Array, Write>;
 
@@ -15,6 +15,8 @@ export class WriteBuffer implements EngineReader {
   readonly #engine: Engine;
   /** New rows of "key". They come in order, so they need no tree. */
   #appended: Write[] = [];
+  /** So many of them were committed ahead. They are dropped when they are half, so that no portion moves all the others. */
+  #ahead = 0;
   /** All other writes, on top of those. */
   readonly #pending: Readonly<Record<Table, Pending>> = {
     key: sortedByBytes(),
@@ -77,7 +79,7 @@ export class WriteBuffer implements EngineReader {
   /** How many rows wait to be committed. */
   get pendingWrites(): number {
     const { key, lease, meta } = this.#pending;
-    return this.#appended.length + key.size + lease.size + meta.size;
+    return this.#appended.length - this.#ahead + key.size + lease.size + meta.size;
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
@@ -86,9 +88,8 @@ export class WriteBuffer implements EngineReader {
   }
 
   range(table: Table, bounds: Bounds): Iterable<Row> {
-    let rows = this.#engine.range(table, bounds);
-    const appended = table === "key" ? writesWithin(this.#appended, bounds) : [];
-    if (appended.length > 0) rows = rowsAfter(rows, appended);
+    const committed = this.#engine.range(table, bounds);
+    const rows = table === "key" ? rowsWithin(committed, this.#appended, bounds) : committed;
     return this.#pending[table].size === 0 ? rows : rowsAfter(rows, pendingWithin(this.#pending[table], bounds));
   }
 
@@ -123,8 +124,11 @@ export class WriteBuffer implements EngineReader {
    * passes over until their own commit has come (see openingState). So no commit is so large that the engine needs long to take it. False when there are fewer.
    */
   commitAhead(rowCount: number): boolean {
-    if (this.#appended.length < rowCount) return false;
-    this.#engine.commit(this.#appended.splice(0, rowCount));
+    const end = this.#ahead + rowCount;
+    if (this.#appended.length < end) return false;
+    this.#engine.commit(this.#appended.slice(this.#ahead, end));
+    this.#ahead = end;
+    if (2 * end >= this.#appended.length) this.#dropAhead();
     return true;
   }
 
@@ -132,6 +136,7 @@ export class WriteBuffer implements EngineReader {
     const checksum = new Uint8Array(4);
     new DataView(checksum.buffer).setUint32(0, this.#checksum);
     this.put("meta", CHECKSUM_KEY, checksum);
+    this.#dropAhead();
     const writes = this.#appended;
     this.#appended = [];
     for (const table of TABLES) {
@@ -139,6 +144,11 @@ export class WriteBuffer implements EngineReader {
       this.#pending[table].clear();
     }
     this.#engine.commit(writes);
+  }
+
+  #dropAhead(): void {
+    this.#appended = this.#appended.slice(this.#ahead);
+    this.#ahead = 0;
   }
 }
 

@@ -54,7 +54,7 @@ const DEFAULT_LIMITS: ReplicaLimits = {
   logBytesMax: 128 * 1024 * 1024,
   snapshotCount: 10_000,
   keepEntries: 5000,
-  commitRows: 2000,
+  commitRows: 5000,
   // Each commit syncs the engine's file, on the disk that the log waits for.
   commitIntervalMs: 1000,
   stepUnits: STEP_UNITS,

@@ -76,14 +76,12 @@ export class Proposals {
     const { config, limits, cluster } = this.#shared;
     const command = commandAt(cluster().version, requested);
     if (command === undefined) return { accepted: false, reason: "unsupported-by-members" };
+    // Before it is encoded: refused proposals would fill the blocks that accepted ones keep alive.
+    if (this.#pending.size >= limits.pendingProposalsMax) return { accepted: false, reason: "too-many-requests" };
     const { number: id, bytes } = this.#encode(command);
     if (bytes.length > config.commandBytesMax) return { accepted: false, reason: "too-large" };
-    if (
-      this.#pending.size >= limits.pendingProposalsMax ||
-      this.#pendingBytes + bytes.length > limits.pendingBytesMax
-    ) {
+    if (this.#pendingBytes + bytes.length > limits.pendingBytesMax)
       return { accepted: false, reason: "too-many-requests" };
-    }
     const pending: Pending = { id, command, bytes, term: 0, batch: 0, isSilent };
     this.#pending.set(id, pending);
     this.#pendingBytes += bytes.length;

@@ -67,6 +67,8 @@ export class Wal {
   #segments: readonly SegmentSpan[];
   /** The last of them that has its name for good: an append may be making the next one. */
   #lastNamed: number;
+  /** The file that records are written to. Each one needs it, and a new string would have to be hashed again. */
+  #openSegment: string;
   #end: SegmentEnd;
   /** The position after everything that was handed out, and after what is durable of it. */
   #position: LogPosition;
@@ -96,6 +98,7 @@ export class Wal {
     this.#mark = past.mark;
     this.#segments = past.segments;
     this.#lastNamed = this.#lastSegment;
+    this.#openSegment = segmentName(this.#lastSegment);
     this.#end = past.end;
     this.#position = past.position;
     this.#durable = past.position.copy();
@@ -215,7 +218,7 @@ export class Wal {
     const end = at + record.bytes.length;
     if (end > this.#segmentBytes) return this.#writeSegment(items, previous);
     this.#end = { sequence: sequence + 1, chain: record.chain, salt, at: end };
-    const name = segmentName(this.#lastSegment);
+    const name = this.#openSegment;
     return [
       { type: "write", name, at, bytes: record.bytes },
       { type: "sync", name },
@@ -231,6 +234,7 @@ export class Wal {
     this.#end = end;
     this.#segments = [...this.#segments, { number, startIndex: previous.lastIndex }];
     const to = segmentName(number);
+    this.#openSegment = to;
     const isSpare = this.#spare === "ready";
     const from = isSpare ? SPARE_FILE : `${to}.new`;
     if (isSpare) this.#spare = "taken";

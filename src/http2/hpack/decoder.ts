@@ -1,4 +1,5 @@
 // Reads header blocks (RFC 7541). The blocks of a connection share a table, so every one must be read, in order.
+import { isSameBytes } from "../../base/index.ts";
 import { type ReceivedField, receivedField } from "../field-rules.ts";
 import { decodeHuffman } from "./huffman.ts";
 import { type HeaderField, STATIC_TABLE } from "./static-table.ts";
@@ -37,7 +38,7 @@ export class HeaderDecoder {
    * Throws HeaderBlockError.
    */
   decode(block: Uint8Array): readonly ReceivedField[] | undefined {
-    if (this.#last !== undefined && isSame(this.#last.block, block)) return this.#last.fields;
+    if (this.#last !== undefined && isSameBytes(this.#last.block, block)) return this.#last.fields;
     this.#last = undefined;
     this.#isTableChanged = false;
     const fields = this.#fieldsOf(block);
@@ -140,12 +141,6 @@ export class HeaderDecoder {
 
 function sizeOf({ name, value }: HeaderField): number {
   return name.length + value.length + FIELD_OVERHEAD_BYTES;
-}
-
-function isSame(one: Uint8Array, other: Uint8Array): boolean {
-  if (one.length !== other.length) return false;
-  for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false;
-  return true;
 }
 
 function latin1(bytes: Uint8Array, { from, to }: { from: number; to: number }): string {

@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { crc32c } from "./crc32c.ts";
+import { Prng } from "./prng.ts";
+
+function bitByBit(bytes: Uint8Array): number {
+  let crc = ~0;
+  for (const byte of bytes) {
+    crc ^= byte;
+    for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0x82f63b78 : crc >>> 1;
+  }
+  return ~crc >>> 0;
+}
+
+test("the checksum is that of RFC 3720, for short and long parts of an array", () => {
+  assert.equal(bitByBit(new Uint8Array(32)), 0x8a9136aa);
+  const prng = new Prng("crc32c");
+  const bytes = Uint8Array.from({ length: 1100 }, () => prng.uint32()).subarray(3);
+  for (let to = 5; to <= bytes.length; to++) {
+    const before = crc32c(bytes, { to: 5 });
+    assert.equal(crc32c(bytes, { before, from: 5, to }), bitByBit(bytes.subarray(0, to)), `${to} bytes`);
+  }
+});
