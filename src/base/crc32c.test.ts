@@ -15,7 +15,7 @@ function bitByBit(bytes: Uint8Array): number {
 test("the checksum is that of RFC 3720, for short and long parts of an array", () => {
   assert.equal(bitByBit(new Uint8Array(32)), 0x8a9136aa);
   const prng = new Prng("crc32c");
-  const bytes = Uint8Array.from({ length: 1100 }, () => prng.uint32()).subarray(3);
+  const bytes = Uint8Array.from({ length: 200 }, () => prng.uint32()).subarray(3);
   for (let to = 5; to <= bytes.length; to++) {
     const before = crc32c(bytes, { to: 5 });
     assert.equal(crc32c(bytes, { before, from: 5, to }), bitByBit(bytes.subarray(0, to)), `${to} bytes`);

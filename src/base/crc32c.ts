@@ -1,39 +1,35 @@
 // CRC-32C (Castagnoli), reflected, eight bytes a step (Kounavis and Berry's slicing-by-8).
-import { int32, viewOf } from "./bytes.ts";
+import { viewOf } from "./bytes.ts";
 
 const POLYNOMIAL = 0x82f63b78;
 /** Eight slices of 256 words. */
 const TABLE = table();
 /** For fewer bytes, making a view takes longer than it saves. */
-const VIEWED_BYTES_MIN = 1024;
+const VIEWED_BYTES_MIN = 65;
 
 /** The checksum of `bytes[from..to)`; `before` is that of what precedes them: crc(a + b) = crc(b, crc(a)). */
 export function crc32c(bytes: Uint8Array, { before = 0, from = 0, to = bytes.length } = {}): number {
-  const view = to - from < VIEWED_BYTES_MIN ? undefined : viewOf(bytes);
+  const words = TABLE; // V8 would load and check a variable of the module at each use
   let crc = ~before;
   let at = from;
-  if (view === undefined) for (; at + 8 <= to; at += 8) crc = step(crc ^ int32(bytes, at), int32(bytes, at + 4));
-  else for (; at + 8 <= to; at += 8) crc = step(crc ^ view.getInt32(at, true), view.getInt32(at + 4, true));
-  for (; at < to; at++) crc = word(0, crc ^ (bytes[at] as number)) ^ (crc >>> 8);
+  if (to - from >= VIEWED_BYTES_MIN) {
+    const view = viewOf(bytes);
+    for (; at + 8 <= to; at += 8)
+      crc = fourBytes(words, 4, crc ^ view.getInt32(at, true)) ^ fourBytes(words, 0, view.getInt32(at + 4, true));
+  }
+  for (; at < to; at++) crc = (words[(crc ^ (bytes[at] as number)) & 0xff] as number) ^ (crc >>> 8);
   return ~crc >>> 0;
 }
 
-function step(low: number, high: number): number {
+/** The words of four slices from `slice` on, for the four bytes of `bits`: the highest byte comes first. */
+function fourBytes(words: Int32Array, slice: number, bits: number): number {
+  const first = slice << 8;
   return (
-    word(7, low) ^
-    word(6, low >> 8) ^
-    word(5, low >> 16) ^
-    word(4, low >> 24) ^
-    word(3, high) ^
-    word(2, high >> 8) ^
-    word(1, high >> 16) ^
-    word(0, high >> 24)
+    (words[first + (bits >>> 24)] as number) ^
+    (words[first + 256 + ((bits >> 16) & 0xff)] as number) ^
+    (words[first + 512 + ((bits >> 8) & 0xff)] as number) ^
+    (words[first + 768 + (bits & 0xff)] as number)
   );
-}
-
-/** The word of a slice for the lowest byte of `bits`. */
-function word(slice: number, bits: number): number {
-  return TABLE[(slice << 8) | (bits & 0xff)] as number;
 }
 
 function table(): Int32Array {
