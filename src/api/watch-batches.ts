@@ -29,7 +29,7 @@ export function batched(responses: readonly WatchResponse[]): Iterable<WatchResp
 export function inSeries(responses: Iterable<WatchResponse>): readonly (readonly EventsResponse[] | OtherResponse)[] {
   const all: (readonly EventsResponse[] | OtherResponse)[] = [];
   let series: EventsResponse[] = [];
-  let bytes = SERIES_BYTES;
+  let bytes = SERIES_BYTES; // a full series takes no more: the next events begin one
   for (const response of responses) {
     if (response.type !== "events") {
       all.push(response);

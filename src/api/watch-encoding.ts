@@ -25,7 +25,7 @@ export interface EventsMessage {
 interface Shared {
   readonly header: HeaderNumbers;
   readonly fragment: boolean;
-  /** With room for gRPC's prefix. */
+  /** Begins with room for gRPC's prefix, which `encodeEvents` fills in for each message. */
   readonly before: Uint8Array;
   readonly after: Uint8Array;
 }

@@ -1,12 +1,9 @@
 // Splits the data of a gRPC stream into messages: a flag, a length, and that many bytes.
-import { Slab } from "../base/index.ts";
 
 /** Before every message: whether it is compressed, and its length. */
 export const PREFIX_BYTES = 5;
 /** The first allocation for a message that is still arriving. */
 const FIRST_BYTES = 4096;
-
-const prefixes = new Slab();
 
 /** Why the rest of a stream can't be read. */
 export type MessageFault = { readonly fault: "compressed" } | { readonly fault: "too large"; readonly bytes: number };
@@ -96,7 +93,7 @@ export class MessageReader {
 
 /** The prefix of a message in the data of a stream. */
 export function prefixOf({ length }: { readonly length: number }): Uint8Array {
-  const prefix = prefixes.allocate(PREFIX_BYTES);
+  const prefix = new Uint8Array(PREFIX_BYTES);
   writePrefix(prefix, 0, length);
   return prefix;
 }

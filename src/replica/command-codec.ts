@@ -9,6 +9,7 @@ import {
   type MemberAttributes,
   type MemberId,
   unreachable,
+  unshared,
 } from "../base/index.ts";
 import type { LeaseCheckpoint } from "../mvcc/index.ts";
 import type { MemberCommand } from "./member-command.ts";
@@ -51,12 +52,13 @@ export interface ProposalId {
   readonly number: number;
 }
 
-/** Proposals share its blocks, because they leave the log in about the order in which they were made. */
-const proposals = new ByteWriter(4096);
+/** A writer for each proposal would take longer to make than a copy. */
+const scratch = new ByteWriter(4096);
 
-/** The bytes as they are in the log. */
+/** The bytes as they are in the log, in memory of their own. */
 export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Array {
-  const writer = proposals;
+  const writer = scratch;
+  if (writer.length > 0) writer.take(); // left by an exception
   writer.uint8(FORMAT_VERSION);
   writer.uint8(TYPE_NUMBERS.get(command.type) ?? 0);
   writer.int64(id.member);
@@ -64,7 +66,7 @@ export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Arr
   writer.uint64(id.number);
   writeCommand(writer, command);
   if (command.by !== undefined) writeSigner(writer, command.by);
-  return writer.finish();
+  return unshared(writer.finish());
 }
 
 /** ProposalId.number of bytes that encodeProposal has written. */

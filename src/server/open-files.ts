@@ -9,11 +9,15 @@ export function openFilesMax(): number | undefined {
   return limit === "unlimited" ? undefined : Number(limit);
 }
 
-/** On other systems than Linux. Node takes some ms for a report. */
+let reported: { readonly limit: number | undefined } | undefined;
+
+/** On other systems than Linux. Asked once, because Node takes some ms for a report. */
 function reportedLimit(): number | undefined {
+  if (reported !== undefined) return reported.limit;
   Object.assign(process.report, { excludeNetwork: true }); // it would ask for the names of all who are connected
   const schema = z.object({ userLimits: z.object({ open_files: z.object({ soft: z.number() }) }) });
-  return schema.safeParse(process.report.getReport()).data?.userLimits.open_files.soft;
+  reported = { limit: schema.safeParse(process.report.getReport()).data?.userLimits.open_files.soft };
+  return reported.limit;
 }
 
 /** 0 on other systems than Linux. */

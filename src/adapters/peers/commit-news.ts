@@ -12,8 +12,8 @@
 //
 // A client that waits at the follower for a put or a read would wait longer, so a follower that forwards any gets all news at once.
 //
-// The reply to news says nothing that the reply to the append before it doesn't. So the first news after entries asks for none; to Raft, that
-// reply was lost. Later news does ask: it may be a heartbeat to a follower that the leader has given up.
+// The leader needs no reply to news while the entries before it are answered. So the first news after entries asks for none; to Raft, that reply
+// was lost, and the next heartbeat makes up for it. Later news does ask: it may be a heartbeat to a follower that the leader has given up.
 import type { PeerMessage } from "../../replica/index.ts";
 
 type AppendEntries = Extract<PeerMessage, { readonly type: "AppendEntries" }>;
@@ -78,7 +78,8 @@ export class CommitNews {
   }
 
   #passNews(news: AppendEntries, now: number): readonly PeerMessage[] {
-    const message = this.#last?.entries.length === 0 ? news : { ...news, replyWanted: false };
+    const isFirstAfterEntries = this.#last !== undefined && this.#last.entries.length > 0;
+    const message = isFirstAfterEntries ? { ...news, replyWanted: false } : news;
     this.#last = message;
     this.#readyAt ??= now;
     if (this.#followed < FOLLOWED_MIN || now - this.#askedAt < ASKED_MS) {

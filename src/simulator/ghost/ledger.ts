@@ -182,6 +182,7 @@ export function isSameKv(one: KeyValue, other: KeyValue): boolean {
   );
 }
 
+/** Its own, so that a mistake in the code under test can't hide a difference. */
 function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {
   if (one.length !== other.length) return false;
   for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false;
