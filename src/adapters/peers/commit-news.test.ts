@@ -84,7 +84,7 @@ test("other messages, and appends of another term, come after the news", (t) => 
     const { news } = inLoop(t);
     const waiting = append({ commit: 4 });
     assert.deepEqual(news.pass(waiting, 4.5), []);
-    assert.deepEqual(news.pass(other, 4.6), [waiting, other]);
+    assert.deepEqual(news.pass(other, 4.6), [{ ...waiting, replyWanted: false }, other]);
     t.mock.timers.reset();
   }
 });
