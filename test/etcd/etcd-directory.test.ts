@@ -126,6 +126,7 @@ test("writes that are only in etcd's log are not lost: the directory is refused 
     assert.equal(existsSync(path.join(cluster.directory, "m1/member/identity.json")), false);
     member.start();
     await member.ready();
+    await ctl.prints("put", "another", "write"); // only then etcd notes in its store how far it has applied its log
     await stop(member);
     successor.start();
     await successor.ready();
