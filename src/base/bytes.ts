@@ -6,12 +6,6 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** For few numbers this is quicker than making a view. */
-export function int32(bytes: Uint8Array, at: number): number {
-  const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
-  return low | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24);
-}
-
 export function setUint64(view: DataView, at: number, value: number): void {
   view.setUint32(at, value % HIGH, true);
   view.setUint32(at + 4, Math.floor(value / HIGH), true);

@@ -2,7 +2,7 @@
 export { AssertionError, assert, unreachable } from "./assert.ts";
 export { ByteReader } from "./byte-reader.ts";
 export { ByteWriter } from "./byte-writer.ts";
-export { concatBytes, int32, isSameBytes, setUint64, uint64, viewOf } from "./bytes.ts";
+export { concatBytes, isSameBytes, setUint64, uint64, viewOf } from "./bytes.ts";
 export type { Alarm, AlarmType, ClusterMember, MemberAttributes, MemberId } from "./cluster.ts";
 export { crc32c } from "./crc32c.ts";
 export { Prng } from "./prng.ts";

@@ -5,7 +5,6 @@ import {
   type AlarmType,
   ByteReader,
   ByteWriter,
-  int32,
   type MemberAttributes,
   type MemberId,
   unreachable,
@@ -67,11 +66,6 @@ export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Arr
   writeCommand(writer, command);
   if (command.by !== undefined) writeSigner(writer, command.by);
   return unshared(writer.finish());
-}
-
-/** ProposalId.number of bytes that encodeProposal has written. */
-export function proposalNumberOf(bytes: Uint8Array): number {
-  return (int32(bytes, HEADER_BYTES - 8) >>> 0) + int32(bytes, HEADER_BYTES - 4) * 2 ** 32;
 }
 
 /** The id of the proposal in these bytes; undefined if they are no proposal. */

@@ -12,10 +12,10 @@
 //   1         crashes. Member 3 leads in term 6; it may have the entry, or not
 //   2         applies the rest of term 5. If the put is there, the client gets its response
 //   2         applies the first entry of term 6. If the put has not come before, it goes to member 3
-import { TransientMap } from "../base/index.ts";
+import { TransientMap, uint64, viewOf } from "../base/index.ts";
 import type { NodeId, Term } from "../raft/index.ts";
 import { commandAt } from "./cluster-version.ts";
-import { encodeProposal, proposalNumberOf } from "./command-codec.ts";
+import { encodeProposal } from "./command-codec.ts";
 import type { LeaderLog } from "./leader-log.ts";
 import type { MemberCommand } from "./member-command.ts";
 import type { ProposalRefusal, ProposeResult, RequestId } from "./outcome.ts";
@@ -125,7 +125,7 @@ export class Proposals {
   /** Removes and returns the pending proposal that has these bytes; undefined if they aren't this replica's own. */
   claim(bytes: Uint8Array): Claim | undefined {
     if (this.#pending.size === 0 || !this.#isOwn(bytes)) return undefined;
-    const pending = this.#pending.get(proposalNumberOf(bytes));
+    const pending = this.#pending.get(uint64(viewOf(bytes), ORIGIN_TO));
     if (pending !== undefined) this.#forget(pending);
     return pending;
   }

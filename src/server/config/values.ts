@@ -57,6 +57,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 /** Milliseconds of a duration in Go's syntax ("1h30m", "100ms", "0"), undefined if it is none. Negative ones are none. */
 export function durationMs(text: string): number | undefined {
   if (text === "0") return 0;
+  // Escaped, because one Greek letter would make V8 hold the whole bundle at two bytes a character.
   if (!/^(\d+(\.\d*)?(ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(text)) return undefined;
   const parts = [...text.matchAll(/(\d+(?:\.\d*)?)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)];
   return parts.reduce((sum, [, count, unit]) => sum + Number(count) * (UNIT_MS[unit ?? ""] ?? 0), 0);
