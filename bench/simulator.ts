@@ -3,8 +3,7 @@
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
-// @ts-expect-error: the bundler is plain JavaScript
-import { plainFields } from "../scripts/bundle/plain-fields.mjs";
+import { plainFields } from "../scripts/bundle/plain-fields.mjs.mts";
 
 const root = path.dirname(import.meta.dirname);
 const outfile = path.join(root, "node_modules", ".cache", "simulator-rows.mjs");

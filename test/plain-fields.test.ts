@@ -4,8 +4,7 @@ import { globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import test from "node:test";
 import ts from "typescript";
-// @ts-expect-error: the bundler is plain JavaScript
-import { hasPlainFields, withPlainFields } from "../scripts/bundle/plain-fields.mjs";
+import { hasPlainFields, withPlainFields } from "../scripts/bundle/plain-fields.mjs.mts";
 
 const src = path.resolve(import.meta.dirname, "../src");
 const sources = globSync("**/*.ts", { cwd: src })
