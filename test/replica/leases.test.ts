@@ -1,0 +1,177 @@
+// Clients' leases in a small cluster: when they end, and what a change of the leader does to their time.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Host } from "./cluster.ts";
+import { followerOf, leaderOf, put, resultOf, started, valueAt } from "./scenario.ts";
+
+test("a lease ends when nobody keeps it alive, takes its keys with it, and survives a change of the leader", () => {
+  const cluster = started();
+  const leader = leaderOf(cluster);
+  const grant = resultOf(cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 1 }));
+  assert.ok("type" in grant && grant.type === "lease-grant");
+  assert.equal(grant.ttlSeconds, 2, "shorter than an election is not possible");
+  cluster.propose(leader, put("held", "1", 5n));
+  const keepAlive = (host: Host): number | undefined => {
+    let found: number | undefined;
+    let answered = false;
+    host.turn((replica, now) => {
+      const asked = replica.leaseKeepAlive(5n, now);
+      assert.ok(asked !== undefined);
+      host.waiting.leases.set(asked, ({ time }) => {
+        answered = true;
+        found = time?.remainingSeconds;
+      });
+    });
+    cluster.until(() => answered, { what: "the answer to a keep-alive" });
+    return found;
+  };
+  for (let second = 0; second < 5; second++) {
+    assert.equal(keepAlive(second % 2 === 0 ? followerOf(cluster) : leader), 2);
+    cluster.run(1500);
+  }
+  leader.crash();
+  const next = cluster.awaitLeader();
+  assert.equal(keepAlive(next), 2);
+  assert.equal(valueAt(next, "held"), "1");
+  cluster.run(6000);
+  assert.equal(valueAt(next, "held"), undefined);
+  assert.equal(keepAlive(next), undefined);
+});
+
+test("a lease that expires under the alarm CORRUPT ends when that is disarmed", () => {
+  const cluster = started();
+  const leader = leaderOf(cluster);
+  const alarm = { type: "alarm", alarm: { memberId: 1n, type: "corrupt" } } as const;
+  cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 2 });
+  cluster.propose(leader, put("lock", "mine", 5n));
+  resultOf(cluster.propose(leader, { ...alarm, action: "activate" }));
+  cluster.run(5000);
+  assert.equal(valueAt(leader, "lock"), "mine");
+  resultOf(cluster.propose(leader, { ...alarm, action: "deactivate" }));
+  cluster.run(1000);
+  assert.equal(valueAt(leader, "lock"), undefined);
+  assert.equal(leaderOf(cluster), leader);
+});
+
+test("after a standstill each holder has the time to renew once, and no more", () => {
+  const cluster = started({ voters: 1 });
+  const host = leaderOf(cluster);
+  for (const [id, ttlSeconds] of [
+    [5n, 30],
+    [6n, 3600],
+    [7n, 3600],
+  ] as const)
+    cluster.propose(host, { type: "lease-grant", id, ttlSeconds });
+  const leases = (): readonly bigint[] => host.replica.watchable.store.leases().map(({ id }) => id);
+  host.pause(48 * 3_600_000);
+  cluster.run(48 * 3_600_000 + 9000);
+  assert.deepEqual(leases(), [5n, 6n, 7n]);
+  host.turn((replica, now) => void replica.leaseKeepAlive(7n, now));
+  cluster.run(5000);
+  assert.deepEqual(leases(), [6n, 7n]);
+  cluster.run(1_200_000);
+  assert.deepEqual(leases(), [7n]);
+});
+
+test("what is left of a long lease survives a change of the leader by checkpoints", () => {
+  const cluster = started({ limits: { leaseCheckpointMs: 5000 } });
+  const leader = leaderOf(cluster);
+  cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 60 });
+  cluster.run(31_000);
+  leader.crash();
+  const next = cluster.awaitLeader();
+  let left = 0;
+  next.turn((replica, now) => {
+    const asked = replica.leaseTimeToLive(5n, now);
+    assert.ok(asked !== undefined);
+    next.waiting.leases.set(asked, ({ time }) => {
+      left = time?.remainingSeconds ?? 0;
+    });
+  });
+  cluster.run(500);
+  assert.ok(left > 25 && left < 40, `${left} s are left`);
+  cluster.run(41_000);
+  assert.deepEqual(next.replica.watchable.store.leases(), []);
+});
+
+test("the leader says how long a lease has left at once, not with the next heartbeat", () => {
+  for (const voters of [1, 3]) {
+    const cluster = started({ voters });
+    const leader = cluster.awaitLeader();
+    cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 60 });
+    const askedAt = cluster.now;
+    let answeredAt: number | undefined;
+    leader.turn((replica, now) => {
+      const asked = replica.leaseTimeToLive(5n, now);
+      assert.ok(asked !== undefined);
+      leader.waiting.leases.set(asked, () => {
+        answeredAt = cluster.now;
+      });
+    });
+    cluster.until(() => answeredAt !== undefined, { what: "the answer" });
+    assert.ok((answeredAt ?? 0) - askedAt < 20, `${voters} voters: ${(answeredAt ?? 0) - askedAt} ms`);
+  }
+});
+
+test("a leader that was paused does not promise a lease that its successor may have ended", () => {
+  const cluster = started();
+  const leader = leaderOf(cluster);
+  cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 60 });
+  cluster.run(300);
+  const { replica } = leader;
+  const resumedAt = leader.now + 10_000;
+  assert.ok(replica.leaseKeepAlive(5n, leader.now) !== undefined);
+  assert.equal(replica.takeEffects(leader.now).leases.length, 1);
+  assert.ok(replica.leaseKeepAlive(5n, resumedAt) !== undefined);
+  assert.deepEqual(replica.takeEffects(resumedAt).leases, []);
+});
+
+test("who renews a lease that has a checkpoint gets its whole time also from the next leader", () => {
+  const cluster = started({ limits: { leaseCheckpointMs: 5000 } });
+  const leader = leaderOf(cluster);
+  cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 20 });
+  cluster.run(12_000);
+  const [lease] = leader.replica.watchable.store.leases();
+  assert.ok((lease?.remainingSeconds ?? 0) > 0, "there is a checkpoint");
+  let renewedAt = 0;
+  leader.turn((replica, now) => {
+    const asked = replica.leaseKeepAlive(5n, now);
+    assert.ok(asked !== undefined);
+    leader.waiting.leases.set(asked, () => {
+      renewedAt = cluster.now;
+      leader.crash();
+    });
+  });
+  cluster.until(() => renewedAt > 0, { what: "the renewal" });
+  const next = cluster.awaitLeader();
+  cluster.run(renewedAt + 19_500 - cluster.now);
+  assert.equal(next.replica.watchable.store.leases().length, 1);
+  cluster.run(10_000);
+  assert.deepEqual(next.replica.watchable.store.leases(), []);
+});
+
+test("a lease is not renewed while a checkpoint that says less is on its way through the log", () => {
+  const cluster = started({ limits: { leaseCheckpointMs: 5000 } });
+  const leader = leaderOf(cluster);
+  cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 60 });
+  const remaining = (): number => leader.replica.watchable.store.lease(5n)?.remainingSeconds ?? 0;
+  let answers = 0;
+  const renew = (): void =>
+    leader.turn((replica, now) => {
+      const asked = replica.leaseKeepAlive(5n, now);
+      assert.ok(asked !== undefined);
+      leader.waiting.leases.set(asked, () => answers++);
+    });
+  cluster.until(() => remaining() > 0, { what: "a checkpoint" });
+  renew();
+  cluster.run(4800);
+  assert.deepEqual([answers, remaining()], [1, 0]);
+  cluster.cutOff(leader.id);
+  cluster.run(400);
+  renew();
+  cluster.run(200);
+  assert.equal(answers, 1, "the next checkpoint is in flight");
+  cluster.heal();
+  cluster.until(() => answers === 2, { what: "the answer" });
+  assert.equal(remaining(), 0, "another leader gives the whole time");
+});
