@@ -3,7 +3,8 @@
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
-import { plainFields } from "../scripts/bundle/plain-fields.mjs.mts";
+// @ts-expect-error: the bundler is plain JavaScript
+import { plainFields } from "../scripts/bundle/plain-fields.mjs";
 
 const root = path.dirname(import.meta.dirname);
 const outfile = path.join(root, "node_modules", ".cache", "simulator-rows.mjs");

@@ -4,7 +4,8 @@ import { globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import test from "node:test";
 import ts from "typescript";
-import { hasPlainFields, withPlainFields } from "../scripts/bundle/plain-fields.mjs.mts";
+// @ts-expect-error: the bundler is plain JavaScript
+import { hasPlainFields, withPlainFields } from "../scripts/bundle/plain-fields.mjs";
 
 const src = path.resolve(import.meta.dirname, "../src");
 const sources = globSync("**/*.ts", { cwd: src })

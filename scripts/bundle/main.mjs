@@ -9,7 +9,7 @@ import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { jsonDescriptors, withoutImportsOfNode } from "./faster-start.mjs";
-import { plainFields } from "./plain-fields.mjs.mts";
+import { plainFields } from "./plain-fields.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
