@@ -104,3 +104,16 @@ test("a log file on a disk that hangs holds up neither the process nor its exit"
   assert.equal(stdout, "still running\n");
   assert.equal(status, 7);
 });
+
+for (const logFormat of ["json", "console"] as const) {
+  test(`foreign text can't add a line to the ${logFormat} log, or control a terminal`, async (t) => {
+    const file = path.join(temporaryDirectory(t), "member.log");
+    const log = openLog({ logLevel: "info", logOutputs: [file], logFormat });
+    const foreign = "x\n00:00:00.000 FATAL forged\r\u001b[31m\u009b\u2028\u202e";
+    log.logger.warn({ reason: foreign, list: [foreign], [foreign]: 1 }, `refused ${foreign}`);
+    await log.written();
+    const line = readFileSync(file, "utf8");
+    assert.match(line, /^[ -~]+\n$/);
+    if (logFormat === "json") assert.equal(JSON.parse(line).reason, foreign);
+  });
+}

@@ -1,6 +1,7 @@
 // The log of a member: JSON lines, or lines for people.
 import { type DestinationStream, type Logger, multistream, pino, type StreamEntry } from "pino";
 import type { AccessEvent } from "../api/index.ts";
+import { printable } from "../base/index.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { callerAt } from "./log-caller.ts";
@@ -45,7 +46,7 @@ export function openLog({
   const accesses = accessLog === "" ? undefined : open(accessLog, "access-log", 0o600);
   const outputs = accesses === undefined ? logs : [...logs, accesses];
   const streams = logs.map(
-    (output): StreamEntry => ({ level, stream: logFormat === "json" ? output : forPeople(output) }),
+    (output): StreamEntry => ({ level, stream: logFormat === "json" ? asJson(output) : forPeople(output) }),
   );
   const formatters = { level: (label: string) => ({ level: label }) };
   const timestamp = (): string => `,"ts":"${new Date().toISOString()}"`;
@@ -55,7 +56,8 @@ export function openLog({
   return {
     logger,
     accessed:
-      accesses && ((event) => accesses.write(`${JSON.stringify({ ts: new Date().toISOString(), ...event })}\n`)),
+      accesses &&
+      ((event) => accesses.write(`${printable(JSON.stringify({ ts: new Date().toISOString(), ...event }))}\n`)),
     droppedLines: () => outputs.reduce((sum, { droppedLines }) => sum + droppedLines, 0),
     written: async () => void (await Promise.all(outputs.map((output) => output.written()))),
     writeLast: () => outputs.map((output) => output.writeLast()).every(Boolean),
@@ -69,6 +71,11 @@ function placeOf(output: string, mode: number): OutputPlace {
     : { file: output, mode };
 }
 
+/** JSON itself leaves some controls unescaped, such as CSI (U+009B). */
+function asJson(stream: DestinationStream): DestinationStream {
+  return { write: (line: string) => stream.write(`${printable(line.trimEnd())}\n`) };
+}
+
 /** "12:00:00.000 INFO ready to serve client requests name=a". */
 function forPeople(stream: DestinationStream): DestinationStream {
   return {
@@ -77,7 +84,8 @@ function forPeople(stream: DestinationStream): DestinationStream {
       const fields = Object.entries(rest).map(
         ([name, value]) => `${name}=${typeof value === "string" ? value : JSON.stringify(value)}`,
       );
-      stream.write(`${[String(ts).slice(11, 23), String(level).toUpperCase().padEnd(5), msg, ...fields].join(" ")}\n`);
+      const words = [String(ts).slice(11, 23), String(level).toUpperCase().padEnd(5), msg, ...fields];
+      stream.write(`${printable(words.join(" "))}\n`);
     },
   };
 }

@@ -1,5 +1,5 @@
 // How two members begin a connection: who calls whom, of which cluster, in which versions of the protocol. See docs/peer-protocol.md.
-import { ByteReader, type ByteWriter } from "../../base/index.ts";
+import { ByteReader, type ByteWriter, printable } from "../../base/index.ts";
 import type { NodeId } from "../../raft/index.ts";
 import { NEWEST_VERSION } from "../../replica/index.ts";
 
@@ -138,9 +138,7 @@ export function readHelloAnswer(body: Uint8Array): HelloAnswer | undefined {
   const refusal = reader.text();
   const reason = (reader.left > 0 ? REFUSAL_REASONS[reader.uint8()] : undefined) ?? "other";
   if (reader.wrong !== undefined) return undefined;
-  // It goes into a log: no line breaks, no control characters.
-  const printable = refusal.slice(0, REFUSAL_TEXT_MAX).replace(/[^\x20-\x7e]/g, "?");
-  return version > 0 ? { version } : { refusal: printable, reason };
+  return version > 0 ? { version } : { refusal: printable(refusal.slice(0, REFUSAL_TEXT_MAX)), reason };
 }
 
 /** What a member answers to a hello. `refuses` says why this caller, with which it would speak `version`, is refused; undefined: it is not. */

@@ -1,6 +1,6 @@
 // A connection over which a peer sends to this member: checks the peer's hello, then passes on its messages.
 import type net from "node:net";
-import { ByteReader } from "../../base/index.ts";
+import { ByteReader, printable } from "../../base/index.ts";
 import type { NodeId } from "../../raft/index.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
 import type { FrameBudget } from "./frame-budget.ts";
@@ -28,6 +28,8 @@ const HELLO_MS_MAX = 5000;
 /** A peer pings every second: one that is silent for this long is gone. */
 const SILENCE_MS_MAX = 15_000;
 const HELLO_BYTES_MAX = 4096;
+/** The log shows this much of the id that a refused caller claims. */
+const ID_CHARACTERS_MAX = 40;
 /** Bytes of unread pongs at which a connection is closed. */
 const UNREAD_BYTES_MAX = 64 * 1024;
 
@@ -153,7 +155,10 @@ class IncomingConnection {
     const bytes = frameOf((writer) => writeHelloAnswer(writer, answer));
     if ("refusal" in answer) {
       if (answer.reason !== "passing")
-        this.#options.onRefused(printable(hello.from), { caller: this.#caller, refusal: answer.refusal });
+        this.#options.onRefused(printable(hello.from.slice(0, ID_CHARACTERS_MAX)), {
+          caller: this.#caller,
+          refusal: answer.refusal,
+        });
       this.#socket.removeAllListeners("data").resume().end(bytes);
       return;
     }
@@ -193,8 +198,4 @@ class IncomingConnection {
   get #caller(): string {
     return otherEnd(this.#socket);
   }
-}
-
-function printable(text: string): string {
-  return text.slice(0, 40).replace(/[^\x21-\x7e]/g, "?");
 }

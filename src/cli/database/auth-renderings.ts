@@ -15,6 +15,7 @@ import {
   Permission_Type,
   type ResponseHeader,
 } from "../../api/proto/index.ts";
+import { printable } from "../../base/index.ts";
 import { keyRange } from "../../client/index.ts";
 import { jsonOf } from "./go-json.ts";
 import { quote } from "./quoted-text.ts";
@@ -27,7 +28,7 @@ export function doneRendering<Schema extends DescMessage>(
   text: string,
 ): Rendering {
   return {
-    simple: () => `${text}\n`,
+    simple: () => `${printable(text)}\n`,
     json: () => jsonOf(schema, response),
     fields: () => ({ list: headerFields(response.header) }),
   };
@@ -42,7 +43,7 @@ export function authStatusRendering(response: AuthStatusResponse): Rendering {
 
 export function userRendering(user: string, response: AuthUserGetResponse): Rendering {
   return {
-    simple: () => `User: ${user}\nRoles:${response.roles.map((role) => ` ${role}`).join("")}\n`,
+    simple: () => `User: ${printable(user)}\nRoles:${response.roles.map((role) => ` ${printable(role)}`).join("")}\n`,
     json: () => jsonOf(AuthUserGetResponseSchema, response),
     fields: () => listed(response.header, "Roles", response.roles),
   };
@@ -50,7 +51,7 @@ export function userRendering(user: string, response: AuthUserGetResponse): Rend
 
 export function usersRendering(response: AuthUserListResponse): Rendering {
   return {
-    simple: () => response.users.map((user) => `${user}\n`).join(""),
+    simple: () => response.users.map((user) => `${printable(user)}\n`).join(""),
     json: () => jsonOf(AuthUserListResponseSchema, response),
     fields: () => listed(response.header, "Users", response.users),
   };
@@ -58,7 +59,7 @@ export function usersRendering(response: AuthUserListResponse): Rendering {
 
 export function rolesRendering(response: AuthRoleListResponse): Rendering {
   return {
-    simple: () => response.roles.map((role) => `${role}\n`).join(""),
+    simple: () => response.roles.map((role) => `${printable(role)}\n`).join(""),
     json: () => jsonOf(AuthRoleListResponseSchema, response),
     fields: () => listed(response.header, "Roles", response.roles),
   };
@@ -79,7 +80,7 @@ export function roleRendering(role: string, response: AuthRoleGetResponse): Rend
       .map((permission) => `\t${permittedKeys(permission)}\n`)
       .join("");
   return {
-    simple: () => `Role ${role}\nKV Read:\n${linesFor(WRITE)}KV Write:\n${linesFor(READ)}`,
+    simple: () => `Role ${printable(role)}\nKV Read:\n${linesFor(WRITE)}KV Write:\n${linesFor(READ)}`,
     json: () => jsonOf(AuthRoleGetResponseSchema, response),
     fields: () => ({
       list: [

@@ -5,6 +5,7 @@ import {
   type StatusResponse,
   StatusResponseSchema,
 } from "../../api/proto/index.ts";
+import { printable } from "../../base/index.ts";
 import { jsonOf } from "./go-json.ts";
 import { type Field, headerFields, type Rendering } from "./rendering.ts";
 import { formatBytes, formatDuration } from "./units.ts";
@@ -77,10 +78,10 @@ export function healthRendering(answers: readonly EndpointHealth[]): Rendering {
     rows: () => ({
       head: ["ENDPOINT", "HEALTH", "TOOK", "ERROR"],
       rows: answers.map(({ endpoint, tookMs, error }) => [
-        endpoint,
+        printable(endpoint),
         String(error === undefined),
         formatDuration(tookMs),
-        error ?? "",
+        printable(error ?? ""),
       ]),
       numbers: [2],
     }),
@@ -89,13 +90,13 @@ export function healthRendering(answers: readonly EndpointHealth[]): Rendering {
 
 export function healthLine({ endpoint, tookMs, error }: EndpointHealth): string {
   return error === undefined
-    ? `${endpoint} is healthy: successfully committed proposal: took = ${formatDuration(tookMs)}\n`
-    : `${endpoint} is unhealthy: failed to commit proposal: ${error}\n`;
+    ? `${printable(endpoint)} is healthy: successfully committed proposal: took = ${formatDuration(tookMs)}\n`
+    : `${printable(endpoint)} is unhealthy: failed to commit proposal: ${printable(error)}\n`;
 }
 
 export function hashesRendering(answers: readonly EndpointHash[]): Rendering {
   return {
-    simple: () => answers.map(({ endpoint, hash }) => `${endpoint}, ${hash.hash}\n`).join(""),
+    simple: () => answers.map(({ endpoint, hash }) => `${printable(endpoint)}, ${hash.hash}\n`).join(""),
     json: () =>
       answers.map(({ endpoint, hash }) => ({ Endpoint: endpoint, HashKV: jsonOf(HashKVResponseSchema, hash) })),
     fields: () => ({
@@ -107,7 +108,7 @@ export function hashesRendering(answers: readonly EndpointHash[]): Rendering {
     }),
     rows: () => ({
       head: ["ENDPOINT", "HASH"],
-      rows: answers.map(({ endpoint, hash }) => [endpoint, String(hash.hash)]),
+      rows: answers.map(({ endpoint, hash }) => [printable(endpoint), String(hash.hash)]),
       numbers: [1],
     }),
   };
@@ -127,7 +128,7 @@ function statusColumns({ endpoint, status }: EndpointStatusAnswer): readonly str
     String(status.raftIndex),
     String(status.raftAppliedIndex),
     status.errors.join(", "),
-  ];
+  ].map(printable);
 }
 
 function statusFields({ endpoint, status }: EndpointStatusAnswer): readonly Field[] {

@@ -17,6 +17,7 @@ import {
   MemberUpdateResponseSchema,
   type ResponseHeader,
 } from "../../api/proto/index.ts";
+import { printable } from "../../base/index.ts";
 import { type GoJson, jsonOf } from "./go-json.ts";
 import { type Field, headerFields, type Rendering, type Rows } from "./rendering.ts";
 
@@ -101,14 +102,16 @@ function startEnvironment(name: string, { member, members }: MemberAddResponse):
     `ETCD_NAME="${name}"`,
     `ETCD_INITIAL_CLUSTER="${cluster.join(",")}"`,
     `ETCD_INITIAL_ADVERTISE_PEER_URLS="${member?.peerURLs.join(",") ?? ""}"`,
-    'ETCD_INITIAL_CLUSTER_STATE="existing"\n',
-  ].join("\n");
+    'ETCD_INITIAL_CLUSTER_STATE="existing"',
+  ]
+    .map((line) => `${printable(line)}\n`)
+    .join("");
 }
 
 /** A member that was added and never started has no name. */
 function memberColumns({ ID, name, peerURLs, clientURLs, isLearner }: Member): readonly string[] {
   const status = name === "" ? "unstarted" : "started";
-  return [ID.toString(16), status, name, peerURLs.join(","), clientURLs.join(","), String(isLearner)];
+  return [ID.toString(16), status, name, peerURLs.join(","), clientURLs.join(","), String(isLearner)].map(printable);
 }
 
 function memberRows(members: readonly Member[]): Rows {

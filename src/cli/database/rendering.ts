@@ -1,6 +1,7 @@
 // An answer in the four forms of --write-out.
 import Table from "cli-table3";
 import type { ResponseHeader } from "../../api/proto/index.ts";
+import { printable, printableLines } from "../../base/index.ts";
 import type { Header } from "../../client/index.ts";
 import { type GoJson, writeJson } from "./go-json.ts";
 import { quote } from "./quoted-text.ts";
@@ -32,16 +33,22 @@ export interface Rendering {
   rows?(hex: boolean): Rows;
 }
 
-/** What to print. */
-export function render(
-  rendering: Rendering,
-  { format, hex }: { readonly format: Format; readonly hex: boolean },
-): string | Uint8Array {
+export interface RenderOptions {
+  readonly format: Format;
+  readonly hex: boolean;
+  /** Keys and values in the simple form are escaped for a terminal. A pipe or a file gets their exact bytes. */
+  readonly isTerminal?: boolean;
+}
+
+/** The output of a command. Names and messages from a server are always escaped. */
+export function render(rendering: Rendering, { format, hex, isTerminal = false }: RenderOptions): string | Uint8Array {
   switch (format) {
-    case "simple":
-      return rendering.simple(hex);
+    case "simple": {
+      const output = rendering.simple(hex);
+      return isTerminal ? printableLines(Buffer.from(output).toString()) : output;
+    }
     case "json":
-      return `${writeJson(rendering.json())}\n`;
+      return `${printable(writeJson(rendering.json()))}\n`;
     case "fields": {
       const fields = rendering.fields();
       if ("list" in fields) return fieldLines(fields.list);
@@ -74,7 +81,7 @@ function formatTable({ head, rows, numbers = [] }: Rows): string {
     colAligns: head.map((_, column) => (numbers.includes(column) ? "right" : "left")),
     style: { head: [], border: [], compact: true },
   });
-  table.push(...rows.map((row) => [...row]));
+  table.push(...rows.map((row) => row.map(printableLines)));
   return table.toString();
 }
 
@@ -91,5 +98,5 @@ function fieldLines(fields: readonly Field[]): string {
 function valueText([, value]: Field): string {
   if (value instanceof Uint8Array) return quote(value);
   if (typeof value === "string") return quote(Buffer.from(value));
-  return typeof value === "object" ? value.bare : String(value);
+  return typeof value === "object" ? printable(value.bare) : String(value);
 }

@@ -5,18 +5,23 @@ import { create } from "@bufbuild/protobuf";
 import {
   AlarmResponseSchema,
   AlarmType,
+  AuthRoleListResponseSchema,
+  AuthUserGetResponseSchema,
+  AuthUserListResponseSchema,
   Event_EventType,
   MemberAddResponseSchema,
+  MemberListResponseSchema,
   RangeResponseSchema,
   StatusResponseSchema,
   TxnResponseSchema,
   WatchResponseSchema,
 } from "../../api/proto/index.ts";
-import { healthRendering, statusRendering } from "./endpoint-renderings.ts";
+import { rolesRendering, userRendering, usersRendering } from "./auth-renderings.ts";
+import { healthLine, healthRendering, statusRendering } from "./endpoint-renderings.ts";
 import { writeJson } from "./go-json.ts";
 import { rangeRendering, txnRendering, watchRendering } from "./kv-renderings.ts";
-import { alarmsRendering, memberAddedRendering } from "./member-renderings.ts";
-import { type Format, type Rendering, render } from "./rendering.ts";
+import { alarmsRendering, memberAddedRendering, membersRendering } from "./member-renderings.ts";
+import { FORMATS, type Format, type Rendering, render } from "./rendering.ts";
 
 const text = (rendering: Rendering, format: Format, hex = false): string =>
   Buffer.from(render(rendering, { format, hex })).toString();
@@ -123,4 +128,31 @@ test("JSON escapes what Go escapes, and writes 64 bits in full", () => {
     writeJson({ "<&>": [18_446_744_073_709_551_615n, "\u2028\b\f", true, null] }),
     '{"\\u003c\\u0026\\u003e":[18446744073709551615,"\\u2028\\u0008\\u000c",true,null]}',
   );
+});
+
+test("a terminal gets keys and values with their controls escaped, and their lines intact", () => {
+  const response = create(RangeResponseSchema, { kvs: [{ key, value: Buffer.from("é\n\u001b[2J") }] });
+  const output = render(rangeRendering(response), { format: "simple", hex: false, isTerminal: true });
+  assert.equal(output, "k\né\n\\u001b[2J\n");
+});
+
+test("names and messages from a server can't add a line or control the terminal, in any format", () => {
+  const outputsWith = (name: string): readonly string[] => {
+    const members = [{ ID: 1n, name, peerURLs: [name], clientURLs: [name] }];
+    const sick = { endpoint: name, tookMs: 1, error: name };
+    const renderings = [
+      membersRendering(create(MemberListResponseSchema, { members })),
+      memberAddedRendering("new", create(MemberAddResponseSchema, { members })),
+      statusRendering([{ endpoint: name, status: create(StatusResponseSchema, { version: name, errors: [name] }) }]),
+      healthRendering([sick, { ...sick, error: undefined }]),
+      usersRendering(create(AuthUserListResponseSchema, { users: [name] })),
+      userRendering(name, create(AuthUserGetResponseSchema, { roles: [name] })),
+      rolesRendering(create(AuthRoleListResponseSchema, { roles: [name] })),
+    ];
+    return [healthLine(sick), ...renderings.flatMap((rendering) => FORMATS.map((format) => text(rendering, format)))];
+  };
+  const lineCounts = (outputs: readonly string[]) => outputs.map((output) => output.split("\n").length);
+  const outputs = outputsWith("a\nforged\r\u001b[31m\u009b\u202e");
+  assert.deepEqual(lineCounts(outputs), lineCounts(outputsWith("a")));
+  for (const output of outputs) assert.doesNotMatch(output, /[^\P{C}\n]/u);
 });
