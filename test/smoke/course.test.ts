@@ -1,0 +1,23 @@
+// A short run of the course, with real processes of our replica.
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { rmSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { configText, temporaryDirectory } from "../course/runs.ts";
+
+const root = path.resolve(import.meta.dirname, "../..");
+
+test("our replica passes a run of keelson course", () => {
+  const directory = temporaryDirectory();
+  writeFileSync(path.join(directory, "short.json"), configText({ requests: 30 }));
+  // On a busy machine a replica may start late.
+  const words = ["course", "short.json", "--seed", "1", "--lenient"];
+  const { status, stdout, stderr } = spawnSync(path.join(root, "bin", "keelson"), words, {
+    cwd: directory,
+    encoding: "utf8",
+  });
+  assert.equal(status, 0, `${stdout}${stderr}`);
+  assert.match(stdout, /^short +seed 1 +passed /);
+  rmSync(directory, { recursive: true });
+});

@@ -1,0 +1,42 @@
+// The README's first steps: `npm start`, a put and a get, and Ctrl-C.
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { test } from "node:test";
+import { freePortPairs } from "../etcd/cluster/ports.ts";
+
+const root = path.resolve(import.meta.dirname, "../..");
+
+test("npm start runs a cluster whose members all have what one was given", async (t) => {
+  const directory = mkdtempSync(path.join(tmpdir(), "keelson-start-"));
+  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const ports = await freePortPairs(3);
+  const words = ["start", "--", `--data-dir=${directory}`, `--ports=${ports.join(",")}`];
+  // A process group of its own, as a terminal gives it: Ctrl-C reaches npm and the cluster.
+  const npm = spawn("npm", words, { cwd: root, detached: true, stdio: ["ignore", "pipe", "pipe"] });
+  const closed = once(npm, "close");
+  const ready = Promise.withResolvers<void>();
+  let output = "";
+  for (const stream of [npm.stdout, npm.stderr])
+    stream.setEncoding("utf8").on("data", (text: string) => {
+      output += text;
+      if (output.includes("ready, ")) ready.resolve();
+    });
+  try {
+    await Promise.race([ready.promise, closed]);
+    assert.match(output, /ready, /);
+    assert.equal(keelson(ports[0], "put", "greeting", "hello"), "OK\n");
+    for (const port of ports) assert.equal(keelson(port, "get", "greeting"), "greeting\nhello\n");
+  } finally {
+    if (npm.pid !== undefined && npm.exitCode === null) process.kill(-npm.pid, "SIGINT");
+    await closed;
+  }
+});
+
+function keelson(port: number | undefined, ...words: string[]): string {
+  const flags = [`--endpoints=127.0.0.1:${port}`, "--dial-timeout=60s", "--command-timeout=60s"];
+  return execFileSync(path.join(root, "bin", "keelson"), [...words, ...flags], { encoding: "utf8" });
+}
