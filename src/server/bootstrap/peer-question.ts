@@ -8,6 +8,7 @@ import http from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type Address, type ClusterSecret, freshBytes, type PeerSockets } from "../../adapters/index.ts";
+import { printable } from "../../base/index.ts";
 
 const TIMEOUT_MS = 2000;
 /** Twice of what the longest recording needs (src/server/ui/recorder.ts), and far more than a list of members. */
@@ -43,7 +44,8 @@ export async function ask(
     send({ agent, method, path, signal, headers: authorization === undefined ? {} : { authorization } });
   const textOf = ({ status, body }: Answer): string | undefined => {
     if (status === 200) return body.toString();
-    if (status === 401 || status === 403) refused?.(address.host, `it refuses: ${printable(body)}`);
+    if (status === 401 || status === 403)
+      refused?.(address.host, `it refuses: ${printable(body.toString("utf8", 0, REASON_CHARS_MAX).trim())}`);
     return undefined;
   };
   try {
@@ -114,13 +116,6 @@ function send(options: http.RequestOptions): Promise<Answer> {
 function isAboutTls(error: Error): boolean {
   const { code } = error as NodeJS.ErrnoException;
   return !("syscall" in error) && code !== "ECONNRESET" && code !== "ABORT_ERR";
-}
-
-function printable(body: Buffer): string {
-  return body
-    .toString("latin1", 0, REASON_CHARS_MAX)
-    .trim()
-    .replace(/[^\x20-\x7e]/g, "?");
 }
 
 /** The value of a header with these bytes. */
