@@ -7,6 +7,24 @@ import type { BoundMethod, Call } from "./service.ts";
 const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
 const CLIENT_LIKES_A_LEADER = "hasleader";
 
+/**
+ * The only refusal after which etcd's clients send a write to another member. The code is that of 3.5; 3.6 answers FAILED_PRECONDITION, and
+ * they give up.
+ */
+const LEARNER = ["unavailable", "etcdserver: rpc not supported for learner"] as const;
+
+/** Resolves when the member has caught up for the first time. Rejects with RpcError if that takes long: the call was not carried out. */
+export async function requireCaughtUp(member: Member, call: Call): Promise<void> {
+  let isCancelled = false;
+  call.onCancel(() => {
+    isCancelled = true;
+  });
+  await member.awaitCatchUp();
+  if (isCancelled) throw new RpcError("cancelled", "context canceled");
+  if (!member.isCatchingUp) return;
+  throw wantsLeader(call) && member.leader === 0n ? new RpcError(...NO_LEADER) : new RpcError(...LEARNER);
+}
+
 /** Adds etcd's checks to the methods: whether a learner serves them, and whether there is a leader if the client demands one. */
 export function admitted(
   methods: readonly BoundMethod[],
@@ -15,10 +33,7 @@ export function admitted(
   const streams = new StreamsWithLeader(member, options);
   const firstLeader = new FirstLeader(member, options);
   const check = (call: Call, { isServedByLearner }: { readonly isServedByLearner: boolean }): void => {
-    if (!isServedByLearner && member.isLearner) {
-      // The code of 3.5, at which clients go on to another member; 3.6 answers FAILED_PRECONDITION, and they give up.
-      throw new RpcError("unavailable", "etcdserver: rpc not supported for learner");
-    }
+    if (!isServedByLearner && member.isLearner) throw new RpcError(...LEARNER);
     if (wantsLeader(call) && member.leader === 0n) throw new RpcError(...NO_LEADER);
   };
   return methods.map((method) =>

@@ -1,9 +1,11 @@
 // Finds out who calls, once authentication is on, and whether the caller may make this call at all (needs.ts).
 import { type Access, type AuthRefusal, NO_SUCH_USER, readOf, type Signer } from "../auth/index.ts";
+import { requireCaughtUp } from "./admission.ts";
 import { holderOfJwt } from "./jwt.ts";
 import type { Member } from "./member.ts";
 import { type Need, needOf } from "./needs.ts";
 import type { ApiOptions } from "./options.ts";
+import { Health } from "./proto/index.ts";
 import { type RpcCode, RpcError } from "./rpc-error.ts";
 import type { BoundMethod, Call } from "./service.ts";
 import { holderOf } from "./tokens.ts";
@@ -79,27 +81,26 @@ export function authorized(method: BoundMethod, options: AuthorizationOptions): 
   const need = needOf(method);
   // Also without users, so that the first call of a new service shows that its entry is missing.
   if (need === undefined) return { ...method, handle: () => Promise.reject(authError("permission-denied")) };
-  // With users, authentication may be on already, and this member not have heard of it.
-  const isOpen = (): boolean => !member.auth.isEnabled && member.auth.users.length === 0;
+  if (method.service === Health.typeName) return method; // probes always answer
   switch (method.kind) {
     case "unary": {
       // Without users this costs nothing: the handler runs in the same turn.
       const handle: typeof method.handle = (request, call) =>
-        isOpen()
+        isOpen(member)
           ? method.handle(request, call)
           : authorize(call, need, options).then(() => method.handle(request, call));
       return { ...method, handle };
     }
     case "server_stream": {
       const handle: typeof method.handle = async (request, responses, call) => {
-        if (!isOpen()) await authorize(call, need, options);
+        if (!isOpen(member)) await authorize(call, need, options);
         return method.handle(request, responses, call);
       };
       return { ...method, handle };
     }
     default: {
       const handle: typeof method.handle = async (requests, responses, call) => {
-        if (!isOpen()) await authorize(call, need, options);
+        if (!isOpen(member)) await authorize(call, need, options);
         return method.handle(requests, responses, call);
       };
       return { ...method, handle };
@@ -107,23 +108,30 @@ export function authorized(method: BoundMethod, options: AuthorizationOptions): 
   }
 }
 
+/** With users, authentication may be on already, and this member not have heard of it. */
+function isOpen({ isCatchingUp, auth }: Member): boolean {
+  return !isCatchingUp && !auth.isEnabled && auth.users.length === 0;
+}
+
 /** For what is served beside the API: rejects with RpcError if there are users, and these headers are of none. */
 export async function requireUser(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,
   options: AuthorizationOptions,
 ): Promise<void> {
-  const { auth } = options.member;
-  if (!auth.isEnabled && auth.users.length === 0) return;
+  const { member } = options;
+  if (isOpen(member)) return;
   const metadata = (name: string): string | undefined => headers[name]?.toString();
   const call: Call = { requestBytes: 0, metadata, onCancel: () => undefined };
-  if (options.member.leader !== 0n) return authorize(call, "user", options);
+  if (member.leader !== 0n || member.isCatchingUp) return authorize(call, "user", options);
   // Nothing newer can be learned now: a refusal must not wait until that has taken too long.
-  const refusal = auth.refusalOf(await signerOf(call, options), []);
+  const signer = await signerOf(call, options);
+  const refusal = member.auth.refusalOf(signer, []);
   if (refusal !== undefined) throw authError(refusal);
 }
 
 async function authorize(call: Call, need: Need, options: AuthorizationOptions): Promise<void> {
   const { member } = options;
+  if (member.isCatchingUp) await requireCaughtUp(member, call);
   const refusalNow = async (): Promise<AuthRefusal | undefined> => {
     const signer = await signerOf(call, options);
     call.signer = signer;

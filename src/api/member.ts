@@ -27,6 +27,10 @@ export interface Member {
   readonly leader: bigint;
   readonly raftTerm: number;
   readonly isLearner: boolean;
+  /** True until a member that joined has caught up for the first time. Meanwhile its users may be those of any moment in the past. */
+  readonly isCatchingUp: boolean;
+  /** Resolves when `isCatchingUp` is false, or when that takes too long for a call to wait. */
+  awaitCatchUp(): Promise<void>;
   /** Users, roles and permissions as this member has applied them. */
   readonly auth: AuthState;
   status(): MemberStatus;

@@ -12,6 +12,7 @@ import {
   dataLayout,
   lockData,
   type MemberIdentity,
+  markCaughtUp,
   markRemoved,
   type PeerAccess,
   writeIdentity,
@@ -23,6 +24,7 @@ import { idText } from "./ids.ts";
 import type { Logger } from "./log.ts";
 import { alarmLog } from "./member/alarm-log.ts";
 import { startAutoCompaction } from "./member/auto-compaction.ts";
+import { FirstCatchUp } from "./member/first-catch-up.ts";
 import { hastenFirstElection } from "./member/first-election.ts";
 import { handOver } from "./member/hand-over.ts";
 import { checkHashes } from "./member/hash-check.ts";
@@ -36,6 +38,7 @@ import { Peers } from "./peers.ts";
 import { openPorts } from "./ports.ts";
 import { takeOverEtcd } from "./restore-etcd.ts";
 import { notifyServiceManager } from "./service-manager.ts";
+import { firstStartWarnings, restartWarnings } from "./start-warnings.ts";
 import { measureSecurity, Security } from "./tls/index.ts";
 import { Activity } from "./ui/activity.ts";
 import { ClusterView } from "./ui/cluster-view.ts";
@@ -100,6 +103,7 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
     const onWaiting = (): void => ports.clients.refuse();
     await takeOverEtcd(config, { layout, ask, log, onWaiting });
     const { identity: expected, start } = await bootstrap(config, { ask });
+    if (start !== "restart") for (const warning of firstStartWarnings(config)) log.warn(warning);
     const { promise: ended, resolve: end } = Promise.withResolvers<End>();
     const fail = (error: unknown): void => {
       log.fatal({ error: error instanceof Error ? error.message : String(error) }, "fatal error, shutting down");
@@ -143,6 +147,8 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
       metrics,
       news,
       fail,
+      firstCatchUp: identity.catchingUp && new FirstCatchUp(config),
+      caughtUp: () => markCaughtUp(layout.identity),
       removed: once(() => {
         markRemoved(layout.identity);
         leave();
@@ -195,6 +201,10 @@ interface RunParts {
   readonly metrics: MemberMetrics;
   readonly news: ServerNews;
   readonly fail: (error: unknown) => void;
+  /** Undefined: the member caught up before this start. */
+  readonly firstCatchUp: FirstCatchUp | undefined;
+  /** Records the end of `firstCatchUp`. */
+  readonly caughtUp: () => void;
   /** The log says that this member was removed. */
   readonly removed: () => void;
   /** A peer says so. */
@@ -202,7 +212,7 @@ interface RunParts {
 }
 
 function run(parts: RunParts): Running {
-  const { config, identity, files, peers, ports, log, metrics, access } = parts;
+  const { config, identity, files, peers, ports, log, metrics, access, firstCatchUp } = parts;
   const { replica, disk, engines } = files;
   const logAlarms = alarmLog(replica, config, log);
   const activity = new Activity();
@@ -245,7 +255,11 @@ function run(parts: RunParts): Running {
     },
     { tickMs: config.heartbeatIntervalMs, slowMs: config.warningApplyMs },
   );
-  const member = new ReplicatedMember({ ...identity, replica, engine: engines, connections: peers }, loop, config);
+  const member = new ReplicatedMember(
+    { ...identity, replica, engine: engines, connections: peers, firstCatchUp },
+    loop,
+    config,
+  );
   metrics.readFrom(() => figuresOf({ member, replica, peers }));
   const view = new ClusterView({ config, member, replica, activity, recorder, access, version: parts.version });
   const api = startApi({ ...parts, activity, recorder, view }, member);
@@ -296,15 +310,25 @@ function connectedTo(replica: Replica, peers: Peers): readonly string[] {
   return connected.map(({ id }) => idText(id));
 }
 
-function startBackground({ config, ask, log, news, files }: RunParts, member: ReplicatedMember): { stop(): void } {
-  const abort = new AbortController();
+/** Catches up if the member never has, publishes it, and reports that it is ready. */
+async function becomeReady(parts: RunParts, member: ReplicatedMember, signal: AbortSignal): Promise<void> {
+  const { config, log, news, firstCatchUp } = parts;
+  if (firstCatchUp !== undefined) {
+    log.info("catching up with the cluster for the first time; client requests are refused until then");
+    await firstCatchUp.run(member, parts.caughtUp, signal);
+  }
   const attributes = { name: config.name, clientUrls: config.advertiseClientUrls };
-  void publish(member, attributes, abort.signal).then(() => {
-    if (abort.signal.aborted) return;
-    log.info({ name: config.name, clientUrls: config.advertiseClientUrls }, "ready to serve client requests");
-    notifyServiceManager(process.env, log);
-    news.ready();
-  });
+  await publish(member, attributes, signal);
+  if (signal.aborted) return;
+  log.info(attributes, "ready to serve client requests");
+  notifyServiceManager(process.env, log);
+  news.ready();
+}
+
+function startBackground(parts: RunParts, member: ReplicatedMember): { stop(): void } {
+  const { config, ask, log, news, files } = parts;
+  const abort = new AbortController();
+  becomeReady(parts, member, abort.signal).catch(parts.fail);
   const ownHashes = (): readonly StateHash[] => files.replica.stateHashes();
   void checkHashes(member, { everyMs: config.corruptCheckMs, ask, ownHashes, log }, abort.signal);
   void defragmentAfterStart(member, { bytesMin: config.startDefragmentBytesMin, log });
@@ -356,4 +380,5 @@ function logStart(log: Logger, { config, identity, isRestart, files }: Started):
       "removed an incomplete write from the end of the log; it was never acknowledged",
     );
   for (const damage of recovered.damagedSnapshots) log.warn({ damage }, "snapshot damaged; using the one before it");
+  if (isRestart) for (const warning of restartWarnings(config, identity, replica.members())) log.warn(warning);
 }

@@ -42,8 +42,10 @@ export async function startReadOnly(config: ServerConfig, options: StartOptions)
     const engines = readStores(layout, identity);
     parts.defer(() => engines.close());
     const { replica, isAlone } = openReadOnly(config, identity, { ...past, engines });
+    // Without its peers it can never catch up.
+    const firstCatchUp = identity.catchingUp && { isDone: isAlone, awaited: Promise.resolve() };
     const member = new ReplicatedMember(
-      { ...identity, replica, engine: engines, connections: NO_PEERS },
+      { ...identity, replica, engine: engines, connections: NO_PEERS, firstCatchUp },
       { handle: () => undefined },
       { ...config, readOnly: { isAlone } },
     );

@@ -32,6 +32,7 @@ export class MemoryMember implements Member {
   leader = MEMBER_ID;
   raftTerm = 2;
   isLearner = false;
+  isCatchingUp = false;
   #raftIndex = 0;
   #members: ClusterMember[] = [
     {
@@ -107,6 +108,8 @@ export class MemoryMember implements Member {
     if (this.leader === 0n) throw new RpcError("unavailable", "etcdserver: request timed out");
     await Promise.resolve();
   }
+
+  async awaitCatchUp(): Promise<void> {}
 
   async compacted(): Promise<void> {
     this.watchable.store.continueCompaction(Number.POSITIVE_INFINITY);

@@ -58,9 +58,11 @@ export async function awaitBeginning(
   const found = firstIdentity(config, restored?.backup);
   if (verdict !== "begin") throw lostPast(found, verdict);
   // Without the backup's data it must not form a majority with others like it. It learns the members from the log that it receives.
-  return restored === undefined
-    ? identity
-    : { ...found, firstMembers: [], foundMembers: restored.members.map(unstarted) };
+  if (restored !== undefined)
+    return { ...found, firstMembers: [], foundMembers: restored.members.map(unstarted), catchingUp: true };
+  // If a majority is blank, nothing is committed, and an empty member is up to date.
+  const isLate = [...answers.values()].some((answer) => answer !== undefined && answer.isBlank !== true);
+  return isLate ? { ...identity, catchingUp: true } : identity;
 }
 
 /** Returns the first answer from any of a member's URLs. */

@@ -122,6 +122,7 @@ test("a member that joins takes its ids from the cluster", () =>
       firstMembers: [],
       foundMembers,
       logCreated: false,
+      catchingUp: true,
       removed: false,
     });
     writeIdentity(dataLayout(joining).identity, identity);

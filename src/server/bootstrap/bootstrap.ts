@@ -155,6 +155,7 @@ async function join(config: ServerConfig, ask: AskPeers): Promise<MemberIdentity
     foundMembers,
     logCreated: false,
     removed: false,
+    catchingUp: true,
     ...(remote.backup !== undefined && { backup: remote.backup }),
   };
 }

@@ -21,6 +21,8 @@ export interface MemberIdentity {
   readonly logCreated: boolean;
   /** The member was removed from its cluster. Its id is never used again. */
   readonly removed: boolean;
+  /** The member began empty in a cluster that had data, and has never caught up (first-catch-up.ts). Earlier releases don't write this. */
+  readonly catchingUp?: true;
   /** --force-new-cluster was given at the last start. It is obeyed only once. */
   readonly forced?: boolean;
   /** The hash of the backup that the cluster was restored from, in hexadecimal; undefined if it began empty. */
@@ -43,6 +45,7 @@ const contentSchema = z.object({
   foundMembers: members,
   logCreated: z.boolean(),
   removed: z.boolean(),
+  catchingUp: z.boolean().optional(),
   forced: z.boolean().optional(),
   backup: backupHash.optional(),
 });
@@ -60,14 +63,18 @@ export function readIdentity(file: string): MemberIdentity | undefined {
     );
   const content = contentSchema.safeParse(json).data;
   if (content === undefined) throw damaged;
-  const { firstMembers, foundMembers, backup, forced, ...rest } = content;
-  const optional = { ...(backup !== undefined && { backup }), ...(forced !== undefined && { forced }) };
+  const { firstMembers, foundMembers, backup, forced, catchingUp, ...rest } = content;
+  const optional = {
+    ...(backup !== undefined && { backup }),
+    ...(forced !== undefined && { forced }),
+    ...(catchingUp === true && { catchingUp }),
+  };
   return { ...rest, ...optional, firstMembers: firstMembers.map(unstarted), foundMembers: foundMembers.map(unstarted) };
 }
 
 /** Writes it durably: after this the directory belongs to this member. */
 export function writeIdentity(file: string, identity: MemberIdentity): void {
-  const { clusterId, memberId, firstMembers, foundMembers, logCreated, removed, forced, backup } = identity;
+  const { clusterId, memberId, firstMembers, foundMembers, logCreated, removed, catchingUp, forced, backup } = identity;
   const content = {
     product: PRODUCT,
     version: FORMAT_VERSION,
@@ -77,7 +84,8 @@ export function writeIdentity(file: string, identity: MemberIdentity): void {
     foundMembers: foundMembers.map(written),
     logCreated,
     removed,
-    forced, // left out, as the next one, if there is none
+    catchingUp, // left out, as the next ones, if undefined
+    forced,
     backup,
   };
   const directory = path.dirname(file);
@@ -105,6 +113,14 @@ export function noteStart(file: string, identity: MemberIdentity, { forced }: { 
 export function markRemoved(file: string): void {
   const identity = readIdentity(file);
   if (identity !== undefined) writeIdentity(file, { ...identity, removed: true });
+}
+
+/** Records that the member has caught up for the first time. */
+export function markCaughtUp(file: string): void {
+  const identity = readIdentity(file);
+  if (identity === undefined) return;
+  const { catchingUp: _, ...caughtUp } = identity;
+  writeIdentity(file, caughtUp);
 }
 
 /** A member of which only the address is known. */

@@ -13,6 +13,7 @@ export {
 export { lockData, lockDataForReading } from "./data-lock.ts";
 export {
   type MemberIdentity,
+  markCaughtUp,
   markRemoved,
   noteStart,
   readIdentity,

@@ -2,7 +2,10 @@
 import { CLUSTER_VERSION, ETCD_VERSION, gatewayPathOf, type HttpRequest, type HttpResponse } from "../../api/index.ts";
 import { type BrowserRules, judge } from "./browser-guard.ts";
 import { debugVars, type ShownMember } from "./debug-vars.ts";
-import { type CheckedMember, type CheckReport, type HttpAnswer, health, probe } from "./health.ts";
+import { type CheckedMember, type CheckReport, type HttpAnswer, health, PROBE_PATHS, probe } from "./health.ts";
+
+/** All paths that are served here, except those below /ui. */
+export const ENDPOINT_PATHS: readonly string[] = ["/health", "/version", "/metrics", "/debug/vars", ...PROBE_PATHS];
 
 export interface AccessRules extends BrowserRules {
   /** --enable-grpc-gateway */
@@ -45,7 +48,7 @@ export async function serveEndpoint(
 ): Promise<void> {
   const url = URL.parse(request.url ?? "", "http://member");
   const ui = url !== null && /^\/ui(\/|$)/.test(url.pathname) ? options.ui : undefined;
-  if (url === null || (ui === undefined && !isEndpoint(url.pathname))) return send(response, NOT_FOUND);
+  if (url === null || (ui === undefined && !ENDPOINT_PATHS.includes(url.pathname))) return send(response, NOT_FOUND);
   if (request.method !== "GET" && request.method !== "HEAD") {
     response.setHeader("allow", "GET");
     return send(response, { status: 405, type: "text/plain; charset=utf-8", body: "Method Not Allowed\n" });
@@ -54,10 +57,6 @@ export async function serveEndpoint(
 }
 
 const NOT_FOUND: HttpAnswer = { status: 404, type: "text/plain; charset=utf-8", body: "404 page not found\n" };
-
-function isEndpoint(path: string): boolean {
-  return ["/health", "/version", "/metrics", "/debug/vars"].includes(path) || /^\/(livez|readyz)(\/|$)/.test(path);
-}
 
 async function answer(
   options: EndpointOptions,

@@ -5,15 +5,17 @@ import type { Alarm } from "../../replica/index.ts";
 import { type CheckedMember, health, probe } from "./health.ts";
 
 function member(
-  state: { alarms?: Alarm[]; leader?: bigint; isLearner?: boolean; reads?: boolean } = {},
+  state: { alarms?: Alarm[]; leader?: bigint; isLearner?: boolean; reads?: boolean; isCatchingUp?: boolean } = {},
 ): CheckedMember {
-  const { alarms = [], leader = 1n, isLearner = false, reads = true } = state;
+  const { alarms = [], leader = 1n, isLearner = false, reads = true, isCatchingUp = false } = state;
   return {
     alarms: { list: () => alarms },
     linearize: () =>
       reads ? Promise.resolve() : Promise.reject(new RpcError("unavailable", "etcdserver: request timed out")),
     leader,
     isLearner,
+    isCatchingUp,
+    awaitCatchUp: () => Promise.resolve(),
   };
 }
 
@@ -67,4 +69,11 @@ test("/livez and /readyz: ok, the checks by name, each with a path of its own", 
   assert.deepEqual((await body(ill, "/readyz/non_learner"))[0], 503);
   assert.deepEqual((await body(ill, "/readyz/other"))[0], 404);
   assert.deepEqual((await body(ill, "/livez/non_learner"))[0], 404);
+});
+
+test("a member that has never caught up is alive, but neither healthy nor ready", async () => {
+  const joining = member({ isCatchingUp: true });
+  assert.equal((await probe(joining, { path: "/livez", query: query("") }))?.status, 200);
+  assert.equal((await probe(joining, { path: "/readyz", query: query("") }))?.status, 503);
+  assert.match((await health(joining, query(""))).body, /has not caught up/);
 });

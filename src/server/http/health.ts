@@ -3,7 +3,7 @@ import type { Member } from "../../api/index.ts";
 import type { AlarmType } from "../../replica/index.ts";
 
 /** The part of a member that the checks use. */
-export type CheckedMember = Pick<Member, "leader" | "isLearner" | "linearize"> & {
+export type CheckedMember = Pick<Member, "leader" | "isLearner" | "isCatchingUp" | "awaitCatchUp" | "linearize"> & {
   readonly alarms: Pick<Member["alarms"], "list">;
 };
 
@@ -31,7 +31,7 @@ async function illness(member: CheckedMember, query: URLSearchParams): Promise<s
   if (alarm !== undefined) return `ALARM ${ALARM_NAMES[alarm.type]}`;
   if (query.get("serializable") === "true") return undefined;
   if (member.leader === 0n) return "RAFT NO LEADER";
-  const failure = await failureOf(member.linearize());
+  const failure = await failureOf(readLinearizably(member));
   return failure === undefined ? undefined : `RANGE ERROR:${failure}`;
 }
 
@@ -42,7 +42,7 @@ const CHECKS = {
   data_corruption: ({ alarms }) =>
     alarms.list().some(({ type }) => type === "corrupt") ? "alarm activated: CORRUPT" : undefined,
   serializable_read: () => undefined, // this very answer proves that the member reads and answers
-  linearizable_read: (member) => failureOf(member.linearize()),
+  linearizable_read: (member) => failureOf(readLinearizably(member)),
   non_learner: (member) => (member.isLearner ? "not supported for learner" : undefined),
 } as const satisfies Readonly<Record<string, Check>>;
 
@@ -53,6 +53,12 @@ const PROBES: Readonly<Record<string, readonly CheckName[]>> = {
   "/livez": ["serializable_read"],
   "/readyz": ["data_corruption", "serializable_read", "linearizable_read", "non_learner"],
 };
+
+/** /livez, /readyz and the paths of their checks. */
+export const PROBE_PATHS: readonly string[] = Object.entries(PROBES).flatMap(([root, checks]) => [
+  root,
+  ...checks.map((check) => `${root}/${check}`),
+]);
 
 /** The result of a check. `type` is the path, without its slash. */
 export type CheckReport = (check: { readonly type: string; readonly name: string; readonly isWell: boolean }) => void;
@@ -80,6 +86,13 @@ export async function probe(
   const type = "text/plain; charset=utf-8";
   if (results.some(({ failure }) => failure !== undefined)) return { status: 503, type, body: `${lines.join("\n")}\n` };
   return { status: 200, type, body: query.has("verbose") ? `${[...lines, "ok"].join("\n")}\n` : "ok\n" };
+}
+
+/** Rejects if a client's linearizable read would. */
+async function readLinearizably(member: CheckedMember): Promise<void> {
+  await member.linearize();
+  await member.awaitCatchUp();
+  if (member.isCatchingUp) throw new Error("the member has not caught up with the cluster yet");
 }
 
 async function failureOf(promise: Promise<unknown>): Promise<string | undefined> {

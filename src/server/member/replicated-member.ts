@@ -1,5 +1,5 @@
 // The member that the API's services use: requests become events of the replica, outcomes become answers with etcd's texts.
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
 import { authError, isAuthRefusal, type Member, type MemberStatus, type RpcError } from "../../api/index.ts";
 import type { AuthCommand, AuthState, Signed } from "../../auth/index.ts";
 import type { Command, CommandResult, LeaseId, LeaseTime, Refused, WatchableStore } from "../../mvcc/index.ts";
@@ -24,6 +24,7 @@ import {
   timedOut,
   tooManyRequests,
 } from "./errors.ts";
+import type { FirstCatchUp } from "./first-catch-up.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import type { ReplicaLoop } from "./replica-loop.ts";
 import { Waiters } from "./waiters.ts";
@@ -40,6 +41,8 @@ export interface MemberParts {
   readonly replica: Replica;
   readonly engine: EngineMaintenance;
   readonly connections: Connections;
+  /** Undefined: the member caught up before this start. */
+  readonly firstCatchUp?: Pick<FirstCatchUp, "isDone" | "awaited"> | undefined;
 }
 
 export interface MemberSettings extends ClusterSettings {
@@ -60,6 +63,7 @@ export interface MemberCounts {
 /** etcd's timeout of a request, without the time for two elections. */
 const REQUEST_TIMEOUT_MS = 5000;
 const SWEEP_INTERVAL_MS = 100;
+const DURABLE_POLL_MS = 2;
 
 /** A member on top of a replica. Its owner calls `deliver` with the effects of the loop that drives the replica. */
 export class ReplicatedMember implements Member {
@@ -77,6 +81,7 @@ export class ReplicatedMember implements Member {
   readonly #settings: MemberSettings;
   readonly #engine: EngineMaintenance;
   readonly #connections: Connections;
+  readonly #firstCatchUp: MemberParts["firstCatchUp"];
   readonly #proposals: Waiters<MemberCommandResult>;
   readonly #reads: Waiters<void>;
   /** The batch that accepts reads, and the promise that they share. */
@@ -97,6 +102,7 @@ export class ReplicatedMember implements Member {
     this.#replica = parts.replica;
     this.#engine = parts.engine;
     this.#connections = parts.connections;
+    this.#firstCatchUp = parts.firstCatchUp;
     this.#loop = loop;
     this.#settings = settings;
     this.requestTimeoutMs = REQUEST_TIMEOUT_MS + 2 * settings.electionTimeoutMs;
@@ -141,6 +147,14 @@ export class ReplicatedMember implements Member {
 
   get isLearner(): boolean {
     return this.#replica.isLearner;
+  }
+
+  get isCatchingUp(): boolean {
+    return this.#firstCatchUp?.isDone === false;
+  }
+
+  async awaitCatchUp(): Promise<void> {
+    await this.#firstCatchUp?.awaited;
   }
 
   status(): MemberStatus {
@@ -188,6 +202,16 @@ export class ReplicatedMember implements Member {
     if (id === undefined) return Promise.reject(tooManyRequests());
     if (this.#readBatch?.id !== id) this.#readBatch = { id, done: this.#reads.wait(id, now) };
     return this.#readBatch.done;
+  }
+
+  /** Resolves when the store has everything on disk that is applied now. Rejects with RpcError if the member stops first. */
+  async persist(): Promise<void> {
+    const { appliedIndex } = this.#replica;
+    await this.#flush();
+    while (this.watchable.store.durableAppliedIndex < appliedIndex) {
+      if (this.#stopped) throw stopped();
+      await delay(DURABLE_POLL_MS);
+    }
   }
 
   compacted(): Promise<void> {
@@ -267,11 +291,15 @@ export class ReplicatedMember implements Member {
     if (this.#settings.readOnly !== undefined) throw diskFull();
     if (this.#replica.leader !== undefined) await this.linearize().catch(() => undefined);
     await this.compacted();
+    await this.#flush();
+    await this.#engine.defragment();
+  }
+
+  async #flush(): Promise<void> {
     // `flush` would do the rest of a long command, or of its commit, in one turn.
     const isBusy = ({ store }: WatchableStore): boolean => store.isApplying || store.isCommitting;
     while (isBusy(this.watchable) && !this.#stopped) await nextTurn();
     this.#loop.handle((now) => this.#replica.flush(now));
-    await this.#engine.defragment();
   }
 
   #expire(): void {

@@ -6,6 +6,10 @@ import { servePage } from "./pages.ts";
 /** More than a member keeps. */
 const SECONDS_MAX = 600;
 
+const TRACE_PATH = "/ui/last-30-s.jsonl";
+/** The paths below /ui that are not files of the site. */
+export const UI_DATA_PATHS: readonly string[] = ["/ui/figures", TRACE_PATH];
+
 export interface UiOptions {
   readonly view: ClusterView;
   /** Rejects with RpcError if the cluster has users, and the request is of none. */
@@ -19,11 +23,11 @@ export async function serveUi(
   exchange: { request: HttpRequest; response: HttpResponse },
 ) {
   const { request, response } = exchange;
-  const isTrace = url.pathname === "/ui/last-30-s.jsonl";
-  if (url.pathname !== "/ui/figures" && !isTrace) return servePage(url.pathname, request, response);
+  if (!UI_DATA_PATHS.includes(url.pathname)) return servePage(url.pathname, request, response);
   try {
     await options.requireUser(request);
-    if (isTrace) send(response, { status: 200, type: "application/jsonl", text: await options.view.trace() });
+    if (url.pathname === TRACE_PATH)
+      send(response, { status: 200, type: "application/jsonl", text: await options.view.trace() });
     else json(response, 200, await options.view.clusterFigures(secondsIn(url)));
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
