@@ -109,6 +109,14 @@ test("messages arrive whole and in order, both ways, and are counted", async (t)
   assert.equal(b.transport.statistics().get("a")?.receivedMessages, 500);
 });
 
+test("a connection to a peer is logged with etcd's words, which start scripts wait for", async (t) => {
+  const [a, b] = [await start(t, "a"), await start(t, "b")];
+  a.transport.setPeers(new Map([["b", [b.url]]]));
+  b.transport.setPeers(new Map([["a", [a.url]]]));
+  await connected(a, "b");
+  assert.match(a.log.join("\n"), /established TCP streaming connection with remote peer/);
+});
+
 test("a network that resets all connections again and again is no death; a peer that ends is one", async (t) => {
   const accepted: net.Socket[] = [];
   const sockets: PeerSockets = {

@@ -41,6 +41,8 @@ const BULK_IDLE_MS = 30_000;
 /** The timeout for sending what was written before `close`. */
 const LAST_BYTES_MS = 500;
 
+/** etcd's words. Before a restart, the script of Bitnami's image reads the log until they appear. */
+const ETCD_CONNECTED = "established TCP streaming connection with remote peer";
 const NO_PROOF = "it doesn't prove that it knows the secret of this cluster: set --peer-secret-file there";
 const OTHER_SECRET = "its --peer-secret-file has another secret than the one of this member";
 
@@ -262,7 +264,7 @@ export class OutgoingLane {
     this.#silentPings = 0;
     this.#lastSendMs = performance.now();
     this.#options.onVersion(this.#version);
-    if (lane === "urgent") this.#tell("info", `connected to peer ${to} at ${otherEnd(socket)}`);
+    if (lane === "urgent") this.#tell("info", `connected to peer ${to} at ${otherEnd(socket)} (${ETCD_CONNECTED})`);
     this.#watch = setInterval(() => this.#ping(socket), this.#options.pingIntervalMs);
     this.#ping(socket);
     this.flush();
