@@ -9,8 +9,8 @@ import { CorruptionError, StorageError } from "../wal/index.ts";
 import { fullnessOf } from "./directories.ts";
 import { RowCopies } from "./row-copies.ts";
 
-/** Address space for the file, which grows only as it is filled. A fixed map never moves while it is read. */
-const MAP_BYTES = 64 * 1024 ** 3;
+/** Address space for the file, which grows only as it is filled. Up to this size the map never moves while it is read; beyond it, lmdb remaps. */
+export const STORE_BYTES_MAX = 64 * 1024 ** 3;
 /** No key is below it. */
 const LOWEST_KEY = Uint8Array.of(0);
 export const TABLES: readonly Table[] = ["key", "lease", "meta"];
@@ -71,7 +71,7 @@ export class LmdbFile {
         // lmdb's thread begins when it has been given everything: else both threads would wait for each other again and again.
         ...wholeBatches,
         maxDbs: TABLES.length,
-        mapSize: MAP_BYTES,
+        mapSize: STORE_BYTES_MAX,
         noSubdir: true,
         separateFlushed: true,
       });

@@ -1,15 +1,34 @@
 // The command line in the syntax of Go's flag package, as etcd reads it: -name value, --name value, --name=value, --switch.
+import { didYouMean } from "../../input/index.ts";
 import { ServerConfigError } from "./config-error.ts";
-import { FLAG_NAMES, isFlagName } from "./flags.ts";
-import { FOREIGN_FLAGS, isSwitch } from "./foreign-flags.ts";
+import { isSwitch } from "./foreign-flags.ts";
+import { flagsLike, isKnownName } from "./known-names.ts";
+import { quoted } from "./setting.ts";
+import { truth } from "./values.ts";
+
+const FLAG = /^--?([^-=][^=]*)(?:=([\s\S]*))?$/;
+
+/** Flags of other programs that beginners try, and what a member takes instead. */
+const FLAGS_MEANT: ReadonlyMap<string, string> = new Map([
+  ["port", "listen-client-urls"],
+  ["host", "listen-client-urls"],
+  ["endpoints", "listen-client-urls"],
+  ["peers", "initial-cluster"],
+  ["join", "initial-cluster-state=existing"],
+  ["cacert", "trusted-ca-file"],
+  ["cert", "cert-file"],
+  ["key", "key-file"],
+]);
 
 /** The given texts by flag name, unsupported flags included; of a repeated flag the last one. Throws ServerConfigError. */
 export function readArguments(words: readonly string[]): ReadonlyMap<string, string> {
   const given = new Map<string, string>();
-  for (let at = 0; at < words.length; at++) {
-    const [, name, assigned] = /^--?([^-=][^=]*)(?:=([\s\S]*))?$/.exec(words[at] ?? "") ?? [];
+  const end = words.at(-1) === "--" ? words.length - 1 : words.length;
+  for (let at = 0; at < end; at++) {
+    const word = words[at] ?? "";
+    const [, name, assigned] = FLAG.exec(word) ?? [];
     if (name === undefined)
-      throw new ServerConfigError(`"${words[at]}" is not a flag; flags are --name value or --name=value`);
+      throw new ServerConfigError(`${quoted(word)} is not a flag; ${cureOfStrayWord(word, words.slice(0, at))}`);
     requireKnown(name);
     if (assigned !== undefined) given.set(name, assigned);
     else if (isSwitch(name)) given.set(name, "true");
@@ -20,8 +39,24 @@ export function readArguments(words: readonly string[]): ReadonlyMap<string, str
 }
 
 function requireKnown(name: string): void {
-  if (isFlagName(name) || FOREIGN_FLAGS.has(name)) return;
-  const near = FLAG_NAMES.filter((known) => known.includes(name) || name.includes(known));
-  const hint = near.length > 0 ? `; did you mean ${near.map((known) => `--${known}`).join(" or ")}?` : "";
+  if (isKnownName(name)) return;
+  const [first = "", ...rest] = name.split(/\s+/);
+  if (rest.length > 0 && isKnownName(first))
+    throw new ServerConfigError(`${quoted(`--${name}`)} is one word; write --${first}=${rest.join(" ")}`);
+  const meant = FLAGS_MEANT.get(name);
+  const hint = didYouMean((meant === undefined ? flagsLike(name) : [meant]).map((flag) => `--${flag}`));
   throw new ServerConfigError(`there is no flag --${name}${hint} (keelson serve --help lists all)`);
+}
+
+/** Advice for a word that is neither a flag nor a flag's value; `before` has the words that precede it. */
+function cureOfStrayWord(word: string, before: readonly string[]): string {
+  const [last = "", lastButOne = ""] = before.toReversed();
+  const [, name, assigned] = FLAG.exec(last) ?? [];
+  const isBareFlag = name !== undefined && assigned === undefined;
+  if (/^[\u2010-\u2015\u2212]/.test(word)) return "it begins with a typographic dash: type -- instead";
+  if (isBareFlag && isSwitch(name) && truth(word) !== undefined) return `write ${last}=${word}`;
+  if (isBareFlag && !isSwitch(name)) return `${lastButOne} lacks its value, and took ${last} for it`;
+  if (last.endsWith(",")) return "remove the space after the comma";
+  if (/\.(ya?ml|json|conf)$/.test(word)) return `write --config-file ${word}`;
+  return "flags are --name value or --name=value";
 }

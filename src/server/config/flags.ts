@@ -11,6 +11,7 @@ import {
   integer,
   list,
   listenUrls,
+  quota,
   text,
   word,
 } from "./values.ts";
@@ -43,22 +44,20 @@ const durationFlag = (
   { help, fromMs = 0 }: { readonly help: string; readonly fromMs?: number },
 ) => ({ ...flag(group, duration({ from: fromMs }), fallback, help), kind: "duration" as const });
 
-const BYTES_MAX = Number.MAX_SAFE_INTEGER;
-
 /** All supported flags, by their names without dashes. */
 export const FLAGS = {
-  name: flag("member", word(), "default", "name of this member"),
+  name: flag("member", word(), "default", 'name of this member; default: "default"'),
   "data-dir": flag("member", text(), "", "data directory; default: NAME.etcd"),
   "wal-dir": flag("member", text(), "", "directory for the write-ahead log, to put it on another disk"),
   "snapshot-count": flag(
     "member",
     integer({ from: 0, to: 1e9 }),
     "10000",
-    "entries to apply before the log is snapshotted; 0: 10000",
+    "entries to apply before the log is snapshotted",
   ),
   "heartbeat-interval": flag("member", integer({ from: 1, to: 50_000, unit: "ms" }), "100", "heartbeat interval in ms"),
   "election-timeout": flag("member", integer({ from: 5, to: 50_000, unit: "ms" }), "1000", "election timeout in ms"),
-  "pre-vote": booleanFlag("member", "true", "check that an election can be won before starting it (always on)"),
+  "pre-vote": booleanFlag("member", "true", "check that an election can be won before starting it; false is ignored"),
   "listen-peer-urls": flag("member", listenUrls("peers"), "http://localhost:2380", "URLs to listen on for peers"),
   "listen-client-urls": flag("member", listenUrls("clients"), "http://localhost:2379", "URLs to listen on for clients"),
   "listen-client-http-urls": flag(
@@ -105,9 +104,9 @@ export const FLAGS = {
   }),
   "quota-backend-bytes": flag(
     "limits",
-    integer({ from: -1, to: BYTES_MAX, unit: "bytes; 0: 2 GiB, -1: no quota" }),
+    quota(),
     "0",
-    "maximum size of the store in bytes, above which writes are rejected; 0: 2 GiB, -1: no quota",
+    "maximum size of the store in bytes, above which writes are rejected; up to 64 GiB, -1: no quota; default: 2 GiB",
   ),
   "auto-compaction-mode": flag(
     "limits",
@@ -115,12 +114,17 @@ export const FLAGS = {
     "periodic",
     "unit of the retention: time or revisions",
   ),
-  "auto-compaction-retention": flag("limits", text(), "0", "history to keep: hours, a duration, or revisions; 0: all"),
+  "auto-compaction-retention": flag(
+    "limits",
+    text(),
+    "0",
+    "history to keep: hours, a duration, or revisions; default: all",
+  ),
   "bootstrap-defrag-threshold-megabytes": flag(
     "limits",
     integer({ from: 0, to: 1e9 }),
     "0",
-    "defragment the store after a start if that frees at least so many megabytes; 0: never",
+    "defragment the store after a start if that frees at least this many megabytes; default: never",
   ),
   "max-txn-ops": flag("limits", integer({ from: 1, to: 1_000_000 }), "128", "maximum operations in a transaction"),
   "max-request-bytes": flag(
@@ -161,7 +165,7 @@ export const FLAGS = {
     "info",
     "minimum log level",
   ),
-  "log-outputs": flag("log", list(), "default", "stderr (the default), stdout, or file names"),
+  "log-outputs": flag("log", list(), "default", "stderr, stdout, or file names; default: stderr"),
   "access-log": flag("log", text(), "", "one JSON line for each call: stdout, stderr or a file name; default: none"),
   "log-format": flag("log", choice(["json", "console"]), "json", "json: JSON lines; console: readable lines"),
   "config-file": flag("member", text(), "", "YAML file; its keys are the names of these flags"),
@@ -176,6 +180,12 @@ export const FLAG_NAMES = Object.keys(FLAGS).filter(isFlagName);
 
 export function isFlagName(name: string): name is FlagName {
   return Object.hasOwn(FLAGS, name);
+}
+
+/** Whether the flag's value is a number or a duration, not a text. */
+export function isNumeric(name: FlagName): boolean {
+  const { value, default: fallback } = FLAGS[name];
+  return typeof value.safeParse(fallback).data === "number";
 }
 
 export function kindOf(name: FlagName): "switch" | "duration" | undefined {

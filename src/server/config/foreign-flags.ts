@@ -14,6 +14,8 @@ export type ForeignFlag =
       readonly fate: "refused";
       readonly why: string;
       readonly harmless: readonly string[];
+      /** Beside this flag it is only ignored. */
+      readonly replacedBy?: FlagName;
       readonly isSwitch?: boolean;
     };
 
@@ -24,13 +26,19 @@ const ALL_COMPARED = "--corrupt-check-time compares all data";
 const DISCOVERY = "discovery is not supported; list the members in --initial-cluster";
 
 const refused = (why: string, harmless: readonly string[] = [""]): ForeignFlag => ({ fate: "refused", why, harmless });
+const replaced = (by: FlagName): ForeignFlag => ({
+  fate: "refused",
+  why: `use --${by}`,
+  harmless: [""],
+  replacedBy: by,
+});
 const ignored = (why: string): ForeignFlag => ({ fate: "ignored", why });
 const ignoredSwitch = (why: string): ForeignFlag => ({ fate: "ignored", why, isSwitch: true });
 const renamed = (to: FlagName): ForeignFlag => ({ fate: "renamed", to });
 
 export const FOREIGN_FLAGS: ReadonlyMap<string, ForeignFlag> = new Map<string, ForeignFlag>([
-  ["ca-file", refused("use --trusted-ca-file")],
-  ["peer-ca-file", refused("use --peer-trusted-ca-file")],
+  ["ca-file", replaced("trusted-ca-file")],
+  ["peer-ca-file", replaced("peer-trusted-ca-file")],
   ["client-cert-file", ignored("the JSON gateway calls the services without a connection")],
   ["client-key-file", ignored("the JSON gateway calls the services without a connection")],
   ["experimental-peer-skip-client-san-verification", renamed("peer-skip-client-san-verification")],
@@ -137,6 +145,30 @@ export const FOREIGN_FLAGS: ReadonlyMap<string, ForeignFlag> = new Map<string, F
     ],
   }),
 ]);
+
+/** Values that ask etcd for a flag's default. Templates with an unset variable leave them, and so do programs that write every field. */
+const DEFAULT_SPELLINGS: ReadonlyMap<string, RegExp> = new Map<FlagName, RegExp>([
+  ["advertise-client-urls", /^$/],
+  ["auth-token", /^$/],
+  ["auto-compaction-mode", /^$/],
+  ["auto-compaction-retention", /^$/],
+  ["log-level", /^$/],
+  ["metrics", /^$/],
+  ["bcrypt-cost", /^0$/],
+  ["self-signed-cert-validity", /^0$/],
+  ["watch-progress-notify-interval", /^0(ns|ms|s|m|h)?$/],
+]);
+
+/** Whether this value stands for the flag's default. */
+export function asksForDefault(name: string, text: string): boolean {
+  return DEFAULT_SPELLINGS.get(name)?.test(text) === true;
+}
+
+/** The name of a flag after etcd renamed it; other names are unchanged. */
+export function currentNameOf(name: string): string {
+  const foreign = FOREIGN_FLAGS.get(name);
+  return foreign?.fate === "renamed" ? foreign.to : name;
+}
 
 /** Whether `--name` alone means true. */
 export function isSwitch(name: string): boolean {

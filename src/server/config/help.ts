@@ -1,5 +1,5 @@
 // The list of flags, for `keelson serve --help`.
-import { FLAG_NAMES, FLAGS } from "./flags.ts";
+import { FLAG_NAMES, FLAGS, type FlagName } from "./flags.ts";
 
 const GROUPS = {
   member: "Member",
@@ -10,16 +10,22 @@ const GROUPS = {
   log: "Log",
 } as const;
 
+/** Ends the help text of a flag whose default is better said in words. */
+const DEFAULT_IN_WORDS = "; default: ";
+
 /** All flags with their defaults, one line each, by groups. */
 export function flagsHelp(): string {
-  const width = Math.max(...FLAG_NAMES.map((name) => name.length)) + 4;
+  const width = Math.max(...FLAG_NAMES.map((name) => name.length)) + 2;
   return Object.entries(GROUPS)
     .map(([group, title]) => {
-      const lines = FLAG_NAMES.filter((name) => FLAGS[name].group === group).map((name) => {
-        const { default: fallback, help } = FLAGS[name];
-        return `  --${name.padEnd(width - 2)}${help}${fallback === "" ? "" : ` (${fallback})`}`;
-      });
-      return [`${title}:`, ...lines].join("\n");
+      const names = FLAG_NAMES.filter((name) => FLAGS[name].group === group);
+      return [`${title}:`, ...names.map((name) => `  --${name.padEnd(width)}${descriptionOf(name)}`)].join("\n");
     })
     .join("\n\n");
+}
+
+/** In the form that the other commands have. A switch that is off by default needs no remark. */
+function descriptionOf(name: FlagName): string {
+  const [help, fallback = FLAGS[name].default] = FLAGS[name].help.split(DEFAULT_IN_WORDS);
+  return fallback === "" || fallback === "false" ? `${help}` : `${help} (default: ${fallback})`;
 }

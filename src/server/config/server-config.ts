@@ -3,8 +3,10 @@ import * as z from "zod";
 import type { JwtOptions } from "../../api/index.ts";
 import { jwtOf } from "./auth-flags.ts";
 import { ServerConfigError } from "./config-error.ts";
+import { doubtsAbout } from "./doubtful-values.ts";
 import { FLAG_NAMES, FLAGS, type FlagName, type FlagValues } from "./flags.ts";
-import { type GatheredSettings, gatherSettings } from "./sources.ts";
+import { type GatheredSettings, quoted, type Setting } from "./setting.ts";
+import { gatherSettings } from "./sources.ts";
 import { type SecuritySettings, securityOf } from "./tls-flags.ts";
 import { advertisedUrls, durationMs, type Endpoint, type InitialMember } from "./values.ts";
 
@@ -69,7 +71,7 @@ export interface ServerConfig {
 
 export interface LoadedConfig {
   readonly config: ServerConfig;
-  /** One line each: the ignored setting, and why. */
+  /** One line each: an ignored or doubtful setting, and why. */
   readonly warnings: readonly string[];
 }
 
@@ -89,7 +91,10 @@ export function loadConfig(
   const values = parseValues(gathered);
   requireAgreement(values);
   const warnings = values["pre-vote"] ? [] : ["--pre-vote=false is ignored: elections always begin with a pre-vote"];
-  return { config: configOf(values, gathered), warnings: [...gathered.warnings, ...warnings] };
+  return {
+    config: configOf(values, gathered),
+    warnings: [...gathered.warnings, ...doubtsAbout(gathered.settings, values), ...warnings],
+  };
 }
 
 function parseValues({ settings }: GatheredSettings): FlagValues {
@@ -103,9 +108,9 @@ function parseValues({ settings }: GatheredSettings): FlagValues {
   throw wrongValue(name, settings.get(name), issue?.message ?? "");
 }
 
-function wrongValue(name: string, setting: { text: string; source: string } | undefined, allowed: string) {
+function wrongValue(name: string, setting: Setting | undefined, allowed: string) {
   const from = setting === undefined || setting.source === `--${name}` ? "" : ` (${setting.source})`;
-  return new ServerConfigError(`--${name} is "${setting?.text ?? ""}"${from}; allowed: ${allowed}`);
+  return new ServerConfigError(`--${name} is ${quoted(setting?.text ?? "")}${from}; allowed: ${allowed}`);
 }
 
 function requireAgreement(values: FlagValues): void {

@@ -27,13 +27,25 @@ export function choice<const Choices extends readonly string[]>(
   });
 }
 
-/** A decimal integer; `unit` is only for the message. */
+/** An integer; `unit` is only for the message. */
 export function integer({ from, to, unit }: { readonly from: number; readonly to: number; readonly unit?: string }) {
   return parsed(`an integer from ${from} to ${to}${unit === undefined ? "" : ` (${unit})`}`, (text) => {
-    const value = Number(text);
-    return /^-?\d+$/.test(text) && value >= from && value <= to ? value : undefined;
+    const value = integerOf(text);
+    return value !== undefined && value >= from && value <= to ? value : undefined;
   });
 }
+
+/** Go's spellings: 1000, +1000, 1_000, 0x3e8. A leading zero does not mean octal. */
+function integerOf(text: string): number | undefined {
+  return /^([+-]?\d+(_\d+)*|0x[\da-f]+)$/i.test(text) ? Number(text.replaceAll("_", "")) : undefined;
+}
+
+/** Bytes; any negative number means no quota, as in etcd. */
+export const quota = (): z.ZodType<number, string> =>
+  parsed("a number of bytes without a unit, such as 8589934592 for 8 GiB; 0: 2 GiB, -1: no quota", (text) => {
+    const bytes = integerOf(text);
+    return bytes === undefined ? undefined : Math.min(bytes, Number.MAX_SAFE_INTEGER);
+  });
 
 export const boolean = (): z.ZodType<boolean, string> => parsed("true or false", truth);
 
@@ -58,8 +70,8 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 export function durationMs(text: string): number | undefined {
   if (text === "0") return 0;
   // Escaped, because one Greek letter would make V8 hold the whole bundle at two bytes a character.
-  if (!/^(\d+(\.\d*)?(ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(text)) return undefined;
-  const parts = [...text.matchAll(/(\d+(?:\.\d*)?)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)];
+  if (!/^((\d+(\.\d*)?|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(text)) return undefined;
+  const parts = [...text.matchAll(/([\d.]+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)];
   return parts.reduce((sum, [, count, unit]) => sum + Number(count) * (UNIT_MS[unit ?? ""] ?? 0), 0);
 }
 
@@ -97,7 +109,8 @@ type UrlsFor = "peers" | "clients";
 
 const FORMS = "of the form http://host:port, https://host:port or unix:///path, separated by commas";
 
-function endpointOf(url: string, to: UrlsFor): Endpoint | undefined {
+function endpointOf(given: string, to: UrlsFor): Endpoint | undefined {
+  const url = given.replace(/^\w+:/, (scheme) => scheme.toLowerCase());
   const [, socketFile] = SOCKET_FORM.exec(url) ?? [];
   if (socketFile !== undefined)
     return to === "peers" && isSecure({ url }) ? undefined : { url, host: "", port: 0, socketFile };
@@ -106,9 +119,18 @@ function endpointOf(url: string, to: UrlsFor): Endpoint | undefined {
   return { url: url.replace(/\/$/, ""), host: host.replaceAll(/[[\]]/g, ""), port: Number(port) };
 }
 
+/** The parts of a list with commas. Empty ones are dropped: a loop in a template leaves a comma at the end. */
+function partsOf(text: string): readonly string[] {
+  return text
+    .split(",")
+    .map((part) => part.trim())
+    .filter((part) => part !== "");
+}
+
+/** Undefined if an element is invalid, or if there is none. */
 function listOf<T>(text: string, element: (text: string) => T | undefined): readonly T[] | undefined {
-  const elements = text.split(",").map((part) => element(part.trim()));
-  return elements.includes(undefined) ? undefined : elements.filter((part) => part !== undefined);
+  const elements = partsOf(text).map(element);
+  return elements.length > 0 && elements.every((one) => one !== undefined) ? elements : undefined;
 }
 
 /** Advertised URLs; sorted, as in etcd. */
@@ -119,10 +141,10 @@ export const advertisedUrls = (to: UrlsFor): z.ZodType<readonly Endpoint[], stri
 export const listenUrls = (to: UrlsFor, { optional = false } = {}): z.ZodType<readonly Endpoint[], string> =>
   parsed(`URLs ${FORMS}; host: an IP address or localhost`, (text) => {
     if (optional && text === "") return [];
-    return listOf(text, (part) => {
-      const endpoint = endpointOf(part, to);
-      return endpoint !== undefined && isLocal(endpoint) ? endpoint : undefined;
-    });
+    const endpoints = listOf(text, (url) => endpointOf(url, to));
+    if (endpoints?.every(isLocal) !== true) return undefined;
+    // A template may name one address twice, and a port can be opened only once.
+    return [...new Map(endpoints.map((endpoint) => [endpoint.url, endpoint])).values()];
   });
 
 function isLocal({ host, socketFile }: Endpoint): boolean {
@@ -132,13 +154,7 @@ function isLocal({ host, socketFile }: Endpoint): boolean {
 const byUrl = (a: Endpoint, b: Endpoint): number => (a.url < b.url ? -1 : 1);
 
 /** The elements of a list with commas; none for an empty text. */
-export const list = (): z.ZodType<readonly string[], string> =>
-  z.string().transform((text) =>
-    text
-      .split(",")
-      .map((part) => part.trim())
-      .filter((part) => part !== ""),
-  );
+export const list = (): z.ZodType<readonly string[], string> => z.string().transform(partsOf);
 
 /** A member of --initial-cluster. */
 export interface InitialMember {
@@ -154,12 +170,13 @@ export const initialCluster = (): z.ZodType<readonly InitialMember[], string> =>
     if (text === "") return [];
     const urlsOf = new Map<string, string[]>();
     const seen = new Set<string>();
-    for (const pair of text.split(",")) {
-      const [, name, url] = /^\s*([^=]*)=(.+?)\s*$/.exec(pair) ?? [];
+    for (const pair of partsOf(text)) {
+      const [, name, url] = /^([^=]*)=\s*(.+)$/.exec(pair) ?? [];
       const endpoint = endpointOf(url ?? "", "peers");
       if (name === undefined || endpoint === undefined || seen.has(endpoint.url)) return undefined;
       seen.add(endpoint.url);
       urlsOf.set(name, [...(urlsOf.get(name) ?? []), endpoint.url]);
     }
+    if (urlsOf.size === 0) return undefined;
     return [...urlsOf].map(([name, peerUrls]) => ({ name, peerUrls: peerUrls.sort() }));
   });

@@ -1,0 +1,133 @@
+// The settings in the file of --config-file, which has etcd's form: flags as keys, and three sections.
+import { didYouMean, similarNames } from "../../input/index.ts";
+import { ServerConfigError } from "./config-error.ts";
+import { isFlagName, isNumeric, kindOf } from "./flags.ts";
+import { currentNameOf, isSwitch } from "./foreign-flags.ts";
+import { flagsLike, isKnownName, KNOWN_NAMES } from "./known-names.ts";
+import { type GatheredSettings, quoted, type Setting } from "./setting.ts";
+import { readYamlFile, type YamlEntry, type YamlScalar } from "./yaml-file.ts";
+
+/** The sections, with the prefix that makes their keys flags. */
+const SECTIONS: ReadonlyMap<string, string> = new Map([
+  ["client-transport-security", ""],
+  ["peer-transport-security", "peer-"],
+  ["socket-options", "socket-"],
+]);
+
+/** The flags have longer names than these keys of the sections. */
+const FLAGS_OF_KEYS: ReadonlyMap<string, string> = new Map([
+  ["allowed-cn", "client-cert-allowed-cn"],
+  ["allowed-hostname", "client-cert-allowed-hostname"],
+  ["peer-allowed-cn", "peer-cert-allowed-cn"],
+  ["peer-allowed-hostname", "peer-cert-allowed-hostname"],
+]);
+
+/** An entry of the file, with the flag that it sets. */
+interface FlagEntry extends YamlEntry {
+  readonly name: string;
+}
+
+interface Reading {
+  readonly file: string;
+  readonly warnings: string[];
+}
+
+/** The settings of a file, unsupported flags included. Of two entries for one flag, the later one counts. Throws ServerConfigError. */
+export function readConfigFile(file: string): GatheredSettings {
+  const { entries, warnings } = readYamlFile(file);
+  const reading: Reading = { file, warnings: [...warnings] };
+  const settings = new Map<string, Setting>();
+  for (const entry of entries.flatMap((one) => flagEntriesOf(one, reading))) {
+    const { name, line } = entry;
+    const text = textOf(entry, reading);
+    if (text === "") continue;
+    const earlier = settings.get(name)?.text ?? text;
+    if (earlier !== text)
+      reading.warnings.push(`${file}, line ${line}: --${name} is set twice; ${quoted(earlier)} is ignored`);
+    settings.set(name, { text, source: `${name} in ${file}` });
+  }
+  if (settings.size === 0) reading.warnings.push(`--config-file ${file} is empty: it has no setting with a value`);
+  return { settings, warnings: reading.warnings };
+}
+
+/** The entry itself, or those of its section. */
+function flagEntriesOf(entry: YamlEntry, reading: Reading): readonly FlagEntry[] {
+  const { key, line, value } = entry;
+  const place = `${reading.file}, line ${line}`;
+  const prefix = SECTIONS.get(key);
+  if (prefix === undefined) {
+    if (isKnownName(key)) return [{ ...entry, name: key }];
+    const hint = didYouMean([...similarNames(key, SECTIONS.keys()), ...flagsLike(key)]);
+    throw new ServerConfigError(`${place}: there is no setting ${quoted(key)}${hint} (keelson serve --help lists all)`);
+  }
+  if (value.type === "mapping") return sectionEntriesOf(value.entries, { section: key, prefix }, reading);
+  if (value.scalars.some((scalar) => (scalar.value ?? "") !== ""))
+    reading.warnings.push(`${place}: the value of ${key} is ignored; put its keys on indented lines below it`);
+  return [];
+}
+
+/**
+ * Many published files have a flag's full name in a section, such as peer-cert-file for cert-file. etcd ignores those keys. Here they count, so that
+ * a member never checks less than its file asks for, unless the section also has the right key.
+ */
+function sectionEntriesOf(
+  entries: readonly YamlEntry[],
+  { section, prefix }: { readonly section: string; readonly prefix: string },
+  { file, warnings }: Reading,
+): readonly FlagEntry[] {
+  const flagOf = (key: string): string => FLAGS_OF_KEYS.get(prefix + key) ?? prefix + key;
+  return entries.flatMap((entry) => {
+    const { key, line } = entry;
+    if (isKnownName(flagOf(key))) return [{ ...entry, name: flagOf(key) }];
+    const place = `${file}, line ${line}`;
+    if (!isKnownName(key)) {
+      const hint = didYouMean(similarNames(key, keysOfSection(prefix)));
+      throw new ServerConfigError(`${place}: there is no setting ${quoted(key)} in ${section}${hint}`);
+    }
+    const rightKey = keysOfSection(prefix).find((one) => flagOf(one) === key);
+    // A CA file alone makes peers need certificates. Without one, this switch would only prevent a start that etcd allows.
+    const isIgnored =
+      rightKey === undefined || key === "peer-client-cert-auth" || entries.some((other) => other.key === rightKey);
+    const cure = rightKey === undefined ? "move it to the top level" : `in this section the key is ${rightKey}`;
+    const fate = isIgnored ? "is ignored, as in etcd" : `is read as --${key}, although etcd ignores it`;
+    warnings.push(`${place}: ${key} in ${section} ${fate}; ${cure}`);
+    return isIgnored ? [] : [{ ...entry, name: key }];
+  });
+}
+
+/** The keys that a section may have, etcd's own spellings first. */
+function keysOfSection(prefix: string): readonly string[] {
+  const names = [...FLAGS_OF_KEYS.keys(), ...KNOWN_NAMES];
+  return names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
+}
+
+/** The text that the flag would have; empty: the entry sets nothing. */
+function textOf({ key, name, line, value }: FlagEntry, { file, warnings }: Reading): string {
+  const place = `${file}, line ${line}`;
+  if (value.type === "mapping")
+    throw new ServerConfigError(`${place}: ${quoted(key)} must be a string, a number, true or false`);
+  const flag = currentNameOf(name);
+  for (const scalar of value.scalars) {
+    const change = changeByYaml(flag, scalar);
+    if (change !== undefined) warnings.push(`${place}: ${key}: ${change}`);
+  }
+  return value.scalars.map((scalar) => scalarText(flag, scalar)).join(",");
+}
+
+/** etcd reads YAML 1.1, where "yes" and "off" are switches, and takes a duration without a unit for nanoseconds. */
+function scalarText(name: string, { value }: YamlScalar): string {
+  const text = String(value ?? "");
+  if (typeof value === "number" && isFlagName(name) && kindOf(name) === "duration") return `${text}ns`;
+  if (isSwitch(name) && /^(y|yes|on)$/i.test(text)) return "true";
+  if (isSwitch(name) && /^(n|no|off)$/i.test(text)) return "false";
+  return text;
+}
+
+/** A warning if the flag gets another value than the one that was written. A number or a switch may be spelt in any way. */
+function changeByYaml(name: string, { value, written }: YamlScalar): string | undefined {
+  const text = String(value ?? "");
+  if (text === written || !isFlagName(name) || isSwitch(name)) return undefined;
+  if (isNumeric(name))
+    return /^0\d+$/.test(written) ? `${written} is read as ${text}, but as octal by etcd; remove the zero` : undefined;
+  return `YAML reads ${written} as ${value === null ? "no value" : text}; write "${written}" in quotes to keep it`;
+}

@@ -1,0 +1,34 @@
+// Warnings about values that are valid, but probably not what the operator meant. The values keep their meaning.
+import { STORE_BYTES_MAX } from "../../adapters/index.ts";
+import { type FlagValues, isFlagName, isNumeric } from "./flags.ts";
+import { quoted, type Setting } from "./setting.ts";
+
+/** One line for each doubtful setting. */
+export function doubtsAbout(settings: ReadonlyMap<string, Setting>, values: FlagValues): readonly string[] {
+  return [...settings].flatMap(([name, { text, source }]) => {
+    const doubt = doubtAboutText(name, text) ?? doubtAboutValue(name, values);
+    return doubt === undefined ? [] : [`${source} is ${quoted(text)}: ${doubt}`];
+  });
+}
+
+function doubtAboutText(name: string, text: string): string | undefined {
+  if (isFlagName(name) && isNumeric(name))
+    return /^0\d+$/.test(text) ? "it is read as decimal, but as octal by etcd; remove the zero" : undefined;
+  const isPath = /-(dir|file)$|^(log-outputs|access-log)$/.test(name);
+  if (!isPath && name !== "name" && name !== "initial-cluster-token") return undefined;
+  const paths = isPath ? text.split(",").map((path) => path.trim()) : [];
+  if (paths.some((path) => path.startsWith("~")))
+    return "~ is not expanded to a home directory, so the path is relative; write an absolute path";
+  // Files of variables that were saved on Windows, or that Docker reads, leave these in the value.
+  if (text !== text.trim()) return "the white space at its start or end is part of the value; remove it";
+  if (/^(["']).*\1$/.test(text)) return "the quotes are part of the value; remove them";
+  if (/\$[{(]?[A-Za-z_]/.test(text)) return "variables in a value are not expanded; write the value itself";
+  return undefined;
+}
+
+function doubtAboutValue(name: string, values: FlagValues): string | undefined {
+  const quota = values["quota-backend-bytes"];
+  if (name === "quota-backend-bytes" && (quota < 0 || quota > STORE_BYTES_MAX))
+    return `the store supports at most ${STORE_BYTES_MAX / 1024 ** 3} GiB; set a quota of at most ${STORE_BYTES_MAX}`;
+  return undefined;
+}

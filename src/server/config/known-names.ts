@@ -1,0 +1,22 @@
+// The names that a setting may have, and the ones to suggest for a name that is none of them.
+import { similarNames } from "../../input/index.ts";
+import { FLAG_NAMES, isFlagName } from "./flags.ts";
+import { FOREIGN_FLAGS } from "./foreign-flags.ts";
+
+/** The supported flags, and etcd's other ones. */
+export const KNOWN_NAMES: readonly string[] = [...FLAG_NAMES, ...FOREIGN_FLAGS.keys()];
+
+/** More suggestions than these are no help. */
+const SUGGESTIONS_MAX = 3;
+
+export function isKnownName(name: string): boolean {
+  return isFlagName(name) || FOREIGN_FLAGS.has(name);
+}
+
+/** The flags that an unknown name may stand for: those with a similar spelling, or else those that contain it. */
+export function flagsLike(name: string): readonly string[] {
+  const similar = similarNames(name, KNOWN_NAMES);
+  if (similar.length > 0) return similar;
+  const containing = FLAG_NAMES.filter((known) => known.includes(name));
+  return containing.length > SUGGESTIONS_MAX ? [] : containing;
+}

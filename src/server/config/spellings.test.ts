@@ -1,0 +1,201 @@
+// Settings as people and templates write them: what starts, what gets a warning, and what a refusal advises.
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { after, test } from "node:test";
+import { type LoadedConfig, loadConfig } from "./server-config.ts";
+
+const directory = mkdtempSync(path.join(tmpdir(), "keelson-config-"));
+after(() => rmSync(directory, { recursive: true }));
+
+const load = (...words: string[]): LoadedConfig => loadConfig(words, {});
+
+/** The warnings call the file FILE. */
+function loadFile(...lines: string[]): LoadedConfig {
+  const file = path.join(directory, "member.yaml");
+  writeFileSync(file, lines.join("\n"));
+  const { config, warnings } = load("--config-file", file);
+  return { config, warnings: warnings.map((line) => line.replaceAll(file, "FILE")) };
+}
+
+function assertRefused(run: () => unknown, message: RegExp): void {
+  assert.throws(run, { name: "ServerConfigError", message });
+  assert.throws(run, { message: /^[^\r\n]*$/ });
+}
+
+test("a list may have empty elements and spaces, but not only those", () => {
+  const expected = [
+    { name: "a", peerUrls: ["http://h:1"] },
+    { name: "b", peerUrls: ["http://h:2"] },
+  ];
+  for (const text of ["a=http://h:1,b=http://h:2,", ",a=http://h:1,, b= HTTP://h:2,\n"])
+    assert.deepEqual(load(`--initial-cluster=${text}`).config.initialCluster, expected, text);
+  assert.deepEqual(load("--advertise-client-urls=http://h:1,").config.advertiseClientUrls, ["http://h:1"]);
+  assertRefused(() => load("--initial-cluster=,"), /name=URL pairs/);
+  assertRefused(() => load("--listen-client-urls=,"), /allowed: URLs/);
+});
+
+test("an address that is named twice is opened once", () => {
+  const { listenPeerUrls } = load("--listen-peer-urls=http://127.0.0.1:1,http://127.0.0.1:1/").config;
+  assert.deepEqual(listenPeerUrls, [{ url: "http://127.0.0.1:1", host: "127.0.0.1", port: 1 }]);
+});
+
+test("numbers and durations have Go's spellings", () => {
+  for (const text of ["4096", "4_096", "+4096", "0x1000"])
+    assert.equal(load(`--quota-backend-bytes=${text}`).config.quotaBytes, 4096, text);
+  assert.equal(load("--corrupt-check-time=1m.5s").config.corruptCheckMs, 60_500);
+  assertRefused(() => load("--quota-backend-bytes=8GB"), /without a unit, such as 8589934592 for 8 GiB/);
+});
+
+test("a value that asks etcd for the default does so here", () => {
+  const empty = ["auto-compaction-mode", "auto-compaction-retention", "metrics", "log-level", "advertise-client-urls"];
+  const zero = ["bcrypt-cost", "watch-progress-notify-interval"];
+  assert.deepEqual(load(...empty.map((name) => `--${name}=`), ...zero.map((name) => `--${name}=0`), "--"), load());
+  assert.deepEqual(loadFile(...zero.map((name) => `${name}: 0`)), load());
+});
+
+test("peer-client-cert-auth in the section for peers is ignored, and the CA file decides, as in etcd", () => {
+  const lines = ["peer-transport-security:", "  peer-client-cert-auth: true"];
+  assert.deepEqual(loadFile(...lines, "name: default"), {
+    config: load().config,
+    warnings: [
+      "FILE, line 2: peer-client-cert-auth in peer-transport-security is ignored, as in etcd; in this section the key is client-cert-auth",
+    ],
+  });
+  assert.equal(loadFile(...lines, "  trusted-ca-file: ca.crt").config.security.peers.requiresCertificate, true);
+});
+
+test("a flag's full name in a section counts, unless the section has the right key too", () => {
+  const lines = ["peer-transport-security:", "  peer-trusted-ca-file: long.crt", "  peer-cert-allowed-cn: member"];
+  const { config, warnings } = loadFile(...lines);
+  const { caFile, allowedCommonNames } = config.security.peers;
+  assert.deepEqual([caFile, allowedCommonNames], ["long.crt", ["member"]]);
+  assert.match(warnings[1] ?? "", /is read as --peer-cert-allowed-cn, although etcd ignores it; .* is allowed-cn$/);
+  assert.equal(loadFile(...lines.toSpliced(1, 0, "  trusted-ca-file: a.crt")).config.security.peers.caFile, "a.crt");
+});
+
+test("a top-level key that is indented below the section for peers is ignored, as in etcd", () => {
+  const { config, warnings } = loadFile("peer-transport-security:", "  force-new-cluster: true");
+  assert.equal(config.forceNewCluster, false);
+  assert.match(warnings.join(), /force-new-cluster in peer-transport-security is ignored.*move it to the top level/);
+});
+
+test("ca-file of etcd 3.3 is ignored beside trusted-ca-file, and refused alone", () => {
+  const lines = ["peer-transport-security:", "  ca-file: old.crt"];
+  const { config, warnings } = loadFile(...lines, "  trusted-ca-file: new.crt");
+  assert.equal(config.security.peers.caFile, "new.crt");
+  assert.deepEqual(warnings, ["peer-ca-file in FILE is ignored: --peer-trusted-ca-file replaces it"]);
+  assertRefused(() => loadFile(...lines), /not supported: use --peer-trusted-ca-file/);
+});
+
+test("of a repeated key or section the last one counts, with a warning", () => {
+  const { config, warnings } = loadFile("name: a", "snapshot-count: 5", "name: b");
+  assert.deepEqual([config.name, warnings], ["b", ['FILE, line 3: "name" is repeated; line 1 is ignored']]);
+  const section = "client-transport-security:";
+  const twice = loadFile(section, "  trusted-ca-file: ca.crt", section, "  auto-tls: false");
+  assert.deepEqual([twice.config.security.clients.caFile, twice.warnings.length], [undefined, 1]);
+  assert.deepEqual(loadFile("trusted-ca-file: a.crt", section, "  trusted-ca-file: b.crt").warnings, [
+    'FILE, line 3: --trusted-ca-file is set twice; "a.crt" is ignored',
+  ]);
+});
+
+test("a file may use anchors, merge keys, y and n, and end with an empty document", () => {
+  const { config, warnings } = loadFile(
+    "---",
+    "strict-reconfig-check: n",
+    "client-transport-security: &tls { cert-file: c.crt, key-file: c.key, trusted-ca-file: ca.crt }",
+    "peer-transport-security: { trusted-ca-file: peers.crt, <<: *tls }",
+    "---",
+  );
+  const { certificate, caFile } = config.security.peers;
+  assert.deepEqual([certificate, caFile], [{ certFile: "c.crt", keyFile: "c.key" }, "peers.crt"]);
+  assert.deepEqual([config.strictReconfigCheck, warnings], [false, []]);
+});
+
+test("a text that YAML changes keeps YAML's meaning, with a warning", () => {
+  const changes = {
+    "01": "1",
+    "1.10": "1.1",
+    "0x1F": "31",
+    "1e3": "1000",
+    "+7": "7",
+    True: "true",
+    ".inf": "Infinity",
+  };
+  for (const [written, read] of Object.entries({ ...changes, "12345678901234567891": "12345678901234567000" })) {
+    const { config, warnings } = loadFile(`initial-cluster-token: ${written}`);
+    assert.equal(config.initialClusterToken, read);
+    assert.deepEqual(warnings, [
+      `FILE, line 1: initial-cluster-token: YAML reads ${written} as ${read}; write "${written}" in quotes to keep it`,
+    ]);
+    assert.deepEqual(loadFile(`initial-cluster-token: "${written}"`), load(`--initial-cluster-token=${written}`));
+  }
+  assert.match(loadFile("name: a", "data-dir: ~").warnings.join(), /YAML reads ~ as no value/);
+  assert.match(loadFile("host-whitelist: [a, 10.10]").warnings.join(), /YAML reads 10.10 as 10.1/);
+  assert.match(loadFile("snapshot-count: 010").warnings.join(), /010 is read as 10, but as octal by etcd/);
+  assert.match(loadFile("name: !secret a").warnings.join(), /line 1: Unresolved tag/);
+  assert.deepEqual(loadFile("name: 7", "quota-backend-bytes: 8e9", "pre-vote: True", "wal-dir:").warnings, []);
+});
+
+test("a file without settings gets a warning", () => {
+  for (const text of ["", "\n", "# name: a", "---", "{}", "name:", "\uFEFF"])
+    assert.deepEqual(loadFile(text).warnings, ["--config-file FILE is empty: it has no setting with a value"], text);
+});
+
+test("a path with ~, and what a file of variables leaves in a value, are kept with a warning", () => {
+  const { config, warnings } = loadFile("data-dir: ~/keelson");
+  assert.equal(config.dataDir, "~/keelson");
+  assert.match(warnings.join(), /^data-dir in FILE is "~\/keelson": ~ is not expanded/);
+  for (const word of ["--wal-dir=~bob/w", "--log-outputs=stderr, ~/log", "--peer-secret-file=~/s", "--access-log=~/a"])
+    assert.match(load(word).warnings.join(), /~ is not expanded/, word);
+  const doubts = { "a\r": /"a\\r": the white space/, '"a"': /the quotes are part/, $HOSTNAME: /not expanded/ };
+  for (const [name, doubt] of Object.entries(doubts)) {
+    const loaded = loadConfig([], { ETCD_NAME: name });
+    assert.equal(loaded.config.name, name);
+    assert.match(loaded.warnings.join(), doubt);
+  }
+  assert.deepEqual(load("--data-dir=/a/~b", "--name=~a").warnings, []);
+});
+
+test("a quota above 64 GiB gets a warning", () => {
+  assert.deepEqual(load(`--quota-backend-bytes=${2 ** 36}`).warnings, []);
+  assert.equal(load(`--quota-backend-bytes=${2 ** 37}`).config.quotaBytes, 2 ** 37);
+  for (const text of [2 ** 36 + 1, "9223372036854775807", -1, -2])
+    assert.match(load(`--quota-backend-bytes=${text}`).warnings.join(), /the store supports at most 64 GiB/);
+});
+
+test("an unknown name is refused as it was written, with the name that was meant", () => {
+  assertRefused(() => load("--data-dri=d"), /no flag --data-dri; did you mean --data-dir\?/);
+  assertRefused(() => load("--port=1"), /did you mean --listen-client-urls\?/);
+  assertRefused(() => loadFile("", "data_dir: d"), /line 2: there is no setting "data_dir"; did you mean data-dir\?/);
+  assertRefused(() => loadFile("peer-transport-securty: { auto-tls: true }"), /mean peer-transport-security\?/);
+  assertRefused(
+    () => loadFile("peer-transport-security:", "  cert-fiel: c.crt"),
+    /no setting "cert-fiel" in peer-transport-security; did you mean cert-file\?$/,
+  );
+  for (const key of ["constructor", "__proto__"]) assertRefused(() => loadFile(`${key}: a`), /there is no setting/);
+  assert.match(loadConfig([], { ETCD_DATADIR: "d" }).warnings.join(), /did you mean ETCD_DATA_DIR\?$/);
+});
+
+test("a stray word on the command line is refused with its cure", () => {
+  assertRefused(() => load("--auto-tls", "false"), /write --auto-tls=false$/);
+  assertRefused(() => load("--name", "--data-dir", "d"), /--name lacks its value, and took --data-dir for it$/);
+  assertRefused(() => load("\u2013name", "a"), /typographic dash/);
+  assertRefused(() => load("--cors", "a,", "b"), /remove the space after the comma$/);
+  assertRefused(() => load("member.yaml"), /write --config-file member.yaml$/);
+  assertRefused(() => load("--name a"), /is one word; write --name=a$/);
+  assertRefused(() => load("--snapshot-count=5\r\n"), /is "5\\r\\n"; allowed/);
+});
+
+test("a file that is not YAML is refused with its cure", () => {
+  assertRefused(() => loadFile("# member", 'ETCD_NAME="a"', 'ETCD_DATA_DIR="d"'), /EnvironmentFile=/);
+  assertRefused(() => loadFile("name: a", "\tdata-dir: d"), /line \d: /);
+  assertRefused(() => loadFile("peer-transport-security:", "\tauto-tls: true"), /line 2: indent with spaces/);
+  assertRefused(() => loadFile("name: a", "data-dir:d"), /line 2: put a space after the colon$/);
+  assertRefused(() => loadFile("name=a"), /write "name: value"/);
+  assertRefused(() => loadFile("cors: *"), /put the value in quotes$/);
+  assertRefused(() => loadFile("name: a", "---", "name: b"), /line 2: a second YAML document/);
+  for (const line of ["name: { a: b }", "name: *nowhere", "name: [[a]]", "socket-options: &a { <<: *a }"])
+    assertRefused(() => loadFile(line), /must be a string/);
+});
