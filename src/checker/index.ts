@@ -61,5 +61,6 @@ export {
   type RecordedStep,
   type RecordedViolation,
 } from "./recorded/check-recorded.ts";
+export { timelinePage } from "./recorded/timeline-page.ts";
 export { MODEL_NAMES, type ModelName } from "./recorded/verbs.ts";
 export { type PicturedOperation, pictureOf, type ViolationPicture } from "./recorded/violation-picture.ts";

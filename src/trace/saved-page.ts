@@ -1,5 +1,6 @@
 // A trace as one HTML file that needs no other and asks for none: the viewer's script, and the trace as text inside it. The violation of a
 // recorded history is saved in the same way.
+import { escapeHtml } from "../base/index.ts";
 
 export interface SavedPage {
   /** What the file was called. */
@@ -20,7 +21,7 @@ const POLICY =
   "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; font-src data:; img-src data:";
 
 export function savedPage({ name, kind, content, script }: SavedPage): string {
-  const title = escaped(name);
+  const title = escapeHtml(name);
   return `<!doctype html>
 <html lang="en">
   <head>
@@ -37,11 +38,6 @@ export function savedPage({ name, kind, content, script }: SavedPage): string {
   </body>
 </html>
 `;
-}
-
-function escaped(text: string): string {
-  const names: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" };
-  return text.replaceAll(/[&<>"]/g, (character) => names[character] ?? character);
 }
 
 /** Inside a script, these are in texts only, where a backslash changes nothing. */

@@ -20,10 +20,14 @@ export interface PicturedOperation {
 }
 
 /** The first violation of a history. */
-export interface ViolationPicture extends Pick<RecordedViolation, "part" | "reason" | "initialState"> {
+export interface ViolationPicture extends Placement, Pick<RecordedViolation, "part" | "reason" | "initialState"> {
   readonly model: ModelName;
   /** How many operations the whole history has. */
   readonly historyLength: number;
+}
+
+/** The rows and columns of a violation's operations, and its legal order. */
+export interface Placement {
   /** In the order of their calls. */
   readonly operations: readonly PicturedOperation[];
   /** Whose operations each row shows; a process that has several under way at once has several rows. */
@@ -45,11 +49,18 @@ export interface ViolationPicture extends Pick<RecordedViolation, "part" | "reas
 const OPERATIONS_MAX = 600;
 const ORDER_MAX = 200;
 
+/** A violation as the data that the trace viewer draws. */
 export function pictureOf(
   violation: RecordedViolation,
   { model, operations: historyLength }: Pick<Extract<RecordedCheckResult, { model: unknown }>, "model" | "operations">,
 ): ViolationPicture {
-  const { part, reason, initialState, prefix, blocked } = violation;
+  const { part, reason, initialState } = violation;
+  return { model, historyLength, part, reason, initialState, ...placementOf(violation) };
+}
+
+/** Places the operations around the blocked one. */
+export function placementOf(violation: Pick<RecordedViolation, "operations" | "prefix" | "blocked">): Placement {
+  const { prefix, blocked } = violation;
   const shown = around(violation, OPERATIONS_MAX);
   const columnOf = columns(shown.map(({ operation }) => operation));
   const order = prefix.map(({ operation, description, state }, index) => {
@@ -74,7 +85,8 @@ export function pictureOf(
     };
   });
   return {
-    ...{ model, historyLength, part, reason, initialState, operations, rows },
+    operations,
+    rows,
     times: [...columnOf.keys()],
     hidden: violation.operations.length - shown.length,
     order: order.slice(-ORDER_MAX).map(({ step }) => step),
@@ -83,7 +95,10 @@ export function pictureOf(
 }
 
 /** The blocked operation, three quarters of the rest called before it returned, the others after; in order of their calls. */
-function around({ operations, blocked }: RecordedViolation, operationsMax: number): RecordedViolation["operations"] {
+function around(
+  { operations, blocked }: Pick<RecordedViolation, "operations" | "blocked">,
+  operationsMax: number,
+): RecordedViolation["operations"] {
   const sorted = [...operations].sort((left, right) => left.operation.invokedAt - right.operation.invokedAt);
   const end = blocked.returnedAt ?? Infinity;
   const isBefore = (operation: RecordedOperation): boolean => operation.invokedAt <= end && operation !== blocked;
