@@ -1,7 +1,7 @@
 // Whether a history is linearizable: partitions it, searches each part, and says in words what went wrong.
 
 import { provesClaim } from "./claimed-order.ts";
-import { type Operation, requireTimes } from "./history.ts";
+import { type Operation, requireKnownFields, requireTimes } from "./history.ts";
 import type { Machine, Model, Part, PlaceOf } from "./model.ts";
 import type { SearchStop } from "./prefix-search.ts";
 import { checkRevisions, type RevisionResult } from "./revisions.ts";
@@ -71,11 +71,12 @@ export type CheckResult<Input, Output> = { readonly steps: number; readonly part
 /**
  * Checks a history against a model. Parts whose answers all carry revisions are replayed in the order that these give; the others are
  * searched, small ones first, so that a hard one cannot use up their budget. A violation in one part outweighs an unknown other part.
- * Throws RangeError when a time is not a number or a return precedes its call.
+ * Throws RangeError when a time is not a number, a return precedes its call, or `returned` or `output` is misspelt.
  */
 export function checkHistory<Input, Output>(request: CheckRequest<Input, Output>): CheckResult<Input, Output> {
   const { model, history, stepsMax = DEFAULT_STEPS_MAX, bytesMax = DEFAULT_BYTES_MAX, withOrders = false } = request;
   requireTimes(history);
+  requireKnownFields(history);
   const parts = [...model.partition(history)].sort((left, right) => left.operations.length - right.operations.length);
   const violations: Violation<Input, Output>[] = [];
   const unknown: string[] = [];

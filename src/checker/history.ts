@@ -1,5 +1,8 @@
 // What clients did and saw: the operations of a history, and the order of their beginnings and ends.
 
+import { HistoryFormatError } from "./formats/format-error.ts";
+import { UnknownFields } from "./formats/unknown-fields.ts";
+
 /** One operation of one client, as the client saw it. An operation that certainly took no effect is left out of a history. */
 export interface Operation<Input, Output> {
   /** Who called it; only for explanations. */
@@ -53,6 +56,28 @@ export function timelineOf(history: readonly Operation<unknown, unknown>[]): Tim
 /** Throws RangeError naming the operation when a time is not a number or a return precedes its call. */
 export function requireTimes(history: readonly Operation<unknown, unknown>[]): void {
   history.forEach(requireTimesOf);
+}
+
+/**
+ * Throws RangeError when an unknown field seems to stand for `returned` or its `output`, which JavaScript lets a caller misspell. The
+ * operation would count as one of unknown outcome, or as one that returned nothing.
+ */
+export function requireKnownFields(history: readonly Operation<unknown, unknown>[]): void {
+  const isComplete = (operation: Operation<unknown, unknown>): boolean =>
+    "returned" in operation && (operation.returned === undefined || "output" in operation.returned);
+  if (history.every(isComplete)) return;
+  const fields = new UnknownFields();
+  history.forEach((operation, line) => {
+    const known = ["process", "input", "invokedAt", "returned"];
+    fields.add({ line, names: Object.keys(operation), known, needed: ["returned"] });
+    const names = Object.keys(operation.returned ?? {});
+    fields.add({ line, names, known: ["at", "output", "revision"], needed: ["output"] });
+  });
+  try {
+    fields.conclude();
+  } catch (error) {
+    throw error instanceof HistoryFormatError ? new RangeError(`operation ${error.line}: ${error.reason}`) : error;
+  }
 }
 
 /** Calls (twice the operation's index) and returns (one more) in order of time; at equal times calls come first. */

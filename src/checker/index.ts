@@ -18,6 +18,7 @@ export {
   readHistory,
 } from "./formats/read-history.ts";
 export { readValue } from "./formats/read-value.ts";
+export type { HistoryWarning } from "./formats/warnings.ts";
 export type { Operation } from "./history.ts";
 export {
   ILLEGAL,

@@ -4,8 +4,10 @@ import type { CellValue } from "../models/cell-value.ts";
 import { EdnReader, type EdnValue } from "./edn.ts";
 import { HistoryFormatError, quoted } from "./format-error.ts";
 import type { EventType, HistoryEvent } from "./history-event.ts";
+import { eventFields, needsOf } from "./needed-fields.ts";
+import { type Skipped, skipExtraValues, skipHelper } from "./skipped.ts";
 import { isStepList } from "./steps.ts";
-import { timeOf } from "./times.ts";
+import { type Time, timeOf } from "./times.ts";
 
 const TYPES: ReadonlyMap<string, EventType> = new Map([
   [":invoke", "invoke"],
@@ -15,68 +17,65 @@ const TYPES: ReadonlyMap<string, EventType> = new Map([
 ]);
 
 /** The events of an EDN history, without those of the nemesis. Throws HistoryFormatError. */
-export function* readEdnHistory(text: string): Generator<HistoryEvent> {
+export function* readEdnHistory(text: string, skipped: Skipped): Generator<HistoryEvent> {
   const reader = new EdnReader(text);
-  for (let read = reader.next(); read !== undefined; read = reader.next()) yield* eventsOf(read.value, read.line);
+  for (let read = reader.next(); read !== undefined; read = reader.next()) {
+    yield* eventsOf(read.value, { line: read.line, skipped });
+  }
 }
 
-function* eventsOf(value: EdnValue, line: number): Generator<HistoryEvent> {
-  if (value.kind === "map") {
-    const fields = fieldsOf(value);
-    if (fields.history !== undefined && fields.type === undefined) {
-      yield* eventsOf(fields.history, line);
-      return;
-    }
-    const event = eventOf(fields, value.line);
-    if (event !== undefined) yield event;
-  } else if (value.kind === "vector" || value.kind === "list") {
-    const row = rowOf(value.items);
-    const event = row && eventOf(row, value.line);
-    if (event !== undefined) yield event;
-    if (row === undefined) for (const item of value.items) yield* eventsOf(item, value.line);
-  } else {
+/** A field's name as EDN writes it. */
+export function ednFieldName(name: string): string {
+  return /^[\w./?!*+-]{1,60}$/.test(name) ? `:${name}` : name.startsWith('"') ? name : quoted(name);
+}
+
+/** The line of the value that is being read. */
+interface Place {
+  readonly line: number;
+  readonly skipped: Skipped;
+}
+
+function* eventsOf(value: EdnValue, { line, skipped }: Place): Generator<HistoryEvent> {
+  if (value.kind !== "map" && value.kind !== "vector" && value.kind !== "list") {
     throw new HistoryFormatError(line, `expected a map of an operation, found ${quoted(describeEdn(value))}`);
   }
-}
-
-/** The fields that mean something here; the others are read over. */
-interface Fields {
-  process?: EdnValue;
-  type?: EdnValue;
-  f?: EdnValue;
-  key?: EdnValue;
-  value?: EdnValue;
-  revision?: EdnValue;
-  time?: EdnValue;
-  index?: EdnValue;
-  history?: EdnValue;
-}
-
-/** A map's fields by name, whatever their namespace: `:op/type` is `:type`. */
-function fieldsOf({ entries }: EdnValue & { readonly kind: "map" }): Fields {
-  const fields: Fields = {};
-  for (const [key, value] of entries) {
-    if (key.kind !== "keyword") continue;
-    const name = withoutNamespace(key.name);
-    if (isFieldName(name)) fields[name] ??= value;
+  const place = { line: value.line, skipped };
+  const fields = value.kind === "map" ? fieldsOf(value) : rowOf(value.items, place);
+  const history = fields?.has("type") === false ? fields.get("history") : undefined;
+  if (history !== undefined) {
+    yield* eventsOf(history, place);
+  } else if (fields !== undefined) {
+    const event = eventOf(fields, place);
+    if (event !== undefined) yield event;
+  } else if (value.kind !== "map") {
+    for (const item of value.items) yield* eventsOf(item, place);
   }
-  return fields;
 }
 
-const FIELD_NAMES: ReadonlySet<string> = new Set([
-  "process",
-  "type",
-  "f",
-  "key",
-  "value",
-  "revision",
-  "time",
-  "index",
-  "history",
-]);
+type Fields = ReadonlyMap<string, EdnValue>;
 
-function isFieldName(name: string): name is keyof Fields {
-  return FIELD_NAMES.has(name);
+/**
+ * A map's fields by name. A namespace is dropped (`:op/type` is `:type`) unless the name is taken: `:error/type` beside `:type` stays a
+ * field of its own. A key that is not a keyword is named by its text in quotes.
+ */
+function fieldsOf({ entries, line }: EdnValue & { readonly kind: "map" }): Fields {
+  const written = new Map<string, EdnValue>();
+  for (const [key, value] of entries) {
+    const name = key.kind === "keyword" ? key.name.slice(1) : quoted(describeEdn(key));
+    const earlier = written.get(name);
+    if (earlier !== undefined && JSON.stringify(cellValueOf(earlier)) !== JSON.stringify(cellValueOf(value))) {
+      throw HistoryFormatError.repeatedField(line, ednFieldName(name));
+    }
+    written.set(name, value);
+  }
+  for (const [name, value] of written) {
+    if (!name.includes("/") || name.startsWith('"')) continue;
+    const plain = withoutNamespace(`:${name}`);
+    if (written.has(plain)) continue;
+    written.delete(name);
+    written.set(plain, value);
+  }
+  return written;
 }
 
 function withoutNamespace(keyword: string): string {
@@ -84,48 +83,69 @@ function withoutNamespace(keyword: string): string {
 }
 
 /** An event written as [process type f value], as old histories have it; what follows says why it failed. */
-function rowOf(items: readonly EdnValue[]): Fields | undefined {
+function rowOf(items: readonly EdnValue[], { line, skipped }: Place): Fields | undefined {
   const [process, type, f, value, reason] = items;
   if (type?.kind !== "keyword" || !TYPES.has(type.name) || process === undefined || f === undefined) return undefined;
+  if (reason !== undefined && (type.name === ":invoke" || type.name === ":ok")) skipExtraValues(skipped, line);
   const said = type.name === ":fail" ? (reason ?? value) : value;
-  return { process, type, f, ...(said === undefined ? {} : { value: said }) };
+  return new Map(Object.entries({ process, type, f, ...(said === undefined ? {} : { value: said }) }));
 }
 
-function eventOf(
-  { process, type, f, key, value, revision, time, index }: Fields,
-  line: number,
-): HistoryEvent | undefined {
+function eventOf(fields: Fields, place: Place): HistoryEvent | undefined {
+  const { line, skipped } = place;
+  const process = fields.get("process");
+  const type = eventType(fields.get("type"));
   const isNobody = process === undefined || process.kind === "nil";
-  // Clients are numbers; a keyword is the nemesis or another helper of the test, and nobody leaves notes.
-  if (isNobody && type?.kind === "keyword" && type.name === ":info") return undefined;
+  // Clients are numbers; a keyword is the nemesis or another helper of the test. An :info without a process is a note.
+  if (isNobody && type === "info") return undefined;
+  if (process !== undefined && (process.kind === "keyword" || describeEdn(process) === "nemesis")) {
+    if (type === "invoke") skipHelper(skipped, { process: describeEdn(process), line });
+    return undefined;
+  }
+  const value = cellValueOf(fields.get("value"));
+  const name = nameOf(fields.get("f"), value);
+  skipped.fields.add({ line, names: [...fields.keys()], ...eventFields(type, needsOf(name, value)) });
   if (isNobody) throw new HistoryFormatError(line, "an operation has no :process");
-  if (process.kind === "keyword" || describeEdn(process) === "nemesis") return undefined;
-  const said = cellValueOf(value) ?? null;
+  if (type === undefined) throw wrongType(fields.get("type"), line);
+  if (name === undefined) throw new HistoryFormatError(line, "an operation has no :f");
+  const [time, index, revision] = ["time", "index", "revision"].map((field) => numberIn(fields, field, place));
   return {
     process: describeEdn(process),
-    type: eventType(type, line),
-    name: f === undefined && isStepList(said) ? "txn" : nameOf(f, line),
-    key: cellValueOf(key) ?? undefined,
-    value: said,
-    revision: revision?.kind === "number" ? revision.value : undefined,
-    time: timeOf(cellValueOf(time)),
-    index: index?.kind === "number" ? index.value : undefined,
+    type,
+    name,
+    key: cellValueOf(fields.get("key")) ?? undefined,
+    value: value ?? null,
+    revision: revision === undefined ? undefined : Number(revision),
+    time,
+    index: index === undefined ? undefined : Number(index),
     line,
   };
 }
 
-function eventType(value: EdnValue | undefined, line: number): EventType {
-  const written = value === undefined ? "" : describeEdn(value);
-  const type = TYPES.get(written.startsWith(":") ? `:${withoutNamespace(written)}` : `:${written}`);
-  if (type !== undefined) return type;
-  const found = value === undefined ? "an operation has no :type" : `:type ${quoted(written)} is unknown`;
-  throw new HistoryFormatError(line, `${found}; allowed: :invoke, :ok, :fail, :info`);
+function numberIn(fields: Fields, name: string, { line, skipped }: Place): Time | undefined {
+  const value = cellValueOf(fields.get(name)) ?? undefined;
+  const number = timeOf(value);
+  if (value !== undefined && number === undefined) {
+    skipped.warnings.add(name, line, () => `ignoring :${name}, which is not a number`);
+  }
+  return number;
 }
 
-function nameOf(value: EdnValue | undefined, line: number): string {
-  if (value?.kind === "keyword") return withoutNamespace(value.name);
-  if (value?.kind === "string") return value.value;
-  throw new HistoryFormatError(line, "an operation has no :f");
+function eventType(value: EdnValue | undefined): EventType | undefined {
+  const written = value === undefined ? "" : describeEdn(value);
+  return TYPES.get(written.startsWith(":") ? `:${withoutNamespace(written)}` : `:${written}`);
+}
+
+function wrongType(value: EdnValue | undefined, line: number): HistoryFormatError {
+  const found = value === undefined ? "an operation has no :type" : `:type ${quoted(describeEdn(value))} is unknown`;
+  return new HistoryFormatError(line, `${found}; allowed: :invoke, :ok, :fail, :info`);
+}
+
+/** The name of an operation. Elle's histories name no transaction. */
+function nameOf(f: EdnValue | undefined, value: CellValue): string | undefined {
+  if (f === undefined) return isStepList(value) ? "txn" : undefined;
+  if (f.kind === "keyword") return withoutNamespace(f.name);
+  return f.kind === "string" ? f.value : undefined;
 }
 
 /** An EDN value as a value of a model: keywords keep their colon, maps and sets become sorted lists. */

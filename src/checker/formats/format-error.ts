@@ -13,6 +13,11 @@ export class HistoryFormatError extends Error {
     this.line = line;
     this.reason = reason;
   }
+
+  /** The error for a record that gives a field two values. `field` is written as its format does. */
+  static repeatedField(line: number, field: string): HistoryFormatError {
+    return new HistoryFormatError(line, `field ${field} occurs twice with different values: remove one`);
+  }
 }
 
 /** A text of a file as it is shown in a reason: one line, cut when long. */

@@ -9,11 +9,14 @@ import { cellValueOf } from "./edn-history.ts";
 import { HistoryFormatError, quoted } from "./format-error.ts";
 import type { EventType, HistoryEvent } from "./history-event.ts";
 import { linesOf } from "./lines.ts";
+import { type Skipped, skipExtraValues, skipHelper } from "./skipped.ts";
 
 /** A logger's name and what it says; then a process and a keyword make it an event. */
 const LOGGED = /\bjepsen\.[\w.-]+(?:\s*[-:])?\s+(?<said>.*)$/;
 const EVENT = /^(?<process>-?\d+|:[\w.-]+)\s+:(?<type>[\w-]+)(?:\s+(?<rest>.*))?$/;
 const REST = /^:(?<name>[^\s,]+)(?:\s+(?<values>.*))?$/;
+/** An event in all but the logger, the kind of process, or the colon of its type. */
+const ALMOST_EVENT = /(?:^|\s)(?:\w[\w-]*\s+:|\d+\s+)(?:invoke|ok|fail|info)\s+:\w/;
 
 /** Whether a line tells an event; `bare` lines have no logger before them, as in history.txt. */
 export function isJepsenEvent(line: string, { bare }: { readonly bare: boolean }): boolean {
@@ -22,19 +25,27 @@ export function isJepsenEvent(line: string, { bare }: { readonly bare: boolean }
 }
 
 /** The events of a log, without those of the nemesis. Throws HistoryFormatError. */
-export function* readJepsenLog(text: string): Generator<HistoryEvent> {
+export function* readJepsenLog(text: string, skipped: Skipped): Generator<HistoryEvent> {
   let number = 0;
   for (const line of linesOf(text)) {
     number += 1;
     const said = (LOGGED.exec(line)?.groups?.["said"] ?? line).trim();
     const match = EVENT.exec(said);
-    if (match === null) continue;
+    if (match === null) {
+      if (ALMOST_EVENT.test(said)) {
+        skipped.warnings.add("line", number, () => `ignoring ${quoted(said)}: an event reads like "3 :ok :read 1"`);
+      }
+      continue;
+    }
     const { process = "", type = "", rest = "" } = match.groups ?? {};
-    if (process.startsWith(":")) continue;
+    if (process.startsWith(":")) {
+      if (type === "invoke") skipHelper(skipped, { process, line: number });
+      continue;
+    }
     yield {
       process,
       type: eventType(type, number),
-      ...operationOf(rest, { type, line: number }),
+      ...operationOf(rest, { type, line: number, skipped }),
       time: undefined,
       line: number,
     };
@@ -46,14 +57,18 @@ function eventType(type: string, line: number): EventType {
   throw new HistoryFormatError(line, `:${type} is no type of event; allowed: :invoke, :ok, :fail, :info`);
 }
 
-function operationOf(
-  rest: string,
-  { type, line }: { readonly type: string; readonly line: number },
-): Pick<HistoryEvent, "name" | "key" | "value" | "revision"> {
+interface LoggedEvent {
+  readonly type: string;
+  readonly line: number;
+  readonly skipped: Skipped;
+}
+
+function operationOf(rest: string, event: LoggedEvent): Pick<HistoryEvent, "name" | "key" | "value" | "revision"> {
+  const { line } = event;
   const match = REST.exec(rest.trim());
   const name = match?.groups?.["name"];
   if (name === undefined) throw new HistoryFormatError(line, `expected an operation like :read, found ${quoted(rest)}`);
-  const value = loggedValue(match?.groups?.["values"] ?? "nil", { type, line });
+  const value = loggedValue(match?.groups?.["values"] ?? "nil", event);
   return { name, key: undefined, value, revision: undefined };
 }
 
@@ -61,10 +76,11 @@ function operationOf(
  * The first value. What follows it may say why an operation failed: then that is the value of a failure. Fields after it, as in
  * ":hint 3", are no reason.
  */
-function loggedValue(text: string, { type, line }: { readonly type: string; readonly line: number }): CellValue {
+function loggedValue(text: string, { type, line, skipped }: LoggedEvent): CellValue {
   const reader = new EdnReader(text, { firstLine: line });
   const [first, second, third] = [reader.next(), reader.next(), reader.next()];
   if (first === undefined) return null;
+  if (second !== undefined && (type === "invoke" || type === "ok")) skipExtraValues(skipped, line);
   const reason = third === undefined ? second : undefined;
   return cellValueOf(type === "fail" ? (reason ?? first).value : first.value);
 }

@@ -3,69 +3,27 @@
 //   {"process":"a","type":"invoke","f":"read"}
 
 import type { CellValue } from "../models/cell-value.ts";
-import { parseExactJson } from "./exact-numbers.ts";
 import { HistoryFormatError, quoted } from "./format-error.ts";
 import type { EventType, HistoryEvent, RecordedOperation } from "./history-event.ts";
-import { linesOf } from "./lines.ts";
+import type { JsonFields, JsonLine } from "./json-objects.ts";
+import { CAUSE_FIELDS, eventFields, needsOf } from "./needed-fields.ts";
 import { pairEvents } from "./pairing.ts";
+import type { Skipped } from "./skipped.ts";
 import { isStepList } from "./steps.ts";
 import { clockOf, compareTimes, type Time, timeOf } from "./times.ts";
-
-/** A JSON object of a line. */
-export type JsonFields = Readonly<Record<string, unknown>>;
-
-/** One JSON object with its line. */
-export interface JsonLine {
-  readonly fields: JsonFields;
-  readonly line: number;
-}
+import type { RecordFields } from "./unknown-fields.ts";
 
 const TYPES: readonly EventType[] = ["invoke", "ok", "fail", "info"];
 const OUTCOMES: readonly RecordedOperation["outcome"][] = ["ok", "fail", "unknown"];
-
-/** The objects of a text: one a line, or all in one array; lines are read anew each time. Throws HistoryFormatError. */
-export function readJsonLines(text: string): Iterable<JsonLine> {
-  if (text.trimStart().startsWith("[")) return arrayElements(text);
-  return { [Symbol.iterator]: () => eachLine(text) };
-}
-
-function* eachLine(text: string): Generator<JsonLine> {
-  let line = 0;
-  for (const content of linesOf(text)) {
-    line += 1;
-    if (content.trim() !== "") yield { fields: fieldsOf(parse(content, line), line), line };
-  }
-}
-
-function arrayElements(text: string): readonly JsonLine[] {
-  const value = parse(text, 1);
-  if (!Array.isArray(value)) throw new HistoryFormatError(1, "expected an array of operations");
-  return value.map((element: unknown, index) => ({ fields: fieldsOf(element, 1, `element ${index}`), line: 1 }));
-}
-
-function parse(text: string, line: number): unknown {
-  try {
-    return parseExactJson(text);
-  } catch {
-    throw new HistoryFormatError(line, `not JSON: ${quoted(text.trim().slice(0, 80))}`);
-  }
-}
-
-function fieldsOf(value: unknown, line: number, what = "the line"): JsonFields {
-  if (isFields(value)) return value;
-  throw new HistoryFormatError(line, `${what} is not a JSON object`);
-}
-
-function isFields(value: unknown): value is JsonFields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
+const OPERATION_FIELDS = ["process", "f", "key", "value", "call", "return", "outcome", "output", "revision"];
+const UNSUCCESSFUL_OPERATION_FIELDS = [...OPERATION_FIELDS, ...CAUSE_FIELDS];
 
 /** The operations of our own format, without those of a process "nemesis". Throws HistoryFormatError. */
-export function readOwnOperations(lines: Iterable<JsonLine>): readonly RecordedOperation[] {
+export function readOwnOperations(lines: Iterable<JsonLine>, skipped: Skipped): readonly RecordedOperation[] {
   const [first] = clientsOf(lines);
   if (first === undefined) return [];
-  if (first.fields["type"] !== undefined) return pairEvents(eventsOf(lines));
-  const operations = Array.from(clientsOf(lines), operationOf);
+  if (first.fields["type"] !== undefined) return pairEvents(eventsOf(lines, skipped));
+  const operations = Array.from(clientsOf(lines), (each) => operationOf(each, skipped));
   return operations.every(hasNumbers) ? operations : withRanks(operations);
 }
 
@@ -103,19 +61,22 @@ function* clientsOf(lines: Iterable<JsonLine>): Generator<JsonLine> {
   }
 }
 
-function* eventsOf(lines: Iterable<JsonLine>): Generator<HistoryEvent> {
-  for (const each of clientsOf(lines)) yield eventOf(each);
+function* eventsOf(lines: Iterable<JsonLine>, skipped: Skipped): Generator<HistoryEvent> {
+  for (const each of clientsOf(lines)) yield eventOf(each, skipped);
 }
 
-function eventOf({ fields, line }: JsonLine): HistoryEvent {
+function eventOf({ fields, line }: JsonLine, skipped: Skipped): HistoryEvent {
   const type = TYPES.find((known) => known === fields["type"]);
+  const value = valueIn(fields, "value");
+  skipped.fields.add({ line, names: Object.keys(fields), ...eventFields(type, needsOf(fields["f"], value)) });
   if (type === undefined) throw new HistoryFormatError(line, `"type" must be one of ${TYPES.join(", ")}`);
   const time = timeIn(fields, "time", line);
   const index = numberIn(fields, "index", line);
-  return { ...commonFields(fields, line), type, value: valueIn(fields, "value") ?? null, time, index, line };
+  return { ...commonFields(fields, line), type, value: value ?? null, time, index, line };
 }
 
-function operationOf({ fields, line }: JsonLine): TimedOperation {
+function operationOf({ fields, line }: JsonLine, skipped: Skipped): TimedOperation {
+  skipped.fields.add({ line, names: Object.keys(fields), ...operationFields(fields) });
   const common = commonFields(fields, line);
   const invokedAt = timeIn(fields, "call", line);
   if (invokedAt === undefined) throw new HistoryFormatError(line, '"call", the time of the call, is missing');
@@ -130,6 +91,7 @@ function operationOf({ fields, line }: JsonLine): TimedOperation {
   if (returnedAt !== undefined && compareTimes(returnedAt, invokedAt) < 0) {
     throw new HistoryFormatError(line, `"return" ${returnedAt} is before "call" ${invokedAt}`);
   }
+  if (outcome === "unknown") skipAnswer({ fields, line }, skipped);
   return {
     ...common,
     input: valueIn(fields, "value") ?? null,
@@ -140,6 +102,33 @@ function operationOf({ fields, line }: JsonLine): TimedOperation {
     line,
     returnLine: line,
   };
+}
+
+/** What the format expects of a whole operation. */
+function operationFields(fields: JsonFields): Omit<RecordFields, "line" | "names"> {
+  const needs = needsOf(fields["f"], valueIn(fields, "value"));
+  const outcome = fields["outcome"] ?? undefined;
+  const isSuccessful = outcome === undefined ? (fields["return"] ?? undefined) !== undefined : outcome === "ok";
+  const needed = [
+    ...(outcome === undefined ? ["return"] : []),
+    ...(needs.argument && outcome !== "fail" ? ["value"] : []),
+    ...(needs.result && isSuccessful ? ["output"] : []),
+  ];
+  const known = isSuccessful ? OPERATION_FIELDS : UNSUCCESSFUL_OPERATION_FIELDS;
+  return { known, needed, neededIfUsed: needs.key ? "key" : undefined };
+}
+
+/** An operation of unknown outcome has no answer. If the line has one and doesn't state the outcome, its `return` was forgotten. */
+function skipAnswer({ fields, line }: JsonLine, { warnings }: Skipped): void {
+  const field = ["output", "revision"].find((name) => (fields[name] ?? undefined) !== undefined);
+  if (field === undefined) return;
+  if (fields["outcome"] !== "unknown") {
+    throw new HistoryFormatError(
+      line,
+      `"${field}" without "return": add the time of the return, or "outcome":"unknown"`,
+    );
+  }
+  warnings.add("answer", line, () => `ignoring "${field}" of an operation whose outcome is unknown`);
 }
 
 function commonFields(

@@ -2,8 +2,14 @@
 
 import { HistoryFormatError, quoted } from "./format-error.ts";
 import type { HistoryEvent, RecordedOperation } from "./history-event.ts";
-import { cellValueOf, type JsonFields, type JsonLine } from "./json-lines.ts";
+import { cellValueOf } from "./json-lines.ts";
+import type { JsonFields, JsonLine } from "./json-objects.ts";
+import { needsOf } from "./needed-fields.ts";
 import { pairEvents } from "./pairing.ts";
+import type { Skipped } from "./skipped.ts";
+
+const CALL_FIELDS = ["type", "at", "operation", "client", "name", "key", "value"];
+const RETURN_FIELDS = [...CALL_FIELDS, "outcome", "revision", "replica", "detail"];
 
 /** Whether JSON lines are a trace: the first one says so. */
 export function isTrace(first: JsonLine): boolean {
@@ -11,21 +17,23 @@ export function isTrace(first: JsonLine): boolean {
 }
 
 /** The operations of a trace. Throws HistoryFormatError. */
-export function readTraceOperations(lines: Iterable<JsonLine>): readonly RecordedOperation[] {
-  return pairEvents(eventsOf(lines), { byTime: true }).map((operation) => ({
+export function readTraceOperations(lines: Iterable<JsonLine>, skipped: Skipped): readonly RecordedOperation[] {
+  return pairEvents(eventsOf(lines, skipped), { byTime: true }).map((operation) => ({
     ...operation,
     process: clientOf(operation.process),
   }));
 }
 
 /** An operation's number stands for its process, since one client may have several under way. */
-function* eventsOf(lines: Iterable<JsonLine>): Generator<HistoryEvent> {
+function* eventsOf(lines: Iterable<JsonLine>, skipped: Skipped): Generator<HistoryEvent> {
   const calls = new Map<unknown, HistoryEvent>();
   let runs = 0;
   for (const { fields, line } of lines) {
     const { type, operation } = fields;
     if (type === "run" && ++runs > 1) throw new HistoryFormatError(line, "a second run line: a trace holds one run");
     if (type === "client-invoke") {
+      const needed = needsOf(fields["name"], undefined).argument ? ["value"] : [];
+      skipped.fields.add({ line, names: Object.keys(fields), known: CALL_FIELDS, needed, neededIfUsed: "key" });
       const event = callOf(fields, line);
       calls.set(operation, event);
       yield event;
@@ -34,7 +42,13 @@ function* eventsOf(lines: Iterable<JsonLine>): Generator<HistoryEvent> {
       if (call === undefined)
         throw new HistoryFormatError(line, `operation ${String(operation)} returns without a call`);
       calls.delete(operation);
+      const needed = fields["outcome"] === "ok" && needsOf(call.name, call.value).result ? ["value"] : [];
+      skipped.fields.add({ line, names: Object.keys(fields), known: RETURN_FIELDS, needed });
       yield { ...call, type: endOf(fields, line), ...resultOf(fields, call.name), time: timeOf(fields, line), line };
+    } else if (operation !== undefined && fields["client"] !== undefined) {
+      const reason = (): string =>
+        `ignoring a line of type ${quoted(String(type))}: expected client-invoke or client-return`;
+      skipped.warnings.add("type", line, reason);
     }
   }
 }

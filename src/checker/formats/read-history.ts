@@ -1,13 +1,17 @@
 // Reads a history of any format that we know into recorded operations; what is malformed is told with its line.
 
-import { readEdnHistory } from "./edn-history.ts";
-import { HistoryFormatError } from "./format-error.ts";
+import { ednFieldName, readEdnHistory } from "./edn-history.ts";
+import { HistoryFormatError, quoted } from "./format-error.ts";
 import type { RecordedOperation } from "./history-event.ts";
 import { isJepsenEvent, readJepsenLog } from "./jepsen-log.ts";
-import { readJsonLines, readOwnOperations } from "./json-lines.ts";
+import { readOwnOperations } from "./json-lines.ts";
+import { readJsonLines } from "./json-objects.ts";
 import { isTrace, readTraceOperations } from "./keelson-trace.ts";
 import { linesOf } from "./lines.ts";
 import { pairEvents } from "./pairing.ts";
+import type { Skipped } from "./skipped.ts";
+import { UnknownFields } from "./unknown-fields.ts";
+import { type HistoryWarning, Warnings } from "./warnings.ts";
 
 /** The formats: Jepsen's log lines, EDN maps, our JSON lines, our traces. */
 export type HistoryFormat = "jepsen-log" | "edn" | "json-lines" | "trace";
@@ -16,6 +20,8 @@ export type HistoryFormat = "jepsen-log" | "edn" | "json-lines" | "trace";
 export interface RecordedHistory {
   readonly format: HistoryFormat;
   readonly operations: readonly RecordedOperation[];
+  /** The parts of the text that were ignored; absent if there are none. */
+  readonly warnings?: readonly HistoryWarning[];
 }
 
 /** What is wrong with a history's text, and in which of its lines (from 1). */
@@ -49,21 +55,34 @@ function plainText(text: string): string {
 
 function historyOf(text: string): RecordedHistory {
   const format = formatOf(text);
+  const skipped = { fields: new UnknownFields(format === "edn" ? ednFieldName : quoted), warnings: new Warnings() };
+  let history: RecordedHistory;
+  try {
+    history = readAs(format, text, skipped);
+  } catch (error) {
+    throw error instanceof HistoryFormatError ? skipped.fields.explain(error) : error;
+  }
+  const warnings = [...skipped.fields.conclude(), ...skipped.warnings.list()];
+  return warnings.length === 0 ? history : { ...history, warnings };
+}
+
+function readAs(format: Exclude<HistoryFormat, "trace">, text: string, skipped: Skipped): RecordedHistory {
   switch (format) {
     case "jepsen-log":
-      return { format, operations: pairEvents(readJepsenLog(text)) };
+      return { format, operations: pairEvents(readJepsenLog(text, skipped)) };
     case "edn":
-      return { format, operations: pairEvents(readEdnHistory(text)) };
+      return { format, operations: pairEvents(readEdnHistory(text, skipped)) };
     case "json-lines":
-      return readJsonHistory(text);
+      return readJsonHistory(text, skipped);
   }
 }
 
-function readJsonHistory(text: string): RecordedHistory {
+function readJsonHistory(text: string, skipped: Skipped): RecordedHistory {
   const lines = readJsonLines(text);
   const [first] = lines;
-  if (first !== undefined && isTrace(first)) return { format: "trace", operations: readTraceOperations(lines) };
-  return { format: "json-lines", operations: readOwnOperations(lines) };
+  if (first !== undefined && isTrace(first))
+    return { format: "trace", operations: readTraceOperations(lines, skipped) };
+  return { format: "json-lines", operations: readOwnOperations(lines, skipped) };
 }
 
 function formatOf(text: string): Exclude<HistoryFormat, "trace"> {

@@ -10,6 +10,11 @@ export function isStepList(value: CellValue): boolean {
   return Array.isArray(value) && value.length > 0 && value.every(isStep);
 }
 
+/** Whether a list of steps has a read. */
+export function hasReadStep(steps: CellValue): boolean {
+  return Array.isArray(steps) && steps.some((step) => Array.isArray(step) && READS.has(step[0]));
+}
+
 function isStep(step: CellValue): boolean {
   if (!Array.isArray(step)) return false;
   return step.length === 3 ? READS.has(step[0]) || OTHERS.has(step[0]) : step.length === 2 && READS.has(step[0]);

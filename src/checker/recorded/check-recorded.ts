@@ -4,6 +4,7 @@ import { type CheckRequest, type CheckResult, checkHistory, type OrderedOperatio
 import { HistoryFormatError } from "../formats/format-error.ts";
 import type { RecordedOperation } from "../formats/history-event.ts";
 import type { MalformedHistory, RecordedHistory } from "../formats/read-history.ts";
+import type { HistoryWarning } from "../formats/warnings.ts";
 import type { Operation } from "../history.ts";
 import type { Model } from "../model.ts";
 import { byKey } from "../models/by-key.ts";
@@ -30,6 +31,7 @@ import {
   storeOperation,
   transactionOperation,
 } from "./operations.ts";
+import { unusedValues } from "./unused-values.ts";
 import { isList, type ModelName, requireKnown, verbsOf } from "./verbs.ts";
 
 /** How to check a recorded history. */
@@ -92,6 +94,8 @@ export type RecordedCheckResult =
       readonly parts: number;
       readonly steps: number;
       readonly initial: CellValue;
+      /** The parts of the history that the verdict ignores, including those that `readHistory` skipped; absent if there are none. */
+      readonly warnings?: readonly HistoryWarning[];
     } & (
       | { readonly verdict: "linearizable"; readonly orders?: readonly RecordedOrder[] }
       | { readonly verdict: "not-linearizable"; readonly violations: readonly RecordedViolation[] }
@@ -108,7 +112,8 @@ export function checkRecorded(history: RecordedHistory, options: RecordedCheckOp
   }
 }
 
-function check({ format, operations }: RecordedHistory, options: RecordedCheckOptions): RecordedCheckResult {
+function check(history: RecordedHistory, options: RecordedCheckOptions): RecordedCheckResult {
+  const { format, operations } = history;
   const all = keysOf(verbsOf(operations));
   const model = options.model ?? guessModel(all);
   requireKnown(all, model);
@@ -117,7 +122,8 @@ function check({ format, operations }: RecordedHistory, options: RecordedCheckOp
   const keyed = all.filter(({ recorded, verb }) => {
     return recorded.outcome !== "fail" || (failedCas === "refused" && verb === "cas" && isPlainRefusal(recorded));
   });
-  const counts = { model, operations: operations.length };
+  const warnings = [...(history.warnings ?? []), ...unusedValues(all, { model, format })];
+  const counts = { model, operations: operations.length, ...(warnings.length > 0 && { warnings }) };
   let steps = 0;
   let best: RecordedCheckResult | undefined;
   for (const initial of initialValues(keyed, { model, given: options.initial })) {

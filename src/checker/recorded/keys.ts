@@ -1,7 +1,6 @@
 // Which key an operation is about: its own field, or the first half of Jepsen's independent [key value] pairs.
 
 import { HistoryFormatError } from "../formats/format-error.ts";
-import type { RecordedOperation } from "../formats/history-event.ts";
 import { isStepList } from "../formats/steps.ts";
 import type { CellValue } from "../models/cell-value.ts";
 import { isList, pairOf, type Verb, type VerbedOperation } from "./verbs.ts";
@@ -22,7 +21,7 @@ const RESULTS_COUNT: ReadonlySet<Verb> = new Set(["read", "dequeue", "drain", "t
 
 /**
  * Finds the keys, whatever the operations do. A history has pairs when every argument can be one and something in it can be nothing else:
- * an operation without an argument that is called with [key nil], a cas of [key [from to]], a transaction of [key [steps]]. Throws
+ * an operation without an argument that is called with [key nil], a cas of [key [from to]] or [key from to], a transaction of [key [steps]]. Throws
  * HistoryFormatError when only some operations have a key.
  */
 export function keysOf(operations: readonly VerbedOperation[]): readonly KeyedOperation[] {
@@ -31,7 +30,7 @@ export function keysOf(operations: readonly VerbedOperation[]): readonly KeyedOp
   const other = operations.find((operation) => !canBePair(operation));
   if (certain !== undefined && other === undefined) return splitPairs(operations);
   // A register may hold lists, and its reads be called with one; but nothing is ever called with [key nil] by chance.
-  if (certain !== undefined && other !== undefined && pairOf(certain.recorded.input)?.[1] === null) {
+  if (certain !== undefined && other !== undefined && argumentPair(certain)?.[1] === null) {
     const reason = `${other.recorded.name} names no key, but ${certain.recorded.name} of line ${certain.recorded.line} does: [key value]`;
     throw new HistoryFormatError(other.recorded.line, reason);
   }
@@ -43,8 +42,14 @@ function withOwnKey({ recorded, verb }: VerbedOperation): KeyedOperation {
   return { recorded, verb, key, input, output };
 }
 
-function canBePair({ recorded, verb }: VerbedOperation): boolean {
-  const pair = pairOf(recorded.input);
+/** The argument as [key value], if it has that shape. A cas may be written [key from to]. */
+function argumentPair({ recorded: { input }, verb }: VerbedOperation): readonly [CellValue, CellValue] | undefined {
+  return verb === "cas" && isList(input) && input.length === 3 ? [input[0], input.slice(1)] : pairOf(input);
+}
+
+function canBePair(operation: VerbedOperation): boolean {
+  const { verb } = operation;
+  const pair = argumentPair(operation);
   if (pair === undefined || isList(pair[0])) return false;
   if (verb === "txn") return isStepList(pair[1]);
   return verb !== "cas" || pairOf(pair[1]) !== undefined;
@@ -58,19 +63,20 @@ function mustBePair(operation: VerbedOperation): boolean {
 /** Some tools call with [key nil] and return the value alone; then no result is a pair. */
 function splitPairs(operations: readonly VerbedOperation[]): readonly KeyedOperation[] {
   const results = operations.filter(({ recorded, verb }) => recorded.outcome === "ok" && RESULTS_COUNT.has(verb));
-  const stranger = results.find(({ recorded }) => !hasPairOfKey(recorded));
-  if (stranger !== undefined && results.some(({ recorded }) => hasPairOfKey(recorded))) {
+  const stranger = results.find((operation) => !hasPairOfKey(operation));
+  if (stranger !== undefined && results.some(hasPairOfKey)) {
     const { returnLine, line, name } = stranger.recorded;
     throw new HistoryFormatError(returnLine ?? line, `the result of ${name} is no [key value] of its key`);
   }
-  return operations.map(({ recorded, verb }) => {
-    const [key, input] = pairOf(recorded.input) ?? [undefined, undefined];
-    const isPair = hasPairOfKey(recorded) && stranger === undefined;
+  return operations.map((operation) => {
+    const { recorded, verb } = operation;
+    const [key, input] = argumentPair(operation) ?? [undefined, undefined];
+    const isPair = hasPairOfKey(operation) && stranger === undefined;
     return { recorded, verb, key, input, output: isPair ? pairOf(recorded.output)?.[1] : recorded.output };
   });
 }
 
-function hasPairOfKey({ input, output }: RecordedOperation): boolean {
-  const result = pairOf(output);
-  return result !== undefined && JSON.stringify(result[0]) === JSON.stringify(pairOf(input)?.[0]);
+function hasPairOfKey(operation: VerbedOperation): boolean {
+  const result = pairOf(operation.recorded.output);
+  return result !== undefined && JSON.stringify(result[0]) === JSON.stringify(argumentPair(operation)?.[0]);
 }

@@ -30,7 +30,7 @@ export function registerOperation(operation: KeyedOperation): Operation<CasRegis
     case "write":
       return timed(recorded, { kind: "write", value: input ?? null }, undefined);
     case "cas":
-      return timed(recorded, { kind: "cas", ...fromTo(recorded, input) }, swapped(recorded));
+      return timed(recorded, { kind: "cas", ...fromTo(recorded, input) }, swapped(operation));
     default:
       throw strange(recorded, verb);
   }
@@ -52,7 +52,7 @@ export function keyValueOperation(operation: KeyedOperation): Operation<KeyValue
       return timed(recorded, { kind: "delete", key }, undefined);
     case "cas": {
       const { from, to } = fromTo(recorded, input);
-      return timed(recorded, { kind: "cas", key, from: plainValue(from), to: plainValue(to) }, swapped(recorded));
+      return timed(recorded, { kind: "cas", key, from: plainValue(from), to: plainValue(to) }, swapped(operation));
     }
     default:
       throw strange(recorded, verb);
@@ -140,8 +140,11 @@ export function transactionOperation(operation: KeyedOperation): Operation<Trans
       return timed(recorded, { steps: [{ kind: verb, key, value: input ?? null }] }, []);
     case "delete":
       return timed(recorded, { steps: [{ kind: "write", key, value: null }] }, []);
-    case "cas":
-      return timed(recorded, { steps: [{ kind: "cas", key, ...fromTo(recorded, input) }] }, []);
+    case "cas": {
+      // No step says "the value was another one", so a refused cas is a transaction without an effect.
+      const step = { kind: "cas", key, ...fromTo(recorded, input) } as const;
+      return timed(recorded, { steps: output === false ? [] : [step] }, []);
+    }
     default:
       throw strange(recorded, verb);
   }
@@ -175,11 +178,15 @@ const STEP_KINDS: ReadonlyMap<string, TransactionStep["kind"]> = new Map([
 function stepsOf(input: CellValue, line: number): readonly TransactionStep[] {
   if (!isList(input)) throw new HistoryFormatError(line, "a transaction takes a list of steps like [:r :x nil]");
   return input.map((step) => {
-    const [name, key, value] = isList(step) ? step : [];
+    const [name, key, value, ...extra] = isList(step) ? step : [];
     const kind = typeof name === "string" ? STEP_KINDS.get(name.replace(/^:/, "")) : undefined;
     if (kind === undefined || key === undefined) {
       const known = [...STEP_KINDS.keys()].join(", ");
       throw new HistoryFormatError(line, `step ${quoted(JSON.stringify(step) ?? "")} is unknown; known: ${known}`);
+    }
+    if (extra.length > 0) {
+      const written = quoted(JSON.stringify(step));
+      throw new HistoryFormatError(line, `step ${written} has more than three parts; a cas is [cas key [from to]]`);
     }
     if (kind === "read") return { kind, key };
     if (kind !== "cas") return { kind, key, value: value ?? null };
@@ -192,7 +199,8 @@ function stepsOf(input: CellValue, line: number): readonly TransactionStep[] {
 /** What a cas expects and writes: [from to], or an object with `from` and `to`. */
 function fromTo({ line }: RecordedOperation, input: CellValue): { readonly from: CellValue; readonly to: CellValue } {
   const pair = pairOf(input);
-  if (pair === undefined) throw new HistoryFormatError(line, "a cas takes [from to]");
+  if (pair === undefined)
+    throw new HistoryFormatError(line, "a cas takes [from to], or [key from to] if all operations have [key value]");
   const [first, second] = [pairOf(pair[0]), pairOf(pair[1])];
   // An object arrives as its fields in order of their names.
   if (first?.[0] === "from" && second?.[0] === "to") return { from: first[1], to: second[1] };
@@ -200,8 +208,8 @@ function fromTo({ line }: RecordedOperation, input: CellValue): { readonly from:
 }
 
 /** An answer of false says that the value was another one. */
-function swapped({ output, outcome }: RecordedOperation): boolean {
-  return outcome === "ok" && output !== false;
+function swapped({ recorded, output }: KeyedOperation): boolean {
+  return recorded.outcome === "ok" && output !== false;
 }
 
 function keyText({ recorded, key }: KeyedOperation): string {

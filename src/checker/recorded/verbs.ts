@@ -98,10 +98,15 @@ function plainName(name: string): string {
   return name.toLowerCase().replaceAll(/[^a-z]/g, "");
 }
 
+/** The verb of an operation with this name and argument; undefined if no model knows it. */
+export function verbOf(name: string, input: CellValue): Verb | undefined {
+  return isStepList(input) ? "txn" : (VERBS.get(name) ?? VERBS.get(plainName(name)));
+}
+
 /** Gives every operation its verb. Throws HistoryFormatError for a name that no model knows. */
 export function verbsOf(operations: readonly RecordedOperation[]): readonly VerbedOperation[] {
   return operations.map((recorded) => {
-    const verb = isStepList(recorded.input) ? "txn" : VERBS.get(plainName(recorded.name));
+    const verb = verbOf(recorded.name, recorded.input);
     if (verb !== undefined) return { recorded, verb };
     const known = [...new Set(VERBS.values())].join(", ");
     throw new HistoryFormatError(recorded.line, `operation ${quoted(recorded.name)} is unknown; known: ${known}`);

@@ -173,3 +173,22 @@ test("mistakes in flags: status 2 and one line", () => {
     assert.match(stderr, /^keelson: [^\n]+\n$/);
   }
 });
+
+test("ignored input is a warning on standard error and in the JSON; a misspelt return is refused", () => {
+  const write = '{"process":"a","f":"write","value":1,"call":0,"return":1,"node":"n1"}\n';
+  const { status, stdout, stderr } = check(["--json", "-"], write + write);
+  assert.deepEqual([status, stderr], [0, 'keelson: -:1: warning: ignoring the unknown field "node"\n']);
+  assert.deepEqual(JSON.parse(stdout).warnings, [{ line: 1, reason: 'ignoring the unknown field "node"' }]);
+  assert.deepEqual(check(["-"], `${write}{"process":"a","f":"write","value":2,"call":2,"end":3}`), {
+    status: 2,
+    stdout: "-: malformed\n",
+    stderr: 'keelson: -:2: unknown field "end", and no "return": rename or remove it\n',
+  });
+});
+
+test("the example history is linearizable, and is not after the change that it suggests", () => {
+  const example = fileURLToPath(new URL("../../../examples/history.edn", import.meta.url));
+  const { status, stderr } = check([example]);
+  assert.deepEqual([status, stderr], [0, ""]);
+  assert.equal(check(["-"], readFileSync(example, "utf8").replace(":value 2}]", ":value 1}]")).status, 1);
+});

@@ -1,6 +1,7 @@
 // `keelson check`: whether recorded histories are linearizable.
 import path from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
+import { printable, printableLines } from "../../base/index.ts";
 import {
   type CellValue,
   checkRecorded,
@@ -163,11 +164,13 @@ class Stopwatch {
 }
 
 function report(file: string, result: RecordedCheckResult, options: CheckOptions): void {
-  if (result.verdict === "malformed") {
-    process.stderr.write(`keelson: ${file}${result.line === 0 ? "" : `:${result.line}`}: ${result.reason}\n`);
-  }
+  const tell = (line: number, text: string): void => {
+    process.stderr.write(`keelson: ${printable(`${file}${line === 0 ? "" : `:${line}`}: ${text}`)}\n`);
+  };
+  if (result.verdict === "malformed") tell(result.line, result.reason);
+  else for (const { line, reason } of result.warnings ?? []) tell(line, `warning: ${reason}`);
   if (options.json === true) process.stdout.write(`${JSON.stringify({ file, ...jsonOf(result) })}\n`);
-  else process.stdout.write(textOf(file, result));
+  else process.stdout.write(printableLines(textOf(file, result)));
 }
 
 function textOf(file: string, result: RecordedCheckResult): string {

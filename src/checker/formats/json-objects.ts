@@ -1,0 +1,97 @@
+// The JSON objects of a text with their lines: one per line, or all in one array.
+
+import { parseExactJson } from "./exact-numbers.ts";
+import { HistoryFormatError, quoted } from "./format-error.ts";
+import { linesOf } from "./lines.ts";
+
+/** The fields of a JSON object. */
+export type JsonFields = Readonly<Record<string, unknown>>;
+
+/** One JSON object, and the line where it begins. */
+export interface JsonLine {
+  readonly fields: JsonFields;
+  readonly line: number;
+}
+
+/** Strings and punctuation: all that the structure of valid JSON depends on. */
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]/g;
+
+/** The objects of a text. Lines are parsed again in each iteration, so a long history is never held twice. Throws HistoryFormatError. */
+export function readJsonLines(text: string): Iterable<JsonLine> {
+  if (text.trimStart().startsWith("[")) return arrayElements(text);
+  return { [Symbol.iterator]: () => eachLine(text) };
+}
+
+function* eachLine(text: string): Generator<JsonLine> {
+  let line = 0;
+  for (const content of linesOf(text)) {
+    line += 1;
+    if (content.trim() !== "") yield objectOf(parse(content, line), { text: content, line, what: "the line" });
+  }
+}
+
+function arrayElements(text: string): readonly JsonLine[] {
+  const elements = parse(text, 1);
+  if (!Array.isArray(elements)) throw new HistoryFormatError(1, "expected an array of operations");
+  let line = 1;
+  let counted = 0;
+  return Array.from(partsOf(text), ({ from, to }, index) => {
+    const source = text.slice(from, to).trimStart();
+    for (const begin = to - source.length; counted < begin; counted++) if (text[counted] === "\n") line += 1;
+    return objectOf(elements[index], { text: source, line, what: `element ${index}` });
+  });
+}
+
+function parse(text: string, line: number): unknown {
+  try {
+    return parseExactJson(text);
+  } catch {
+    throw new HistoryFormatError(line, `not JSON: ${quoted(text.trim().slice(0, 80))}`);
+  }
+}
+
+function objectOf(
+  value: unknown,
+  { text, line, what }: { readonly text: string; readonly line: number; readonly what: string },
+): JsonLine {
+  if (!isFields(value)) throw new HistoryFormatError(line, `${what} is not a JSON object`);
+  // Each field has a colon, so most objects need no second look.
+  const repeated = text.split(":").length - 1 > Object.keys(value).length ? contradictedField(text) : undefined;
+  if (repeated !== undefined) throw HistoryFormatError.repeatedField(line, quoted(repeated));
+  return { fields: value, line };
+}
+
+function isFields(value: unknown): value is JsonFields {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** The first field that a valid object gives two different values. JSON.parse would silently keep the last. */
+function contradictedField(text: string): string | undefined {
+  const values = new Map<string, string>();
+  for (const { from, to } of partsOf(text)) {
+    const [name, value] = splitField(text.slice(from, to));
+    if ((values.get(name) ?? value) !== value) return name;
+    values.set(name, value);
+  }
+  return undefined;
+}
+
+function splitField(field: string): readonly [name: string, value: string] {
+  const [name, colon] = field.matchAll(TOKEN);
+  return [String(JSON.parse(name?.[0] ?? '""')), field.slice((colon?.index ?? 0) + 1).trim()];
+}
+
+/** Where the elements of a valid array, or the fields of a valid object, begin and end. */
+function* partsOf(text: string): Generator<{ readonly from: number; readonly to: number }> {
+  let depth = 0;
+  let from = 0;
+  for (const { 0: token, index } of text.matchAll(TOKEN)) {
+    const closes = token === "}" || token === "]";
+    if (depth === 1 && (closes || token === ",")) {
+      if (text.slice(from, index).trim() !== "") yield { from, to: index };
+      from = index + 1;
+    }
+    if (closes) depth -= 1;
+    else if ((token === "{" || token === "[") && ++depth === 1) from = index + 1;
+  }
+}

@@ -1,0 +1,72 @@
+// Arguments and results that the model doesn't read: a verdict must not rest on them silently.
+
+import { HistoryFormatError } from "../formats/format-error.ts";
+import type { HistoryFormat } from "../formats/read-history.ts";
+import { type HistoryWarning, Warnings } from "../formats/warnings.ts";
+import { type CellValue, describeValue } from "../models/cell-value.ts";
+import type { KeyedOperation } from "./keys.ts";
+import type { ModelName, Verb } from "./verbs.ts";
+
+/** Operations whose result is all that counts. */
+const OBSERVERS: ReadonlySet<Verb> = new Set(["read", "dequeue", "drain"]);
+
+/** Warns of what the check ignores. Throws HistoryFormatError for a read whose result stands where its argument belongs. */
+export function unusedValues(
+  operations: readonly KeyedOperation[],
+  { model, format }: { readonly model: ModelName; readonly format: HistoryFormat },
+): readonly HistoryWarning[] {
+  const warnings = new Warnings();
+  const hasKeys = operations.some(({ key }) => key !== undefined);
+  const successful = operations.filter(({ recorded }) => recorded.outcome === "ok");
+  if (successful.length === 0) {
+    const cause = operations.length === 0 ? "the history has no operations" : "no operation returned successfully";
+    warnings.add("vacuous", 0, () => `${cause}, so the verdict says nothing about the system`);
+  }
+  for (const { recorded, verb, key } of operations) {
+    if (!hasKeys || key !== undefined || verb === "txn") continue;
+    warnings.add("key", recorded.line, () => `${recorded.name} names no key, so it is checked apart from all keys`);
+  }
+  for (const operation of successful) {
+    if (OBSERVERS.has(operation.verb)) checkArgument(operation, warnings);
+    // The results of writes in a trace are words for the viewer.
+    else if (format !== "trace" && !isResultRead(operation, model)) warnOfResult(operation, warnings);
+  }
+  return warnings.list();
+}
+
+function checkArgument({ recorded: { name, line }, input, output }: KeyedOperation, warnings: Warnings): void {
+  // Knossos copies the result of a read into its call.
+  if (input === null || input === undefined || input === "" || isSame(input, output)) return;
+  if (output === undefined) {
+    const reason = `${name} takes no "value", and has no "output": write what it returned as "output"`;
+    throw new HistoryFormatError(line, reason);
+  }
+  warnings.add("argument", line, () => `ignoring the argument ${describeValue(input)} of ${name}, which takes none`);
+}
+
+/** Whether the model reads the result, or the result only confirms that the operation succeeded. */
+function isResultRead({ recorded, verb, input, output }: KeyedOperation, model: ModelName): boolean {
+  if (verb === "txn" || output === null || output === undefined || output === true) return true;
+  if (output === false && (model === "set" || (verb === "cas" && model !== "transactions"))) return true;
+  if (verb === "contains") return false;
+  const isConfirmation = typeof output === "string" && /^:?ok$/i.test(output);
+  return isConfirmation || isSame(output, input) || isSame(recorded.output, recorded.input);
+}
+
+function warnOfResult({ recorded, verb, output }: KeyedOperation, warnings: Warnings): void {
+  const { name, line, returnLine = line } = recorded;
+  if (verb === "cas" && output === false) {
+    warnings.add(
+      "refused",
+      returnLine,
+      () => `a refused ${name} among transactions is checked only as having no effect`,
+    );
+    return;
+  }
+  const reading = verb === "contains" ? "only true and false are checked" : "it counts as successful";
+  warnings.add("result", returnLine, () => `ignoring the result ${describeValue(output)} of ${name}: ${reading}`);
+}
+
+function isSame(left: CellValue, right: CellValue): boolean {
+  return left === right || JSON.stringify(left) === JSON.stringify(right);
+}
