@@ -10,5 +10,6 @@ export { JWT_ALGORITHMS, type JwtOptions, jwtKeys } from "./jwt.ts";
 export type { Member, MemberStatus } from "./member.ts";
 export { METHODS, type Method } from "./methods.ts";
 export { type ApiOptions, apiOptions } from "./options.ts";
+export { withPoolShare } from "./pool-share.ts";
 export { RPC_CODES, type RpcCode, RpcError } from "./rpc-error.ts";
 export { CLUSTER_VERSION, ETCD_VERSION } from "./versions.ts";

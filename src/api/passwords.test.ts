@@ -1,17 +1,105 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { BCRYPT_THREADS } from "./bcrypt-threads.ts";
 import { Passwords } from "./passwords.ts";
 
-test("many attempts for one user name don't keep others from signing in", async () => {
-  const passwords = new Passwords({ cost: 4 });
-  const passwordHash = await passwords.hash("right");
-  const hashes = { passwordHash, users: [{ passwordHash }] };
-  const attempts = Array.from({ length: 250 }, () => passwords.isRight("ann", hashes, "wrong"));
-  const root = passwords.isRight("root", hashes, "right");
-  const outcomes = await Promise.allSettled(attempts);
-  assert.equal(await root, true);
-  assert.ok(outcomes.some(({ status }) => status === "rejected"));
-  assert.equal(await passwords.isRight("ann", hashes, "right"), true);
+/** Passwords whose bcrypt lists what it was asked to verify. Each user's password is "right". */
+function countedPasswords() {
+  const verified: string[] = [];
+  const bcrypt = {
+    hash: async (password: string) => `hash of ${password}`,
+    async verify(password: string, passwordHash: string) {
+      verified.push(password);
+      await new Promise(setImmediate);
+      return passwordHash.startsWith(`hash of ${password} `);
+    },
+  };
+  const passwords = new Passwords({ cost: 4, bcrypt });
+  const signIn = (name: string, password: string, { client = "10.0.0.1:1", requestBytes = 20, hashed = "right" } = {}) => {
+    let cancel = (): void => undefined;
+    const onCancel = (listener: () => void): void => {
+      cancel = listener;
+    };
+    const hashes = { passwordHash: `hash of ${hashed} for ${name}`, users: [] };
+    return Object.assign(passwords.isRight(name, hashes, password, { client, requestBytes, onCancel }), { cancel });
+  };
+  return { verified, signIn };
+}
+
+const times = <Item>(length: number, make: (at: number) => Item): Item[] => Array.from({ length }, (_, at) => make(at));
+
+test("500 clients of one user cost one hash", async () => {
+  const { verified, signIn } = countedPasswords();
+  const results = await Promise.all(times(500, (at) => signIn("ann", "right", { client: `10.0.0.1:${at}` })));
+  assert.deepEqual([results.every(Boolean), verified.length], [true, 1]);
+});
+
+test("a remembered password is void for a new hash, and after ten seconds", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { verified, signIn } = countedPasswords();
+  await signIn("ann", "right");
+  assert.equal(await signIn("ann", "right", { hashed: "new" }), false);
+  t.mock.timers.tick(10_000);
+  assert.deepEqual([await signIn("ann", "right"), verified.length], [true, 3]);
+});
+
+test("a remembered password gives no free guesses: it waits for its turn, and each wrong one costs a hash", async () => {
+  const { verified, signIn } = countedPasswords();
+  await signIn("ann", "right");
+  const answers: boolean[] = [];
+  const guesses = ["wrong", "right", "wrong", "wrong"].map((guess) => signIn("ann", guess));
+  guesses[0]?.cancel(); // too late: its hash has begun
+  await Promise.all(guesses.map(async (guess) => answers.push(await guess)));
+  assert.equal(answers[0], false);
+  assert.deepEqual(verified, ["right", "wrong", "wrong", "wrong"]);
+});
+
+/** The name and the client of each wrong attempt. Root signs in from 10.0.0.1:1. */
+const FLOODS: Readonly<Record<string, (at: number) => readonly [name: string, client: string]>> = {
+  "for root, from another address": (at) => ["root", `10.0.0.2:${at}`],
+  "for many names, from another address": (at) => [`guess${at}`, `10.0.0.2:${at}`],
+  "for another user, from root's address": (at) => ["ann", `10.0.0.1:${at + 2}`],
+  "for root, on another connection from root's address": () => ["root", "10.0.0.1:2"],
+};
+
+for (const [title, flood] of Object.entries(FLOODS)) {
+  test(`wrong passwords ${title} don't keep root out, even if they fill the queue`, async () => {
+    const { verified, signIn } = countedPasswords();
+    const guess = (at: number) => signIn(flood(at)[0], "wrong", { client: flood(at)[1] });
+    const before = times(2100, guess);
+    const root = signIn("root", "right");
+    const guesses = [...before, ...times(100, (at) => guess(2100 + at))];
+    const outcomes = Promise.allSettled(guesses);
+    assert.equal(await root, true);
+    assert.ok(verified.indexOf("right") < 4 + BCRYPT_THREADS, `after ${verified.indexOf("right")} hashes`);
+    for (const pending of guesses) pending.cancel();
+    const refused = (await outcomes).filter((one) => one.status === "rejected" && one.reason.code === "resource-exhausted");
+    assert.ok(refused.length > 150);
+    assert.ok(verified.length < 20, "cancelled attempts cost no hash");
+  });
+}
+
+test("an attempt that looks like the burst before it doesn't wait for the burst", async () => {
+  const { verified, signIn } = countedPasswords();
+  await Promise.all([...times(200, (at) => signIn("root", `wrong${at}`)), signIn("root", "right")]);
+  assert.equal(verified.indexOf("right"), 1);
+});
+
+test("an attempt doesn't starve while newer ones keep arriving", async () => {
+  const { verified, signIn } = countedPasswords();
+  const guess = async (): Promise<void> => {
+    while (!verified.includes("right") && verified.length < 100) await signIn("root", "wrong");
+  };
+  await Promise.all([guess(), signIn("root", "right"), guess(), guess()]);
+  assert.ok(verified.indexOf("right") <= 4, `after ${verified.indexOf("right")} hashes`);
+});
+
+test("only a few large requests may be pending, and they leave room for small ones", async () => {
+  const { signIn } = countedPasswords();
+  const large = times(20, () => signIn("ann", "wrong", { requestBytes: 1_000_000 }));
+  const outcomes = await Promise.allSettled([...large, signIn("ann", "right")]);
+  assert.equal(outcomes.filter(({ status }) => status === "rejected").length, 11);
+  assert.deepEqual(outcomes.at(-1), { status: "fulfilled", value: true });
 });
 
 test("an unknown user takes as long as one whose hash has another cost than this member's", async () => {

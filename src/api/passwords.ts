@@ -1,7 +1,15 @@
-// Passwords, as bcrypt's hashes. Each takes about 60 ms of processor time, on threads of their own: on the event loop it would stop heartbeats.
-import { hash, verify } from "@node-rs/bcrypt";
+// Hashes and checks passwords with bcrypt.
+//
+// 500 clients of one user would need 30 s of hashing to start. So a password that was found right is remembered for a few seconds, and further
+// attempts with it need no hash. This must not make guessing cheaper. If it were looked up on arrival, a guess without an immediate answer would be
+// known to be wrong, and could be cancelled at no cost. So an attempt is looked up only in its turn, and a miss always costs a whole hash, during
+// which no other attempt for that name is looked at.
+import { createHmac, randomBytes } from "node:crypto";
 import type { User } from "../auth/index.ts";
+import { BCRYPT_THREADS, BcryptThreads } from "./bcrypt-threads.ts";
 import { RpcError } from "./rpc-error.ts";
+import type { Call } from "./service.ts";
+import { type Pending, SignInQueue } from "./sign-in-queue.ts";
 
 /** bcrypt ignores what is longer. */
 const PASSWORD_BYTES_MAX = 72;
@@ -9,58 +17,99 @@ const PASSWORD_BYTES_MAX = 72;
 const SALT_AND_HASH_LENGTH = 53;
 /** Version, cost from 4 to 31, salt and hash. */
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z\d]{53}$/;
-/** Attempts that wait for the threads, of all users together. */
-const WAITING_MAX = 200;
-/** Attempts that wait for one user name: far fewer, so that one name doesn't lock out the others. */
-const WAITING_PER_NAME_MAX = 40;
+/** Short, because a digest in a dump of the memory is much easier to attack than a hash of bcrypt. */
+const REMEMBERED_MS = 10_000;
+const DIGEST_KEY_BYTES = 32;
 
 type Users = readonly Pick<User, "passwordHash">[];
 
-interface Attempts {
-  /** The next attempt waits for it, so that nobody tries many passwords at once. */
-  latest: Promise<unknown>;
-  waiting: number;
+interface Attempt extends Pending {
+  readonly password: string;
+  /** The user's, or the decoy. */
+  readonly passwordHash: string;
+  readonly result: PromiseWithResolvers<boolean>;
+}
+
+export interface PasswordsOptions {
+  readonly cost: number;
+  readonly bcrypt?: Pick<BcryptThreads, "hash" | "verify">;
 }
 
 export class Passwords {
   readonly #cost: number;
-  /** By user name, while any wait. */
-  readonly #attempts = new Map<string, Attempts>();
-  #waiting = 0;
+  readonly #bcrypt: Pick<BcryptThreads, "hash" | "verify">;
+  readonly #queue = new SignInQueue<Attempt>();
+  /** The names whose passwords are being hashed: one attempt per name at a time. */
+  readonly #checking = new Set<string>();
+  /** Digests of passwords that were recently found right, each with its hash: a new password has a new hash. */
+  readonly #remembered = new Set<string>();
+  readonly #digestKey = randomBytes(DIGEST_KEY_BYTES);
   /** The hash for unknown users, and the users that it was made for: each change of users gives a new list. */
   #decoy: { readonly users: Users; readonly passwordHash: string } | undefined;
 
-  constructor({ cost }: { readonly cost: number }) {
+  constructor({ cost, bcrypt = new BcryptThreads() }: PasswordsOptions) {
     this.#cost = cost;
+    this.#bcrypt = bcrypt;
   }
 
+  /** Waits for the hashes in progress, but not for pending sign-ins. */
   hash(password: string): Promise<string> {
     if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) {
       throw new RpcError("invalid-argument", `bcrypt: password length exceeds ${PASSWORD_BYTES_MAX} bytes`);
     }
-    return hash(password, { cost: this.#cost, version: "2a" }); // the form that etcd writes
+    return this.#bcrypt.hash(password, this.#cost);
   }
 
-  /** Whether this is the user's password; never, if there is no hash. That takes as long as for those of `users` whose hashes cost the most. */
+  /**
+   * Whether this is the user's password; never, if there is no hash. That takes as long as for those of `users` whose hashes cost the most.
+   * Rejects with RpcError if the queue is full, or if `call` is cancelled before its turn.
+   */
   async isRight(
     name: string,
-    { passwordHash, users }: { readonly passwordHash: string | undefined; readonly users: Users },
+    { passwordHash = "", users }: { readonly passwordHash: string | undefined; readonly users: Users },
     password: string,
+    call?: Pick<Call, "client" | "requestBytes" | "onCancel">,
   ): Promise<boolean> {
-    const attempts = this.#attempts.get(name) ?? { latest: Promise.resolve(), waiting: 0 };
-    if (this.#waiting >= WAITING_MAX || attempts.waiting >= WAITING_PER_NAME_MAX)
-      throw new RpcError("resource-exhausted", "etcdserver: too many requests");
-    this.#waiting++;
-    attempts.waiting++;
+    const { client = "", requestBytes = 0 } = call ?? {};
     const decoy = this.#decoyFor(users);
-    const attempt = attempts.latest.then(() => verify(password, passwordHash || decoy));
-    attempts.latest = attempt.catch(() => undefined); // a failure is that attempt's alone
-    this.#attempts.set(name, attempts);
+    const attempt: Attempt = {
+      name,
+      address: client.replace(/:\d+$/, ""),
+      connection: client,
+      requestBytes,
+      password,
+      passwordHash: passwordHash || decoy,
+      result: Promise.withResolvers(),
+    };
+    this.#queue.add(attempt)?.result.reject(new RpcError("resource-exhausted", "etcdserver: too many requests"));
+    call?.onCancel(() => {
+      if (this.#queue.remove(attempt)) attempt.result.reject(new RpcError("cancelled", "context canceled"));
+    });
+    this.#serveQueue();
+    return (await attempt.result.promise) && passwordHash !== "";
+  }
+
+  #serveQueue(): void {
+    while (this.#checking.size < BCRYPT_THREADS) {
+      const attempt = this.#queue.take(({ name }) => !this.#checking.has(name));
+      if (attempt === undefined) return;
+      const digest = createHmac("sha256", this.#digestKey).update(attempt.passwordHash).update(attempt.password).digest("base64");
+      if (this.#remembered.has(digest)) attempt.result.resolve(true);
+      else this.#check(attempt, digest).then(attempt.result.resolve, attempt.result.reject);
+    }
+  }
+
+  async #check({ name, password, passwordHash }: Attempt, digest: string): Promise<boolean> {
+    this.#queue.endTurn();
+    this.#checking.add(name);
     try {
-      return (await attempt) && passwordHash !== undefined && passwordHash !== "";
+      if (!(await this.#bcrypt.verify(password, passwordHash))) return false;
+      this.#remembered.add(digest);
+      setTimeout(() => this.#remembered.delete(digest), REMEMBERED_MS).unref();
+      return true;
     } finally {
-      this.#waiting--;
-      if (--attempts.waiting === 0) this.#attempts.delete(name);
+      this.#checking.delete(name);
+      this.#serveQueue();
     }
   }
 

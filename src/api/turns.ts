@@ -14,8 +14,20 @@ export class Turns {
   async run(call: Pick<Call, "onCancel">, work: () => Promise<void>): Promise<void> {
     if (this.#free > 0) this.#free--;
     else if (!(await this.#turn(call))) return;
+    await this.#holding(work);
+  }
+
+  /** Like `run`, for work that is never cancelled. */
+  async take<Result>(work: () => Promise<Result>): Promise<Result> {
+    if (this.#free > 0) this.#free--;
+    else await new Promise<void>((begin) => this.#waiting.push(begin));
+    return this.#holding(work);
+  }
+
+  /** Runs `work` in a turn that has begun, and then passes the turn on. */
+  async #holding<Result>(work: () => Promise<Result>): Promise<Result> {
     try {
-      await work();
+      return await work();
     } finally {
       const next = this.#waiting.shift();
       if (next === undefined) this.#free++;
