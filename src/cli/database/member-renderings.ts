@@ -93,14 +93,19 @@ function changeLine(done: string, id: bigint, { header }: MembershipAnswer): str
   return `Member ${padded(id)} ${done} cluster ${padded(header?.clusterId ?? 0n)}\n`;
 }
 
+/** The value of --initial-cluster for the member that was added under this name. */
+export function initialClusterOf(name: string, { member, members }: MemberAddResponse): string {
+  return members
+    .flatMap(({ ID, name: theirs, peerURLs }) => peerURLs.map((url) => `${ID === member?.ID ? name : theirs}=${url}`))
+    .join(",");
+}
+
 /** The four variables that tell a new member of the cluster that it joins; keelson serve reads them, as etcd does. */
-function startEnvironment(name: string, { member, members }: MemberAddResponse): string {
-  const cluster = members.flatMap(({ ID, name: theirs, peerURLs }) =>
-    peerURLs.map((url) => `${ID === member?.ID ? name : theirs}=${url}`),
-  );
+function startEnvironment(name: string, response: MemberAddResponse): string {
+  const { member } = response;
   return [
     `ETCD_NAME="${name}"`,
-    `ETCD_INITIAL_CLUSTER="${cluster.join(",")}"`,
+    `ETCD_INITIAL_CLUSTER="${initialClusterOf(name, response)}"`,
     `ETCD_INITIAL_ADVERTISE_PEER_URLS="${member?.peerURLs.join(",") ?? ""}"`,
     'ETCD_INITIAL_CLUSTER_STATE="existing"',
   ]
