@@ -15,7 +15,11 @@ function countedPasswords() {
     },
   };
   const passwords = new Passwords({ cost: 4, bcrypt });
-  const signIn = (name: string, password: string, { client = "10.0.0.1:1", requestBytes = 20, hashed = "right" } = {}) => {
+  const signIn = (
+    name: string,
+    password: string,
+    { client = "10.0.0.1:1", requestBytes = 20, hashed = "right" } = {},
+  ) => {
     let cancel = (): void => undefined;
     const onCancel = (listener: () => void): void => {
       cancel = listener;
@@ -34,24 +38,23 @@ test("500 clients of one user cost one hash", async () => {
   assert.deepEqual([results.every(Boolean), verified.length], [true, 1]);
 });
 
-test("a remembered password is void for a new hash, and after ten seconds", async (t) => {
-  t.mock.timers.enable({ apis: ["setTimeout"] });
+test("a remembered password is void for a new hash, and once no sign-in is pending", async () => {
   const { verified, signIn } = countedPasswords();
-  await signIn("ann", "right");
-  assert.equal(await signIn("ann", "right", { hashed: "new" }), false);
-  t.mock.timers.tick(10_000);
+  const results = await Promise.all([signIn("ann", "right"), signIn("ann", "right", { hashed: "new" })]);
+  assert.deepEqual(results, [true, false]);
   assert.deepEqual([await signIn("ann", "right"), verified.length], [true, 3]);
 });
 
 test("a remembered password gives no free guesses: it waits for its turn, and each wrong one costs a hash", async () => {
   const { verified, signIn } = countedPasswords();
-  await signIn("ann", "right");
+  const [honest, wrong] = [signIn("ann", "right"), signIn("ann", "wrong")];
+  await honest;
+  wrong.cancel(); // too late: its hash has begun
   const answers: boolean[] = [];
-  const guesses = ["wrong", "right", "wrong", "wrong"].map((guess) => signIn("ann", guess));
-  guesses[0]?.cancel(); // too late: its hash has begun
+  const guesses = [wrong, signIn("ann", "wrong"), signIn("ann", "right")];
   await Promise.all(guesses.map(async (guess) => answers.push(await guess)));
-  assert.equal(answers[0], false);
-  assert.deepEqual(verified, ["right", "wrong", "wrong", "wrong"]);
+  assert.deepEqual(answers, [false, true, false]);
+  assert.deepEqual(verified, ["right", "wrong", "wrong"]);
 });
 
 /** The name and the client of each wrong attempt. Root signs in from 10.0.0.1:1. */
@@ -73,7 +76,9 @@ for (const [title, flood] of Object.entries(FLOODS)) {
     assert.equal(await root, true);
     assert.ok(verified.indexOf("right") < 4 + BCRYPT_THREADS, `after ${verified.indexOf("right")} hashes`);
     for (const pending of guesses) pending.cancel();
-    const refused = (await outcomes).filter((one) => one.status === "rejected" && one.reason.code === "resource-exhausted");
+    const refused = (await outcomes).filter(
+      (one) => one.status === "rejected" && one.reason.code === "resource-exhausted",
+    );
     assert.ok(refused.length > 150);
     assert.ok(verified.length < 20, "cancelled attempts cost no hash");
   });

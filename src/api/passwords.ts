@@ -1,9 +1,9 @@
 // Hashes and checks passwords with bcrypt.
 //
-// 500 clients of one user would need 30 s of hashing to start. So a password that was found right is remembered for a few seconds, and further
-// attempts with it need no hash. This must not make guessing cheaper. If it were looked up on arrival, a guess without an immediate answer would be
-// known to be wrong, and could be cancelled at no cost. So an attempt is looked up only in its turn, and a miss always costs a whole hash, during
-// which no other attempt for that name is looked at.
+// 500 clients of one user would need 30 s of hashing to start. So a right password is remembered while sign-ins are pending, and further attempts
+// with it need no hash. This must not make guessing cheaper. If it were looked up on arrival, a guess without an immediate answer would be known
+// to be wrong, and could be cancelled at no cost. So an attempt is looked up only in its turn. A miss always costs a whole hash, during which no
+// other attempt for that name is looked at.
 import { createHmac, randomBytes } from "node:crypto";
 import type { User } from "../auth/index.ts";
 import { BCRYPT_THREADS, BcryptThreads } from "./bcrypt-threads.ts";
@@ -18,7 +18,7 @@ const SALT_AND_HASH_LENGTH = 53;
 /** Version, cost from 4 to 31, salt and hash. */
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z\d]{53}$/;
 /** Short, because a digest in a dump of the memory is much easier to attack than a hash of bcrypt. */
-const REMEMBERED_MS = 10_000;
+const REMEMBERED_MS_MAX = 10_000;
 const DIGEST_KEY_BYTES = 32;
 
 type Users = readonly Pick<User, "passwordHash">[];
@@ -92,11 +92,15 @@ export class Passwords {
   #serveQueue(): void {
     while (this.#checking.size < BCRYPT_THREADS) {
       const attempt = this.#queue.take(({ name }) => !this.#checking.has(name));
-      if (attempt === undefined) return;
-      const digest = createHmac("sha256", this.#digestKey).update(attempt.passwordHash).update(attempt.password).digest("base64");
+      if (attempt === undefined) break;
+      const digest = createHmac("sha256", this.#digestKey)
+        .update(attempt.passwordHash)
+        .update(attempt.password)
+        .digest("base64");
       if (this.#remembered.has(digest)) attempt.result.resolve(true);
       else this.#check(attempt, digest).then(attempt.result.resolve, attempt.result.reject);
     }
+    if (this.#checking.size === 0) this.#remembered.clear();
   }
 
   async #check({ name, password, passwordHash }: Attempt, digest: string): Promise<boolean> {
@@ -105,7 +109,7 @@ export class Passwords {
     try {
       if (!(await this.#bcrypt.verify(password, passwordHash))) return false;
       this.#remembered.add(digest);
-      setTimeout(() => this.#remembered.delete(digest), REMEMBERED_MS).unref();
+      setTimeout(() => this.#remembered.delete(digest), REMEMBERED_MS_MAX).unref();
       return true;
     } finally {
       this.#checking.delete(name);

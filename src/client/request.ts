@@ -2,6 +2,7 @@
 import { RpcError } from "../api/errors/index.ts";
 import { IndeterminateError, leavesMember, meaningOf, rpcErrorOf, type UnreachableError } from "./errors.ts";
 import type { Link } from "./grpc/dial.ts";
+import type { Failure } from "./grpc/outcome.ts";
 import type { Outcome } from "./grpc/unary-call.ts";
 import type { PickFirst } from "./pick-first.ts";
 import { headersOf } from "./request-headers.ts";
@@ -31,6 +32,7 @@ const PATIENCE_MS = 500;
 const STANDSTILL_MS = 100;
 /** What etcd's clients say. */
 const LATE: Outcome = { type: "status", code: 4, details: "context deadline exceeded" };
+const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
 const GIVEN_UP: Outcome = { type: "lost", reason: "the program gave up waiting for the answer" };
 
 /** The answer's bytes. Rejects as `Connection.unary` does. */
@@ -47,7 +49,7 @@ export async function send(members: PickFirst, request: Request): Promise<Uint8A
     const sentMs = performance.now();
     const outcome = await attempt(link, request);
     if (outcome instanceof Uint8Array) return outcome;
-    const meaning = meaningOf(outcome, link);
+    const meaning = isBusySignIn(request, outcome) ? "not-now" : meaningOf(outcome, link);
     if (meaning === "refused") throw Object.assign(rpcErrorOf(outcome), doubt && { cause: doubt });
 
     const nowMs = performance.now();
@@ -60,6 +62,11 @@ export async function send(members: PickFirst, request: Request): Promise<Uint8A
     dialDeadlineMs = deadlineMs; // the cluster is there: patience is worth it
     await pause(tries, request);
   }
+}
+
+/** A member whose queue of sign-ins is full has room again when a burst has passed. */
+function isBusySignIn({ path }: Request, failure: Failure): boolean {
+  return path === AUTHENTICATE && failure.type === "status" && failure.details === "etcdserver: too many requests";
 }
 
 /** What is known from earlier tries of a request. */
