@@ -1,31 +1,40 @@
-// Who did what to which keys, and with which outcome: an event for each call, and for each watcher.
+// The events of the access log: one for each call and each watcher, with its user, its keys and its outcome.
 import type { Signer } from "../auth/index.ts";
+import { hasWrite, summaryOf } from "./request-summary.ts";
 import { type RpcCode, RpcError } from "./rpc-error.ts";
 import type { BoundMethod, Call } from "./service.ts";
 
 export interface AccessEvent {
   /** "KV/Put". */
   readonly call: string;
-  /** Undefined: nobody signed in, or authentication is off. */
+  /** Undefined: no user signed in, or authentication is off. */
   readonly user: string | undefined;
   /** Address and port. */
   readonly client: string | undefined;
-  /** "indeterminate": a write may have been carried out, or not. */
+  /** "indeterminate": the write may or may not have been applied. */
   readonly outcome: "ok" | "indeterminate" | RpcCode | "internal";
   readonly ms: number;
-  /** What the request is about. */
-  readonly request: object;
+  /** See request-summary.ts. Undefined: the request was refused before it was decoded. */
+  readonly request: object | undefined;
+  /** The call may have changed something, so its line takes precedence when the log is slow. */
+  readonly isWrite: boolean;
 }
 
-/** What is told of requests. Values, passwords and tokens are not among it, and neither is any field that is added later. */
-const TOLD: ReadonlySet<string> = new Set([
-  ...["key", "rangeEnd", "revision", "lease", "ID", "TTL", "prevKv", "startRevision"],
-  ...["name", "user", "role", "permType", "targetID", "memberID", "alarm", "action", "peerURLs"],
+/** Methods that change nothing. Any other one counts as a write, also one that is added later. */
+const READS: ReadonlySet<string> = new Set([
+  ...["KV/Range", "KV/RangeStream", "Watch/Watch", "Lease/LeaseTimeToLive", "Lease/LeaseLeases", "Cluster/MemberList"],
+  ...["Maintenance/Status", "Maintenance/Hash", "Maintenance/HashKV", "Maintenance/Snapshot"],
+  ...["Auth/AuthStatus", "Auth/Authenticate", "Auth/UserGet", "Auth/UserList", "Auth/RoleGet", "Auth/RoleList"],
+  ...["Election/Leader", "Election/Observe", "Health/Check", "Health/Watch"],
 ]);
-/** Fields whose own fields are told: operations, comparisons, permissions, keys of leaders. */
-const OPENED: ReadonlySet<string> = new Set(["compare", "success", "failure", "request", "value", "perm", "leader"]);
-/** Of longer lists, such as the operations of a transaction, only the first are told. */
-const LISTED_MAX = 100;
+
+/** The outcomes of callers without a user or a permission. Their lines must not crowd out those of writes. */
+const REFUSALS: readonly AccessEvent["outcome"][] = ["invalid-argument", "unauthenticated", "permission-denied"];
+
+/** Errors that can follow a proposal, by the beginning of their texts. */
+const OUTCOME_UNKNOWN = ["etcdserver: request timed out", "etcdserver: server stopped"];
+/** Errors of a response whose write has been applied. */
+const APPLIED = ["the request was carried out", "the client cancelled the request"];
 
 /** Codes by what the reasons for refusing a watcher contain. All others are invalid arguments. */
 const WATCHER_REFUSALS: readonly (readonly [text: string, code: RpcCode])[] = [
@@ -37,15 +46,40 @@ const WATCHER_REFUSALS: readonly (readonly [text: string, code: RpcCode])[] = [
 /** The method, with an event for each call. Renewals of leases are left out. */
 export function recorded(method: BoundMethod, record: (event: AccessEvent) => void): BoundMethod {
   const name = `${method.service.replace(/^.*\./, "")}/${method.name}`;
-  const note = (call: Call, { request, startedAt, error }: { request: object; startedAt: number; error?: unknown }) =>
+  const note: Note = (call, { request, startedAt, error }) => {
+    const canWrite = request !== undefined && (name === "KV/Txn" ? hasWrite(request) : !READS.has(name));
+    const outcome = outcomeOf(error, { canWrite });
+    const isWrite = canWrite && !REFUSALS.includes(outcome);
     record({
       call: name,
       user: nameOf(call.signer),
       client: call.client,
-      outcome: outcomeOf(error),
+      outcome,
       ms: Math.round(1000 * (performance.now() - startedAt)) / 1000,
-      request: toldOf(request),
+      request: request && summaryOf(request, { isComplete: isWrite }),
+      isWrite,
     });
+  };
+  return withRefusedCallers(withCalls(method, note), note);
+}
+
+type Note = (call: Call, event: { request?: object; startedAt: number; error?: unknown }) => void;
+
+/** A call that fails `checkCaller` never reaches the handler. */
+function withRefusedCallers(method: BoundMethod, note: Note): BoundMethod {
+  const checkCaller = async (call: Call): Promise<void> => {
+    const startedAt = performance.now();
+    try {
+      await method.checkCaller?.(call);
+    } catch (error) {
+      note(call, { startedAt, error });
+      throw error;
+    }
+  };
+  return { ...method, checkCaller };
+}
+
+function withCalls(method: BoundMethod, note: Note): BoundMethod {
   if (method.kind === "bidi_stream") return method.name === "Watch" ? withWatchers(method, note) : method;
   const around = async <Answer>(request: object, call: Call, answer: () => Promise<Answer> | Answer) => {
     const startedAt = performance.now();
@@ -66,8 +100,6 @@ export function recorded(method: BoundMethod, record: (event: AccessEvent) => vo
     around(request, call, () => method.handle(request, responses, call));
   return { ...method, handle };
 }
-
-type Note = (call: Call, event: { request: object; startedAt: number; error?: unknown }) => void;
 
 /** Watchers are answered in the order of their requests. Those that a failing stream leaves unanswered fail with it. */
 function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, note: Note): BoundMethod {
@@ -117,37 +149,10 @@ function nameOf(signer: Signer | undefined): string | undefined {
   return signer === undefined || signer === "cluster" || signer.name === "" ? undefined : signer.name;
 }
 
-function outcomeOf(error: unknown): AccessEvent["outcome"] {
+function outcomeOf(error: unknown, { canWrite }: { readonly canWrite: boolean }): AccessEvent["outcome"] {
   if (error === undefined) return "ok";
   if (!(error instanceof RpcError)) return "internal";
-  return error.message.startsWith("etcdserver: request timed out") ? "indeterminate" : error.code;
-}
-
-function toldOf(message: object): object {
-  const told: Record<string, unknown> = {};
-  for (const [name, field] of Object.entries(message)) {
-    if (OPENED.has(name) && typeof field === "object" && field !== null && !(field instanceof Uint8Array)) {
-      told[name] = Array.isArray(field) ? field.slice(0, LISTED_MAX).map(toldOf) : toldOf(field);
-    } else if (name === "case") told["type"] = field;
-    else if (TOLD.has(name) && !isDefault(field)) told[name] = shown(field);
-  }
-  return told;
-}
-
-function isDefault(field: unknown): boolean {
-  return (
-    field === "" ||
-    field === 0 ||
-    field === 0n ||
-    field === false ||
-    (field instanceof Uint8Array && field.length === 0)
-  );
-}
-
-/** Keys are told as text, or, if they are none, as `{"base64": ...}`. */
-function shown(field: unknown): unknown {
-  if (typeof field === "bigint") return `${field}`;
-  if (!(field instanceof Uint8Array)) return field;
-  const text = Buffer.from(field).toString();
-  return Buffer.from(text).equals(field) ? text : { base64: Buffer.from(field).toString("base64") };
+  const isAmong = (texts: readonly string[]): boolean => texts.some((text) => error.message.startsWith(text));
+  if (canWrite && isAmong(APPLIED)) return "ok";
+  return canWrite && isAmong(OUTCOME_UNKNOWN) ? "indeterminate" : error.code;
 }

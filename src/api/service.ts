@@ -121,6 +121,8 @@ interface AnyMethod {
   readonly output: DescMessage;
   /** It changes nothing, and its answers may be large. A transport without room for an answer drops it, and calls the handler again later. */
   readonly isRepeatable: boolean;
+  /** Rejects with RpcError if the caller may not send a wide request. A transport awaits it before it decodes one (wide-requests.ts). */
+  readonly checkCaller?: (call: Call) => Promise<void>;
 }
 
 /** A method with its handler, without their types, as transports use it. */

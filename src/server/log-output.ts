@@ -3,13 +3,18 @@
 // The reader of a log may stall: a full pipe, a terminal paused with Ctrl-S, a hung disk. The member must go on, and must still stop on SIGTERM.
 // - Pipes, sockets and terminals are opened with O_NONBLOCK. A line is written at once, or the system reports that there is no room.
 // - Files have no such mode. A thread of Node's pool writes them, one write at a time; a hung disk holds up that thread alone.
-// Lines that cannot be written yet are queued, and retried. When the queue is full, further lines are dropped and counted.
+// Lines that cannot be written yet are queued, and retried. When the queue is full, further lines are dropped and counted. Lines with priority
+// have a much longer queue, which the others cannot fill.
 import { constants, fstatSync, mkdirSync, openSync, statSync, write, writeSync } from "node:fs";
 import path from "node:path";
 import { isatty } from "node:tty";
 import type { DestinationStream } from "pino";
 
+/** A line is accepted while the queue is shorter than this, however long the line is. */
 const QUEUED_BYTES_MAX = 1024 * 1024;
+const PRIORITY_QUEUED_BYTES_MAX = 64 * 1024 * 1024;
+/** Lines are joined for one write until it has this size. */
+const BATCH_BYTES = 1024 * 1024;
 const RETRY_MS = 100;
 /** How long an exit waits for the last lines. */
 const LAST_LINES_MS = 1000;
@@ -17,8 +22,8 @@ const LAST_LINES_MS = 1000;
 const HUNG_MS = 500;
 
 export interface OutputListener {
-  /** The output accepts lines again, after `lines` were dropped. */
-  readonly recovered: (lines: number) => void;
+  /** The output accepts lines again, after `lines` were dropped. `withPriority` of them had priority. */
+  readonly recovered: (lines: number, withPriority: number) => void;
 }
 
 /** `mode` is for a new file, less the umask. */
@@ -33,13 +38,13 @@ interface Target {
 export class LogOutput implements DestinationStream {
   readonly #target: Target;
   readonly #listener: OutputListener;
-  #queue: Buffer[] = [];
+  readonly #queue: Buffer[] = [];
   #queuedBytes = 0;
   /** What a thread of the pool is writing, since when. */
   #inFlight: { readonly bytes: Buffer; readonly since: number } | undefined;
   #retry: NodeJS.Timeout | undefined;
   #dropped = 0;
-  #droppedUntold = 0;
+  #unreported = { lines: 0, withPriority: 0 };
   #idle: (() => void)[] = [];
 
   /** Use `openOutput`. */
@@ -53,14 +58,16 @@ export class LogOutput implements DestinationStream {
     return this.#dropped;
   }
 
-  write(line: string): void {
-    const bytes = Buffer.from(line);
-    if (this.#queuedBytes + bytes.length > QUEUED_BYTES_MAX) this.#send();
-    if (this.#queuedBytes + bytes.length > QUEUED_BYTES_MAX) {
+  write(line: string, { hasPriority = false }: { readonly hasPriority?: boolean } = {}): void {
+    const bytesMax = hasPriority ? PRIORITY_QUEUED_BYTES_MAX : QUEUED_BYTES_MAX;
+    if (this.#queuedBytes >= bytesMax) this.#send();
+    if (this.#queuedBytes >= bytesMax) {
       this.#dropped++;
-      this.#droppedUntold++;
+      this.#unreported.lines++;
+      if (hasPriority) this.#unreported.withPriority++;
       return;
     }
+    const bytes = Buffer.from(line);
     this.#queue.push(bytes);
     this.#queuedBytes += bytes.length;
     if (this.#retry === undefined) this.#send();
@@ -95,7 +102,7 @@ export class LogOutput implements DestinationStream {
 
   #writeNow(): void {
     while (this.#queuedBytes > 0) {
-      const bytes = this.#takeAll();
+      const bytes = this.#takeBatch();
       try {
         this.#requeue(bytes.subarray(writeSync(this.#target.fd, bytes)));
       } catch {
@@ -108,7 +115,7 @@ export class LogOutput implements DestinationStream {
   }
 
   #writeInThread(): void {
-    const bytes = this.#takeAll();
+    const bytes = this.#takeBatch();
     this.#inFlight = { bytes, since: performance.now() };
     write(this.#target.fd, bytes, 0, bytes.length, null, (error, length) => {
       this.#inFlight = undefined;
@@ -119,11 +126,17 @@ export class LogOutput implements DestinationStream {
     });
   }
 
-  #takeAll(): Buffer {
-    const bytes = this.#queue.length === 1 && this.#queue[0] ? this.#queue[0] : Buffer.concat(this.#queue);
-    this.#queue = [];
-    this.#queuedBytes = 0;
-    return bytes;
+  /** The first entry of the queue, and those that fit in with it. So a retry doesn't copy a long queue. */
+  #takeBatch(): Buffer {
+    let bytes = 0;
+    const end = this.#queue.findIndex(({ length }, at) => {
+      bytes += length;
+      return at > 0 && bytes > BATCH_BYTES;
+    });
+    const lines = this.#queue.splice(0, end < 0 ? this.#queue.length : end);
+    const batch = lines.length === 1 && lines[0] ? lines[0] : Buffer.concat(lines);
+    this.#queuedBytes -= batch.length;
+    return batch;
   }
 
   #requeue(rest: Buffer): void {
@@ -141,9 +154,10 @@ export class LogOutput implements DestinationStream {
 
   #allWritten(): void {
     for (const resolve of this.#idle.splice(0)) resolve();
-    const lines = this.#droppedUntold;
-    this.#droppedUntold = 0;
-    if (lines > 0) this.#listener.recovered(lines);
+    const { lines, withPriority } = this.#unreported;
+    if (lines === 0) return;
+    this.#unreported = { lines: 0, withPriority: 0 };
+    this.#listener.recovered(lines, withPriority);
   }
 }
 

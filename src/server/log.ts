@@ -31,8 +31,11 @@ export function openLog({
 }: Pick<ServerConfig, "logLevel" | "logOutputs" | "logFormat"> & Partial<Pick<ServerConfig, "accessLog">>): MemberLog {
   const level = logLevel === "panic" ? "fatal" : logLevel;
   const open = (name: string, flag: string, fileMode: number): LogOutput => {
-    const recovered = (lines: number): void =>
-      logger.warn({ output: name, lines }, "dropped log lines: the output did not accept them");
+    const recovered = (lines: number, writes: number): void =>
+      logger.warn(
+        { output: name, lines, ...(writes > 0 && { writes }) },
+        "dropped log lines: the output did not accept them",
+      );
     try {
       return openOutput(placeOf(name, fileMode), { recovered });
     } catch (error) {
@@ -55,13 +58,16 @@ export function openLog({
   const logger = pino({ level, base: null, messageKey: "msg", timestamp, formatters, mixin }, multistream(streams));
   return {
     logger,
-    accessed:
-      accesses &&
-      ((event) => accesses.write(`${printable(JSON.stringify({ ts: new Date().toISOString(), ...event }))}\n`)),
+    accessed: accesses && ((event) => writeAccess(accesses, event)),
     droppedLines: () => outputs.reduce((sum, { droppedLines }) => sum + droppedLines, 0),
     written: async () => void (await Promise.all(outputs.map((output) => output.written()))),
     writeLast: () => outputs.map((output) => output.writeLast()).every(Boolean),
   };
+}
+
+function writeAccess(output: LogOutput, { isWrite, ...event }: AccessEvent): void {
+  const line = printable(JSON.stringify({ ts: new Date().toISOString(), ...event }));
+  output.write(`${line}\n`, { hasPriority: isWrite });
 }
 
 function placeOf(output: string, mode: number): OutputPlace {

@@ -1,0 +1,92 @@
+// The part of a request that goes into the access log: keys, names and ids. Whatever is shortened carries a mark.
+import { isUtf8 } from "node:buffer";
+import { hash } from "node:crypto";
+import { StringDecoder } from "node:string_decoder";
+
+/** Values, passwords and tokens are not among these fields, and neither is any field that is added later. */
+const LOGGED: ReadonlySet<string> = new Set([
+  ...["key", "rangeEnd", "revision", "lease", "ID", "TTL", "prevKv", "startRevision"],
+  ...["name", "user", "role", "permType", "targetID", "memberID", "alarm", "action", "peerURLs"],
+  ...["isLearner", "noPassword"],
+]);
+/** Fields whose own fields are logged: operations, comparisons, permissions, keys of leaders, options of users. */
+const OPENED: ReadonlySet<string> = new Set([
+  "compare",
+  "success",
+  "failure",
+  "request",
+  "value",
+  "perm",
+  "leader",
+  "options",
+]);
+const WRITES: ReadonlySet<string> = new Set(["requestPut", "requestDeleteRange"]);
+/** Elements of all lists together, in a summary that need not be complete. */
+const LISTED_MAX = 128;
+/** A longer key or name is shortened to this. */
+const TEXT_BYTES_MAX = 1024;
+
+interface Budget {
+  elements: number;
+}
+
+/** `isComplete`: every operation is listed, at any depth. Otherwise a list may end with `{"omitted": count}`. */
+export function summaryOf(request: object, { isComplete }: { readonly isComplete: boolean }): object {
+  return messageSummary(request, { elements: isComplete ? Number.POSITIVE_INFINITY : LISTED_MAX });
+}
+
+/** Whether a transaction has a put or a deletion, in any branch. */
+export function hasWrite(message: object): boolean {
+  return Object.entries(message).some(([name, field]) => {
+    if (name === "case") return WRITES.has(field);
+    if (!OPENED.has(name) || !isMessageOrList(field)) return false;
+    return Array.isArray(field) ? field.some(hasWrite) : hasWrite(field);
+  });
+}
+
+function messageSummary(message: object, budget: Budget): object {
+  const summary: Record<string, unknown> = {};
+  for (const [name, field] of Object.entries(message)) {
+    if (name === "case") summary["type"] = field;
+    else if (OPENED.has(name) ? isMessageOrList(field) : LOGGED.has(name) && !isDefault(field))
+      summary[name] = fieldSummary(field, budget);
+  }
+  return summary;
+}
+
+function fieldSummary(field: unknown, budget: Budget): unknown {
+  if (Array.isArray(field)) return listSummary(field, budget);
+  if (isMessageOrList(field)) return messageSummary(field, budget);
+  if (field instanceof Uint8Array) return textSummary(Buffer.from(field.buffer, field.byteOffset, field.length));
+  if (typeof field === "string") return textSummary(Buffer.from(field));
+  return typeof field === "bigint" ? `${field}` : field;
+}
+
+function listSummary(list: readonly unknown[], budget: Budget): readonly unknown[] {
+  const listed = list.slice(0, budget.elements);
+  budget.elements -= listed.length;
+  const summaries = listed.map((element) => fieldSummary(element, budget));
+  return listed.length === list.length ? summaries : [...summaries, { omitted: list.length - listed.length }];
+}
+
+/** The digest distinguishes long keys that begin alike. */
+function textSummary(bytes: Buffer): unknown {
+  if (bytes.length <= TEXT_BYTES_MAX) return textOrBase64(bytes);
+  // The decoder holds back a character that the cut has split.
+  const prefix = isUtf8(bytes)
+    ? new StringDecoder().write(bytes.subarray(0, TEXT_BYTES_MAX))
+    : textOrBase64(bytes.subarray(0, TEXT_BYTES_MAX));
+  return { prefix, bytes: bytes.length, sha256: hash("sha256", bytes) };
+}
+
+function textOrBase64(bytes: Buffer): string | { readonly base64: string } {
+  return isUtf8(bytes) ? bytes.toString() : { base64: bytes.toString("base64") };
+}
+
+function isMessageOrList(field: unknown): field is object {
+  return typeof field === "object" && field !== null && !(field instanceof Uint8Array);
+}
+
+function isDefault(field: unknown): boolean {
+  return field instanceof Uint8Array ? field.length === 0 : !field;
+}
