@@ -40,7 +40,10 @@ export class BcryptThreads {
   }
 
   /** If the function throws, its thread exits, and the promise rejects with the error. */
-  #call<Name extends keyof Functions>(name: Name, ...args: Parameters<Functions[Name]>): Promise<ReturnType<Functions[Name]>> {
+  #call<Name extends keyof Functions>(
+    name: Name,
+    ...args: Parameters<Functions[Name]>
+  ): Promise<ReturnType<Functions[Name]>> {
     return this.#turns.take(async () => {
       const worker = this.#acquire();
       worker.postMessage({ name, args });

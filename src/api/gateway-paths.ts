@@ -75,10 +75,11 @@ export const GATEWAY_PATHS: ReadonlyMap<string, string> = new Map(
 );
 
 /** Older clients use "/v3beta/kv/put". etcd still answers them. */
-const PREFIX = /^\/v3(?:beta)?\//;
+export const GATEWAY_PREFIXES: readonly string[] = [ROOT, "/v3beta"];
 
 /** The path of a URL, in today's spelling, if it is the gateway's. */
 export function gatewayPathOf(url: string): string | undefined {
   const path = url.replace(/\?.*$/s, "");
-  return PREFIX.test(path) ? path.replace(PREFIX, `${ROOT}/`) : undefined;
+  const prefix = GATEWAY_PREFIXES.find((known) => path.startsWith(`${known}/`));
+  return prefix === undefined ? undefined : ROOT + path.slice(prefix.length);
 }

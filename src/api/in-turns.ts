@@ -49,7 +49,8 @@ export function inTurns<Result>(steps: Steps<Result>, call?: Pick<Call, "onCance
   });
 }
 
-function hasTime(): boolean {
+/** Whether this turn of the event loop has time for more small work. */
+export function hasTime(): boolean {
   const now = performance.now();
   if (firstStepsUntil === undefined) {
     firstStepsUntil = now + FIRST_STEPS_MS;

@@ -6,6 +6,7 @@ import { AssertionError } from "../base/index.ts";
 import { clientOf } from "./connection-failure.ts";
 import { readTimeout } from "./grpc/index.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
+import { ObjectCutter } from "./json-scanner.ts";
 import { toJsonText } from "./json-text.ts";
 import { roomInTime } from "./room-in-time.ts";
 import { RpcError } from "./rpc-error.ts";
@@ -179,37 +180,4 @@ async function* texts(request: HttpRequest): AsyncGenerator<string, void, undefi
     throw new RpcError("cancelled", "context canceled");
   }
   yield decoder.end();
-}
-
-/** Finds the ends of objects that follow each other without separators. */
-class ObjectCutter {
-  /** The beginning of the next object. */
-  rest = "";
-  #at = 0;
-  #depth = 0;
-  #inString = false;
-  #escaped = false;
-
-  *push(piece: string): Generator<string, void, undefined> {
-    this.rest += piece;
-    for (; this.#at < this.rest.length; this.#at++) {
-      if (!this.#endsObject(this.rest[this.#at] ?? "")) continue;
-      yield this.rest.slice(0, this.#at + 1);
-      this.rest = this.rest.slice(this.#at + 1);
-      this.#at = -1;
-    }
-  }
-
-  #endsObject(character: string): boolean {
-    if (this.#inString) {
-      if (this.#escaped) this.#escaped = false;
-      else if (character === "\\") this.#escaped = true;
-      else if (character === '"') this.#inString = false;
-      return false;
-    }
-    if (character === '"') this.#inString = true;
-    else if (character === "{" || character === "[") this.#depth++;
-    else if (character === "}" || character === "]") return --this.#depth <= 0;
-    return false;
-  }
 }

@@ -1,15 +1,19 @@
 // The same methods over HTTP and JSON, as in etcd's gateway: POST /v3/..., bytes in base64, 64-bit numbers as text.
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { AssertionError } from "../base/index.ts";
 import type { ConnectionObserver } from "./connection-observer.ts";
 import { GATEWAY_PATHS, gatewayPathOf } from "./gateway-paths.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
+import { hasTime } from "./in-turns.ts";
 import { bodyObjects, JsonCall, readBody } from "./json-call.ts";
 import { httpErrorOf } from "./json-errors.ts";
 import { jsonPieces } from "./json-pieces.ts";
+import { hasMoreValues } from "./json-scanner.ts";
 import { fromJsonText, toJsonText } from "./json-text.ts";
 import { type BoundMethod, Encoded } from "./service.ts";
 import { Turns } from "./turns.ts";
+import { NARROW_FIELDS_MAX } from "./wide-requests.ts";
 
 type Request = MessageShape<DescMessage>;
 
@@ -86,7 +90,7 @@ export class JsonGateway {
     call: JsonCall,
     { request, response }: Exchange,
   ): Promise<void> {
-    const message = this.#decode(method, await readBody(request, this.#options.messageBytesMax), call);
+    const message = await this.#decode(method, await readBody(request, this.#options.messageBytesMax), call);
     const answered = await method.handle(message as never, call);
     try {
       if (call.isCancelled) return;
@@ -106,7 +110,7 @@ export class JsonGateway {
     { request, response }: Exchange,
   ): Promise<void> {
     if (method.kind === "server_stream") {
-      const message = this.#decode(method, await readBody(request, this.#options.messageBytesMax), call);
+      const message = await this.#decode(method, await readBody(request, this.#options.messageBytesMax), call);
       await method.handle(message as never, call, call);
     } else {
       await method.handle(this.#messages(method, request, call) as never, call, call);
@@ -118,11 +122,15 @@ export class JsonGateway {
 
   /** A client may send several requests, with pauses between them. */
   async *#messages(method: BoundMethod, request: HttpRequest, call: JsonCall): AsyncGenerator<Request> {
-    for await (const text of bodyObjects(request, this.#options.messageBytesMax))
+    for await (const text of bodyObjects(request, this.#options.messageBytesMax)) {
+      if (!hasTime()) await nextTurn();
+      if (call.isCancelled) return;
       yield this.#decode(method, text, call);
+    }
   }
 
-  #decode(method: BoundMethod, text: string, call: JsonCall): Request {
+  async #decode(method: BoundMethod, text: string, call: JsonCall): Promise<Request> {
+    if (hasMoreValues(text, NARROW_FIELDS_MAX)) await method.checkCaller?.(call);
     const message = fromJsonText(method.input, text);
     call.setRequest(message, text.length, this.#options.messageBytesMax);
     return message;

@@ -7,12 +7,15 @@ import {
   type JsonValue,
   type MessageInitShape,
   type MessageShape,
+  ScalarType,
 } from "@bufbuild/protobuf";
 import { isReflectList, isReflectMessage, type ReflectMessage, reflect } from "@bufbuild/protobuf/reflect";
 import { RpcError } from "./rpc-error.ts";
 
 /** A number with so many digits may not fit into a double. */
-const LONG_NUMBER = /\d{16}/;
+const LONG_NUMBER = /(?<!\d)\d{16}/;
+/** A number of 64 bits has 20 digits. The library converts a text before it checks the range, which takes a second for some megabytes. */
+const NUMBER_CHARACTERS_MAX = 1000;
 
 /** An empty text or `null` is a message without fields. Unknown fields are ignored, unknown names of enums are refused. Throws RpcError. */
 export function fromJsonText<Schema extends DescMessage>(schema: Schema, text: string): MessageShape<Schema> {
@@ -74,6 +77,9 @@ function withKnownFields(schema: DescMessage, value: JsonValue): JsonValue {
 
 function knownValue(field: DescField, value: JsonValue): JsonValue {
   const { message } = field;
+  const isLong = field.scalar === ScalarType.INT64 || field.scalar === ScalarType.UINT64;
+  if (isLong && typeof value === "string" && value.length > NUMBER_CHARACTERS_MAX)
+    throw new Error(`cannot decode ${field} from JSON: a number of ${value.length} characters is too long`);
   if (message === undefined) return value;
   if (field.fieldKind === "list" && Array.isArray(value)) return value.map((one) => withKnownFields(message, one));
   return withKnownFields(message, value);

@@ -31,9 +31,22 @@ const shapes = new WeakMap<DescMessage, Shape>();
 
 /** Throws an Error with the text of Go's decoder. */
 export function decodeRequest<Schema extends DescMessage>(schema: Schema, bytes: Uint8Array): MessageShape<Schema> {
-  new WireCheck(bytes).message(shapeOf(schema), bytes.length, 0);
+  new WireCheck(bytes, Number.POSITIVE_INFINITY).message(shapeOf(schema), bytes.length, 0);
   return fromBinary(schema, bytes, { readUnknownFields: false, recursionLimit: DEPTH_MAX });
 }
+
+/** Counts fields, known or not, at all levels. Stops reading at the limit, or at a mistake, where `decodeRequest` stops too. */
+export function hasMoreFields(schema: DescMessage, bytes: Uint8Array, fieldsMax: number): boolean {
+  if (bytes.length <= fieldsMax) return false;
+  try {
+    new WireCheck(bytes, fieldsMax).message(shapeOf(schema), bytes.length, 0);
+    return false;
+  } catch (error) {
+    return error instanceof TooManyFields;
+  }
+}
+
+class TooManyFields extends Error {}
 
 function shapeOf(schema: DescMessage): Shape {
   const known = shapes.get(schema);
@@ -62,14 +75,17 @@ function fieldOf(field: DescField): Field {
 class WireCheck {
   readonly #bytes: Uint8Array;
   #at = 0;
+  #fieldsLeft: number;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, fieldsMax: number) {
     this.#bytes = bytes;
+    this.#fieldsLeft = fieldsMax;
   }
 
   message(shape: Shape, end: number, depth: number): void {
     if (depth > DEPTH_MAX) throw new Error(`proto: ${shape.name}: nested too deeply`);
     while (this.#at < end) {
+      this.#count(1);
       const tag = this.#varint(end);
       const wireType = tag % 8;
       const number = Math.floor(tag / 8);
@@ -84,8 +100,15 @@ class WireCheck {
   #field(field: Field, { wireType, end, depth }: { wireType: number; end: number; depth: number }): void {
     const isRight = wireType === field.wireType || (field.canBePacked && wireType === DELIMITED);
     if (!isRight) throw new Error(`proto: wrong wireType = ${wireType} for field ${field.name}`);
+    const from = this.#at;
     if (field.shape === undefined) this.#skip(wireType, end, depth);
     else this.message(field.shape(), this.#endOfDelimited(end), depth + 1);
+    if (field.canBePacked && wireType === DELIMITED) this.#count(this.#at - from); // each byte may be an element
+  }
+
+  #count(fields: number): void {
+    this.#fieldsLeft -= fields;
+    if (this.#fieldsLeft < 0) throw new TooManyFields();
   }
 
   #skip(wireType: number, end: number, depth: number): void {
@@ -101,6 +124,7 @@ class WireCheck {
   #skipGroup(end: number, depth: number): void {
     if (depth > DEPTH_MAX) throw new Error("proto: groups nested too deeply");
     for (;;) {
+      this.#count(1);
       const wireType = this.#varint(end) % 8;
       if (wireType === GROUP_END) return;
       this.#skip(wireType, end, depth);

@@ -1,4 +1,5 @@
 // One gRPC call on one stream: decodes its messages, calls the handler, and sends the answers and the status.
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { AssertionError } from "../../base/index.ts";
 import {
@@ -8,6 +9,7 @@ import {
   type ServerStream,
   type StreamListener,
 } from "../../http2/index.ts";
+import { hasTime } from "../in-turns.ts";
 import { roomInTime } from "../room-in-time.ts";
 import { RpcError } from "../rpc-error.ts";
 import {
@@ -20,7 +22,8 @@ import {
   type Responses,
   WHOLE_BYTES_MAX,
 } from "../service.ts";
-import { decodeRequest } from "./decode-request.ts";
+import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
+import { decodeRequest, hasMoreFields } from "./decode-request.ts";
 import { OK_TRAILERS, RESPONSE_HEADERS, statusTrailers } from "./header-blocks.ts";
 import { RequestQueue } from "./request-queue.ts";
 
@@ -67,7 +70,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   readonly #report: (status: number) => void;
   readonly #connection: CallConnection;
   readonly #deadline: NodeJS.Timeout | undefined;
-  readonly #requests: RequestQueue<Init> | undefined;
+  readonly #requests: RequestQueue | undefined;
   #single: Uint8Array | undefined;
   #heldBytes = 0;
   #cancelListeners: (() => void)[] = [];
@@ -91,8 +94,8 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     }
     if (method.kind === "bidi_stream") {
       this.#requests = new RequestQueue();
-      const { handle } = method;
-      void this.#answerStream(() => handle(this.#requests as AsyncIterable<never>, this, this));
+      const requests = this.#decodedRequests(this.#requests);
+      void this.#answerStream(() => method.handle(requests as AsyncIterable<never>, this, this));
     }
   }
 
@@ -120,7 +123,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   data(bytes: Uint8Array): void {
     if (this.#state === "over") return;
     const fault = this.#reader.push(bytes, (message) => this.#received(message));
-    this.#hold(this.#reader.heldBytes + (this.#single?.length ?? 0));
+    this.#countHeld();
     if (fault === undefined) return;
     if (fault.fault === "compressed") {
       this.#fail(new RpcError("internal", "grpc: compressed flag set with identity or empty encoding"));
@@ -138,6 +141,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     this.#single = undefined;
     this.#hold(0);
     if (message === undefined) this.#fail(new RpcError("internal", "the call ended without a request"));
+    else if (this.#isWide(message)) void this.#answerWide(message);
     else this.#answer(message);
   }
 
@@ -182,6 +186,11 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     return this.#state === "over";
   }
 
+  #countHeld(): void {
+    if (this.#isOver) return;
+    this.#hold(this.#reader.heldBytes + (this.#single?.length ?? 0) + (this.#requests?.heldBytes ?? 0));
+  }
+
   #hold(bytes: number): void {
     this.#connection.held(bytes - this.#heldBytes);
     this.#heldBytes = bytes;
@@ -193,12 +202,34 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     if (this.#requests === undefined) {
       if (this.#single === undefined) this.#single = message;
       else this.#fail(new RpcError("internal", "the call has more than one request"));
-      return;
-    }
-    const request = this.#decoded(message);
-    if (request === undefined) return;
-    if (!this.#requests.push(request, message.length))
+    } else if (!this.#requests.push(message)) {
       this.#fail(new RpcError("resource-exhausted", "etcdserver: too many requests"));
+    }
+  }
+
+  /** Decodes each message when the handler asks for it, so none is decoded for a caller that is refused. */
+  async *#decodedRequests(messages: RequestQueue): AsyncGenerator<Init, void, undefined> {
+    for await (const message of messages) {
+      if (!hasTime()) await nextTurn();
+      if (this.#isWide(message)) await this.#method.checkCaller?.(this);
+      this.#countHeld();
+      const request = this.#isOver ? undefined : this.#decoded(message);
+      if (request === undefined) return;
+      yield request;
+    }
+  }
+
+  #isWide(message: Uint8Array): boolean {
+    return hasMoreFields(this.#method.input, message, NARROW_FIELDS_MAX);
+  }
+
+  async #answerWide(message: Uint8Array): Promise<void> {
+    try {
+      await this.#method.checkCaller?.(this);
+      this.#answer(message);
+    } catch (error) {
+      this.#fail(error);
+    }
   }
 
   #answer(message: Uint8Array): void {

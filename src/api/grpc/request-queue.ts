@@ -1,19 +1,30 @@
-// The messages of a streaming call, in order of arrival, for a handler that reads them one by one.
+// The encoded messages of a streaming call, in order of arrival, for a handler that reads them one by one.
 
-/** Queued bytes; a client that sends faster than it is served is refused. */
+/** Queued bytes on the wire; a client that sends faster than it is served is refused. */
 const QUEUED_BYTES_MAX = 4_194_304;
+/** The prefix of a message. With it, empty messages fill the queue too. */
+const PREFIX_BYTES = 5;
+/** Memory of a Uint8Array besides its content, roughly. */
+const MESSAGE_OVERHEAD_BYTES = 200;
 
-export class RequestQueue<Request> implements AsyncIterable<Request> {
-  #waiting: { readonly request: Request; readonly bytes: number }[] = [];
+export class RequestQueue implements AsyncIterable<Uint8Array> {
+  #arrived: Uint8Array[] = [];
+  #messages = 0;
   #bytes = 0;
   #ended = false;
   #wake: (() => void) | undefined;
 
+  /** The memory that the queued messages use. */
+  get heldBytes(): number {
+    return this.#bytes + this.#messages * MESSAGE_OVERHEAD_BYTES;
+  }
+
   /** Returns whether there was room. */
-  push(request: Request, bytes: number): boolean {
-    if (this.#bytes + bytes > QUEUED_BYTES_MAX) return false;
-    this.#waiting.push({ request, bytes });
-    this.#bytes += bytes;
+  push(message: Uint8Array): boolean {
+    if (this.#bytes + message.length + this.#messages * PREFIX_BYTES > QUEUED_BYTES_MAX) return false;
+    this.#arrived.push(message);
+    this.#messages++;
+    this.#bytes += message.length;
     this.#wake?.();
     return true;
   }
@@ -24,19 +35,21 @@ export class RequestQueue<Request> implements AsyncIterable<Request> {
     this.#wake?.();
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<Request, void, undefined> {
-    for (;;) {
-      const next = this.#waiting.shift();
-      if (next !== undefined) {
-        this.#bytes -= next.bytes;
-        yield next.request;
-      } else if (this.#ended) {
-        return;
-      } else {
+  async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void, undefined> {
+    while (this.#messages > 0 || !this.#ended) {
+      if (this.#messages === 0) {
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
         });
         this.#wake = undefined;
+      }
+      // Reversed, because `shift` copies a long array.
+      const batch = this.#arrived.reverse();
+      this.#arrived = [];
+      for (let message = batch.pop(); message !== undefined; message = batch.pop()) {
+        this.#messages--;
+        this.#bytes -= message.length;
+        yield message;
       }
     }
   }

@@ -1,0 +1,52 @@
+// Finds the structure of JSON text without parsing it: where objects end, and how many values a text has.
+
+const [QUOTE, BACKSLASH, COMMA, OPEN_BRACE, CLOSE_BRACE, OPEN_BRACKET, CLOSE_BRACKET] = Buffer.from('"\\,{}[]');
+
+/** Reads a text character by character. It doesn't validate: JSON.parse does. */
+class Scanner {
+  /** Opened objects and lists, and commas: about one for each value. */
+  values = 0;
+  #depth = 0;
+  #isInString = false;
+  #isEscaped = false;
+
+  /** Returns whether the character ends an outermost object or list. */
+  read(code: number): boolean {
+    if (this.#isEscaped) this.#isEscaped = false;
+    else if (code === QUOTE) this.#isInString = !this.#isInString;
+    else if (this.#isInString) this.#isEscaped = code === BACKSLASH;
+    else if (code === COMMA) this.values++;
+    else if (code === CLOSE_BRACE || code === CLOSE_BRACKET) return --this.#depth <= 0;
+    else if (code === OPEN_BRACE || code === OPEN_BRACKET) {
+      this.#depth++;
+      this.values++;
+    }
+    return false;
+  }
+}
+
+/** Stops reading as soon as the answer is known. */
+export function hasMoreValues(text: string, valuesMax: number): boolean {
+  if (text.length <= valuesMax) return false;
+  const scanner = new Scanner();
+  for (let at = 0; at < text.length && scanner.values <= valuesMax; at++) scanner.read(text.charCodeAt(at));
+  return scanner.values > valuesMax;
+}
+
+/** Finds the ends of objects that follow each other without separators. */
+export class ObjectCutter {
+  /** The beginning of the next object. It is only appended to: reading it would copy it for each piece. */
+  rest = "";
+  readonly #scanner = new Scanner();
+
+  *push(piece: string): Generator<string, void, undefined> {
+    let from = 0;
+    for (let at = 0; at < piece.length; at++) {
+      if (!this.#scanner.read(piece.charCodeAt(at))) continue;
+      yield this.rest + piece.slice(from, at + 1);
+      this.rest = "";
+      from = at + 1;
+    }
+    this.rest += piece.slice(from);
+  }
+}
