@@ -50,10 +50,10 @@ test("a remembered password gives no free guesses: it waits for its turn, and ea
   const [honest, wrong] = [signIn("ann", "right"), signIn("ann", "wrong")];
   await honest;
   wrong.cancel(); // too late: its hash has begun
-  const answers: boolean[] = [];
   const guesses = [wrong, signIn("ann", "wrong"), signIn("ann", "right")];
-  await Promise.all(guesses.map(async (guess) => answers.push(await guess)));
-  assert.deepEqual(answers, [false, true, false]);
+  const duringHash = new Promise((resolve) => process.nextTick(resolve, "no answer"));
+  assert.equal(await Promise.race([...guesses, duringHash]), "no answer");
+  assert.deepEqual(await Promise.all(guesses), [false, false, true]);
   assert.deepEqual(verified, ["right", "wrong", "wrong"]);
 });
 
