@@ -7,7 +7,7 @@ import { readStandardInput } from "./standard-input.ts";
 /** The text of a file; its lines end with "\n". Throws InputError. */
 export function readTextFile(file: string): string {
   try {
-    return textOf(readFileSync(file));
+    return decoded(readFileSync(file));
   } catch (error) {
     throw inputErrorOf(error);
   }
@@ -15,16 +15,19 @@ export function readTextFile(file: string): string {
 
 /** As readTextFile; "-" is standard input. */
 export async function readText(file: string): Promise<string> {
-  if (file !== "-") return readTextFile(file);
-  const bytes = await readStandardInput();
+  return file === "-" ? textOf(await readStandardInput()) : readTextFile(file);
+}
+
+/** As readTextFile, for the bytes of a file that the caller has read. */
+export function textOf(bytes: Buffer): string {
   try {
-    return textOf(bytes);
+    return decoded(bytes);
   } catch (error) {
     throw inputErrorOf(error);
   }
 }
 
-function textOf(bytes: Buffer): string {
+function decoded(bytes: Buffer): string {
   const plain = isGzip(bytes) ? gunzipped(bytes) : bytes;
   if (plain.length > BYTES_MAX) throw new InputError(`larger than ${BYTES_MAX} bytes`);
   // `stream`: a file whose writer was killed may end within a character; that character is left out.

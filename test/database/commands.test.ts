@@ -16,7 +16,7 @@ describe("commands on a database", () => {
   let member: Promise<void>;
 
   const environment = (): Readonly<Record<string, string>> => ({ KEELSON_ENDPOINTS: site.endpoint });
-  const run = (words: readonly string[], input = ""): Promise<Outcome> =>
+  const run = (words: readonly string[], input: string | Buffer = ""): Promise<Outcome> =>
     runProgram(KEELSON, words, { env: environment(), input });
   const start = (...words: readonly string[]): RunningProgram =>
     new RunningProgram(KEELSON, words, { env: environment() });
@@ -188,6 +188,18 @@ describe("commands on a database", () => {
     await ok("auth", "enable");
     try {
       assert.match(await ok("endpoint", "health", "--user", "ann:secret"), /is healthy/);
+    } finally {
+      await ok("auth", "disable", "--user", "root:r");
+    }
+  });
+
+  test("a password that an editor or PowerShell saved is the password that is typed", async () => {
+    const utf16 = Buffer.from("\uFEFFgrün\r\n", "utf16le");
+    assert.equal((await run(["user", "add", "bob"], "\uFEFFgrün\r\n")).stdout, "User bob created\n");
+    await ok("auth", "enable");
+    try {
+      assert.match(await ok("user", "get", "bob", "--user", "bob:grün"), /^User: bob/);
+      assert.match((await run(["user", "get", "bob", "--user", "bob"], utf16)).stdout, /^User: bob/);
     } finally {
       await ok("auth", "disable", "--user", "root:r");
     }

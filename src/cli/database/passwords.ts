@@ -1,6 +1,7 @@
 // Passwords that are typed: without an echo, and twice if they are new.
 import { Writable } from "node:stream";
 import type { Credentials } from "../../client/index.ts";
+import { nextLine } from "../../input/index.ts";
 import { ConfigError } from "../flags.ts";
 
 export interface CredentialFlags {
@@ -44,28 +45,13 @@ async function typedLine(question: string): Promise<string | undefined> {
   }
 }
 
-/** The last line may lack its newline. What follows the line stays in the stream: a command may need two passwords. */
+/** What follows the line stays in the stream: a command may need two passwords. Throws InputError. */
 async function pipedLine(): Promise<string | undefined> {
   const { stdin } = process;
-  if (stdin.readableEnded) return undefined;
-  const { promise, resolve, reject } = Promise.withResolvers<string | undefined>();
-  let bytes = Buffer.alloc(0);
-  const take = (piece: Buffer): void => {
-    bytes = Buffer.concat([bytes, piece]);
-    const end = bytes.indexOf("\n");
-    if (end < 0) return;
-    stdin.pause();
-    if (end + 1 < bytes.length) stdin.unshift(bytes.subarray(end + 1));
-    resolve(bytes.toString("utf8", 0, end).replace(/\r$/, ""));
-  };
-  const finish = (): void => resolve(bytes.length === 0 ? undefined : bytes.toString());
-  stdin.on("data", take).once("end", finish).once("error", reject);
-  stdin.resume(); // it may have been paused here
   stdin.ref?.(); // files have neither ref nor unref
   try {
-    return await promise;
+    return await nextLine(stdin);
   } finally {
-    stdin.off("data", take).off("end", finish).off("error", reject);
     stdin.unref?.(); // an open pipe must not keep the command from ending
   }
 }

@@ -8,7 +8,7 @@ export interface Outcome {
 }
 
 export interface ProgramOptions {
-  readonly input?: string;
+  readonly input?: string | Buffer;
   readonly env?: Readonly<Record<string, string>>;
   /** Whom it runs as; us unless given. */
   readonly user?: { readonly uid: number; readonly gid: number } | undefined;

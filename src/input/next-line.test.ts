@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { PassThrough, Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { test } from "node:test";
+import { nextLine } from "./next-line.ts";
+
+const ENCODERS: Readonly<Record<string, (text: string) => Buffer>> = {
+  "UTF-8": (text) => Buffer.from(text),
+  "UTF-8 with a mark": (text) => Buffer.from(`\uFEFF${text}`),
+  "UTF-16LE": (text) => Buffer.from(text, "utf16le"),
+  "UTF-16LE with a mark": (text) => Buffer.from(`\uFEFF${text}`, "utf16le"),
+  "UTF-16BE": (text) => Buffer.from(text, "utf16le").swap16(),
+  "UTF-16BE with a mark": (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16(),
+};
+
+/** In UTF-16, U+0A41 beside U+4E00 has the bytes of a line feed. The second line doesn't begin with an ASCII character. */
+const LINES = ["pw \u0A41\u4E00\u0A41 ", "пароль🔑"];
+
+const streamOf = (...pieces: Buffer[]): Readable => Readable.from(pieces, { objectMode: false });
+
+for (const [name, encode] of Object.entries(ENCODERS)) {
+  test(`lines in ${name} are read one by one, with any line end and in any pieces`, async () => {
+    for (const text of [LINES.join("\n"), `${LINES.join("\n")}\n`, `${LINES.join("\r\n")}\r\n`]) {
+      const bytes = encode(text);
+      for (const stream of [streamOf(bytes), streamOf(...[...bytes].map((byte) => Buffer.of(byte)))])
+        assert.deepEqual(
+          [await nextLine(stream), await nextLine(stream), await nextLine(stream)],
+          [...LINES, undefined],
+        );
+    }
+  });
+}
+
+test("a line is returned while the stream is open, and the bytes after it are left as they are", async () => {
+  const stream = new PassThrough();
+  stream.write(Buffer.from("pw\r\n\xff\r\n", "latin1"));
+  assert.equal(await nextLine(stream), "pw");
+  stream.end("\0");
+  assert.deepEqual(await buffer(stream), Buffer.from("\xff\r\n\0", "latin1"));
+});
+
+test("an empty line is a line, and an empty stream has none", async () => {
+  assert.equal(await nextLine(streamOf(Buffer.from("\n"))), "");
+  assert.equal(await nextLine(streamOf()), undefined);
+});
+
+test("a line in another encoding is refused, not shortened or changed", async () => {
+  for (const text of ["caf\xe9", "\xe9t\xe9\n"])
+    await assert.rejects(nextLine(streamOf(Buffer.from(text, "latin1"))), { name: "InputError", message: /as UTF-8/ });
+});

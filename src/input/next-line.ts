@@ -1,0 +1,61 @@
+// One line of a stream whose rest belongs to another reader: a password on standard input, followed by a second one or by a value.
+import type { Readable } from "node:stream";
+import { type Encoding, encodingOf } from "./encoding.ts";
+import { inputErrorOf } from "./input-error.ts";
+
+const LINE_FEED: Readonly<Record<Encoding, Buffer>> = {
+  "utf-8": Buffer.of(0x0a),
+  "utf-16le": Buffer.of(0x0a, 0),
+  "utf-16be": Buffer.of(0, 0x0a),
+};
+
+/** Put before the rest of the stream, so that its next reader finds the same encoding. */
+const MARK: Readonly<Record<Encoding, Buffer>> = {
+  "utf-8": Buffer.of(),
+  "utf-16le": Buffer.of(0xff, 0xfe),
+  "utf-16be": Buffer.of(0xfe, 0xff),
+};
+
+/**
+ * The next line without its end, in the encodings of all other text; undefined at the end of the stream. The last line may lack its newline.
+ * What follows the line stays in the stream, which is paused. Throws InputError.
+ */
+export async function nextLine(stream: Readable): Promise<string | undefined> {
+  try {
+    const bytes = await bytesOfLine(stream);
+    const line = new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
+    return line === "" ? undefined : line.replace(/\r?\n?$/, "");
+  } catch (error) {
+    throw inputErrorOf(error);
+  }
+}
+
+/** With its line feed, if it has one. */
+async function bytesOfLine(stream: Readable): Promise<Buffer> {
+  let bytes = Buffer.alloc(0);
+  if (stream.readableEnded) return bytes;
+  const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
+  const take = (piece: Buffer): void => {
+    bytes = Buffer.concat([bytes, piece]);
+    const encoding = encodingOf(bytes);
+    const end = endOfLine(bytes, LINE_FEED[encoding]);
+    if (end === undefined) return;
+    stream.pause();
+    stream.unshift(Buffer.concat([MARK[encoding], bytes.subarray(end)]));
+    resolve(bytes.subarray(0, end));
+  };
+  const finish = (): void => resolve(bytes);
+  stream.on("data", take).once("end", finish).once("error", reject).resume();
+  try {
+    return await promise;
+  } finally {
+    stream.off("data", take).off("end", finish).off("error", reject);
+  }
+}
+
+/** The offset after the first line feed. In UTF-16, its two bytes may also be the halves of two other characters. */
+function endOfLine(bytes: Buffer, lineFeed: Buffer): number | undefined {
+  let at = bytes.indexOf(lineFeed);
+  while (at >= 0 && at % lineFeed.length !== 0) at = bytes.indexOf(lineFeed, at + 1);
+  return at < 0 ? undefined : at + lineFeed.length;
+}
