@@ -25,6 +25,12 @@ export const AUTH_FLAGS = {
     default: "simple",
     help: "tokens of users: simple, or jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m",
   },
+  "auth-token-ttl": {
+    group: "security",
+    value: integer({ from: 0, to: 2 ** 31, unit: "seconds" }),
+    default: "0",
+    help: "seconds after which an unused simple token expires; default: never",
+  },
   "bcrypt-cost": {
     group: "security",
     value: integer({ from: 4, to: 31 }),
@@ -39,7 +45,8 @@ export function jwtOf(given: "simple" | ReadonlyMap<string, string>): JwtOptions
   const algorithm = given.get("sign-method") ?? "";
   const ttlMs = durationMs(given.get("ttl") ?? "5m");
   const isAlgorithm = JWT_ALGORITHMS.some((known) => known === algorithm);
-  if (!isAlgorithm || ttlMs === undefined) throw new ServerConfigError(`--auth-token: allowed: ${ALLOWED}`);
+  if (!isAlgorithm || ttlMs === undefined || ttlMs === 0)
+    throw new ServerConfigError(`--auth-token: allowed: ${ALLOWED}`);
   const read = (name: string): Uint8Array | undefined => {
     const file = given.get(name);
     return file === undefined ? undefined : readFileSync(file);

@@ -30,5 +30,7 @@ function doubtAboutValue(name: string, values: FlagValues): string | undefined {
   const quota = values["quota-backend-bytes"];
   if (name === "quota-backend-bytes" && (quota < 0 || quota > STORE_BYTES_MAX))
     return `the store supports at most ${STORE_BYTES_MAX / 1024 ** 3} GiB; set a quota of at most ${STORE_BYTES_MAX}`;
+  if (name === "auth-token-ttl" && values["auth-token"] !== "simple")
+    return "it is ignored, because it applies to simple tokens; use ttl= in --auth-token=jwt";
   return undefined;
 }

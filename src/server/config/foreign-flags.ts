@@ -42,7 +42,6 @@ export const FOREIGN_FLAGS: ReadonlyMap<string, ForeignFlag> = new Map<string, F
   ["client-cert-file", ignored("the JSON gateway calls the services without a connection")],
   ["client-key-file", ignored("the JSON gateway calls the services without a connection")],
   ["experimental-peer-skip-client-san-verification", renamed("peer-skip-client-san-verification")],
-  ["auth-token-ttl", ignored("a token is valid until the user or its password changes; see ttl in --auth-token=jwt")],
   ["discovery", refused(DISCOVERY)],
   ["discovery-fallback", refused(DISCOVERY, ["", "proxy", "exit"])],
   ["discovery-proxy", refused(DISCOVERY)],

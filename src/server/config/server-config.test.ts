@@ -225,3 +225,13 @@ test("no name is both obeyed and foreign, and help has every flag", () => {
     assert.ok(FLAGS[name].help.length > 0, name);
   }
 });
+
+test("simple tokens expire only with --auth-token-ttl, where 0 is etcd's default", () => {
+  const ttls = [config(), config("--auth-token-ttl=5"), config("--auth-token-ttl=0")].map((one) => one.tokenTtlMs);
+  assert.deepEqual(ttls, [undefined, 5000, 300_000]);
+  withFile("a secret of at least thirty-two bytes", (file) => {
+    const jwt = `--auth-token=jwt,sign-method=HS256,priv-key=${file}`;
+    assert.match(loadConfig([jwt, "--auth-token-ttl=5"], {}).warnings.join(), /ignored.*use ttl= in --auth-token=jwt/);
+    assert.match(refusal([`${jwt},ttl=0`]), /^--auth-token: allowed: /);
+  });
+});

@@ -66,6 +66,8 @@ export interface ServerConfig {
   readonly security: SecuritySettings;
   /** Undefined: tokens are simple ones. */
   readonly jwt: JwtOptions | undefined;
+  /** A simple token expires when it has been unused for this long; undefined: never. */
+  readonly tokenTtlMs: number | undefined;
   readonly bcryptCost: number;
 }
 
@@ -76,6 +78,8 @@ export interface LoadedConfig {
 }
 
 const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
+/** What --auth-token-ttl=0 means to etcd. */
+const ETCD_TOKEN_TTL_MS = 300_000;
 /** The largest number that HTTP/2 can announce. */
 const STREAMS_MAX = 2 ** 32 - 1;
 
@@ -164,6 +168,9 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
     accessLog: values["access-log"],
     security: securityOf(values),
     jwt: jwtOf(values["auth-token"]),
+    tokenTtlMs: gathered.settings.has("auth-token-ttl")
+      ? values["auth-token-ttl"] * 1000 || ETCD_TOKEN_TTL_MS
+      : undefined,
     bcryptCost: values["bcrypt-cost"],
   };
 }
