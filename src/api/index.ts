@@ -6,7 +6,7 @@ export { gatewayPathOf } from "./gateway-paths.ts";
 export type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 export { createHttpServer } from "./http-server.ts";
 export { inTurns } from "./in-turns.ts";
-export { JWT_ALGORITHMS, type JwtOptions, jwtKeys } from "./jwt.ts";
+export { JWT_ALGORITHMS, type JwtOptions, jwtKeys, tryJwtKeys } from "./jwt.ts";
 export type { Member, MemberStatus } from "./member.ts";
 export { METHODS, type Method } from "./methods.ts";
 export { type ApiOptions, apiOptions } from "./options.ts";

@@ -19,7 +19,7 @@ export interface JwtOptions {
   readonly verifyingKey: KeyObject;
 }
 
-/** The keys in these PEM files, or, for HS256 and its like, the secret. Throws Error if they don't fit each other or the algorithm. */
+/** The keys in these PEM files, or, for HS256 and its like, the secret. Throws Error if they are not a pair. See also tryJwtKeys. */
 export function jwtKeys(
   algorithm: string,
   {
@@ -39,6 +39,38 @@ export function jwtKeys(
   const isPair = signingKey === undefined || createPublicKey(signingKey).equals(verifyingKey);
   if (!isPair) throw new Error("pub-key and priv-key are not a pair");
   return { signingKey, verifyingKey };
+}
+
+/**
+ * Signs and verifies a token. Rejects with Error if the keys don't fit the algorithm: no user could sign in, not even to turn authentication off.
+ * Without a signing key the signature is wrong, and nothing else may be.
+ */
+export async function tryJwtKeys({ algorithm, signingKey, verifyingKey }: JwtOptions): Promise<void> {
+  const { errors, jwtVerify, SignJWT } = await import("jose");
+  const header = { alg: algorithm };
+  const unsigned = [JSON.stringify(header), "{}", "no signature"].map((part) =>
+    Buffer.from(part).toString("base64url"),
+  );
+  try {
+    const token = signingKey && (await new SignJWT().setProtectedHeader(header).sign(signingKey));
+    await jwtVerify(token ?? unsigned.join("."), verifyingKey, { algorithms: [algorithm] });
+  } catch (error) {
+    if (signingKey === undefined && error instanceof errors.JWSSignatureVerificationFailed) return;
+    const problem = `sign-method=${algorithm} needs ${keyFor(algorithm)}, but the key is ${describe(verifyingKey)}`;
+    throw new Error(`${problem}; change the key or the sign-method`, { cause: error });
+  }
+}
+
+function keyFor(algorithm: string): string {
+  if (algorithm.startsWith("HS")) return "a secret that is not empty";
+  if (algorithm.startsWith("ES")) return `an EC key on P-${algorithm === "ES512" ? 521 : algorithm.slice(2)}`;
+  return algorithm === "EdDSA" ? "an Ed25519 key" : "an RSA key of at least 2048 bits";
+}
+
+function describe({ asymmetricKeyType: type, asymmetricKeyDetails: details, symmetricKeySize }: KeyObject): string {
+  if (type === undefined) return `a secret of ${symmetricKeySize} bytes`;
+  if (details?.modulusLength !== undefined) return `${type.toUpperCase()} of ${details.modulusLength} bits`;
+  return details?.namedCurve === undefined ? type : `EC on ${details.namedCurve}`;
 }
 
 /** A token for a user who has shown the password. */

@@ -7,7 +7,9 @@ import {
   type HttpRequest,
   type HttpResponse,
   requireUser,
+  tryJwtKeys,
 } from "../api/index.ts";
+import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { admit, type EndpointOptions, serveEndpoint } from "./http/endpoints.ts";
 import type { Listeners, RefusalReport } from "./listeners.ts";
@@ -37,6 +39,14 @@ interface ApiParts {
   readonly activity: Activity;
   readonly recorder: Recorder;
   readonly view: ClusterView;
+}
+
+/** Rejects with ServerConfigError if the keys of --auth-token=jwt can't sign or verify tokens. */
+export async function requireUsableJwt({ jwt }: Pick<ServerConfig, "jwt">): Promise<void> {
+  if (jwt === undefined) return;
+  await tryJwtKeys(jwt).catch((error: Error) => {
+    throw new ServerConfigError(`--auth-token: ${error.message}`);
+  });
 }
 
 /** The services on the client port, and the endpoints on it and on --listen-metrics-urls. */

@@ -17,7 +17,7 @@ import {
   type PeerAccess,
   writeIdentity,
 } from "./bootstrap/index.ts";
-import { type ClientPorts, startApi } from "./client-api.ts";
+import { type ClientPorts, requireUsableJwt, startApi } from "./client-api.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { type DataFiles, openDataFiles } from "./data-files.ts";
 import { idText } from "./ids.ts";
@@ -93,6 +93,7 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
   const { log, news } = options;
   const parts = new AsyncDisposableStack();
   try {
+    await requireUsableJwt(config);
     const security = await Security.open(config, log);
     parts.defer(() => security.close());
     const ask = askBy(security.peers);
