@@ -3,13 +3,20 @@ import { randomBytes } from "node:crypto";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type AuthChange, PERMISSION_TYPES, type Permission, ROOT, type User } from "../auth/index.ts";
 import { keyRange, spanOf } from "../mvcc/index.ts";
-import { authError } from "./authorization.ts";
+import { authError, requireNeed } from "./authorization.ts";
+import { currentSigner } from "./caller.ts";
 import { type Header, headerOf } from "./headers.ts";
 import { issueJwt } from "./jwt.ts";
 import type { Member } from "./member.ts";
 import type { ApiOptions } from "./options.ts";
 import { givenHash, Passwords } from "./passwords.ts";
-import { Auth, Permission_Type, type Permission as PermissionMessage, type PermissionSchema } from "./proto/index.ts";
+import {
+  Auth,
+  Permission_Type,
+  type Permission as PermissionMessage,
+  type PermissionSchema,
+  Tokens,
+} from "./proto/index.ts";
 import { RpcError } from "./rpc-error.ts";
 import { type BoundMethod, bind, type Call } from "./service.ts";
 import { tokenFor } from "./tokens.ts";
@@ -26,14 +33,21 @@ interface NewPassword {
 export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): readonly BoundMethod[] {
   const passwords = new Passwords({ cost: bcryptCost });
   const answer = (): { readonly header: Header } => ({ header: headerOf(member) });
-  const change = async (changed: AuthChange, { signer }: Call) => {
-    await member.changeUsers({ type: "auth", change: changed, by: signer });
+  const change = async (changed: AuthChange, call: Call) => {
+    await member.changeUsers({ type: "auth", change: changed, by: currentSigner(call, member.auth) });
     return answer();
+  };
+  const userOf = (call: Call): User | undefined => {
+    const signer = currentSigner(call, member.auth);
+    return typeof signer === "object" ? member.auth.user(signer.name) : undefined;
   };
   /** As in etcd, a password takes precedence over a hash. */
   const hashOf = async ({ password, hashedPassword }: NewPassword): Promise<string> =>
     password === "" && hashedPassword !== "" ? givenHash(hashedPassword) : passwords.hash(password);
-  return bind(Auth, {
+  const ownMethods = bind(Tokens, {
+    rotateKey: (_request, call) => change({ type: "rotate-token-key", tokenKey: randomBytes(TOKEN_KEY_BYTES) }, call),
+  });
+  const etcdMethods = bind(Auth, {
     authEnable: (_request, call) => change({ type: "enable", tokenKey: randomBytes(TOKEN_KEY_BYTES) }, call),
     authDisable: (_request, call) => change({ type: "disable" }, call),
     async authStatus() {
@@ -49,15 +63,14 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
       const passwordHash = options?.noPassword === true ? undefined : await hashOf(given);
       return change({ type: "user-add", user: name, passwordHash }, call);
     },
-    async userGet({ name }, { signer }) {
+    async userGet({ name }, call) {
       await member.linearize();
-      const { auth } = member;
-      const refusal = auth.refusalOfRootWork(signer);
-      if (refusal !== undefined && !(typeof signer === "object" && signer.name === name)) throw authError(refusal);
-      return { ...answer(), roles: [...known(auth.user(name), "user").roles] };
+      requireNeed(member, call, userOf(call)?.name === name ? "user" : "root");
+      return { ...answer(), roles: [...known(member.auth.user(name), "user").roles] };
     },
-    async userList() {
+    async userList(_request, call) {
       await member.linearize();
+      requireNeed(member, call, "root");
       return { ...answer(), users: member.auth.users.map(({ name }) => name) };
     },
     userDelete: ({ name }, call) => change({ type: "user-delete", user: name }, call),
@@ -71,17 +84,15 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
       if (name === "") throw new RpcError("invalid-argument", "etcdserver: role name is empty");
       return change({ type: "role-add", role: name }, call);
     },
-    async roleGet({ role: name }, { signer }) {
+    async roleGet({ role: name }, call) {
       await member.linearize();
-      const { auth } = member;
-      const refusal = auth.refusalOfRootWork(signer);
-      const isOwn = typeof signer === "object" && auth.user(signer.name)?.roles.includes(name) === true;
-      if (refusal !== undefined && !isOwn) throw authError(refusal);
-      const { permissions } = known(auth.role(name), "role");
+      requireNeed(member, call, userOf(call)?.roles.includes(name) === true ? "user" : "root");
+      const { permissions } = known(member.auth.role(name), "role");
       return { ...answer(), perm: (name === ROOT ? [ALL_KEYS] : permissions).map(permissionMessage) };
     },
-    async roleList() {
+    async roleList(_request, call) {
       await member.linearize();
+      requireNeed(member, call, "root");
       return { ...answer(), roles: member.auth.roles.map(({ name }) => name) };
     },
     roleDelete: ({ role }, call) => change({ type: "role-delete", role }, call),
@@ -90,6 +101,7 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
     roleRevokePermission: ({ role, key, rangeEnd }, call) =>
       change({ type: "role-revoke", role, permission: { type: "read", key, rangeEnd } }, call),
   });
+  return [...etcdMethods, ...ownMethods];
 }
 
 /** A token for a user's password. Nobody learns whether the name or the password was wrong. */
@@ -100,7 +112,7 @@ async function signIn(
 ): Promise<string> {
   await member.linearize();
   for (;;) {
-    if (!member.auth.isEnabled) throw new RpcError("failed-precondition", "etcdserver: authentication is not enabled");
+    if (!member.auth.isEnabled) throw authError("not-enabled");
     const user: User | undefined = member.auth.user(name);
     const hashes = { passwordHash: user?.passwordHash, users: member.auth.users };
     if (!(await passwords.isRight(name, hashes, password)) || user === undefined) {
@@ -114,7 +126,7 @@ async function signIn(
     const { auth } = member;
     // A JWT has the revision of this moment, so the password must not have changed while it was compared.
     if (auth.tokenKey.length === 0 || auth.user(name)?.since !== user.since) continue;
-    return jwt === undefined ? tokenFor(user, auth.tokenKey) : issueJwt(user, auth, jwt);
+    return jwt === undefined ? tokenFor(user, member) : issueJwt(user, auth, jwt);
   }
 }
 

@@ -1,16 +1,18 @@
-// Finds out who calls, once authentication is on, and whether the caller may make this call at all (needs.ts).
-import { type Access, type AuthRefusal, NO_SUCH_USER, readOf, type Signer } from "../auth/index.ts";
+// Decides whether a caller may make a call (needs.ts), once authentication is on.
+//
+// Users can change during every `await`. So the check before a handler only keeps strangers out. A command is checked again when it is applied,
+// and a handler that reads calls `requirePermission` or `requireNeed` in the turn in which it reads.
+import type { Access, AuthRefusal } from "../auth/index.ts";
 import { requireCaughtUp } from "./admission.ts";
-import { holderOfJwt } from "./jwt.ts";
+import { type Caller, type CallerOptions, currentSigner, INVALID_TOKEN, identify, isByCertificate } from "./caller.ts";
 import type { Member } from "./member.ts";
 import { type Need, needOf } from "./needs.ts";
-import type { ApiOptions } from "./options.ts";
 import { Health } from "./proto/index.ts";
 import { type RpcCode, RpcError } from "./rpc-error.ts";
 import type { BoundMethod, Call } from "./service.ts";
-import { holderOf } from "./tokens.ts";
 
 const REFUSALS: Readonly<Record<AuthRefusal, readonly [code: RpcCode, text: string]>> = {
+  "not-enabled": ["failed-precondition", "etcdserver: authentication is not enabled"],
   "root-user-missing": ["failed-precondition", "etcdserver: root user does not exist"],
   "root-role-missing": ["failed-precondition", "etcdserver: root user does not have root role"],
   "user-exists": ["failed-precondition", "etcdserver: user name already exists"],
@@ -34,73 +36,69 @@ export function isAuthRefusal(reason: string): reason is AuthRefusal {
   return Object.hasOwn(REFUSALS, reason);
 }
 
-/**
- * Why the caller may not watch these keys, as etcd's clients read it in the response; undefined: it may. A permission that this member knows is
- * enough, although it may have been revoked: a watch needs no majority, shows no more than a serializable read, and ends when the member applies the
- * revocation, before anything that was written later.
- */
-export async function refusalOfWatch(
-  member: Member,
-  call: Call,
-  request: Parameters<typeof readOf>[0],
-): Promise<string | undefined> {
-  const signer = signerOfStream(call, member.auth);
-  if (member.auth.refusalOf(signer, readOf(request)) === undefined) return undefined;
-  await member.linearize(); // this member may not have heard of the permission yet
-  const refusal = member.auth.refusalOf(signer, readOf(request));
-  return refusal && watchRefusalText(refusal);
-}
-
-/** Who has opened a stream. It may be older than the password of a certificate's user, which doesn't matter, or than the user. */
-export function signerOfStream(call: Call, auth: Member["auth"]): Signer | undefined {
-  return tokenOf(call) === undefined ? holderOfCertificate(call, auth) : call.signer;
-}
-
 export function watchRefusalText(refusal: AuthRefusal): string {
   const { code, message } = authError(refusal);
   const name = code.replace(/(?:^|-)(.)/g, (_, letter: string) => letter.toUpperCase());
   return `rpc error: code = ${name} desc = ${message}`;
 }
 
-/** Throws RpcError if the caller may not do this with keys. Call it when the member has applied what the answer must reflect. */
-export function requirePermission(member: Member, { signer }: Pick<Call, "signer">, accesses: Iterable<Access>): void {
-  const refusal = member.auth.refusalOf(signer, accesses);
+/** Throws RpcError if the caller may not do this with keys. */
+export function requirePermission({ auth }: Member, caller: Caller, accesses: Iterable<Access>): void {
+  const refusal = auth.refusalOf(currentSigner(caller, auth), accesses);
   if (refusal !== undefined) throw authError(refusal);
 }
 
-interface AuthorizationOptions extends Pick<ApiOptions, "jwt"> {
-  readonly member: Member;
+/** Throws RpcError if the caller lacks this by the member's present users. */
+export function requireNeed(member: Member, caller: Caller, need: Need): void {
+  const refusal = refusalOfNeed(member, caller, need);
+  if (refusal !== undefined) throw authError(refusal);
 }
 
-/** Stands for who brings a token that this cluster didn't sign: no user has no name. */
-const FORGED: Signer = { name: "", since: 1 };
+/**
+ * Checks one request on a stream, such as a new watcher; undefined: it is permitted. The token is verified again, because it may have expired
+ * since the stream began. A permission that this member knows is enough, so that a watch needs no majority.
+ */
+export async function refusalOnStream(
+  call: Call,
+  accesses: readonly Access[],
+  options: CallerOptions,
+): Promise<AuthRefusal | undefined> {
+  const { member } = options;
+  return confirmed(member, async () => {
+    const signer = await identify(call, options);
+    if (signer !== INVALID_TOKEN) call.signer = signer; // as in etcd, running watchers outlive an expired token
+    return member.auth.refusalOf(signer, accesses);
+  });
+}
 
 /** The method, open only to those who have what it needs. */
-export function authorized(method: BoundMethod, options: AuthorizationOptions): BoundMethod {
+export function authorized(method: BoundMethod, options: CallerOptions): BoundMethod {
   const { member } = options;
   const need = needOf(method);
   // Also without users, so that the first call of a new service shows that its entry is missing.
   if (need === undefined) return { ...method, handle: () => Promise.reject(authError("permission-denied")) };
   if (method.service === Health.typeName) return method; // probes always answer
+  // These calls never reach the log, where a member that has missed the first user would be corrected.
+  const isUnchecked = (): boolean => need !== "root of this member" && isOpen(member);
   switch (method.kind) {
     case "unary": {
       // Without users this costs nothing: the handler runs in the same turn.
       const handle: typeof method.handle = (request, call) =>
-        isOpen(member)
+        isUnchecked()
           ? method.handle(request, call)
           : authorize(call, need, options).then(() => method.handle(request, call));
       return { ...method, handle };
     }
     case "server_stream": {
       const handle: typeof method.handle = async (request, responses, call) => {
-        if (!isOpen(member)) await authorize(call, need, options);
+        if (!isUnchecked()) await authorize(call, need, options);
         return method.handle(request, responses, call);
       };
       return { ...method, handle };
     }
     default: {
       const handle: typeof method.handle = async (requests, responses, call) => {
-        if (!isOpen(member)) await authorize(call, need, options);
+        if (!isUnchecked()) await authorize(call, need, options);
         return method.handle(requests, responses, call);
       };
       return { ...method, handle };
@@ -108,15 +106,10 @@ export function authorized(method: BoundMethod, options: AuthorizationOptions): 
   }
 }
 
-/** With users, authentication may be on already, and this member not have heard of it. */
-function isOpen({ isCatchingUp, auth }: Member): boolean {
-  return !isCatchingUp && !auth.isEnabled && auth.users.length === 0;
-}
-
 /** For what is served beside the API: rejects with RpcError if there are users, and these headers are of none. */
 export async function requireUser(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,
-  options: AuthorizationOptions,
+  options: CallerOptions,
 ): Promise<void> {
   const { member } = options;
   if (isOpen(member)) return;
@@ -124,45 +117,54 @@ export async function requireUser(
   const call: Call = { requestBytes: 0, metadata, onCancel: () => undefined };
   if (member.leader !== 0n || member.isCatchingUp) return authorize(call, "user", options);
   // Nothing newer can be learned now: a refusal must not wait until that has taken too long.
-  const signer = await signerOf(call, options);
+  const signer = await identify(call, options);
   const refusal = member.auth.refusalOf(signer, []);
   if (refusal !== undefined) throw authError(refusal);
 }
 
-async function authorize(call: Call, need: Need, options: AuthorizationOptions): Promise<void> {
+/** With users, authentication may be on already, and this member not have heard of it. */
+function isOpen({ isCatchingUp, auth }: Member): boolean {
+  return !isCatchingUp && !auth.isEnabled && auth.users.length === 0;
+}
+
+async function authorize(call: Call, need: Need, options: CallerOptions): Promise<void> {
   const { member } = options;
   if (member.isCatchingUp) await requireCaughtUp(member, call);
-  const refusalNow = async (): Promise<AuthRefusal | undefined> => {
-    const signer = await signerOf(call, options);
-    call.signer = signer;
-    if (need === "nothing") return undefined;
-    if (need === "user or certificate" && signer !== undefined && tokenOf(call) === undefined) return undefined;
-    return need === "user" || need === "user or certificate"
-      ? member.auth.refusalOf(signer, [])
-      : member.auth.refusalOfRootWork(signer);
-  };
   // Only what root does needs the newest state here; all else is checked again where it happens.
   if (need === "root") await member.linearize();
-  // Without a majority a member can still be saved.
-  if (need === "root of this member" && member.leader !== 0n) await member.linearize().catch(() => undefined);
-  if ((await refusalNow()) === undefined) return;
-  await member.linearize(); // this member may not have heard of the user yet
-  const refusal = await refusalNow();
+  if (need === "root of this member") await linearizeIfPossible(member);
+  const refusal = await confirmed(member, async () => {
+    call.signer = await identify(call, options);
+    return refusalOfNeed(member, call, need);
+  });
   if (refusal !== undefined) throw authError(refusal);
 }
 
-/** Who has signed the call; undefined: nobody. Whether that still counts is checked with the permission. */
-async function signerOf(call: Call, { member: { auth }, jwt }: AuthorizationOptions): Promise<Signer | undefined> {
-  const token = tokenOf(call);
-  if (token === undefined) return holderOfCertificate(call, auth);
-  return (jwt === undefined ? holderOf(token, auth) : await holderOfJwt(token, auth, jwt)) ?? FORGED;
+/** A refusal counts only if the newest state gives it, too: this member may not have applied the user or the permission yet. */
+async function confirmed(
+  member: Member,
+  check: () => Promise<AuthRefusal | undefined>,
+): Promise<AuthRefusal | undefined> {
+  if ((await check()) === undefined) return undefined;
+  await member.linearize();
+  return check();
 }
 
-function tokenOf(call: Call): string | undefined {
-  return (call.metadata("token") ?? call.metadata("authorization"))?.replace(/^Bearer /i, "");
+function refusalOfNeed({ auth }: Member, caller: Caller, need: Need): AuthRefusal | undefined {
+  if (need === "nothing" || (need === "user or certificate" && isByCertificate(caller))) return undefined;
+  const signer = currentSigner(caller, auth);
+  return need === "user" || need === "user or certificate"
+    ? auth.refusalOf(signer, [])
+    : auth.refusalOfRootWork(signer);
 }
 
-function holderOfCertificate(call: Call, auth: Member["auth"]): Signer | undefined {
-  const name = call.certificateUser?.();
-  return name === undefined ? undefined : { name, since: auth.user(name)?.since ?? NO_SUCH_USER };
+/** Gives up when there is no leader: the data of a member can be saved without a majority. */
+async function linearizeIfPossible(member: Member): Promise<void> {
+  if (member.leader === 0n) return;
+  const lost = Promise.withResolvers<void>();
+  const stopListening = member.onLeaderChange((leader) => {
+    if (leader === 0n) lost.resolve();
+  });
+  await Promise.race([member.linearize().catch(() => undefined), lost.promise]);
+  stopListening();
 }

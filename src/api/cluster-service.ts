@@ -1,6 +1,7 @@
 // etcdserverpb.Cluster: the members.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { ClusterMember } from "../base/index.ts";
+import { requireNeed } from "./authorization.ts";
 import { headerOf } from "./headers.ts";
 import type { Member } from "./member.ts";
 import { Cluster, type MemberSchema } from "./proto/index.ts";
@@ -25,8 +26,9 @@ export function clusterService(member: Member): readonly BoundMethod[] {
       await member.cluster.update(ID, peerURLs, signer);
       return members();
     },
-    async memberList({ linearizable }) {
+    async memberList({ linearizable }, call) {
       if (linearizable) await member.linearize();
+      requireNeed(member, call, "user or certificate");
       return members();
     },
     async memberPromote({ ID }, { signer }) {

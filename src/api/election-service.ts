@@ -1,6 +1,7 @@
 // v3electionpb.Election: the leader owns the oldest key under the election's name, and proclaims the value of that key.
 
-import type { Caller, ResultOf } from "./execute.ts";
+import type { Caller } from "./caller.ts";
+import type { ResultOf } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { keyValueMessage } from "./kv-messages.ts";
 import type { Member } from "./member.ts";

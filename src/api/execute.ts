@@ -1,14 +1,10 @@
 // Executes a command of the datastore in the cluster.
-import type { Signed } from "../auth/index.ts";
 import { assert } from "../base/index.ts";
 import type { Command, CommandResult, Refused } from "../mvcc/index.ts";
+import { type Caller, currentSigner } from "./caller.ts";
 import type { Member } from "./member.ts";
 import { accepted } from "./refusals.ts";
 import { RpcError } from "./rpc-error.ts";
-import type { Call } from "./service.ts";
-
-/** In whose name a command is carried out. */
-export type Caller = Pick<Call, "signer">;
 
 /** The result of a command of this type. */
 export type ResultOf<Type extends CommandResult["type"], Result = CommandResult> = Result extends {
@@ -26,7 +22,7 @@ export function execute<Type extends CommandResult["type"]>(
   caller: Caller,
 ): Promise<ResultOf<Type>> {
   const { type } = command;
-  return member.execute(signed(command, caller)).then((result) => accepted(resultOf<Type>(result, type)));
+  return submit(member, command, caller).then((result) => accepted(resultOf<Type>(result, type)));
 }
 
 /** The same, but resolves with a refusal. */
@@ -35,11 +31,19 @@ export async function tryExecute<Type extends CommandResult["type"]>(
   command: Extract<Command, { readonly type: Type }>,
   caller: Caller,
 ): Promise<ResultOf<Type> | Refused> {
-  return resultOf<Type>(await member.execute(signed(command, caller)), command.type);
+  return resultOf<Type>(await submit(member, command, caller), command.type);
 }
 
-function signed(command: Command, { signer }: Caller): Command & Signed {
-  return signer === undefined ? command : { ...command, by: signer };
+/** A command is refused if its user got a new password, or the cluster a new key, while it was in flight. Neither concerns a certificate. */
+function submit(member: Member, command: Command, caller: Caller): Promise<CommandResult | Refused> {
+  const by = currentSigner(caller, member.auth);
+  if (typeof by !== "object") return member.execute(command);
+  return member.execute({ ...command, by }).catch((error: unknown) => {
+    const isOld = error instanceof RpcError && error.code === "unauthenticated";
+    const renewed = currentSigner(caller, member.auth);
+    if (isOld && typeof renewed === "object" && renewed.since !== by.since) return submit(member, command, caller);
+    throw error;
+  });
 }
 
 function resultOf<Type extends CommandResult["type"]>(

@@ -57,6 +57,7 @@ const PATHS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "/auth/role/grant": "RoleGrantPermission",
     "/auth/role/revoke": "RoleRevokePermission",
   },
+  "keelsonpb.Tokens": { "/auth/rotate-token-key": "RotateKey" },
   "v3lockpb.Lock": { "/lock/lock": "Lock", "/lock/unlock": "Unlock" },
   "v3electionpb.Election": {
     "/election/campaign": "Campaign",

@@ -12,4 +12,5 @@ export { METHODS, type Method } from "./methods.ts";
 export { type ApiOptions, apiOptions } from "./options.ts";
 export { withPoolShare } from "./pool-share.ts";
 export { RPC_CODES, type RpcCode, RpcError } from "./rpc-error.ts";
+export { TokenExpiry } from "./token-expiry.ts";
 export { CLUSTER_VERSION, ETCD_VERSION } from "./versions.ts";

@@ -1,8 +1,9 @@
 // etcdserverpb.Lease.
 import { randomBytes } from "node:crypto";
 import { checkLeaseGrant, isRefused } from "../mvcc/index.ts";
-import { requirePermission } from "./authorization.ts";
-import { type Caller, execute, type ResultOf, tryExecute } from "./execute.ts";
+import { authError, refusalOnStream, requireNeed, requirePermission } from "./authorization.ts";
+import type { Caller } from "./caller.ts";
+import { execute, type ResultOf, tryExecute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import type { Member } from "./member.ts";
 import type { ApiOptions } from "./options.ts";
@@ -10,7 +11,9 @@ import { Lease } from "./proto/index.ts";
 import { refusalError, throwIfRefused } from "./refusals.ts";
 import { type BoundMethod, bind } from "./service.ts";
 
-export function leaseService(member: Member, { leaseTtlSecondsMin }: ApiOptions): readonly BoundMethod[] {
+export function leaseService(member: Member, options: ApiOptions): readonly BoundMethod[] {
+  const { leaseTtlSecondsMin } = options;
+  const callers = { ...options, member };
   return bind(Lease, {
     async leaseGrant({ TTL, ID }, call) {
       const ttlSeconds = Math.max(Number(TTL), leaseTtlSecondsMin);
@@ -23,9 +26,12 @@ export function leaseService(member: Member, { leaseTtlSecondsMin }: ApiOptions)
     },
     async leaseKeepAlive(requests, responses, call) {
       for await (const { ID } of requests) {
+        const refusal = member.auth.isEnabled
+          ? await refusalOnStream(call, [{ mode: "write", lease: ID }], callers)
+          : undefined;
+        if (refusal !== undefined) throw authError(refusal);
         // Taken before the renewal. Otherwise a lease that expires meanwhile would seem to live at a revision after its end.
         const header = headerOf(member);
-        requirePermission(member, call, [{ mode: "write", lease: ID }]);
         const ttlSeconds = await member.leases.keepAlive(ID);
         responses.send({ header, ID, TTL: BigInt(ttlSeconds) });
         if (!responses.hasRoom) await responses.room();
@@ -33,6 +39,7 @@ export function leaseService(member: Member, { leaseTtlSecondsMin }: ApiOptions)
     },
     async leaseTimeToLive({ ID, keys }, call) {
       const time = await member.leases.timeToLive(ID);
+      requireNeed(member, call, "user");
       if (time === undefined) return { header: headerOf(member), ID, TTL: -1n };
       if (keys) await member.linearize();
       if (keys) requirePermission(member, call, [{ mode: "read", lease: ID }]);

@@ -1,7 +1,7 @@
 // etcdserverpb.Maintenance: status, alarms, hashes, snapshots, and transferring leadership.
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { Signer } from "../auth/index.ts";
 import type { Alarm, AlarmType } from "../base/index.ts";
+import { requireNeed } from "./authorization.ts";
 import { headerOf } from "./headers.ts";
 import type { Member } from "./member.ts";
 import {
@@ -14,7 +14,7 @@ import {
 import { reading } from "./reading.ts";
 import { accepted } from "./refusals.ts";
 import { RpcError } from "./rpc-error.ts";
-import { type BoundMethod, bind } from "./service.ts";
+import { type BoundMethod, bind, type Call } from "./service.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 import { Turns } from "./turns.ts";
 import { ETCD_VERSION, STORAGE_VERSION } from "./versions.ts";
@@ -30,8 +30,8 @@ const FORWARD = "keelson-forward";
 export function maintenanceService(member: Member): readonly BoundMethod[] {
   const snapshots = new Turns({ atOnce: SNAPSHOTS_AT_ONCE });
   return bind(Maintenance, {
-    async alarm(request, { signer }) {
-      const alarms = await alarm(member, request, signer);
+    async alarm(request, call) {
+      const alarms = await alarm(member, request, call);
       return { header: headerOf(member), alarms: alarms.map(alarmMessage) };
     },
     status: () => statusMessage(member),
@@ -41,11 +41,13 @@ export function maintenanceService(member: Member): readonly BoundMethod[] {
     },
     async hash(_request, call) {
       await member.compacted(); // it would be finished in one turn otherwise
-      const { hash } = accepted(await reading(member, (store) => store.hashing(), call));
-      return { header: headerOf(member), hash };
+      const hashed = await reading(member, (store) => store.hashing(), call);
+      requireNeed(member, call, "root of this member");
+      return { header: headerOf(member), hash: accepted(hashed).hash };
     },
     async hashKV({ revision }, call) {
       const hashed = await reading(member, (store) => store.hashKv(Number(revision)), call);
+      requireNeed(member, call, "root of this member");
       const { hash, compactRevision, hashRevision } = accepted(hashed);
       return {
         header: headerOf(member),
@@ -60,6 +62,9 @@ export function maintenanceService(member: Member): readonly BoundMethod[] {
       if (member.leader !== member.memberId && call.metadata(FORWARD) === undefined) {
         throw new RpcError("failed-precondition", "etcdserver: not leader");
       }
+      // It doesn't go through the log, and this member may have missed that authentication is on.
+      if (member.leader !== 0n) await member.linearize();
+      requireNeed(member, call, "root");
       await member.cluster.moveLeader(targetID);
       return {};
     },
@@ -93,11 +98,12 @@ function statusMessage(member: Member) {
 async function alarm(
   member: Member,
   { action, memberID, alarm: number }: AlarmRequest,
-  signer: Signer | undefined,
+  call: Call,
 ): Promise<readonly Alarm[]> {
   const type = typeOf(number);
   if (action === GET) {
     await member.linearize();
+    requireNeed(member, call, "user or certificate");
     return member.alarms.list().filter((raised) => type === undefined || raised.type === type);
   }
   if (action === DEACTIVATE && type === undefined) return [];
@@ -106,11 +112,11 @@ async function alarm(
   }
   const meant = { memberId: memberID, type };
   if (action === ACTIVATE) {
-    await member.alarms.activate(meant, signer);
+    await member.alarms.activate(meant, call.signer);
     return [meant];
   }
   const wasRaised = member.alarms.list().some((raised) => raised.memberId === memberID && raised.type === type);
-  await member.alarms.deactivate(meant, signer);
+  await member.alarms.deactivate(meant, call.signer);
   return wasRaised ? [meant] : [];
 }
 

@@ -1,6 +1,6 @@
 // What a caller needs once authentication is on: one table for all calls. A method without an entry doesn't compile.
 import type { DescService } from "@bufbuild/protobuf";
-import { Auth, Cluster, Election, Health, KV, Lease, Lock, Maintenance, Watch } from "./proto/index.ts";
+import { Auth, Cluster, Election, Health, KV, Lease, Lock, Maintenance, Tokens, Watch } from "./proto/index.ts";
 import type { BoundMethod } from "./service.ts";
 
 export type Need =
@@ -71,6 +71,7 @@ const TABLE: readonly Entry[] = [
     roleGrantPermission: "root",
     roleRevokePermission: "root",
   }),
+  ...needs(Tokens, { rotateKey: "root" }),
   ...needs(Lock, { lock: "user", unlock: "user" }),
   ...needs(Election, { campaign: "user", proclaim: "user", leader: "user", observe: "user", resign: "user" }),
   ...needs(Health, { check: "nothing", watch: "nothing" }),

@@ -1,5 +1,6 @@
 // The settings of a member's API.
 import type { JwtOptions } from "./jwt.ts";
+import type { TokenExpiry } from "./token-expiry.ts";
 
 /** Limits and intervals; etcd's values by default. Durations in ms. */
 export interface ApiOptions {
@@ -17,6 +18,8 @@ export interface ApiOptions {
   readonly bcryptCost: number;
   /** Undefined: tokens are signed with a key of the cluster (tokens.ts). */
   readonly jwt?: JwtOptions | undefined;
+  /** Undefined: those tokens don't expire. */
+  readonly tokenExpiry?: TokenExpiry | undefined;
 }
 
 /** Bytes around a request in its message. Longer messages aren't read. */

@@ -43,6 +43,7 @@ export async function streamRange(member: Member, { message, responses, call }: 
   }
   const { count, more, revision } = reading;
   do {
+    requirePermission(member, call, readOf(request));
     const kvs = accepted(reading.next(CHUNK)).map(keyValueMessage);
     const end = reading.isDone && { header: headerOf(member, revision), more, count: BigInt(count) };
     responses.send({ rangeResponse: { kvs, ...end } });

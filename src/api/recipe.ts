@@ -3,7 +3,8 @@
 import { readOf } from "../auth/index.ts";
 import type { Compare, KeyValue, RequestOp, TxnRequest } from "../mvcc/index.ts";
 import { requirePermission } from "./authorization.ts";
-import { type Caller, execute, type ResultOf } from "./execute.ts";
+import type { Caller } from "./caller.ts";
+import { execute, type ResultOf } from "./execute.ts";
 import { grantLease } from "./lease-service.ts";
 import type { Member } from "./member.ts";
 import { accepted } from "./refusals.ts";
@@ -134,6 +135,7 @@ export async function waitForOlder(
     for (let key = older()?.key; key !== undefined && isHeld(member, place); key = older()?.key)
       await waitForDeletion(member, [key, place.key], call);
     await member.linearize(); // this member may not have heard yet that the lease ended
+    requirePermission(member, call, readOf({ key: prefix, rangeEnd: endOf(prefix) }));
     if (!isHeld(member, place)) throw new RpcError("unknown", `${what}: session is expired`);
   } catch (error) {
     await leavePlace(member, place, call);

@@ -1,6 +1,7 @@
 // The store as a stream of pieces, followed by its checksum.
 import { createHash } from "node:crypto";
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { requireNeed } from "./authorization.ts";
 import type { Member } from "./member.ts";
 import type { SnapshotResponseSchema } from "./proto/index.ts";
 import { wholeStore } from "./reading.ts";
@@ -23,6 +24,7 @@ export async function streamSnapshot(
     cancelled = true;
   });
   await wholeStore(member);
+  requireNeed(member, call, "root of this member");
   const { totalBytes, chunks } = member.maintenance.snapshot();
   const hash = createHash("sha256");
   let remaining = totalBytes;
@@ -32,6 +34,7 @@ export async function streamSnapshot(
     responses.send({ remainingBytes: BigInt(remaining), blob, version: STORAGE_VERSION });
     if (!responses.hasRoom) await roomInTime(responses);
     if (cancelled) return;
+    requireNeed(member, call, "root of this member");
   }
   responses.send({ remainingBytes: 0n, blob: hash.digest(), version: STORAGE_VERSION });
 }

@@ -1,5 +1,6 @@
 // etcdserverpb.Watch: many watchers on one stream, each created and cancelled by a message.
-import { refusalOfWatch } from "./authorization.ts";
+import { readOf } from "../auth/index.ts";
+import { refusalOnStream, watchRefusalText } from "./authorization.ts";
 import type { Member } from "./member.ts";
 import type { ApiOptions } from "./options.ts";
 import { Watch, type WatchCreateRequest } from "./proto/index.ts";
@@ -7,6 +8,7 @@ import { type BoundMethod, bind } from "./service.ts";
 import { WatchSession } from "./watch-session.ts";
 
 export function watchService(member: Member, options: ApiOptions): readonly BoundMethod[] {
+  const callers = { ...options, member };
   return bind(Watch, {
     async watch(requests, responses, call) {
       const session = new WatchSession(member, { ...options, responses, call });
@@ -14,9 +16,10 @@ export function watchService(member: Member, options: ApiOptions): readonly Boun
       for await (const { requestUnion: request } of requests) {
         if (request.case === "createRequest") {
           const wanted = withKey(request.value);
-          const refusal = member.auth.isEnabled ? await refusalOfWatch(member, call, wanted) : undefined;
+          // The permission may be revoked already. The watcher then ends when this member applies that, before anything written later.
+          const refusal = member.auth.isEnabled ? await refusalOnStream(call, [...readOf(wanted)], callers) : undefined;
           if (refusal === undefined) session.create(wanted);
-          else session.refuse(refusal);
+          else session.refuse(watchRefusalText(refusal));
         }
         if (request.case === "cancelRequest") session.cancel(request.value.watchId);
         else if (request.case === "progressRequest") session.progress();

@@ -1,6 +1,6 @@
 // One watch stream of a client: its watchers, and how their events are sent.
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { readOf } from "../auth/index.ts";
+import { type AuthRefusal, readOf } from "../auth/index.ts";
 import {
   ALL_WATCHERS,
   type EventsResponse,
@@ -8,7 +8,8 @@ import {
   type WatchCreated,
   type WatchStream,
 } from "../mvcc/index.ts";
-import { signerOfStream, watchRefusalText } from "./authorization.ts";
+import { watchRefusalText } from "./authorization.ts";
+import { currentSigner } from "./caller.ts";
 import { headerNumbers, headerOf } from "./headers.ts";
 import { inTurns } from "./in-turns.ts";
 import type { Member } from "./member.ts";
@@ -87,6 +88,8 @@ export class WatchSession {
 
   create(request: WatchCreateRequest): void {
     if (this.#closed) return;
+    const refusal = this.#refusalOf(request); // from this turn on, #endForbidden sees every change
+    if (refusal !== undefined) return this.refuse(watchRefusalText(refusal));
     const { watchId, startRevision, filters, prevKv, key, rangeEnd } = request;
     const watcher = this.#stream.watch({
       key,
@@ -136,17 +139,20 @@ export class WatchSession {
 
   /** Permissions have changed: ends the watchers whose keys the client may not read any more. */
   #endForbidden(): void {
-    const { call, responses } = this.#options;
-    const { auth } = this.#member;
-    const signer = signerOfStream(call, auth);
+    const { responses } = this.#options;
     for (const [storeId, { id, watches }] of this.#byStoreId) {
-      const refusal = auth.refusalOf(signer, readOf(watches));
+      const refusal = this.#refusalOf(watches);
       if (refusal === undefined) continue;
       this.#stream.cancel(storeId);
       this.#byStoreId.delete(storeId);
       const cancelReason = watchRefusalText(refusal);
       responses.send({ header: headerOf(this.#member), watchId: id.value, canceled: true, cancelReason });
     }
+  }
+
+  #refusalOf(watches: Watched["watches"]): AuthRefusal | undefined {
+    const { auth } = this.#member;
+    return auth.refusalOf(currentSigner(this.#options.call, auth), readOf(watches));
   }
 
   #isTaken(watchId: bigint): boolean {

@@ -22,7 +22,7 @@ export interface User {
   readonly roles: readonly string[];
   /** By bcrypt. Undefined: the user signs in by certificate only. */
   readonly passwordHash: string | undefined;
-  /** The auth revision at which the user, or its password, was set. What was signed for an older one is void. */
+  /** The auth revision at which the user, its password or the key for tokens was last replaced. What was signed for an older one is void. */
   readonly since: number;
 }
 
@@ -43,6 +43,8 @@ export type AuthChange =
   | { readonly type: "disable" }
   /** For a cluster that was restored with authentication on. The first one counts. */
   | { readonly type: "token-key"; readonly tokenKey: Uint8Array }
+  /** Replaces the key, and voids everything that was signed before. */
+  | { readonly type: "rotate-token-key"; readonly tokenKey: Uint8Array }
   | { readonly type: "user-add"; readonly user: string; readonly passwordHash: string | undefined }
   | { readonly type: "user-password"; readonly user: string; readonly passwordHash: string | undefined }
   | { readonly type: "user-delete"; readonly user: string }
@@ -55,6 +57,7 @@ export type AuthChange =
 
 /** Why a command is refused. It changed nothing. */
 export type AuthRefusal =
+  | "not-enabled"
   | "root-user-missing"
   | "root-role-missing"
   | "user-exists"

@@ -80,6 +80,7 @@ const CHANGES = [
   "role-delete",
   "role-grant",
   "role-revoke",
+  "rotate-token-key",
 ] as const satisfies readonly AuthChange["type"][];
 
 export function writeChange(writer: ByteWriter, change: AuthChange): void {
@@ -89,6 +90,7 @@ export function writeChange(writer: ByteWriter, change: AuthChange): void {
       return;
     case "enable":
     case "token-key":
+    case "rotate-token-key":
       return writer.bytes(change.tokenKey);
     case "user-add":
     case "user-password":
@@ -119,6 +121,7 @@ export function readChange(reader: ByteReader): AuthChange {
       return { type };
     case "enable":
     case "token-key":
+    case "rotate-token-key":
       return { type, tokenKey: reader.bytes() };
     case "user-add":
     case "user-password":

@@ -156,6 +156,8 @@ export class AuthState {
         return record.isEnabled ? this.#next({ isEnabled: false, tokenKey: new Uint8Array(0) }) : record;
       case "token-key":
         return record.isEnabled && record.tokenKey.length === 0 ? { ...record, tokenKey: change.tokenKey } : record;
+      case "rotate-token-key":
+        return record.isEnabled ? this.#withTokenKey(change.tokenKey) : refuse("not-enabled");
       case "user-add":
       case "user-password":
       case "user-delete":
@@ -172,6 +174,14 @@ export class AuthState {
     const root = this.#users.get(ROOT);
     if (root === undefined) return refuse("root-user-missing");
     return root.roles.includes(ROOT) ? { ...this.#record, isEnabled: true, tokenKey } : refuse("root-role-missing");
+  }
+
+  /**
+   * A lagging member still verifies tokens with the old key, and proposes their commands. A new `since` for all users makes every member refuse
+   * those commands, and ends the calls that such tokens have opened.
+   */
+  #withTokenKey(tokenKey: Uint8Array): AuthRecord {
+    return this.#next({ tokenKey, users: this.users.map((user) => ({ ...user, since: this.revision + 1 })) });
   }
 
   #withUser(change: Extract<AuthChange, { readonly user: string }>): AuthRecord | Refused {

@@ -1,5 +1,5 @@
 // Users, roles and permissions.
-import { Auth, type Permission_Type } from "../api/proto/index.ts";
+import { Auth, type Permission_Type, Tokens } from "../api/proto/index.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Bytes, type KeySelection, keyRange } from "./key-value.ts";
 
@@ -32,6 +32,11 @@ export class AuthCalls {
 
   async disable({ signal }: Cancellable = {}): Promise<void> {
     await this.#connection.unary(Auth.method.authDisable, {}, { kind: "write", signal });
+  }
+
+  /** Replaces the key that tokens are signed with. All tokens become invalid; clients with a password sign in again. */
+  async rotateTokenKey({ signal }: Cancellable = {}): Promise<void> {
+    await this.#connection.unary(Tokens.method.rotateKey, {}, { kind: "write", signal });
   }
 
   async status({ signal }: Cancellable = {}): Promise<{ readonly isEnabled: boolean; readonly revision: number }> {

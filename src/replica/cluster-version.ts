@@ -6,7 +6,7 @@ import { IncompatibleError } from "../wal/index.ts";
 import type { MemberCommand } from "./member-command.ts";
 
 /** The newest version that this program supports, in the log and with its peers. Version 1 is that of the first release. */
-export const NEWEST_VERSION = 3;
+export const NEWEST_VERSION = 4;
 
 /**
  * The command as members of `version` know it, without later fields; undefined if they don't know it. This is the only place that says
@@ -16,7 +16,7 @@ export function commandAt(version: number, signed: MemberCommand): MemberCommand
   const command = version < 3 && signed.by !== undefined ? { ...signed, by: undefined } : signed;
   switch (command.type) {
     case "auth":
-      return version >= 3 ? command : undefined;
+      return version >= (command.change.type === "rotate-token-key" ? 4 : 3) ? command : undefined;
     case "cluster-version":
       return version >= 2 ? command : undefined;
     case "txn":

@@ -20,6 +20,7 @@ import {
   Store,
   WatchableStore,
 } from "../../src/mvcc/index.ts";
+import { NEWEST_VERSION } from "../../src/replica/index.ts";
 
 const CLUSTER_ID = 0xcdf818194e3a8c32n;
 const MEMBER_ID = 0x8e9e05c52164694dn;
@@ -33,6 +34,7 @@ export class MemoryMember implements Member {
   raftTerm = 2;
   isLearner = false;
   isCatchingUp = false;
+  clusterVersion = NEWEST_VERSION;
   #raftIndex = 0;
   #members: ClusterMember[] = [
     {

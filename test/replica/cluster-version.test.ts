@@ -67,6 +67,21 @@ test("a command that some members do not know is refused before it enters the lo
   assert.deepEqual(replica.propose(RAISE, now), { accepted: false, reason: "unsupported-by-members" });
 });
 
+test("the key for tokens can be replaced once every member supports version 4", () => {
+  const cluster = new Cluster({ seed: 1, voters: 3 });
+  cluster.host(3n).version = 3;
+  cluster.start();
+  const { replica } = cluster.awaitLeader();
+  cluster.run(2000);
+  const rotate = { type: "auth", change: { type: "rotate-token-key", tokenKey: Buffer.from("new") } } as const;
+  assert.deepEqual(replica.propose(rotate, cluster.awaitLeader().now), {
+    accepted: false,
+    reason: "unsupported-by-members",
+  });
+  upgrade(cluster, cluster.host(3n));
+  assert.deepEqual(resultOf(cluster.propose(cluster.awaitLeader(), rotate)), { refused: "not-enabled" });
+});
+
 test("members do not speak with one that comes back with an old program", () => {
   const { cluster, old } = oldCluster();
   for (const host of old) upgrade(cluster, host);

@@ -1,6 +1,12 @@
-// `keelson auth`: turns authentication on and off.
+// `keelson auth`: turns authentication on and off, and replaces the key for tokens.
 import { Command } from "commander";
-import { Auth, AuthDisableResponseSchema, AuthEnableResponseSchema } from "../../api/proto/index.ts";
+import {
+  Auth,
+  AuthDisableResponseSchema,
+  AuthEnableResponseSchema,
+  RotateKeyResponseSchema,
+  Tokens,
+} from "../../api/proto/index.ts";
 import { authStatusRendering, doneRendering } from "../database/auth-renderings.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../database/session.ts";
 
@@ -14,7 +20,7 @@ First create the user root, who may do everything:
 export function authCommand(): Command {
   const subcommand = (name: string, summary: string) => withDatabaseFlags(new Command(name)).summary(summary);
   return new Command("auth")
-    .description("Turns authentication on and off.")
+    .description("Turns authentication on and off, and replaces the key for tokens.")
     .addHelpText("after", HELP)
     .addCommand(
       subcommand("enable", "turn authentication on").action(async (flags: DatabaseFlags) => {
@@ -31,6 +37,16 @@ export function authCommand(): Command {
           print(doneRendering(AuthDisableResponseSchema, response, "Authentication Disabled"));
         });
       }),
+    )
+    .addCommand(
+      subcommand("rotate-token-key", "replace the key that signs tokens; all tokens become invalid").action(
+        async (flags: DatabaseFlags) => {
+          await inSession(flags, async ({ connection, write, print }) => {
+            const response = await connection.unary(Tokens.method.rotateKey, {}, write);
+            print(doneRendering(RotateKeyResponseSchema, response, "Token key replaced"));
+          });
+        },
+      ),
     )
     .addCommand(
       subcommand("status", "say whether authentication is on").action(async (flags: DatabaseFlags) => {

@@ -149,6 +149,10 @@ export class ReplicatedMember implements Member {
     return this.#replica.isLearner;
   }
 
+  get clusterVersion(): number {
+    return this.#replica.clusterVersion;
+  }
+
   get isCatchingUp(): boolean {
     return this.#firstCatchUp?.isDone === false;
   }

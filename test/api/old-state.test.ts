@@ -1,0 +1,168 @@
+// No call is answered by users and permissions that the member has since replaced.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { create, type DescMessage, type MessageInitShape } from "@bufbuild/protobuf";
+import { createApi } from "../../src/api/api.ts";
+import { apiOptions, METHODS, requireUser } from "../../src/api/index.ts";
+import { Auth, KV, Lease, Lock } from "../../src/api/proto/index.ts";
+import type { Call, Responses } from "../../src/api/service.ts";
+import type { AuthChange } from "../../src/auth/index.ts";
+import { failureOf } from "./grpc-client.ts";
+import { MemoryMember } from "./memory-member.ts";
+import { DENIED, serveUsers } from "./serve-users.ts";
+import { bytes } from "./text.ts";
+
+const EVERY_KEY = { key: bytes("\0"), rangeEnd: bytes("\0") };
+const ENABLE: readonly AuthChange[] = [
+  { type: "user-add", user: "root", passwordHash: undefined },
+  { type: "user-grant", user: "root", role: "root" },
+  { type: "enable", tokenKey: bytes("a key") },
+];
+
+function apply({ auth }: MemoryMember, ...changes: readonly AuthChange[]): void {
+  for (const change of changes) auth.apply({ type: "auth", change, by: "cluster" });
+}
+
+interface Calling {
+  readonly request?: object;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** A stream waits for this after each response. */
+  readonly room?: () => Promise<void>;
+}
+
+/** Calls handlers without a transport, so that a test decides when a stream may go on. */
+function callerOf(member: MemoryMember): (name: string, calling?: Calling) => Promise<unknown> {
+  const methods = [...createApi(member, apiOptions()).values()];
+  return async (name, { request = {}, headers = {}, room = async () => {} } = {}) => {
+    const method = methods.find(({ path }) => path.endsWith(name)) ?? assert.fail(name);
+    const message = create(method.input, request as MessageInitShape<DescMessage>);
+    const call: Call = { requestBytes: 0, metadata: (header) => headers[header], onCancel: () => undefined };
+    const responses: Responses<unknown> = { hasRoom: false, send() {}, sendSeries() {}, room };
+    if (method.kind === "unary") return method.handle(message, call);
+    if (method.kind === "server_stream") return method.handle(message, responses, call);
+    return method.handle(ReadableStream.from([message]), responses, call);
+  };
+}
+
+test("a member that has never caught up refuses every call but the probe, and the figures of its page", async () => {
+  const member = new MemoryMember();
+  member.isCatchingUp = true;
+  const call = callerOf(member);
+  const refusal = { code: "unavailable", message: "etcdserver: rpc not supported for learner" };
+  for (const { path } of METHODS.filter(({ service }) => service !== "grpc.health.v1.Health"))
+    await assert.rejects(call(path, { request: { serializable: true } }), refusal, path);
+  await call("Health/Check");
+  member.setLeader(0n);
+  await assert.rejects(requireUser({}, { member }), refusal);
+  await assert.rejects(call("/Put", { headers: { hasleader: "true" } }), { message: "etcdserver: no leader" });
+});
+
+test("a call that waits for the first catch-up is judged by the users that arrive with it", async () => {
+  const member = new MemoryMember();
+  member.isCatchingUp = true;
+  member.awaitCatchUp = async () => {
+    apply(member, ...ENABLE);
+    member.isCatchingUp = false;
+  };
+  await assert.rejects(callerOf(member)("/Status"), /user name is empty/);
+});
+
+/** Calls that read without going through the log. */
+const READS: readonly (readonly [name: string, request: object])[] = [
+  ["/Range", EVERY_KEY],
+  ["/RangeStream", EVERY_KEY],
+  ["/Txn", { compare: [EVERY_KEY] }],
+  ["/LeaseTimeToLive", { ID: 7n, keys: true }],
+  ["/LeaseLeases", {}],
+  ["/MemberList", { linearizable: true }],
+  ["/Alarm", {}],
+  ["/Defragment", {}],
+  ["/Hash", {}],
+  ["/HashKV", {}],
+  ["/Snapshot", {}],
+  ["/MoveLeader", {}],
+  ["/UserGet", { name: "root" }],
+  ["/UserList", {}],
+  ["/RoleGet", { role: "root" }],
+  ["/RoleList", {}],
+  ["/Leader", { name: bytes("e") }],
+  ["/Observe", { name: bytes("e") }],
+];
+
+test("a lagging member that knows no user yet asks the leader, and then refuses a caller without one", async () => {
+  for (const [name, request] of READS) {
+    const member = new MemoryMember();
+    await member.execute({ type: "lease-grant", id: 7n, ttlSeconds: 60 });
+    member.linearize = async () => apply(member, ...ENABLE);
+    await assert.rejects(callerOf(member)(name, { request }), /user name is empty/, name);
+  }
+});
+
+test("a password that changes during the last wait of a read ends the read", async () => {
+  await using users = await serveUsers();
+  const { member } = users;
+  await users.client.call(Lease, "leaseGrant", { ID: 7n, TTL: 60n }, users.root);
+  const passwordHash = member.auth.user("root")?.passwordHash;
+  const change = async () => apply(member, { type: "user-password", user: "root", passwordHash });
+  const changeAtWait = (last: number) => {
+    let waits = 0;
+    const wait = async () => (++waits === last ? change() : undefined);
+    return Object.assign(member, { linearize: wait, compacted: wait });
+  };
+  const waitingTwice = ["/Hash", "/MoveLeader", "/UserList", "/RoleList"];
+  for (const [name, request] of READS) {
+    const { metadata: headers } = await users.signIn("root");
+    const call = callerOf(changeAtWait(waitingTwice.includes(name) ? 2 : 1));
+    await assert.rejects(call(name, { request, headers }), /invalid auth token/, name);
+  }
+});
+
+test("a queued backup sends nothing once its user has lost the role root", async () => {
+  await using users = await serveUsers();
+  const { member, root, ann } = users;
+  apply(member, { type: "user-grant", user: "ann", role: "root" });
+  const call = callerOf(member);
+  const read = Promise.withResolvers<void>();
+  const running = [1, 2, 3, 4].map(() => call("/Snapshot", { headers: root.metadata, room: () => read.promise }));
+  const queued = call("/Snapshot", { headers: ann.metadata, room: () => assert.fail("a chunk was sent") });
+  await users.client.call(Auth, "userRevokeRole", { name: "ann", role: "root" }, root);
+  read.resolve();
+  await Promise.all([...running, assert.rejects(queued, /permission denied/)]);
+});
+
+test("a backup and a range in chunks end at the chunk after a revocation", async () => {
+  await using users = await serveUsers();
+  const { member, client, root, ann } = users;
+  for (const key of ["a", "b", "c"])
+    await client.call(KV, "put", { key: bytes(key), value: new Uint8Array(300_000) }, root);
+  for (const name of ["/Snapshot", "/RangeStream"]) {
+    apply(member, { type: "user-grant", user: "ann", role: "root" });
+    let chunks = 0;
+    const room = async (): Promise<void> => {
+      chunks++;
+      apply(member, { type: "user-revoke", user: "ann", role: "root" });
+    };
+    await assert.rejects(callerOf(member)(name, { request: EVERY_KEY, headers: ann.metadata, room }), /denied/, name);
+    assert.equal(chunks, 1, name);
+  }
+});
+
+test("a backup doesn't wait for a leader that is lost meanwhile", async () => {
+  await using users = await serveUsers();
+  const { member, root } = users;
+  member.linearize = () => new Promise(() => member.setLeader(0n));
+  await callerOf(member)("/Snapshot", { headers: root.metadata });
+});
+
+test("a waiting lock is not granted to a user whose permission is revoked as its turn comes", async () => {
+  await using users = await serveUsers();
+  const { member, client, root, ann } = users;
+  const name = bytes("app/w");
+  const { key } = await client.call(Lock, "lock", { name }, root);
+  member.linearize = async () => apply(member, { type: "user-revoke", user: "ann", role: "app" });
+  const waiting = failureOf(client.call(Lock, "lock", { name }, ann));
+  const places = { key: bytes("app/w/"), rangeEnd: bytes("app/w0") };
+  while ((await client.call(KV, "range", { ...places, serializable: true }, root)).count < 2n);
+  await client.call(Lock, "unlock", { key }, root);
+  assert.deepEqual(await waiting, DENIED);
+});
