@@ -54,8 +54,8 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
       await member.linearize();
       return { ...answer(), enabled: member.auth.isEnabled, authRevision: BigInt(member.auth.revision) };
     },
-    async authenticate({ name, password }) {
-      const token = await signIn(member, { name, password }, { passwords, jwt });
+    async authenticate({ name, password }, call) {
+      const token = await signIn(member, { name, password, call }, { passwords, jwt });
       return { ...answer(), token };
     },
     async userAdd({ name, options, ...given }, call) {
@@ -107,7 +107,7 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
 /** A token for a user's password. Nobody learns whether the name or the password was wrong. */
 async function signIn(
   member: Member,
-  { name, password }: { readonly name: string; readonly password: string },
+  { name, password, call }: { readonly name: string; readonly password: string; readonly call: Call },
   { passwords, jwt }: { readonly passwords: Passwords; readonly jwt: ApiOptions["jwt"] },
 ): Promise<string> {
   await member.linearize();
@@ -115,7 +115,7 @@ async function signIn(
     if (!member.auth.isEnabled) throw authError("not-enabled");
     const user: User | undefined = member.auth.user(name);
     const hashes = { passwordHash: user?.passwordHash, users: member.auth.users };
-    if (!(await passwords.isRight(name, hashes, password)) || user === undefined) {
+    if (!(await passwords.isRight(name, hashes, password, call)) || user === undefined) {
       throw new RpcError("invalid-argument", "etcdserver: authentication failed, invalid user ID or password");
     }
     // A cluster that was restored from a backup has no key yet.

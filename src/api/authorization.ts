@@ -10,6 +10,7 @@ import { type Need, needOf } from "./needs.ts";
 import { Health } from "./proto/index.ts";
 import { type RpcCode, RpcError } from "./rpc-error.ts";
 import type { BoundMethod, Call } from "./service.ts";
+import { tooWide } from "./wide-requests.ts";
 
 const REFUSALS: Readonly<Record<AuthRefusal, readonly [code: RpcCode, text: string]>> = {
   "not-enabled": ["failed-precondition", "etcdserver: authentication is not enabled"],
@@ -73,11 +74,16 @@ export async function refusalOnStream(
 
 /** The method, open only to those who have what it needs. */
 export function authorized(method: BoundMethod, options: CallerOptions): BoundMethod {
-  const { member } = options;
   const need = needOf(method);
   // Also without users, so that the first call of a new service shows that its entry is missing.
   if (need === undefined) return { ...method, handle: () => Promise.reject(authError("permission-denied")) };
-  if (method.service === Health.typeName) return method; // probes always answer
+  const isProbe = method.service === Health.typeName; // answered in every state of the member
+  const checkCaller = (call: Call): Promise<void> => authorizeWide(call, need, options);
+  return { ...(isProbe ? method : requiring(method, need, options)), checkCaller };
+}
+
+function requiring(method: BoundMethod, need: Need, options: CallerOptions): BoundMethod {
+  const { member } = options;
   // These calls never reach the log, where a member that has missed the first user would be corrected.
   const isUnchecked = (): boolean => need !== "root of this member" && isOpen(member);
   switch (method.kind) {
@@ -138,6 +144,15 @@ async function authorize(call: Call, need: Need, options: CallerOptions): Promis
     return refusalOfNeed(member, call, need);
   });
   if (refusal !== undefined) throw authError(refusal);
+}
+
+/** See BoundMethod.checkCaller. Even a method that needs no user needs one for a wide request. */
+async function authorizeWide(call: Call, need: Need, options: CallerOptions): Promise<void> {
+  if (isOpen(options.member)) return;
+  if (need !== "nothing") return authorize(call, need, options);
+  await authorize(call, "user or certificate", options).catch((error: unknown) => {
+    throw error instanceof RpcError && error.code === "invalid-argument" ? tooWide() : error;
+  });
 }
 
 /** A refusal counts only if the newest state gives it, too: this member may not have applied the user or the permission yet. */

@@ -4,6 +4,7 @@
 // cluster that has issued it. Other issuers leave that out.
 import { createHmac, createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import type { AuthState, Signer, User } from "../auth/index.ts";
+import { withPoolShare } from "./pool-share.ts";
 import { RpcError } from "./rpc-error.ts";
 
 export const JWT_ALGORITHMS = [
@@ -83,10 +84,10 @@ export async function issueJwt(
     throw new RpcError("failed-precondition", "this member has no private key for tokens; sign in at another one");
   }
   const { SignJWT } = await import("jose");
-  return new SignJWT({ username: name, revision, cluster: nameOfCluster(tokenKey) })
+  const token = new SignJWT({ username: name, revision, cluster: nameOfCluster(tokenKey) })
     .setProtectedHeader({ alg: algorithm, typ: "JWT" })
-    .setExpirationTime(Math.floor(Date.now() / 1000) + ttlSeconds)
-    .sign(signingKey);
+    .setExpirationTime(Math.floor(Date.now() / 1000) + ttlSeconds);
+  return withPoolShare(() => token.sign(signingKey));
 }
 
 /** Whom a token was given to; undefined if it is not valid, of another cluster, or older than the user's password. */
@@ -97,7 +98,8 @@ export async function holderOfJwt(
 ): Promise<Signer | undefined> {
   const { errors, jwtVerify } = await import("jose");
   try {
-    const { payload } = await jwtVerify(token, verifyingKey, { algorithms: [algorithm], requiredClaims: ["exp"] });
+    const rules = { algorithms: [algorithm], requiredClaims: ["exp"] };
+    const { payload } = await withPoolShare(() => jwtVerify(token, verifyingKey, rules));
     const { username, revision, cluster } = payload;
     if (cluster !== undefined && cluster !== nameOfCluster(auth.tokenKey)) return undefined;
     const user = typeof username === "string" ? auth.user(username) : undefined;

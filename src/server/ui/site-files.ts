@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import path from "node:path";
 import { getSystemErrorMessage } from "node:util";
+import { withPoolShare } from "../../api/index.ts";
 import { SITE } from "../site-directory.ts";
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -20,7 +21,7 @@ export async function readSiteFile(name: string, site = SITE): Promise<SiteFile 
   const type = TYPES[path.extname(name)];
   if (type === undefined || !/^[\w-]+\.\w+$/.test(name)) return undefined;
   try {
-    return { type, body: await readFile(path.join(site, name)) };
+    return { type, body: await withPoolShare(() => readFile(path.join(site, name))) };
   } catch (error) {
     const { code, errno } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return undefined;
