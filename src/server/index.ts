@@ -5,5 +5,6 @@ export { flagsHelp } from "./config/help.ts";
 export { type LoadedConfig, loadConfig, type ServerConfig } from "./config/server-config.ts";
 export type { ServerNews } from "./member-server.ts";
 export { type OfflineBackup, withOfflineBackup } from "./offline-backup.ts";
+export { isLoopback, unreachableUrls } from "./reachability.ts";
 export { type Restored, restoreSnapshot } from "./restore.ts";
 export { runServer } from "./run-server.ts";

@@ -23,7 +23,7 @@ test("settings that work cause no warning, at the first start or later", () => {
     `${ADVERTISED} ${LISTENING} ${THREE}`,
     `${ADVERTISED} --listen-peer-urls http://127.0.0.1:2380,http://0.0.0.0:2381 ${THREE}`,
     "--listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://db.example:2379",
-    "--listen-peer-urls http://127.0.0.1:1 --initial-advertise-peer-urls http://127.0.0.2:2",
+    "--listen-peer-urls http://127.0.0.1:1 --initial-advertise-peer-urls http://localhost:2",
     "--advertise-client-urls http://[0:0:0:0:0:0:0:1]:2379,http://a.localhost:2379,unix:///run/k.sock",
   ]) {
     const config = configOf(flags);
@@ -39,6 +39,11 @@ test("a member that listens locally and advertises another address is told which
     const clients = configOf(`--listen-client-urls ${local} --advertise-client-urls http://127.example:2379`);
     assertWarns(firstStartWarnings(clients), /advertises http:\/\/127\.example:2379, .* to --listen-client-urls/);
   }
+});
+
+test("another loopback address is another address", () => {
+  const config = configOf("--initial-advertise-peer-urls http://127.0.0.2:2380");
+  assertWarns(firstStartWarnings(config), /127\.0\.0\.2:2380, but listens only on http:\/\/localhost:2380;/);
 });
 
 test("after the first start, the recorded peer URLs count instead of the flags", () => {

@@ -1,13 +1,13 @@
 // Warnings about settings that are valid, but usually a mistake: the member starts, yet not as part of the intended cluster.
-import { isIPv4 } from "node:net";
 import type { ClusterMember } from "../replica/index.ts";
 import type { MemberIdentity } from "./bootstrap/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import type { Endpoint } from "./config/values.ts";
+import { isLocalhost, unreachableUrls } from "./reachability.ts";
 
 /** Warnings for a member with an empty data directory. They depend on the settings only, so they can be logged before it waits for peers. */
 export function firstStartWarnings(config: ServerConfig): readonly string[] {
-  return [...unreachableUrls(config, config.initialAdvertisePeerUrls), ...missingJoinFlags(config)];
+  return [...loopbackListeners(config, config.initialAdvertisePeerUrls), ...missingJoinFlags(config)];
 }
 
 /** Warnings for a member that has data. Its peer URLs are those that the cluster has recorded; the flags no longer count. */
@@ -20,25 +20,26 @@ export function restartWarnings(
   const known = members.length > 0 ? members : [...identity.firstMembers, ...identity.foundMembers];
   const peerUrls = known.find(({ id }) => id === identity.memberId)?.peerUrls ?? [];
   const isAlone = identity.firstMembers.length === 1 && known.length === 1;
-  return [...unreachableUrls(config, peerUrls), ...(isAlone ? ignoredJoinFlags(config) : [])];
+  return [...loopbackListeners(config, peerUrls), ...(isAlone ? ignoredJoinFlags(config) : [])];
 }
 
-function unreachableUrls(config: ServerConfig, peerUrls: readonly string[]): readonly string[] {
+function loopbackListeners(config: ServerConfig, peerUrls: readonly string[]): readonly string[] {
   const kinds = [
     { flag: "--listen-peer-urls", listening: config.listenPeerUrls, advertised: peerUrls },
     { flag: "--listen-client-urls", listening: config.listenClientUrls, advertised: config.advertiseClientUrls },
   ];
   return kinds.flatMap(({ flag, listening, advertised }) => {
-    const remote = advertised.filter((url) => !isLocal(url));
-    if (remote.length === 0 || !listensLocally(listening)) return [];
-    return `this member advertises ${remote.join(",")}, but listens only on ${urlsOf(listening)}, which other machines cannot reach; add its address to ${flag}, unless a proxy forwards the connections`;
+    const unreachable = unreachableUrls(listening, advertised);
+    if (unreachable.length === 0) return [];
+    return `this member advertises ${unreachable.join(",")}, but listens only on ${urlsOf(listening)}; add its address to ${flag}, unless a proxy forwards the connections`;
   });
 }
 
 /** The member expects peers on other machines but knows of none, as when the variables that `member add` prints were not exported. */
 function missingJoinFlags(config: ServerConfig): readonly string[] {
   const isAlone = config.initialClusterState === "new" && config.initialCluster.length === 1;
-  if (!isAlone || listensLocally(config.listenPeerUrls) || !config.initialAdvertisePeerUrls.every(isLocal)) return [];
+  const expectsPeers = config.listenPeerUrls.some(({ url }) => !isLocalhost(url));
+  if (!isAlone || !expectsPeers || !config.initialAdvertisePeerUrls.every(isLocalhost)) return [];
   return [
     `starting a new cluster with this member alone: it listens for peers on ${urlsOf(config.listenPeerUrls)}, but --initial-cluster names no other member. ${howToJoin(config)}`,
   ];
@@ -56,17 +57,6 @@ function howToJoin({ dataDir }: ServerConfig): string {
   return `To join another cluster instead, stop this member, move its data out of ${dataDir}, and start it with the flags that keelson member add prints`;
 }
 
-function listensLocally(endpoints: readonly Endpoint[]): boolean {
-  return endpoints.every(({ url }) => isLocal(url));
-}
-
 function urlsOf(endpoints: readonly Endpoint[]): string {
   return endpoints.map(({ url }) => url).join(",");
-}
-
-/** Whether only this machine can reach the URL: a Unix socket, or loopback. Host names are not resolved. */
-function isLocal(url: string): boolean {
-  if (url.startsWith("unix")) return true;
-  const host = URL.parse(url)?.hostname ?? "";
-  return isIPv4(host) ? host.startsWith("127.") : host === "[::1]" || /(^|\.)localhost$/.test(host);
 }
