@@ -2,6 +2,7 @@
 import { Command, InvalidArgumentError } from "commander";
 import { Cluster } from "../../api/proto/index.ts";
 import {
+  initialClusterOf,
   memberAddedRendering,
   memberPromotedRendering,
   memberRemovedRendering,
@@ -10,6 +11,7 @@ import {
 } from "../database/member-renderings.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../database/session.ts";
 import { hexId } from "../database/values.ts";
+import { manualPage } from "../package.ts";
 
 interface PeerUrlsFlag {
   readonly peerUrls: readonly string[];
@@ -19,8 +21,15 @@ const ID = "member ID in hexadecimal, as `keelson member list` shows it";
 const PEER_URLS = "comma-separated URLs at which the other members reach it";
 
 const HELP = `
-To replace a lost member: remove it, add the new one, and start the new one with
-the environment variables that \`member add\` prints.`;
+To replace a lost member: remove it first, then add the new one.
+More: ${manualPage("maintenance")}`;
+
+const ADD_HELP = `
+Standard output has etcdctl's format: four variables, without "export" and
+without the addresses to listen on. Standard error has the complete command.
+
+Example:
+  keelson member add d --peer-urls http://10.0.0.4:2380`;
 
 /** The command `keelson member`, with its subcommands. */
 export function memberCommand(): Command {
@@ -49,15 +58,22 @@ function addCommand(): Command {
   return withDatabaseFlags(new Command("add"))
     .summary("add a member, before you start it")
     .description(
-      "Adds a member to the cluster and prints the environment variables to start it with. It gets its vote once it has caught up.",
+      "Adds a member to the cluster and prints the command that starts it. It gets its vote once it has caught up.",
     )
     .argument("<name>", "name of the new member")
     .requiredOption("--peer-urls <list>", PEER_URLS, peerUrls)
     .option("--learner", "no vote until `member promote`", false)
+    .addHelpText("after", ADD_HELP)
     .action(async (name: string, flags: DatabaseFlags & PeerUrlsFlag & { readonly learner: boolean }) => {
       await inSession(flags, async ({ connection, write, print }) => {
         const request = { peerURLs: [...flags.peerUrls], isLearner: flags.learner };
-        print(memberAddedRendering(name, await connection.unary(Cluster.method.memberAdd, request, write)));
+        const response = await connection.unary(Cluster.method.memberAdd, request, write);
+        print(memberAddedRendering(name, response));
+        if (flags.writeOut !== "simple") return;
+        const { joinAdvice } = await import("../serve/start-advice.ts"); // loads the server, which no other subcommand needs
+        process.stderr.write(
+          joinAdvice({ name, peerUrls: flags.peerUrls, initialCluster: initialClusterOf(name, response) }),
+        );
       });
     });
 }

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { Command } from "commander";
 import { Maintenance } from "../../api/proto/index.ts";
-import { isSystemError } from "../../base/index.ts";
+import { isSystemError, printable } from "../../base/index.ts";
 import { MaintenanceCalls } from "../../client/index.ts";
 import { loadConfig, restoreSnapshot, ServerConfigError, withOfflineBackup } from "../../server/index.ts";
 import {
@@ -16,6 +16,8 @@ import {
 import { SnapshotFile } from "../database/snapshot-file.ts";
 import { TransferDisplay } from "../database/transfer-display.ts";
 import { ConfigError, integer, messageOf } from "../flags.ts";
+import { manualPage } from "../package.ts";
+import { restoreAdvice } from "../serve/start-advice.ts";
 
 const HELP = `
 The file appears under its name only when it is complete, verified and synced.
@@ -111,28 +113,36 @@ async function save({ connection, read }: Session, path: string): Promise<void> 
 }
 
 const RESTORE_HELP = `
-Restore every initial member of the new cluster from the same file with the same
-options, each with its own --name and --data-dir. Then start each one with
-keelson serve and the same flags. Members restored from different files refuse
-each other.
+Stop the old cluster. Restore every member of the new one from the same file, with
+the same --initial-cluster, token and options. Members restored from different
+files refuse each other.
+
+Then start each member with keelson serve, its data directory, and the addresses
+to listen on. The data directory doesn't store those, and the defaults are on loopback.
 
 Clients that outlive the old cluster, such as Kubernetes controllers, may have
 seen later revisions than the file has. Without --bump-revision their watches miss
 events until the new cluster reaches those revisions. Bump by more than the number
 of writes since the backup; 1000000000 is plenty.
 
-Example:
-  keelson snapshot restore backup.db --name a --data-dir /var/lib/keelson \\
-    --initial-cluster a=http://10.0.0.1:2380,b=http://10.0.0.2:2380 \\
-    --initial-advertise-peer-urls http://10.0.0.1:2380 \\
-    --initial-cluster-token restored-1`;
+Example, on the first of three machines:
+  keelson snapshot restore backup.db --name a --data-dir /var/lib/keelson-new \\
+    --initial-cluster a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://10.0.0.3:2380 \\
+    --initial-advertise-peer-urls http://10.0.0.1:2380 --initial-cluster-token prod-2
+  keelson serve --name a --data-dir /var/lib/keelson-new --listen-peer-urls http://10.0.0.1:2380 \\
+    --listen-client-urls http://10.0.0.1:2379,http://127.0.0.1:2379 --advertise-client-urls http://10.0.0.1:2379
+
+More: ${manualPage("maintenance")}`;
 
 function restoreCommand(): Command {
   return new Command("restore")
     .summary("create a member of a new cluster from a file")
     .description("Creates a data directory from a file written by snapshot save.")
     .argument("<file>", "file to restore")
-    .argument("[flags...]", "flags of keelson serve: --name, --data-dir, --wal-dir, --initial-cluster, …")
+    .argument(
+      "[flags...]",
+      "flags of keelson serve: --config-file, --name, --data-dir, --wal-dir, --initial-cluster, …",
+    )
     .allowUnknownOption()
     .option("--skip-hash-check", "accept a file without a checksum, such as a copy of etcd's member/snap/db")
     .option("--bump-revision <n>", "raise the revision by n; needs --mark-compacted", integer({ from: 0, to: 1e12 }))
@@ -159,7 +169,9 @@ async function restore(
     if (file.startsWith("-")) throw new ConfigError("snapshot restore: the file comes first, then the flags");
     if (markCompacted !== bumpRevision > 0)
       throw new ConfigError("snapshot restore: use --bump-revision (above 0) and --mark-compacted together");
-    const { config } = loadConfig(words.slice(1), process.env);
+    const flags = words.slice(1);
+    const { config, warnings } = loadConfig(flags, process.env);
+    for (const warning of warnings) process.stderr.write(`keelson: warning: ${printable(warning)}\n`);
     const { revision, keys } = await restoreSnapshot(file, config, {
       skipHashCheck,
       bumpRevision,
@@ -169,6 +181,7 @@ async function restore(
     process.stdout.write(
       `Restored member ${config.name} in ${config.dataDir}: ${keys} ${keys === 1 ? "key" : "keys"}, revision ${revision}\n`,
     );
+    process.stderr.write(restoreAdvice(config, flags));
   } catch (error) {
     throw error instanceof ServerConfigError ? new ConfigError(error.message) : error;
   } finally {
