@@ -34,7 +34,12 @@ Examples:
   keelson serve                                             one member, http://localhost:2379, data in default.etcd
   keelson serve --name a --data-dir /var/lib/keelson --config-file member.yaml
 
-Exit status: 0 stopped cleanly, 1 fatal error (the last log line has the reason), 2 invalid flags, an unusable data directory, or a port in use.
+Exit status:
+  0         stopped cleanly, or removed from the cluster
+  1         fatal error; the last log line has the reason
+  2         invalid settings, an unusable data directory, or an address that is in use or not on this machine
+  130, 143  stopped immediately by a second SIGINT or SIGTERM
+
 More: ${manualPage("operating")}`;
 
 async function serve(words: readonly string[]): Promise<void> {
