@@ -120,13 +120,15 @@ test("a malformed file is one line and exit status 2", () => {
   }
 });
 
-test("keelson shrink wants a seed that fails", () => {
+test("keelson shrink wants a seed that fails, and without one leaves the output file alone", () => {
   const output = path.join(directory, "none.scenario");
+  writeFileSync(output, "an earlier scenario");
   const { status, stderr } = spawnSync(PROGRAM, ["shrink", "--seed", String(firstSeed), "-o", output], {
     encoding: "utf8",
   });
   assert.equal(status, 2, stderr);
-  assert.match(stderr, /this seed does not fail/);
+  assert.match(stderr, /this seed does not fail; give one that keelson simulate reports as failed/);
+  assert.equal(readFileSync(output, "utf8"), "an earlier scenario");
 });
 
 function plantedBug(name: string): { readonly patches: readonly Patch[] } {

@@ -21,7 +21,7 @@ import { systemOption } from "../simulate/system-option.ts";
 
 interface ShrinkFlags {
   readonly seed: number;
-  readonly output: string;
+  readonly out: string;
   readonly system: SystemName;
   readonly replicas?: number;
   readonly oracle?: boolean;
@@ -30,10 +30,13 @@ interface ShrinkFlags {
 
 /** The command `keelson shrink`. */
 export function shrinkCommand(): Command {
-  return new Command("shrink")
+  const command = new Command("shrink");
+  command.on("option:output", (file: string) => command.setOptionValueWithSource("out", file, "cli"));
+  return command
     .description("Minimizes a failing seed to a scenario file that fails the same way. keelson replay runs the file.")
     .requiredOption("--seed <number>", "failing seed", integer({ from: 0, to: SEED_MAX }))
-    .requiredOption("-o, --output <file>", "scenario file to write")
+    .requiredOption("-o, --out <file>", "scenario file to write")
+    .option("--output <file>", "same as --out")
     .addOption(systemOption())
     .option("--replicas <count>", "cluster size, as given to keelson simulate", integer({ from: 1, to: 9 }))
     .option("--oracle", "accept a violation of any rule of the same oracle (default: the same rule only)")
@@ -43,8 +46,8 @@ export function shrinkCommand(): Command {
 }
 
 const HELP = `
-Example:
-  keelson shrink --seed 17 -o seed-17.scenario && keelson replay seed-17.scenario
+Example, for a SEED that keelson simulate has reported as failed:
+  keelson shrink --seed "$SEED" -o failure.scenario && keelson replay failure.scenario
 
 Ctrl-C stops the search and writes the smallest scenario found so far.
 
@@ -52,11 +55,14 @@ Exit status: 0 scenario written, 1 the seed fails but its replay does not, 2 inv
 or a seed that does not fail, 130 interrupted and scenario written`;
 
 async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
-  writeOutput(flags.output, "");
   const seed = String(flags.seed);
   const settings = drawSettings(seed, { system: flags.system, voters: flags.replicas });
   const report = simulateSeed(seed, { settings, record: true });
-  if (report.violation === undefined) throw new ConfigError(`--seed ${seed}: this seed does not fail`);
+  if (report.violation === undefined)
+    throw new ConfigError(
+      `--seed ${seed}: this seed does not fail; give one that keelson simulate reports as failed, with the same --system and --replicas`,
+    );
+  writeOutput(flags.out, ""); // an unwritable file should not cost the whole search
   process.stderr.write(`keelson: seed ${seed} breaks ${report.violation.oracle}: ${report.violation.rule}\n`);
   const { last, how } = await shrinkUntil(scenarioOf(report), flags);
   if (last === undefined) {
@@ -64,11 +70,11 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
     process.exitCode = 1;
     return;
   }
-  writeOutput(flags.output, textOf(last, report));
+  writeOutput(flags.out, textOf(last, report));
   const { best, replays } = last;
   process.stdout.write(
-    `${flags.output}: ${best.decisions.length} decisions of ${report.decisions?.length ?? 0}, ${best.settings.nodes.length} replicas of ` +
-      `${settings.nodes.length}, after ${replays} replays (${how})\n  ${programName()} replay ${flags.output}\n`,
+    `${flags.out}: ${best.decisions.length} decisions of ${report.decisions?.length ?? 0}, ${best.settings.nodes.length} replicas of ` +
+      `${settings.nodes.length}, after ${replays} replays (${how})\n  ${programName()} replay ${flags.out}\n`,
   );
   if (how === "interrupted") process.exitCode = 130;
 }
@@ -134,6 +140,6 @@ function writeOutput(file: string, text: string): void {
   try {
     writeFileSync(file, text);
   } catch (error) {
-    throw new ConfigError(`--output ${file}: ${messageOf(error)}`);
+    throw new ConfigError(`--out ${file}: ${messageOf(error)}`);
   }
 }

@@ -60,7 +60,11 @@ export function simulateCommand(): Command {
     )
     .option("--seeds <range>", "range of seeds, such as 1..1000 (default: 1..100)", parseSeedRange)
     .option("--minutes <number>", "start no run after this time; without --seeds, start at a random seed", minutes)
-    .option("--seed <number>", "run one seed and print its events", integer({ from: 0, to: SEED_MAX }))
+    .option(
+      "--seed <number>",
+      "run one seed and print its outcome and counters; --trace and --view show its events",
+      integer({ from: 0, to: SEED_MAX }),
+    )
     .option("--trace <file>", "with --seed: write a trace; gzipped if the name ends with .gz")
     .option("--view", "with --seed: show the run in the browser, with its messages, logs and causes")
     .addOption(systemOption())
