@@ -7,7 +7,7 @@ import { gzipSync } from "node:zlib";
 import { tracePrintCommand } from "../../src/cli/commands/trace-print.ts";
 import { ConfigError } from "../../src/cli/flags.ts";
 import { type FilterOptions, filterOf } from "../../src/cli/trace/flags.ts";
-import { readTrace } from "../../src/cli/trace/open-trace.ts";
+import { readTrace, traceAt } from "../../src/cli/trace/open-trace.ts";
 import { printTrace, type TextOutput } from "../../src/cli/trace/print.ts";
 import { encodeTraceEvent } from "../../src/trace/index.ts";
 import { courseRun, keelsonTrace, RUN, SMALL, temporaryDirectory, writeTrace } from "./traces.ts";
@@ -192,6 +192,12 @@ test("a file that is no trace is one line, and exit status 2", () => {
     const { status, stdout, stderr } = keelsonTrace([...command, file]);
     assert.deepEqual([status, stdout, stderr], [2, "", `keelson: ${file}:1: not JSON\n`]);
   }
+});
+
+test("the directory of a run stands for its trace", () => {
+  const run = temporaryDirectory();
+  const file = writeTrace(path.join(run, "trace.jsonl.gz"), SMALL);
+  assert.deepEqual([traceAt(run), traceAt(file)], [file, file]);
 });
 
 for (const [what, words, message] of [

@@ -29,7 +29,7 @@ export function traceExportCommand(): Command {
       "Converts a trace to a Mermaid sequence diagram, to JSON for ui.perfetto.dev and chrome://tracing, or to a ShiViz\n" +
         "log with vector clocks.",
     )
-    .argument("<file>", "trace file, plain or gzipped; - for standard input")
+    .argument("<file>", "trace file, plain or gzipped, or the directory of a run; - for standard input")
     .option("--mermaid", "write a Mermaid sequence diagram; suits short parts of a run")
     .option(
       "--perfetto",

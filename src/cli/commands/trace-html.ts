@@ -2,10 +2,9 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { Command } from "commander";
-import { existingFile } from "../flags.ts";
 import { manualPage } from "../package.ts";
 import { writePage } from "../site/index.ts";
-import { readTrace } from "../trace/open-trace.ts";
+import { readTrace, traceAt } from "../trace/open-trace.ts";
 
 /** The command `keelson trace html`. */
 export function traceHtmlCommand(): Command {
@@ -14,7 +13,7 @@ export function traceHtmlCommand(): Command {
       "Writes a trace and its viewer as one HTML file, for example to attach to a bug report.\n" +
         "The file opens in any browser, from disk, and makes no requests.",
     )
-    .argument("<file>", "trace file, plain or gzipped", existingFile)
+    .argument("<file>", "trace file, plain or gzipped, or the directory of a run", traceAt)
     .requiredOption("-o, --out <file>", "output file")
     .addHelpText("after", `\nThe viewer: ${manualPage("viewer")}`)
     .action(async (file: string, { out }: { readonly out: string }) => {

@@ -17,7 +17,7 @@ const NUMBERS = integer({ from: 1, to: Number.MAX_SAFE_INTEGER });
 export function tracePrintCommand(): Command {
   const command = new Command("print")
     .description("Prints a trace in chronological order, with one column per replica and one for the clients.")
-    .argument("<file>", "trace file, plain or gzipped; - for standard input");
+    .argument("<file>", "trace file, plain or gzipped, or the directory of a run; - for standard input");
   return addFilterOptions(command)
     .option("--around <event>", "show the event with this number and its neighbors", NUMBERS)
     .option(

@@ -1,8 +1,8 @@
 // `keelson trace view`: opens traces in the browser.
 import { Command } from "commander";
-import { existingFile } from "../flags.ts";
 import { manualPage } from "../package.ts";
 import { type PageFlags, showSite, withPageFlags } from "../site/index.ts";
+import { traceAt } from "../trace/open-trace.ts";
 
 /** The command `keelson trace view`. */
 export function traceViewCommand(): Command {
@@ -11,10 +11,11 @@ export function traceViewCommand(): Command {
       "Opens traces in the browser: who led when, every message, the logs at any moment, and why things happened.\n" +
         "Serves them on this machine only, until you press Ctrl-C.",
     )
-    .argument("<files...>", "trace files, plain or gzipped", (file, before: readonly string[] = []) => [
-      ...before,
-      existingFile(file),
-    ]);
+    .argument(
+      "<files...>",
+      "trace files, plain or gzipped, or directories of runs",
+      (file, before: readonly string[] = []) => [...before, traceAt(file)],
+    );
   return withPageFlags(command)
     .addHelpText("after", `\nKeys and parts of the page: ${manualPage("viewer")}`)
     .action(async (files: readonly string[], flags: PageFlags) => showSite({ page: "trace.html", files, ...flags }));

@@ -20,7 +20,7 @@ export function traceWhyCommand(): Command {
       "Explains a run in words. Without options: what a broken rule or a wrong answer comes down to, what led to it, and\n" +
         "what to change. With --at or --event: what is going on at that moment, what happens around it, and why.",
     )
-    .argument("<file>", "trace file, plain or gzipped; - for standard input")
+    .argument("<file>", "trace file, plain or gzipped, or the directory of a run; - for standard input")
     .option("--at <time>", "explain this time, for example 12.5 (seconds) or 800ms", time)
     .option("--event <number>", "explain this event", integer({ from: 1, to: Number.MAX_SAFE_INTEGER }))
     .option("--member <id>", "say why this member leads, follows or is down (default: the leader)")

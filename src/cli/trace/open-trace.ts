@@ -1,8 +1,11 @@
 // Opens traces: plain or gzipped files and standard input, read in pieces, from the start or from a keyframe. Shell: reads files.
+import { existsSync, statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
+import path from "node:path";
+import { GZIPPED_TRACE_FILE, TRACE_FILE } from "../../course/log/index.ts";
 import { InputError, textPieces } from "../../input/index.ts";
 import { TraceReader, type TraceReadResult } from "../../trace/index.ts";
-import { ConfigError } from "../flags.ts";
+import { ConfigError, messageOf } from "../flags.ts";
 import { findSeekPoint } from "./seek-point.ts";
 
 /** What reading a trace gives, in order. */
@@ -33,7 +36,7 @@ export async function* readTrace(
     yield* parser.parse(textPieces(process.stdin));
     return;
   }
-  const handle = await openFile(file);
+  const handle = await openFile(traceAt(file));
   try {
     const seek = fromMs === undefined ? undefined : await findSeekPoint(handle, fromMs);
     if (seek !== undefined) {
@@ -47,19 +50,30 @@ export async function* readTrace(
   }
 }
 
+/** The file of a trace, given by itself or by the directory of its run. Throws ConfigError. */
+export function traceAt(place: string): string {
+  try {
+    if (!statSync(place).isDirectory()) return place;
+  } catch (error) {
+    throw new ConfigError(`${place}: ${messageOf(error)}`);
+  }
+  const file = [TRACE_FILE, GZIPPED_TRACE_FILE].map((name) => path.join(place, name)).find(existsSync);
+  if (file !== undefined) return file;
+  throw new ConfigError(
+    `${place}: this is a directory; give the trace in it, or the directory of one run, which has ${TRACE_FILE}`,
+  );
+}
+
 function toStderr(text: string): void {
   process.stderr.write(`keelson: warning: ${text}\n`);
 }
 
 async function openFile(file: string): Promise<FileHandle> {
   try {
-    const handle = await open(file);
-    if (!(await handle.stat()).isDirectory()) return handle;
-    await handle.close();
+    return await open(file);
   } catch (error) {
-    throw new ConfigError(`${file}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new ConfigError(`${file}: ${messageOf(error)}`);
   }
-  throw new ConfigError(`${file}: this is a directory; give the trace in it, for example ${file}/trace.jsonl`);
 }
 
 /** Turns bytes into items and names the place of what is wrong. */
