@@ -108,7 +108,8 @@ test("a killed member comes back with its data; SIGINT stops all in order", asyn
   await dev.says(/ready, m[123] is the leader/);
   await using client = new Client({ endpoints });
   await client.put("a", "1");
-  const [first = 0] = dev.pids;
+  const [first = 0, , third] = dev.pids;
+  assert.match(dev.output, new RegExp(`kill -9 ${third} +# m3`), "the suggested victim is not the default endpoint");
   process.kill(first, "SIGKILL");
   await dev.says(/m1 was killed by SIGKILL; restarting it/);
   await dev.says(/m1 is ready again/);

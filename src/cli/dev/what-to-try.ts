@@ -7,7 +7,8 @@ import { certificateFiles } from "./dev-certificates.ts";
 /** The address of the cluster page, and commands to copy, with the ports and processes of this cluster. */
 export function whatToTry(plan: ClusterPlan, pids: readonly (number | undefined)[]): string {
   const { members, hasTls } = plan;
-  const [first] = members;
+  // The first member serves the page, and is the only one that commands know without the exported endpoints.
+  const victim = members.length - 1;
   const scheme = hasTls ? "https://" : "";
   const endpoints = members.map(({ clientPort }) => `${scheme}127.0.0.1:${clientPort}`).join(",");
   const keelson = programName();
@@ -18,12 +19,12 @@ export function whatToTry(plan: ClusterPlan, pids: readonly (number | undefined)
 
 ${table.join("\n")}
 
-Try in another terminal:
+Try in another terminal. With all three endpoints, commands work while any one member is down:
   export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=${endpoints}
 ${hasTls ? certificateVariables(plan) : ""}  ${keelson} put greeting hello
   ${keelson} get greeting
   ${keelson} endpoint status -w table
-  kill -9 ${pids[0] ?? "PID"}     # ${first?.name} restarts; reads and writes go on
+  kill -9 ${pids[victim] ?? "PID"}     # ${members[victim]?.name} restarts; reads and writes go on
 
 etcdctl and other etcd clients work with these endpoints, too.
 Ctrl-C stops all members. The next start continues with their data.`;
