@@ -1,18 +1,30 @@
-// `--help` of every command: it can be printed, and names only pages that the package ships.
+// `--help` of every command: everything in it is described, its examples are valid, and it names only pages that the package ships.
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import type { Command } from "commander";
-import type { CommandEntry } from "./command-entry.ts";
+import { loadConfig } from "../server/index.ts";
 import { COMMAND_GROUPS } from "./command-groups.ts";
+import { messageOf } from "./flags.ts";
 import { PACKAGE_ROOT } from "./package.ts";
+import { programFor } from "./program.ts";
 
 const { files } = JSON.parse(readFileSync(path.join(PACKAGE_ROOT, "package.json"), "utf8")) as { files: string[] };
 
+/** The command that `names` lead to, and all below it. */
+async function commandsAt(names: readonly string[]): Promise<readonly Command[]> {
+  let command = await programFor(names);
+  for (const name of names) command = command.commands.find((child) => child.name() === name) ?? assert.fail(name);
+  const below = await Promise.all(command.commands.map((child) => commandsAt([...names, child.name()])));
+  return [command, ...below.flat()];
+}
+
+/** With one line for each flag. */
 function helpOf(command: Command): string {
   let text = "";
   command.configureOutput({
+    getOutHelpWidth: () => Number.POSITIVE_INFINITY,
     writeOut: (part) => {
       text += part;
     },
@@ -21,20 +33,68 @@ function helpOf(command: Command): string {
   return text;
 }
 
-async function checkHelp(entry: CommandEntry): Promise<void> {
-  const command = await entry.load();
-  for (const one of [command, ...command.commands]) {
-    const help = helpOf(one);
-    assert.match(help, /^Usage: /);
-    for (const [page] of help.matchAll(/\S+\.md\b/g)) {
-      assert.ok(existsSync(page), `${one.name()}: ${page} does not exist`);
-      const [folder = ""] = path.relative(PACKAGE_ROOT, path.resolve(page)).split(path.sep);
-      assert.ok(files.includes(folder), `${one.name()}: ${page} is not in the package`);
-    }
-  }
-  for (const subcommand of entry.subcommands ?? []) await checkHelp(subcommand);
+function checkDescriptions(command: Command): void {
+  const name = command.name();
+  assert.match(command.description(), /^[A-Z].*\.$/s, `${name} has a description in sentences`);
+  assert.notEqual(command.summary(), "", `${name} has a summary`);
+  for (const one of [...command.options, ...command.registeredArguments])
+    assert.ok(one.description !== "" && one.description !== one.name(), `${name}: ${one.name()} has a description`);
 }
 
-for (const { heading, entries } of COMMAND_GROUPS) {
-  for (const entry of entries) test(`${heading} keelson ${entry.name} --help`, () => checkHelp(entry));
+function checkDefaults(help: string): void {
+  for (const line of help.split("\n").filter((one) => /^ +-/.test(one))) {
+    assert.ok(line.split(/default:/).length <= 2, `one default: ${line}`);
+    assert.doesNotMatch(line, /\((the )?default\)|default: (default|undefined|null)\b|\) \((?!choices|default: )/);
+    const [, description = "", fallback] = /^(.*) \(default: (\d{2,})\)$/.exec(line) ?? [];
+    assert.ok(fallback === undefined || !description.endsWith(fallback), `the default is said once: ${line}`);
+  }
+}
+
+function checkPages(help: string): void {
+  for (const [page] of help.matchAll(/\S+\.md\b/g)) {
+    assert.ok(existsSync(page), `${page} does not exist`);
+    const [folder = ""] = path.relative(PACKAGE_ROOT, path.resolve(page)).split(path.sep);
+    assert.ok(files.includes(folder), `${page} is not in the package`);
+  }
+}
+
+/** The words of each example in a help text or a page. A remark follows two spaces. */
+function examplesIn(text: string): readonly (readonly string[])[] {
+  const lines = text.replaceAll(/\\\n\s*/g, "").matchAll(/^(?: {2}|\$ )(keelson .*?)(?: {2}.*| [<|#] .*)?$/gm);
+  return [...lines]
+    .flatMap(([, line = ""]) => line.split(" && "))
+    .map((line) => [...line.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map(([word, a, b]) => a ?? b ?? word))
+    .map((words) => words.slice(1).map((word) => (word === "$SEED" ? "1" : word)));
+}
+
+/** Reads the words of an example without running it. The files that it names are the reader's, and may be missing here. */
+async function checkExample(words: readonly string[]): Promise<void> {
+  const program = await programFor(words);
+  program.hook("preAction", () => {
+    if (words[0] === "serve") loadConfig(words.slice(1), {});
+    throw new Error("valid");
+  });
+  const outcome = await program.parseAsync(words, { from: "user" }).then(() => "it ran", messageOf);
+  assert.match(outcome, /^valid$|no such file|a file that exists/, `keelson ${words.join(" ")}: ${outcome}`);
+}
+
+for (const { name } of COMMAND_GROUPS.flatMap(({ entries }) => entries)) {
+  test(`keelson ${name} --help`, async () => {
+    for (const command of await commandsAt([name])) {
+      const help = helpOf(command);
+      assert.match(help, /^Usage: keelson /);
+      checkDescriptions(command);
+      checkDefaults(help);
+      checkPages(help);
+      for (const words of examplesIn(help)) await checkExample(words);
+    }
+  });
+}
+
+for (const page of ["command-line", "scenarios", "simulator"]) {
+  test(`the examples of ${page}.md are valid`, async () => {
+    const examples = examplesIn(readFileSync(path.join(PACKAGE_ROOT, "docs", `${page}.md`), "utf8"));
+    assert.ok(examples.length > 0);
+    for (const words of examples) await checkExample(words);
+  });
 }

@@ -21,10 +21,14 @@ export function manualPage(name: string): string {
   return relative.startsWith("..") || path.isAbsolute(relative) ? file : relative;
 }
 
+/** Whether this program runs from a clone of the repository, and not from an installed package. */
+export function isInClone(): boolean {
+  return existsSync(path.join(PACKAGE_ROOT, "src"));
+}
+
 /** What a user types for this program, quoted for a shell: in a clone the path of its script, which is not on PATH. */
 export function programName(): string {
-  const isClone = existsSync(path.join(PACKAGE_ROOT, "src"));
-  if (isClone) return shellWords([path.relative(process.cwd(), path.join(PACKAGE_ROOT, "bin", "keelson"))]);
+  if (isInClone()) return shellWords([path.relative(process.cwd(), path.join(PACKAGE_ROOT, "bin", "keelson"))]);
   // npx sets this variable. It runs the package of the current project, whose programs are not on PATH.
   return process.env["npm_command"] === "exec" ? "npx keelson" : "keelson";
 }

@@ -210,7 +210,9 @@ describe("commands on a database", () => {
     const words = ["--endpoints", endpoint, "--dial-timeout", "1s"];
     const get = await run([...words, "get", "k"]);
     const refused = `no endpoint can be reached; ${endpoint}: connect ECONNREFUSED ${endpoint}`;
-    assert.deepEqual([get.status, get.stdout, get.stderr], [1, "", `Error: ${refused}\n`]);
+    const cure = "start a local cluster with `npm start`, or list the running members in --endpoints";
+    assert.deepEqual([get.status, get.stdout, get.stderr], [1, "", `Error: ${refused}; ${cure}\n`]);
+    assert.equal((await run([...words, "move-leader", "1"])).stderr, get.stderr);
     const status = await run([...words, "endpoint", "status"]);
     assert.deepEqual(
       [status.status, status.stderr],
@@ -218,6 +220,11 @@ describe("commands on a database", () => {
     );
     const health = await run([...words, "endpoint", "health"]);
     assert.match(health.stderr, /is unhealthy: failed to commit proposal: .*\nError: unhealthy cluster\n$/);
+  });
+
+  test("a peer port is recognized as one", async () => {
+    const { stderr } = await run(["get", "k", "--endpoints", site.peerUrl, "--dial-timeout", "1s"]);
+    assert.match(stderr, /; this may be a peer port \(2380 by default\) or another service: give a client port/);
   });
 
   for (const [line, message] of [

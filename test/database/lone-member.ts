@@ -10,12 +10,12 @@ import { freePorts } from "../etcd/cluster/ports.ts";
 export class Site {
   readonly endpoint: string;
   readonly directory: string;
-  readonly #peerUrl: string;
+  readonly peerUrl: string;
   #members = 0;
 
   private constructor([client, peer]: readonly number[]) {
     this.endpoint = `127.0.0.1:${client}`;
-    this.#peerUrl = `http://127.0.0.1:${peer}`;
+    this.peerUrl = `http://127.0.0.1:${peer}`;
     this.directory = mkdtempSync(path.join(tmpdir(), "keelson-database-"));
   }
 
@@ -36,8 +36,8 @@ export class Site {
       flags: [
         ...["--name", "lone", "--data-dir", path.join(this.directory, name)],
         ...["--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl],
-        ...["--listen-peer-urls", this.#peerUrl, "--initial-advertise-peer-urls", this.#peerUrl],
-        ...["--initial-cluster", `lone=${this.#peerUrl}`],
+        ...["--listen-peer-urls", this.peerUrl, "--initial-advertise-peer-urls", this.peerUrl],
+        ...["--initial-cluster", `lone=${this.peerUrl}`],
       ],
     });
     member.start();

@@ -76,6 +76,17 @@ test("what one member was told, all know; also after kill -9 of the leader", asy
   await requireEqualStores(urls());
 });
 
+test("move-leader at a follower names the endpoint of the leader", async () => {
+  const leader = cluster.member(await cluster.leader());
+  const follower = cluster.members.find((member) => member !== leader) ?? assert.fail();
+  const { status, stderr } = await runKeelson(["move-leader", "1", "--endpoints", follower.clientUrl]);
+  assert.equal(status, 1);
+  assert.match(
+    stderr,
+    new RegExp(`^Error: no leader endpoint given .*: retry with --endpoints ${leader.clientUrl}\n$`),
+  );
+});
+
 test("a leader that is stopped hands over first", async () => {
   const position = await cluster.leader();
   const leader = cluster.member(position);

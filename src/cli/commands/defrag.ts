@@ -1,6 +1,7 @@
 // `keelson defrag`: gives unused room back.
 import { Command } from "commander";
 import { Maintenance } from "../../api/proto/index.ts";
+import { printable } from "../../base/index.ts";
 import { askEach, endpointsToAsk } from "../database/each-endpoint.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../database/session.ts";
 
@@ -19,9 +20,11 @@ export function defragCommand(): Command {
             connection.unary(Maintenance.method.defragment, {}, session.write),
           );
           if (done !== undefined && "error" in done) {
-            process.stderr.write(`Failed to defragment etcd member[${endpoint}] (${done.error.message})\n`);
+            process.stderr.write(
+              `Failed to defragment etcd member[${printable(endpoint)}] (${printable(done.error.message)})\n`,
+            );
             process.exitCode = 1;
-          } else process.stdout.write(`Finished defragmenting etcd member[${endpoint}]\n`);
+          } else process.stdout.write(`Finished defragmenting etcd member[${printable(endpoint)}]\n`);
         }
       });
     });

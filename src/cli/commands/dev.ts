@@ -1,6 +1,7 @@
 // The command `keelson dev`: a cluster of three real members on this machine, to try things out.
 import path from "node:path";
 import { Command } from "commander";
+import { printableLines } from "../../base/index.ts";
 import { buildPages } from "../dev/build-pages.ts";
 import {
   type ClusterPlan,
@@ -131,7 +132,9 @@ class DevCluster {
         },
         restarting: (how) => print(`${name} ${how}; restarting it`),
         hopeless: (words) => {
-          process.stderr.write(`keelson dev: ${name} cannot start: ${words || `see ${member.logFile}`}\n`);
+          process.stderr.write(
+            `keelson dev: ${name} cannot start: ${printableLines(words) || `see ${member.logFile}`}\n`,
+          );
           process.exitCode = 1;
           failed.resolve("failed");
         },

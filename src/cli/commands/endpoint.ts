@@ -1,6 +1,7 @@
 // `keelson endpoint`: what single members say of themselves.
 import { Command } from "commander";
 import { KV, Maintenance } from "../../api/proto/index.ts";
+import { hintLine } from "../database/cures.ts";
 import { answersOrComplaints, askEach, endpointsToAsk } from "../database/each-endpoint.ts";
 import {
   type EndpointHealth,
@@ -69,6 +70,7 @@ function healthCommand(): Command {
         session.print(healthRendering(healths));
         const sick = healths.filter(({ error }) => error !== undefined);
         if (flags.writeOut === "simple") process.stderr.write(sick.map(healthLine).join(""));
+        if (sick.length === healths.length) process.stderr.write(hintLine(sick[0]?.error ?? "", process.stderr));
         if (sick.length > 0) throw new CommandFailure("unhealthy cluster");
       });
     });

@@ -13,7 +13,7 @@ Examples:
   keelson history greeting
   keelson history users/ --prefix
 
-Changes before the last compaction are gone, except those that still count.`;
+Changes before the last compaction are gone, except each key's latest value.`;
 
 /** The command `keelson history`. */
 export function historyCommand(): Command {

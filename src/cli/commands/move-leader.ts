@@ -1,7 +1,7 @@
 // `keelson move-leader`: hands leadership over.
 import { Command } from "commander";
-import { Maintenance } from "../../api/proto/index.ts";
-import { askEach } from "../database/each-endpoint.ts";
+import { Cluster, Maintenance, type StatusResponse } from "../../api/proto/index.ts";
+import { askEach, type EndpointAnswer } from "../database/each-endpoint.ts";
 import { CommandFailure, type DatabaseFlags, inSession, type Session, withDatabaseFlags } from "../database/session.ts";
 import { hexId } from "../database/values.ts";
 
@@ -15,17 +15,32 @@ export function moveLeaderCommand(): Command {
     });
 }
 
-async function moveLeader({ flags, read, write }: Session, target: bigint): Promise<void> {
+async function moveLeader(session: Session, target: bigint): Promise<void> {
+  const { flags, read, write } = session;
   const statuses = await askEach(flags.endpoints, flags, (connection) =>
     connection.unary(Maintenance.method.status, {}, read),
   );
   const leader = statuses.find((one) => "answer" in one && one.answer.leader === one.answer.header?.memberId);
-  if (leader === undefined || !("answer" in leader)) {
-    throw new CommandFailure(`no leader endpoint given at [${flags.endpoints.join(" ")}]`);
-  }
+  if (leader === undefined || !("answer" in leader)) throw await missingLeader(session, statuses);
   const [moved] = await askEach([leader.endpoint], flags, (connection) =>
     connection.unary(Maintenance.method.moveLeader, { targetID: target }, write),
   );
   if (moved !== undefined && "error" in moved) throw moved.error;
   process.stdout.write(`Leadership transferred from ${leader.answer.leader.toString(16)} to ${target.toString(16)}\n`);
+}
+
+/** The error when none of the endpoints leads. It names the leader's endpoint, if a member knows it. */
+async function missingLeader(
+  { connection, flags, read }: Session,
+  statuses: readonly EndpointAnswer<StatusResponse>[],
+): Promise<Error> {
+  const leaders = statuses.flatMap((one) => ("answer" in one ? [one.answer.leader] : []));
+  const [first] = statuses;
+  if (leaders.length === 0 && first !== undefined && "error" in first) return first.error;
+  const problem = `no leader endpoint given at [${flags.endpoints.join(" ")}]`;
+  const id = leaders.find((leader) => leader !== 0n);
+  if (id === undefined) return new CommandFailure(`${problem}; these members know no leader: retry after the election`);
+  const { members } = await connection.unary(Cluster.method.memberList, {}, read);
+  const [url = "URL"] = members.find((member) => member.ID === id)?.clientURLs ?? [];
+  return new CommandFailure(`${problem}; the leader is ${id.toString(16)}: retry with --endpoints ${url}`);
 }

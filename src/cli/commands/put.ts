@@ -31,5 +31,8 @@ export function putCommand(): Command {
 
 async function valueFrom(value: string | undefined, { ignoreValue }: PutFlags): Promise<Uint8Array> {
   if (ignoreValue === true) return new Uint8Array(0);
-  return value === undefined || value === "-" ? readStandardInput() : Buffer.from(value);
+  if (value !== undefined && value !== "-") return Buffer.from(value);
+  // Without a word, `put key=value` would seem to hang.
+  if (process.stdin.isTTY === true) process.stderr.write("keelson: no value given; type it and press Ctrl-D\n");
+  return readStandardInput();
 }

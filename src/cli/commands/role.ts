@@ -41,7 +41,7 @@ export function roleCommand(): Command {
 function addCommand(): Command {
   return withDatabaseFlags(new Command("add"))
     .summary("add a role")
-    .argument("<role>", "the role")
+    .argument("<role>", "name of the role")
     .action(async (name: string, flags: DatabaseFlags) => {
       await inSession(flags, async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.roleAdd, { name }, write);
@@ -53,7 +53,7 @@ function addCommand(): Command {
 function deleteCommand(): Command {
   return withDatabaseFlags(new Command("delete"))
     .summary("delete a role")
-    .argument("<role>", "the role")
+    .argument("<role>", "name of the role")
     .action(async (role: string, flags: DatabaseFlags) => {
       await inSession(flags, async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.roleDelete, { role }, write);
@@ -65,7 +65,7 @@ function deleteCommand(): Command {
 function getCommand(): Command {
   return withDatabaseFlags(new Command("get"))
     .summary("show the permissions of a role")
-    .argument("<role>", "the role")
+    .argument("<role>", "name of the role")
     .action(async (role: string, flags: DatabaseFlags) => {
       await inSession(flags, async ({ connection, read, print }) => {
         print(roleRendering(role, await connection.unary(Auth.method.roleGet, { role }, read)));
@@ -86,10 +86,13 @@ function listCommand(): Command {
 function grantCommand(): Command {
   return withSelection(withDatabaseFlags(new Command("grant-permission")))
     .summary("let a role read or write keys")
-    .argument("<role>", "the role")
-    .argument("<type>", Object.keys(TYPES).join(", "), typeOf)
-    .argument("<key>", "a key, or the first one")
-    .argument("[range_end]", "the first key that no longer belongs to the range")
+    .description(
+      "Lets a role read or write a key or a range of keys. It replaces the role's permission for the same range.",
+    )
+    .argument("<role>", "name of the role")
+    .argument("<type>", `type of access: ${Object.keys(TYPES).join(", ")}`, typeOf)
+    .argument("<key>", "key, or start of the range")
+    .argument("[range_end]", "end of the range, exclusive")
     .action(
       async (name: string, permType: Permission_Type, key: string, end: string | undefined, flags: RangeFlags) => {
         const perm = { permType, ...rangeOf(key, end, flags) };
@@ -105,9 +108,9 @@ function revokeCommand(): Command {
   return withSelection(withDatabaseFlags(new Command("revoke-permission")))
     .summary("take a permission from a role")
     .description("Takes a permission from a role. The keys must be those that were granted.")
-    .argument("<role>", "the role")
-    .argument("<key>", "a key, or the first one")
-    .argument("[range_end]", "the first key that no longer belongs to the range")
+    .argument("<role>", "name of the role")
+    .argument("<key>", "key, or start of the range")
+    .argument("[range_end]", "end of the range, exclusive")
     .action(async (role: string, key: string, end: string | undefined, flags: RangeFlags) => {
       const range = rangeOf(key, end, flags);
       const what = `${range.rangeEnd.length === 0 ? "key" : "range"} ${rangeText(range)}`;
@@ -123,8 +126,8 @@ type RangeFlags = DatabaseFlags & SelectionFlags;
 
 function withSelection(command: Command): Command {
   return command
-    .option("--prefix", "all keys that begin with the key")
-    .option("--from-key", "all keys from the key on");
+    .option("--prefix", "select all keys with this prefix")
+    .option("--from-key", "select this key and all greater ones");
 }
 
 function rangeOf(key: string, end: string | undefined, flags: RangeFlags): ReturnType<typeof keyRange> {

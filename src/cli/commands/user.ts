@@ -8,6 +8,7 @@ import {
   AuthUserGrantRoleResponseSchema,
   AuthUserRevokeRoleResponseSchema,
 } from "../../api/proto/index.ts";
+import { printable } from "../../base/index.ts";
 import { doneRendering, roleRendering, userRendering, usersRendering } from "../database/auth-renderings.ts";
 import { newPassword, splitCredentials } from "../database/passwords.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../database/session.ts";
@@ -62,7 +63,7 @@ function addCommand(): Command {
 function deleteCommand(): Command {
   return withDatabaseFlags(new Command("delete"))
     .summary("delete a user")
-    .argument("<name>", "the user")
+    .argument("<name>", "name of the user")
     .action(async (name: string, flags: DatabaseFlags) => {
       await inSession(flags, async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.userDelete, { name }, write);
@@ -74,13 +75,13 @@ function deleteCommand(): Command {
 function getCommand(): Command {
   return withDatabaseFlags(new Command("get"))
     .summary("show the roles of a user")
-    .argument("<name>", "the user")
-    .option("--detail", "with the permissions of the roles")
+    .argument("<name>", "name of the user")
+    .option("--detail", "also print the permissions of the roles")
     .action(async (name: string, flags: DatabaseFlags & { readonly detail?: boolean }) => {
       await inSession(flags, async ({ connection, read, print }) => {
         const response = await connection.unary(Auth.method.userGet, { name }, read);
         if (flags.detail !== true) return print(userRendering(name, response));
-        process.stdout.write(`User: ${name}\n`);
+        process.stdout.write(`User: ${printable(name)}\n`);
         for (const role of response.roles) {
           process.stdout.write("\n");
           print(roleRendering(role, await connection.unary(Auth.method.roleGet, { role }, read)));
@@ -103,7 +104,7 @@ function passwordCommand(): Command {
   return withDatabaseFlags(new Command("passwd").addOption(interactive()))
     .summary("change the password of a user")
     .description("Changes the password of a user, who has to sign in again everywhere.")
-    .argument("<name>", "the user")
+    .argument("<name>", "name of the user")
     .action(async (name: string, flags: PasswordFlags) => {
       const password = await newPassword(name, { isInteractive: flags.interactive });
       await inSession(flags, async ({ connection, write, print }) => {
@@ -116,8 +117,8 @@ function passwordCommand(): Command {
 function grantCommand(): Command {
   return withDatabaseFlags(new Command("grant-role"))
     .summary("give a user a role")
-    .argument("<name>", "the user")
-    .argument("<role>", "the role")
+    .argument("<name>", "name of the user")
+    .argument("<role>", "name of the role")
     .action(async (user: string, role: string, flags: DatabaseFlags) => {
       await inSession(flags, async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.userGrantRole, { user, role }, write);
@@ -129,8 +130,8 @@ function grantCommand(): Command {
 function revokeCommand(): Command {
   return withDatabaseFlags(new Command("revoke-role"))
     .summary("take a role from a user")
-    .argument("<name>", "the user")
-    .argument("<role>", "the role")
+    .argument("<name>", "name of the user")
+    .argument("<role>", "name of the role")
     .action(async (name: string, role: string, flags: DatabaseFlags) => {
       await inSession(flags, async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.userRevokeRole, { name, role }, write);

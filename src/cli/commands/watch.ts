@@ -1,6 +1,7 @@
 // `keelson watch`: prints the changes of keys.
 import { Command } from "commander";
 import { type Event, Event_EventType, type WatchResponse } from "../../api/proto/index.ts";
+import { printable } from "../../base/index.ts";
 import { CompactedError, keyRange, RestoredError, watchMessages } from "../../client/index.ts";
 import { watchRendering } from "../database/kv-renderings.ts";
 import { selectionOf } from "../database/kv-requests.ts";
@@ -117,7 +118,7 @@ async function watchRange(
 
 /** Standard output has events only. */
 function tell(line: string): void {
-  process.stderr.write(`watch: ${line}\n`);
+  process.stderr.write(`watch: ${printable(line)}\n`);
 }
 
 async function runFor(

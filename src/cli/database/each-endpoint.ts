@@ -1,7 +1,9 @@
 // Commands that ask each endpoint for itself.
 import { Cluster } from "../../api/proto/index.ts";
+import { printable } from "../../base/index.ts";
 import { type Connection, RpcError } from "../../client/index.ts";
 import { connectTo } from "./connect.ts";
+import { hintLine } from "./cures.ts";
 import type { DatabaseFlags, Session } from "./session.ts";
 
 /** What one endpoint answered, or why it did not. */
@@ -43,10 +45,14 @@ export function answersOrComplaints<T>(
   answers: readonly EndpointAnswer<T>[],
   complain: (endpoint: string, reason: string) => string,
 ): readonly { readonly endpoint: string; readonly answer: T }[] {
-  return answers.flatMap((one) => {
+  const answered = answers.flatMap((one) => {
     if ("answer" in one) return [one];
-    process.stderr.write(`${complain(one.endpoint, one.error.message)}\n`);
+    process.stderr.write(`${printable(complain(one.endpoint, one.error.message))}\n`);
     process.exitCode = 1;
     return [];
   });
+  const [first] = answers;
+  if (answered.length === 0 && first !== undefined && "error" in first)
+    process.stderr.write(hintLine(first.error.message, process.stderr));
+  return answered;
 }

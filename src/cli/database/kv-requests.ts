@@ -71,7 +71,7 @@ export function getWords(): Command {
 
 export function putWords(): Command {
   return new Command("put")
-    .argument("<key>", "key")
+    .argument("<key>", "key to write")
     .argument("[value]", "value; omitted or -: read standard input")
     .addOption(
       new Option("--lease <id>", "attach the key to this lease (hexadecimal)").argParser(leaseId).default(0n, "none"),

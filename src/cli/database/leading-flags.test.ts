@@ -10,6 +10,11 @@ test("shared flags before the command go behind its words", () => {
   assert.equal(moved("-wjson --hex --command-timeout 3s get k"), "get k -wjson --hex --command-timeout 3s");
 });
 
+test("so do those between a command and its subcommand", () => {
+  assert.equal(moved("--hex member --endpoints h:1 list"), "member list --hex --endpoints h:1");
+  assert.equal(moved("lock -w json job ls"), "lock -w json job ls");
+});
+
 test("a boolean flag takes no word for its value", () => {
   assert.equal(moved("--insecure-skip-tls-verify get k"), "get k --insecure-skip-tls-verify=true");
   assert.equal(moved("--insecure-transport=false get k"), "get k --insecure-transport=false");

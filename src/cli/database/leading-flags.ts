@@ -7,6 +7,8 @@ const WITH_VALUE = [
   ...["--user", "--password", "--cacert", "--cert", "--key", "--discovery-srv", "--discovery-srv-name"],
 ];
 
+const WITH_SUBCOMMANDS = ["lease", "member", "user", "role", "auth", "endpoint", "snapshot", "alarm"];
+
 /** The words with "=true" where a boolean flag has no value. */
 export function withBooleanValues(words: readonly string[]): readonly string[] {
   const dashes = words.indexOf("--");
@@ -14,8 +16,14 @@ export function withBooleanValues(words: readonly string[]): readonly string[] {
   return words.map((word, at) => (at < end && BOOLEANS.includes(word) ? `${word}=true` : word));
 }
 
-/** The words with the shared flags that stand before the command moved to the end, or before a `--`. */
+/** The words with the shared flags that stand before the command, or before its subcommand, moved to the end or before a `--`. */
 export function withFlagsBehind(words: readonly string[]): readonly string[] {
+  const moved = withLeadingFlagsBehind(words);
+  const [command = "", ...rest] = moved;
+  return WITH_SUBCOMMANDS.includes(command) ? [command, ...withLeadingFlagsBehind(rest)] : moved;
+}
+
+function withLeadingFlagsBehind(words: readonly string[]): readonly string[] {
   let leading = 0;
   while (leading < words.length) {
     const length = flagLength(words[leading] ?? "");

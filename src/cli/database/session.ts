@@ -1,13 +1,16 @@
 // What all commands on a database share: the flags that say where it is and how to print, and the connection while a command runs.
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { printable } from "../../base/index.ts";
 import { addressOf, type Connection, EndpointError, IndeterminateError, RpcError } from "../../client/index.ts";
 import { ConfigError, messageOf } from "../flags.ts";
 import { type ConnectionFlags, connectTo } from "./connect.ts";
+import { cureOfUnreachable, hintLine } from "./cures.ts";
 import { type DiscoveryFlags, discover, discoveryOptions } from "./discovery.ts";
 import { type CredentialFlags, credentialsOf } from "./passwords.ts";
 import { FORMATS, type Format, type Rendering, render } from "./rendering.ts";
 import { tlsOptions } from "./tls-flags.ts";
 import { duration } from "./units.ts";
+import { misspeltVariables } from "./variables.ts";
 
 /** The values of the shared flags. */
 export interface DatabaseFlags extends CredentialFlags, ConnectionFlags, DiscoveryFlags {
@@ -54,10 +57,15 @@ export function withDatabaseFlags(command: Command, environment: NodeJS.ProcessE
     new Option("--command-timeout <time>", "timeout for a request")
       .argParser(duration)
       .default(from("ETCDCTL_COMMAND_TIMEOUT", duration, "5s"), variable("ETCDCTL_COMMAND_TIMEOUT") ?? "5s"),
+    // The help names these two variables, because their values may hold a password.
     new Option("--user <name>", "user, or user:password; without a password you are asked for it").default(
       variable("ETCDCTL_USER"),
+      "$ETCDCTL_USER",
     ),
-    new Option("--password <password>", "password of --user").default(variable("ETCDCTL_PASSWORD")),
+    new Option("--password <password>", "password of --user").default(
+      variable("ETCDCTL_PASSWORD"),
+      "$ETCDCTL_PASSWORD",
+    ),
     ...tlsOptions(variable),
     ...discoveryOptions(variable),
   ];
@@ -70,6 +78,8 @@ export function withDatabaseFlags(command: Command, environment: NodeJS.ProcessE
  * flags stays a ConfigError.
  */
 export async function inSession(given: DatabaseFlags, action: (session: Session) => Promise<void>): Promise<void> {
+  for (const warning of misspeltVariables(process.env))
+    process.stderr.write(`keelson: warning: ${printable(warning)}\n`);
   const flags = { ...given, ...(await discover(given)), credentials: await credentialsOf(given) };
   const connection = connectTo(flags.endpoints, flags);
   try {
@@ -79,7 +89,8 @@ export async function inSession(given: DatabaseFlags, action: (session: Session)
       read: { kind: "read", timeoutMs: flags.commandTimeout },
       write: { kind: "write", timeoutMs: flags.commandTimeout },
       print: (rendering) => {
-        process.stdout.write(render(rendering, { format: flags.writeOut, hex: flags.hex }));
+        const { writeOut: format, hex } = flags;
+        process.stdout.write(render(rendering, { format, hex, isTerminal: process.stdout.isTTY }));
       },
     });
   } catch (error) {
@@ -98,7 +109,9 @@ export class CommandFailure extends Error {
 function reportFailure(error: unknown): void {
   if (!(error instanceof RpcError) && !(error instanceof CommandFailure)) throw error;
   const doubt = error instanceof IndeterminateError ? " (whether it was carried out is unknown)" : "";
-  process.stderr.write(`Error: ${error.message}${doubt}\n`);
+  const cure = cureOfUnreachable(error.message);
+  const end = cure === undefined ? `\n${hintLine(error.message, process.stderr)}` : `; ${cure}\n`;
+  process.stderr.write(`Error: ${printable(error.message)}${doubt}${end}`);
   process.exitCode = 1;
 }
 

@@ -1,0 +1,35 @@
+// Environment variables that are meant for a command, but that it doesn't read.
+import { didYouMean, similarNames } from "../../input/index.ts";
+
+const ETCDCTL_NAMES = [
+  ...["API", "ENDPOINTS", "WRITE_OUT", "HEX", "DIAL_TIMEOUT", "COMMAND_TIMEOUT", "USER", "PASSWORD"],
+  ...["CACERT", "CERT", "KEY", "INSECURE_SKIP_TLS_VERIFY", "INSECURE_TRANSPORT"],
+  ...["DISCOVERY_SRV", "DISCOVERY_SRV_NAME", "INSECURE_DISCOVERY"],
+];
+const KNOWN = ["KEELSON_ENDPOINTS", ...ETCDCTL_NAMES.map((name) => `ETCDCTL_${name}`)];
+
+/** The names of etcdctl 2. */
+const FORMER_NAMES: ReadonlyMap<string, string> = new Map([
+  ["ETCDCTL_PEERS", "ETCDCTL_ENDPOINTS"],
+  ["ETCDCTL_CA_FILE", "ETCDCTL_CACERT"],
+  ["ETCDCTL_CERT_FILE", "ETCDCTL_CERT"],
+  ["ETCDCTL_KEY_FILE", "ETCDCTL_KEY"],
+  ["ETCDCTL_USERNAME", "ETCDCTL_USER"],
+]);
+
+/** A warning for each variable that resembles one that is not set. A profile that sets the names of both etcdctl versions gets none. */
+export function misspeltVariables(environment: NodeJS.ProcessEnv): readonly string[] {
+  return Object.keys(environment).flatMap((name) => {
+    if (!/^(ETCDCTL|KEELSON)_/.test(name) || KNOWN.includes(name) || !environment[name]) return [];
+    const renamed = FORMER_NAMES.get(name);
+    const meant = renamed === undefined ? closest(name) : [renamed];
+    if (meant.length === 0 || meant.some((known) => environment[known])) return [];
+    return [`ignoring the environment variable ${name}${didYouMean(meant)}`];
+  });
+}
+
+/** KEELSON_USER is a guess from KEELSON_ENDPOINTS. */
+function closest(name: string): readonly string[] {
+  const similar = similarNames(name, KNOWN);
+  return similar.length > 0 ? similar : KNOWN.filter((known) => known === name.replace(/^KEELSON/, "ETCDCTL"));
+}

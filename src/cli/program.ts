@@ -1,0 +1,57 @@
+// The commands of the program, put together for commander. Only the command that was asked for is loaded.
+import { Command } from "commander";
+import { printable } from "../base/index.ts";
+import type { CommandEntry } from "./command-entry.ts";
+import { COMMAND_GROUPS } from "./command-groups.ts";
+import { ConfigError } from "./flags.ts";
+import { packageVersion } from "./package.ts";
+import { unexpandedPaths, usageError } from "./usage-errors.ts";
+
+/** The program that can parse `words`. It throws ConfigError for a mistake in them, and CommanderError after it has printed help or the version. */
+export async function programFor(words: readonly string[]): Promise<Command> {
+  const program = new Command("keelson")
+    .description("A replicated key-value database with etcd's API, and tools that test consensus from a seed.")
+    .version(packageVersion(), "--version", "print the version")
+    .addHelpText("after", "\nRun keelson <command> --help for the flags of a command.")
+    .hook("preAction", (_, command) => {
+      for (const warning of unexpandedPaths(command)) process.stderr.write(`keelson: warning: ${printable(warning)}\n`);
+    });
+  for (const { heading, entries } of COMMAND_GROUPS) await addCommands(program, { entries, words, heading });
+  prepare(program);
+  return program;
+}
+
+/** Adds the commands to `parent`: the one that `words` begin with in full, the others as their summaries. */
+async function addCommands(
+  parent: Command,
+  {
+    entries,
+    words,
+    heading,
+  }: { readonly entries: readonly CommandEntry[]; readonly words: readonly string[]; readonly heading?: string },
+): Promise<void> {
+  for (const entry of entries) {
+    const asked = [entry.name, ...(entry.aliases ?? [])].includes(words[0] ?? "");
+    const command = asked ? await entry.load() : new Command(entry.name);
+    command.summary(entry.summary);
+    if (heading !== undefined) command.helpGroup(heading);
+    if (asked) await addCommands(command, { entries: entry.subcommands ?? [], words: words.slice(1) });
+    parent.addCommand(command);
+  }
+}
+
+/**
+ * Makes `command` and those below it throw instead of printing and exiting, and keep their flags apart: `--replica` after `course log`
+ * is the flag of `log`, not that of `course`. A command whose summary says everything needs no description of its own.
+ */
+function prepare(command: Command): void {
+  if (command.description() === "")
+    command.description(`${command.summary().replace(/^./, (first) => first.toUpperCase())}.`);
+  command.enablePositionalOptions();
+  command.helpCommand(false).configureOutput({ outputError: () => {} });
+  command.exitOverride((error) => {
+    if (error.exitCode === 0 || error.code === "commander.help") throw error;
+    throw new ConfigError(usageError(error, command));
+  });
+  for (const child of command.commands) prepare(child);
+}

@@ -1,0 +1,133 @@
+// Mistakes in the words of a command line: one line each, with the cure.
+import type { Command, CommanderError } from "commander";
+import { similarNames } from "../input/index.ts";
+
+/** Commands of etcdctl 2, of etcdctl 3 and of other databases, by what to do instead. */
+const FOREIGN_COMMANDS = byWord({
+  "use keelson put KEY VALUE": ["set", "write", "add", "insert", "update"],
+  "use keelson get KEY": ["read", "cat", "show"],
+  "use keelson del KEY, with --prefix for several keys": ["rm", "rmdir", "delete", "remove", "unset"],
+  'use keelson get "" --prefix --keys-only': ["ls", "list", "keys", "scan"],
+  'use keelson txn with the comparison create("KEY") = "0"': ["mk", "create"],
+  "there are no directories: put keys with a common prefix, such as dir/a": ["mkdir", "setdir", "updatedir"],
+  "use keelson watch KEY -- PROGRAM": ["exec-watch"],
+  "use keelson endpoint health --cluster": ["cluster-health", "health", "ping"],
+  "use keelson endpoint status --cluster": ["status", "leader"],
+  "use keelson member list": ["members"],
+  "use keelson snapshot save FILE": ["backup"],
+  "use keelson snapshot restore FILE": ["restore"],
+  "use keelson dev for a cluster on this machine, or keelson serve for one member": ["start", "server", "run", "up"],
+  "use keelson --version": ["version"],
+  "etcdctl make-mirror works with Keelson": ["make-mirror"],
+});
+
+/** Verbs that mean the same; a subcommand has one of each group. */
+const SYNONYMS: readonly (readonly string[])[] = [
+  ["add", "create", "new", "grant", "save"],
+  ["delete", "remove", "del", "rm", "revoke"],
+  ["list", "ls"],
+  ["get", "show", "timetolive", "ttl"],
+  ["keep-alive", "renew", "refresh"],
+  ["passwd", "password"],
+  ["enable", "on"],
+  ["disable", "off"],
+];
+
+/** Flags of etcdctl 2 and of other clients, by the flag that does the same here. */
+const FOREIGN_FLAGS = byWord({
+  "--endpoints": ["--peers", "-C", "--host", "--port", "--url"],
+  "--cacert": ["--ca-file", "--trusted-ca-file", "--ca"],
+  "--cert": ["--cert-file"],
+  "--key": ["--key-file"],
+  "--user": ["--username", "-u"],
+  "--prefix": ["--recursive", "-r"],
+  "--write-out": ["--output", "-o", "--format", "--json"],
+  "--command-timeout": ["--timeout", "--total-timeout"],
+  "--rev": ["--after-index", "--revision"],
+  "--lease": ["--ttl"],
+  "--out": ["--output"],
+  "--version": ["-v", "-V"],
+});
+
+/** By command: advice for a word that begins with a dash, but is not meant as its flag. */
+const DASH_CURES: ReadonlyMap<string, string> = new Map([
+  ["lock", "put -- before a program with flags: keelson lock NAME -- PROGRAM"],
+  ["watch", "put -- before a program with flags: keelson watch KEY -- PROGRAM"],
+  ["put", "put -- before a value that begins with a dash: keelson put KEY -- VALUE"],
+  ["dev", "put -- before flags for the members: keelson dev -- FLAGS"],
+]);
+
+/** One line on a mistake that commander found while it read the words for `command`. */
+export function usageError(error: CommanderError, command: Command): string {
+  const message = error.message.replace(/^error: /, "").replaceAll(/\s*\n\s*/g, " ");
+  const [, word = ""] = /'(.*)'/.exec(message) ?? [];
+  switch (error.code) {
+    case "commander.unknownCommand":
+      return unknownCommand(word, command);
+    case "commander.unknownOption":
+      return unknownOption(word, command);
+    case "commander.excessArguments":
+      return `${message.replace(/\.$/, "")}; ${cureOfExcess(command)}`;
+    default:
+      return message.replace(/^command-argument value ('.*') is invalid for argument '([^']*)'/, "<$2> cannot be $1");
+  }
+}
+
+/** A warning for each path that begins with ~: a shell expands `--dir ~/certs`, but not `--dir=~/certs`. */
+export function unexpandedPaths(command: Command): readonly string[] {
+  return command.options.flatMap((option) => {
+    const value: unknown = command.getOptionValue(option.attributeName());
+    if (!/<(file|directory|path)>/.test(option.flags) || typeof value !== "string" || !value.startsWith("~")) return [];
+    return [`${option.long} is "${value}": ~ is not expanded to a home directory; write an absolute path`];
+  });
+}
+
+function unknownCommand(word: string, command: Command): string {
+  const problem = `unknown command '${word}'`;
+  const cure = command.parent === null ? FOREIGN_COMMANDS.get(word) : undefined;
+  if (cure !== undefined) return `${problem}; ${cure}`;
+  const names = command.commands.map((child) => child.name());
+  const synonyms = names.filter((name) => SYNONYMS.some((group) => group.includes(word) && group.includes(name)));
+  const meant = synonyms.length > 0 ? synonyms : similarNames(word, names);
+  return `${problem}${suggestion(meant)}; allowed: ${names.join(", ")}`;
+}
+
+function unknownOption(word: string, command: Command): string {
+  const problem = `unknown option '${word}'`;
+  const [name = ""] = word.split("=");
+  const flags = [...command.options.map((option) => option.long ?? option.short ?? ""), "--help"];
+  if (flags.includes(name)) return `${problem}; ${name} takes no value: give it alone, or leave it out`;
+  const next = command.commands.find((child) => command.args.includes(child.name()));
+  if (next !== undefined && command.registeredArguments.length === 0)
+    return `${problem}; flags go after the command: ${pathOf(next)} ... ${word}`;
+  const foreign = flags.filter((flag) => flag === FOREIGN_FLAGS.get(name));
+  const meant = foreign.length > 0 ? foreign : similarNames(name.replace(/^-(?=[^-].{2})/, "--"), flags);
+  const dashes = DASH_CURES.get(command.name());
+  // In `put key -hello` and `lock job tar --format pax`, the word is no flag of keelson, whatever it resembles.
+  const isOperand = meant.length === 0 || !word.startsWith("--") || hasProgram(command);
+  if (dashes !== undefined && isOperand) return `${problem}${suggestion(meant)}; ${dashes}`;
+  return `${problem}${suggestion(meant)}; allowed: ${flags.join(", ")}`;
+}
+
+/** Whether a second word precedes the first unknown flag of a command that can run a program. */
+function hasProgram({ args, registeredArguments }: Command): boolean {
+  return registeredArguments[1]?.variadic === true && args.findIndex((word) => word.startsWith("-")) > 1;
+}
+
+function cureOfExcess(command: Command): string {
+  if (command.name() === "put") return 'put a value with spaces in quotes: keelson put KEY "two words"';
+  return `usage: ${pathOf(command)} ${command.usage()}`;
+}
+
+function suggestion(names: readonly string[]): string {
+  return names.length === 0 ? "" : ` (Did you mean ${names.join(" or ")}?)`;
+}
+
+/** "keelson member add". */
+function pathOf(command: Command): string {
+  return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
+}
+
+function byWord(wordsOf: Readonly<Record<string, readonly string[]>>): ReadonlyMap<string, string> {
+  return new Map(Object.entries(wordsOf).flatMap(([meaning, words]) => words.map((word) => [word, meaning] as const)));
+}
