@@ -59,7 +59,7 @@ async function listen(descriptor: number): Promise<net.Server | "held" | undefin
   const { dev, ino } = fstatSync(descriptor, { bigint: true });
   const server = net.createServer((socket) => socket.destroy());
   return new Promise((resolve) => {
-    server.once("error", (error) => resolve("code" in error && error.code === "EADDRINUSE" ? "held" : undefined));
+    server.on("error", (error) => resolve("code" in error && error.code === "EADDRINUSE" ? "held" : undefined));
     server.listen({ path: `\0keelson-${dev}-${ino}` }, () => {
       server.unref();
       resolve(server);

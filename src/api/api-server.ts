@@ -81,15 +81,19 @@ export class ApiServer {
       certificateUser,
     };
     const countBody = bodyCounter(this.#http2.memory.unfinished);
-    const serveHttp1: http.RequestListener = (request, response): unknown => {
-      countBody(request);
-      if (!isAdmitted(request, response)) return undefined;
-      return isForWebSocket(request) ? webSockets.serve(request, response) : serve(request, response);
-    };
-    this.#http = createHttpServer(serveHttp1, {
+    const overHttp1 =
+      (handler: http.RequestListener): http.RequestListener =>
+      (request, response): unknown => {
+        countBody(request);
+        return isAdmitted(request, response) ? handler(request, response) : undefined;
+      };
+    this.#http = createHttpServer(overHttp1(serve), {
       headersMsMax: greetingMsMax,
       failed: observer?.failed,
-      isUpgrade: isForWebSocket,
+      upgrades: {
+        accepts: isForWebSocket,
+        serve: overHttp1((request, response) => webSockets.serve(request, response)),
+      },
     });
   }
 
@@ -97,9 +101,8 @@ export class ApiServer {
   listen({ host, port }: { readonly host: string; readonly port: number }): Promise<net.AddressInfo> {
     const listener = net.createServer((socket) => this.accept(socket));
     return new Promise((resolve, reject) => {
-      listener.once("error", reject);
+      listener.on("error", reject); // once it listens, an error concerns only the connection that it couldn't accept
       listener.listen({ host, port }, () => {
-        listener.off("error", reject);
         this.#listeners.push(listener);
         const address = listener.address();
         if (address === null || typeof address === "string") reject(new Error("not listening on a port"));

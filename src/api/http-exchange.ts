@@ -9,7 +9,7 @@ export interface HttpRequest extends Readable {
   /** The path and the query. */
   readonly url?: string | undefined;
   readonly headers: IncomingHttpHeaders;
-  /** The client's connection; not over a WebSocket. */
+  /** The client's connection. */
   readonly socket?: Socket | undefined;
   /** The handler keeps this many bytes of an incomplete body. Those of all clients together are limited. */
   readonly keeps?: (bytes: number) => void;

@@ -27,6 +27,8 @@ export class JsonCall implements Call, Responses<Init> {
   readonly #response: HttpResponse;
   readonly #method: BoundMethod;
   #cancelListeners: (() => void)[] = [];
+  /** Taken at the start: a closed socket has no address. */
+  readonly client: string | undefined;
   isCancelled = false;
   requestBytes = 0;
 
@@ -34,6 +36,7 @@ export class JsonCall implements Call, Responses<Init> {
     this.#request = request;
     this.#response = response;
     this.#method = method;
+    this.client = request.socket && clientOf(request.socket);
     response.on("close", () => {
       if (!response.writableFinished) this.#cancel();
     });
@@ -75,10 +78,6 @@ export class JsonCall implements Call, Responses<Init> {
     this.requestBytes =
       characters < SURELY_SMALL_CHARACTERS ? characters : toBinary(this.#method.input, message).length;
     if (this.requestBytes > messageBytesMax) throw tooLarge(this.requestBytes, messageBytesMax);
-  }
-
-  get client(): string | undefined {
-    return this.#request.socket && clientOf(this.#request.socket);
   }
 
   metadata(name: string): string | undefined {

@@ -1,19 +1,21 @@
 // The JSON gateway over a WebSocket, with the framing of etcd's: each message of the client is a line of the request's body, and each line of the response
 // is a message. It serves methods with several requests: a watch, or the renewal of leases. Others wait for the end of the body, and so of the WebSocket.
 import type http from "node:http";
+import type { Socket } from "node:net";
 import { Readable, Writable } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
 import { gatewayPathOf } from "./gateway-paths.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
-import { HAS_UPGRADES } from "./http-server.ts";
 import type { JsonGateway } from "./json-gateway.ts";
 
 /** A page can't set headers. It sends its token as a protocol after this one, or as a cookie. */
 const TOKEN_PROTOCOL = "Bearer";
+/** Responses wait until the client reads, but pongs don't. A client that pings with so much unread is disconnected. */
+const UNREAD_BYTES_MAX = 16_777_216;
 
 /** Whether a request asks for a WebSocket at one of the gateway's paths. */
 export function isForWebSocket({ headers, url = "" }: http.IncomingMessage): boolean {
-  return HAS_UPGRADES && headers.upgrade?.toLowerCase() === "websocket" && gatewayPathOf(url) !== undefined;
+  return headers.upgrade?.toLowerCase() === "websocket" && gatewayPathOf(url) !== undefined;
 }
 
 /** Opens WebSockets for the gateway. */
@@ -31,13 +33,15 @@ export class WebSocketGateway {
     });
   }
 
-  /** Serves a request that `isForWebSocket`. A wrong handshake is answered with 400. */
-  serve(request: http.IncomingMessage, response: http.ServerResponse): void {
+  /** Serves a request that `isForWebSocket`. A wrong handshake is answered with 400. Rejects after an internal error. */
+  async serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
     const { socket } = request;
     response.detachSocket(socket);
-    this.#handshake.handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
-      const body = new RequestOverSocket(webSocket, request);
-      void this.#gateway.serve(body, new ResponseOverSocket(webSocket));
+    await new Promise((resolve) => {
+      // ws calls back only after a right handshake.
+      this.#handshake.handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
+        resolve(this.#gateway.serve(new RequestOverSocket(webSocket, request), new ResponseOverSocket(webSocket)));
+      });
     });
   }
 }
@@ -47,6 +51,7 @@ class RequestOverSocket extends Readable implements HttpRequest {
   readonly method = "POST";
   readonly url: string | undefined;
   readonly headers: http.IncomingHttpHeaders;
+  readonly socket: Socket;
   readonly #socket: WebSocket;
   readonly #upgraded: Pick<HttpRequest, "keeps">;
   /** Of an incomplete message. */
@@ -62,6 +67,7 @@ class RequestOverSocket extends Readable implements HttpRequest {
     request.socket.on("data", (bytes) => this.#count(this.#messageBytes + bytes.length));
     for (const complete of ["message", "ping", "pong"]) socket.on(complete, () => this.#count(0));
     this.url = url;
+    this.socket = request.socket;
     const token = tokenOf(headers);
     this.headers = token === undefined ? headers : { ...headers, authorization: token };
     socket.on("message", (message: Buffer) => {
@@ -100,6 +106,10 @@ class ResponseOverSocket extends Writable implements HttpResponse {
     this.#socket = socket;
     socket.on("close", () => this.destroy());
     socket.on("error", () => socket.terminate()); // a message that is too large, or none at all
+    this.on("error", () => socket.terminate()); // the client has closed the WebSocket, or reset the connection, before a write
+    socket.on("ping", () => {
+      if (socket.bufferedAmount > UNREAD_BYTES_MAX) socket.terminate();
+    });
   }
 
   setHeader(): this {

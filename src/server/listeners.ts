@@ -162,7 +162,8 @@ async function open({ url, host, port, socketFile }: Endpoint, flag: FlagName): 
   if (socketFile !== undefined) await removeLeftSocket(socketFile);
   const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE_MS });
   return new Promise((resolve, reject) => {
-    server.once("error", (error: NodeJS.ErrnoException) => {
+    // Once it listens, an error concerns only the connection that it couldn't accept, and is ignored.
+    server.on("error", (error: NodeJS.ErrnoException) => {
       const isTaken = error.code === "EADDRINUSE" && socketFile !== undefined;
       const why = isTaken ? SOCKET_IN_USE : (REASONS[error.code ?? ""] ?? error.message);
       reject(new ServerConfigError(`cannot listen on ${url} (--${flag}): ${why}`));

@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";
+import net from "node:net";
+import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { KV } from "../../src/api/proto/index.ts";
 import { TestClient } from "./grpc-client.ts";
@@ -101,4 +103,45 @@ test("other upgrades are ignored, and those of strangers refused like their requ
   assert.equal(await get("/metrics", { ...upgrade, upgrade: "websocket" }), 200);
   assert.equal(await get("/v3/watch", { ...upgrade, upgrade: "websocket", origin: "http://evil.example" }), 403);
   assert.equal(await get("/v3/watch", { ...upgrade, upgrade: "websocket", "sec-websocket-key": "short" }), 400);
+});
+
+const HANDSHAKE = [
+  ...["GET /v3/watch HTTP/1.1", "Host: 127.0.0.1", "Connection: Upgrade", "Upgrade: websocket"],
+  ...["Sec-WebSocket-Version: 13", "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==", ""],
+].join("\r\n");
+
+function send({ address }: ServedMember, bytes: string): net.Socket {
+  const socket = net.connect(Number(address.split(":")[1]), "127.0.0.1");
+  socket.write(bytes, "latin1");
+  return socket;
+}
+
+test("a handshake with a body is an ordinary request, and a reset within its body ends only the connection", async () => {
+  await using served = await serveMember();
+  for (const body of ["Content-Length: 10\r\n\r\n12345", "Transfer-Encoding: chunked\r\n\r\n5\r\n123"]) {
+    const socket = send(served, HANDSHAKE + body);
+    assert.match(String(await once(socket, "data")), /^HTTP\/1.1 405 /);
+    socket.resetAndDestroy();
+  }
+});
+
+test("a handshake that is pipelined behind an unanswered request ends only the connection", async () => {
+  await using served = await serveMember({ serveHttp: () => undefined });
+  assert.equal(await text(send(served, `GET /slow HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n${HANDSHAKE}\r\n`)), "");
+});
+
+test("a response for a WebSocket that the client has closed ends only the connection", async () => {
+  await using served = await serveMember();
+  const request = '{"create_request":{}}';
+  const frames = `\x81${String.fromCharCode(0x80 | request.length)}\0\0\0\0${request}\x88\x80\0\0\0\0`;
+  assert.match(await text(send(served, `${HANDSHAKE}\r\n${frames}`)), /^HTTP\/1.1 101 /);
+});
+
+test("a compressed WebSocket isn't offered, so no caller can make the member inflate messages", async () => {
+  await using served = await serveMember();
+  const socket = send(served, `${HANDSHAKE}Sec-WebSocket-Extensions: permessage-deflate\r\n\r\n`);
+  const answer = String(await once(socket, "data"));
+  socket.destroy();
+  assert.match(answer, /^HTTP\/1.1 101 /);
+  assert.doesNotMatch(answer, /deflate/);
 });

@@ -36,7 +36,8 @@ export const TCP_SOCKETS: PeerSockets = {
     new Promise((resolve, reject) => {
       const server = net.createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 5000 }, accepted);
       server.maxConnections = CONNECTIONS_MAX;
-      server.once("error", (error) => {
+      // Once it listens, an error concerns only the connection that it couldn't accept, and is ignored.
+      server.on("error", (error) => {
         const isTaken = "code" in error && error.code === "EADDRINUSE";
         const why = isTaken ? "the address is already in use" : error.message;
         const where = socketFile ?? `${host}:${port}`;
