@@ -95,6 +95,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
   }
 
   data(bytes: Uint8Array): void {
+    if (!this.#status.hasMessages) return; // `ended` reports the HTTP status
     const fault = this.#reader.push(bytes, (message) => this.#received(message));
     if (fault !== undefined) this.#unreadable("it is compressed");
   }

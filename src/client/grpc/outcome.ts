@@ -30,12 +30,19 @@ export class StatusReader {
   #httpStatus = "200";
   #code: number | undefined;
   #details = "";
+  #isOtherType = false;
+
+  /** Whether the body holds gRPC's messages, and not, for example, a proxy's error page. */
+  get hasMessages(): boolean {
+    return !this.#isOtherType && this.#httpStatus === "200";
+  }
 
   read(fields: readonly HeaderField[]): void {
     for (const { name, value } of fields) {
       if (name === "grpc-status") this.#code = /^\d+$/.test(value) ? Number(value) : UNKNOWN;
       else if (name === "grpc-message") this.#details = percentDecoded(value);
       else if (name === ":status") this.#httpStatus = value;
+      else if (name === "content-type") this.#isOtherType = !value.startsWith("application/grpc");
     }
   }
 
