@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ClusterSecret } from "../../adapters/index.ts";
+import { secretIn } from "./secret-file.ts";
+
+const [SECRET, NEXT] = ["0123456789abcdef".repeat(2), "fedcba9876543210".repeat(2)];
+const STATEMENT = { role: "caller", parts: [Buffer.from("random")] } as const;
+
+const read = (bytes: Buffer): ClusterSecret =>
+  secretIn(new Map([["secret", bytes]]), { peerSecretFile: "secret", allowsInsecurePeers: false }) ?? assert.fail();
+
+const accepts = (called: ClusterSecret, caller: ClusterSecret): boolean =>
+  called.isProven(caller.prove(STATEMENT), STATEMENT);
+
+/** The lines, as every editor and shell may save them. */
+function filesOf(...lines: readonly string[]): readonly Buffer[] {
+  const bodies = ["\n", "\r\n"].flatMap((ending) => [lines.join(ending), lines.join(ending) + ending]);
+  const texts = bodies.flatMap((body) => [body, `\ufeff${body}`]);
+  return texts.flatMap((text) => [
+    Buffer.from(text),
+    Buffer.from(text, "utf16le"),
+    Buffer.from(text, "utf16le").swap16(),
+  ]);
+}
+
+/** The secret of a member of Keelson 0.1; undefined if it refuses the file. */
+function readAsBefore(bytes: Buffer): ClusterSecret | undefined {
+  const lines = bytes.toString().split("\n");
+  const [first = "", ...others] = lines.map((line) => line.trim()).filter((line) => line !== "");
+  if ([first, ...others].some(({ length }) => length < 32)) return undefined;
+  return new ClusterSecret([first, ...others], { isRequired: true });
+}
+
+test("members with the same secret recognize each other, however their files are encoded", () => {
+  const members = [...filesOf(SECRET), ...filesOf(SECRET, NEXT)].map(read);
+  for (const called of members) for (const caller of members) assert.ok(accepts(called, caller));
+  for (const stranger of filesOf(NEXT).map(read)) {
+    for (const called of filesOf(SECRET).map(read)) assert.ok(!accepts(called, stranger));
+    for (const replacing of filesOf(SECRET, NEXT).map(read)) assert.ok(accepts(replacing, stranger));
+  }
+});
+
+test("a member and one of Keelson 0.1 with the same file recognize each other", () => {
+  const notText = Buffer.from(Array.from({ length: 64 }, (_, at) => 60 + 3 * at));
+  const files = [...filesOf(SECRET), ...filesOf(SECRET, NEXT), ...filesOf(SECRET.slice(12)), notText];
+  const pairs = files.flatMap((file) => {
+    const before = readAsBefore(file);
+    return before === undefined ? [] : [{ before, now: read(file), isUtf16: file.includes(0) }];
+  });
+  assert.ok(pairs.some(({ isUtf16 }) => isUtf16));
+  for (const { before, now } of pairs) assert.ok(accepts(before, now) && accepts(now, before));
+});
+
+test("a missing or short secret is refused", () => {
+  for (const text of ["", "\n", "short\n", `${SECRET}\nshort\n`])
+    assert.throws(() => read(Buffer.from(text)), /secret must have a secret of at least 32 characters/);
+});
