@@ -7,7 +7,8 @@ import { cruise, type IConfiguration, type ICruiseResult } from "dependency-crui
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   input: [],
-  certificates: [],
+  pki: ["base"],
+  certificates: ["pki"],
   mvcc: ["base"],
   raft: ["base"],
   checker: ["base"],
@@ -19,13 +20,14 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   adapters: ["base", "raft", "mvcc", "wal", "replica"],
   http2: ["base"],
   api: ["base", "mvcc", "auth", "http2"],
-  client: ["base", "http2", "api"],
-  server: ["base", "input", "certificates", "raft", "mvcc", "wal", "auth", "replica", "adapters", "api"],
+  client: ["base", "pki", "http2", "api"],
+  server: ["base", "input", "pki", "certificates", "raft", "mvcc", "wal", "auth", "replica", "adapters", "api"],
   course: ["base", "input", "raft", "checker", "trace", "explain"],
   simulator: ["base", "raft", "mvcc", "wal", "auth", "replica", "checker", "trace"],
   cli: [
     "base",
     "input",
+    "pki",
     "certificates",
     "raft",
     "checker",
@@ -40,7 +42,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The folders whose files may import `node:*`. */
-const MAY_USE_NODE = ["input", "certificates", "adapters", "api", "client", "server", "course", "cli"];
+const MAY_USE_NODE = ["input", "pki", "certificates", "adapters", "api", "client", "server", "course", "cli"];
 
 /** Packages whose code is bundled (scripts/bundle/main.mjs): users do not install them. The others for development are tools. */
 const BUNDLED = [

@@ -17,7 +17,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
     "test/client/{cluster,tls}.test.ts",
     "test/course/{command,replicas,explain/planted-mistakes}.test.ts",
     "src/server/tls/{peer-sockets,secure-sockets,security}.test.ts",
-    "src/certificates/revocation-list.test.ts",
+    "src/pki/revocation-list.test.ts",
     "src/cli/commands/cert.test.ts",
   ],
   // Many seeds in virtual time.

@@ -150,7 +150,7 @@ const REFUSED: readonly (readonly [name: string, create: () => Promise<unknown>,
   [
     "no certificate",
     () => issueCertificate({ ...authority, cert: "" }, { name: "a" }),
-    /the authority's certificate is not in PEM format/,
+    /the authority's certificate file has no certificate in PEM format/,
   ],
   ["renewal without the authority", () => renewCertificate(member), /its authority must sign it again/],
 ];

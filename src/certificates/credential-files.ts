@@ -1,7 +1,7 @@
 // Certificates and keys in files.
 import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { CertificateError } from "./certificate-error.ts";
+import { CertificateError } from "../pki/index.ts";
 import type { Credentials } from "./credentials.ts";
 
 export interface CredentialFiles {

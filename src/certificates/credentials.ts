@@ -1,6 +1,6 @@
 // A certificate together with its private key.
-import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
-import { CertificateError } from "./certificate-error.ts";
+import { generateKeyPairSync, type KeyObject, type X509Certificate } from "node:crypto";
+import { CertificateError, certificatesIn, privateKeyIn } from "../pki/index.ts";
 
 /** PEM texts, under the names that Node's `tls` has for them. */
 export interface Credentials {
@@ -14,17 +14,13 @@ export function newPrivateKey(): KeyObject {
   return generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
 }
 
-export function pemOf(privateKey: KeyObject): string {
-  return privateKey.export({ type: "pkcs8", format: "pem" }).toString();
-}
-
 /** Reads both texts. Throws CertificateError if one is damaged, or if they don't belong together; `owner` is for its message. */
 export function parseCredentials(
   { cert, key }: Credentials,
   owner: "authority's " | "" = "",
 ): { readonly certificate: X509Certificate; readonly privateKey: KeyObject } {
-  const certificate = parsed(`the ${owner}certificate`, () => new X509Certificate(cert));
-  const privateKey = parsed(`the ${owner}key`, () => createPrivateKey(key));
+  const certificate = parsed(`the ${owner}certificate file`, () => certificatesIn(cert)[0]);
+  const privateKey = parsed(`the ${owner}key file`, () => privateKeyIn(key));
   if (certificate.checkPrivateKey(privateKey)) return { certificate, privateKey };
   throw new CertificateError(`the ${owner}key belongs to another certificate`);
 }
@@ -33,8 +29,8 @@ function parsed<T>(what: string, parse: () => T): T {
   try {
     return parse();
   } catch (error) {
-    const isEncrypted = error instanceof Error && "code" in error && error.code === "ERR_MISSING_PASSPHRASE";
-    const problem = isEncrypted ? "is encrypted: decrypt it first" : "is not in PEM format, or damaged";
-    throw new CertificateError(`${what} ${problem}`, { cause: error });
+    throw error instanceof CertificateError
+      ? new CertificateError(`${what} ${error.message}`, { cause: error })
+      : error;
   }
 }

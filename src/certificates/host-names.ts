@@ -1,7 +1,7 @@
 // The names and addresses for which a certificate holds.
 import { isIP } from "node:net";
 import { domainToASCII } from "node:url";
-import { CertificateError } from "./certificate-error.ts";
+import { CertificateError } from "../pki/index.ts";
 
 /** The host of each URL, once: names and IP addresses. */
 export function hostsOf(urls: readonly string[]): readonly string[] {

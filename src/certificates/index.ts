@@ -1,8 +1,8 @@
 // Creates certificates: an authority, what it signs for members and clients, certificates that sign themselves, and revocation lists.
-export { CertificateError } from "./certificate-error.ts";
+export { CertificateError } from "../pki/index.ts";
 export { type CredentialFiles, replaceFile, writeCredentials } from "./credential-files.ts";
 export type { Credentials } from "./credentials.ts";
-export { type CertificateFacts, certificateFacts, factsOf } from "./facts.ts";
+export { type CertificateFacts, certificateFacts } from "./facts.ts";
 export { hostsOf, isHost } from "./host-names.ts";
 export {
   type AuthorityOptions,
@@ -12,5 +12,4 @@ export {
   renewCertificate,
   selfSigned,
 } from "./issue.ts";
-export { revokedSerials, serialOf } from "./revocation-list.ts";
 export { isIssuedBy, type RevocationOptions, revokeCertificates } from "./revoke.ts";

@@ -1,8 +1,7 @@
 // The kinds of certificates, and what each of them allows.
 import type { Name } from "@peculiar/x509";
-import { CertificateError } from "./certificate-error.ts";
-import { type Credentials, newPrivateKey, parseCredentials, pemOf } from "./credentials.ts";
-import { isSelfSigned } from "./facts.ts";
+import { CertificateError, certificatesIn, isSelfSigned, parseCertificate, pemOf } from "../pki/index.ts";
+import { type Credentials, newPrivateKey, parseCredentials } from "./credentials.ts";
 import { alternativeName } from "./host-names.ts";
 import { DAY_MS, type Issuer, publicKeyOf, type Statement, sign } from "./signature.ts";
 import { loadX509, type X509 } from "./x509.ts";
@@ -64,7 +63,7 @@ export async function selfSigned(options: CertificateOptions): Promise<Credentia
 }
 
 /**
- * The same certificate, valid from now on: for `days`, or else for as long as before. It keeps its key. So only one file is replaced, a server that
+ * The same certificate, valid from now on: for `days`, or else for as long as before. It keeps its key and its chain. So only one file is replaced, a server that
  * reads the pair at any moment finds two that match, and what a renewed authority has signed remains valid. `authority` may be left out if the
  * certificate is self-signed.
  */
@@ -74,8 +73,8 @@ export async function renewCertificate(
 ): Promise<Credentials> {
   const x509 = await loadX509();
   const { certificate, privateKey } = parseCredentials(old);
-  const { subjectName: subject, extensions, notBefore, notAfter } = new x509.X509Certificate(old.cert);
-  const isOwnIssuer = isSelfSigned(certificate);
+  const { subjectName: subject, extensions, notBefore, notAfter } = new x509.X509Certificate(certificate.raw);
+  const isOwnIssuer = isSelfSigned(parseCertificate(certificate));
   if (!isOwnIssuer && authority === undefined) throw new CertificateError("its authority must sign it again");
   const statement = {
     subject,
@@ -84,7 +83,8 @@ export async function renewCertificate(
     extensions: extensions.filter((one) => !(one instanceof x509.AuthorityKeyIdentifierExtension)),
   };
   const issuer = isOwnIssuer || authority === undefined ? undefined : issuerOf(x509, authority);
-  return { cert: await sign(x509, statement, issuer), key: old.key };
+  const [, ...chain] = certificatesIn(old.cert);
+  return { cert: [await sign(x509, statement, issuer), ...chain].join(""), key: old.key };
 }
 
 type Claims = Omit<Statement, "privateKey">;
@@ -116,7 +116,7 @@ function claimsOf(x509: X509, { name, hosts = [], days = CERTIFICATE_DAYS }: Cer
 export function issuerOf(x509: X509, authority: Credentials): Issuer {
   const { certificate, privateKey } = parseCredentials(authority, "authority's ");
   if (!certificate.ca) throw new CertificateError("the authority's certificate may not sign others");
-  const parsed = new x509.X509Certificate(authority.cert);
+  const parsed = new x509.X509Certificate(certificate.raw);
   if (parsed.notAfter.getTime() <= Date.now()) {
     throw new CertificateError(
       `the authority expired on ${parsed.notAfter.toISOString().slice(0, 10)}: renew it first`,

@@ -1,11 +1,16 @@
 // Creates and extends the revocation list of an authority (RFC 5280, section 5).
-import { X509Certificate } from "node:crypto";
 import type { Extension, X509Crl, X509CrlEntryParams } from "@peculiar/x509";
-import { CertificateError } from "./certificate-error.ts";
+import {
+  CertificateError,
+  certificatesIn,
+  isSelfSigned,
+  isSignedBy,
+  parseCertificate,
+  readPem,
+  serialOf,
+} from "../pki/index.ts";
 import type { Credentials } from "./credentials.ts";
-import { isSignedBy } from "./facts.ts";
 import { issuerOf } from "./issue.ts";
-import { serialOf } from "./revocation-list.ts";
 import { type Issuer, signingKeyOf } from "./signature.ts";
 import { loadX509, type X509 } from "./x509.ts";
 
@@ -15,6 +20,8 @@ export interface RevocationOptions {
   /** The list so far, in PEM; undefined: there is none. */
   readonly list?: string | undefined;
 }
+
+const DAMAGED = "it is no revocation list, or damaged";
 
 /** OID of the extension cRLNumber. */
 const CRL_NUMBER = "2.5.29.20";
@@ -29,8 +36,9 @@ export async function revokeCertificates(
 ): Promise<string> {
   const x509 = await loadX509();
   const issuer = issuerOf(x509, authority);
-  const own = serialOf(new X509Certificate(authority.cert).serialNumber);
-  if (serialNumbers.some((number) => serialOf(number) === own))
+  // An intermediate CA has its number from another CA, and may have given the same one to a certificate.
+  const own = parseCertificate(certificatesIn(authority.cert)[0]);
+  if (isSelfSigned(own) && serialNumbers.some((number) => serialOf(number) === own.serialNumber))
     throw new CertificateError("an authority can't revoke itself; create another one, and replace its certificates");
   const before = list === undefined ? undefined : await parseList(x509, list, authority);
   const signingKey = signingKeyOf(issuer.privateKey);
@@ -61,19 +69,21 @@ function entriesOf(x509: X509, before: X509Crl | undefined, serialNumbers: reado
 
 /** Whether `authority` has signed the first certificate in `pem`. */
 export function isIssuedBy(pem: string, { cert }: Credentials): boolean {
-  return isSignedBy(new X509Certificate(pem), new X509Certificate(cert));
+  return isSignedBy(parseCertificate(certificatesIn(pem)[0]), parseCertificate(certificatesIn(cert)[0]));
 }
 
 async function parseList(x509: X509, pem: string, { cert }: Credentials): Promise<X509Crl> {
-  const count = pem.match(/-----BEGIN X509 CRL-----/g)?.length ?? 0;
-  if (count > 1) throw new CertificateError(`it contains ${count} lists, and only a single one can be extended`);
-  let list: X509Crl;
+  let lists: readonly X509Crl[];
   try {
-    list = new x509.X509Crl(pem);
+    lists = readPem(pem).map(({ der }) => new x509.X509Crl(der));
   } catch (error) {
-    throw new CertificateError("it is no revocation list, or damaged", { cause: error });
+    throw new CertificateError(DAMAGED, { cause: error });
   }
-  if (await list.verify({ publicKey: new x509.X509Certificate(cert).publicKey })) return list;
+  const [list] = lists;
+  if (list === undefined) throw new CertificateError(DAMAGED);
+  if (lists.length > 1)
+    throw new CertificateError(`it contains ${lists.length} lists, and only a single one can be extended`);
+  if (await list.verify({ publicKey: new x509.X509Certificate(certificatesIn(cert)[0].raw).publicKey })) return list;
   throw new CertificateError("another authority signed it");
 }
 

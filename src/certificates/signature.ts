@@ -1,7 +1,7 @@
 // Signs a certificate with the key of its issuer.
 import { createPublicKey, type KeyObject, type webcrypto, X509Certificate } from "node:crypto";
 import type { Extension, Name } from "@peculiar/x509";
-import { CertificateError } from "./certificate-error.ts";
+import { CertificateError } from "../pki/index.ts";
 import type { X509 } from "./x509.ts";
 
 /** What an issuer states about the owner of a key. */

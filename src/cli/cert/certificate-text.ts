@@ -1,4 +1,5 @@
 // Certificates in words.
+import { printable } from "../../base/index.ts";
 import { type CertificateFacts, certificateFacts } from "../../certificates/index.ts";
 
 const DAY_MS = 86_400_000;
@@ -20,7 +21,7 @@ export function describeCertificate(file: string, facts: CertificateFacts): stri
     ["valid", `${dateOf(notBefore)} to ${dateOf(notAfter)}, ${remainingOf(facts)}`],
     ["serial", serialNumber],
   ];
-  return `${file}\n${rows.map(([label = "", value]) => `  ${label.padEnd(8)}${value}\n`).join("")}`;
+  return `${file}\n${rows.map(([label = "", value = ""]) => `  ${label.padEnd(8)}${printable(value)}\n`).join("")}`;
 }
 
 export function isExpired({ notAfter }: CertificateFacts): boolean {

@@ -12,9 +12,16 @@ import {
   isIssuedBy,
   replaceFile,
   revokeCertificates,
-  revokedSerials,
-  serialOf,
 } from "../../certificates/index.ts";
+import {
+  certificatesIn,
+  isRevokedByIssuer,
+  isSelfSigned,
+  listsSerialNumber,
+  parseCertificate,
+  type RevocationList,
+  revocationListsIn,
+} from "../../pki/index.ts";
 import { readText } from "./certificate-files.ts";
 
 /** Collects the values of a flag that may be repeated. Programs print serial numbers as hexadecimal digits, some with colons. */
@@ -36,7 +43,7 @@ export async function extendList(
   const before = existsSync(listFile) ? readText(listFile) : undefined;
   const list = await revokeCertificates(authority, { serialNumbers, list: before });
   replaceFile(listFile, list);
-  return revokedSerials(Buffer.from(list)).size;
+  return listsIn(list).reduce((count, { serialNumbers }) => count + serialNumbers.size, 0);
 }
 
 /** The serial numbers of a certificate, and of those that it has replaced. Throws CertificateError if another authority signed it. */
@@ -56,17 +63,24 @@ export function replaceCertificate(
   certFile: string,
   { before, renewed }: Readonly<Record<"before" | "renewed", Credentials>>,
 ): void {
-  appendFileSync(replacedFile(certFile), before.cert, { flush: true });
+  appendFileSync(replacedFile(certFile), certificatesIn(before.cert)[0].toString(), { flush: true });
   replaceFile(certFile, renewed.cert);
 }
 
 /** False if there is no list. Throws CertificateError if it is damaged. */
 export function isRevoked({ cert }: Credentials, listFile: string): boolean {
   if (!existsSync(listFile)) return false;
-  const list = Buffer.from(readText(listFile));
+  const lists = listsIn(readText(listFile));
+  const [own, ...chain] = certificatesIn(cert);
+  const certificate = parseCertificate(own);
+  // A root's list has the numbers of the certificates that it signed, and one of them may equal its own.
+  if (!isSelfSigned(certificate) && listsSerialNumber(lists, certificate)) return true;
+  return chain.some((ca) => isRevokedByIssuer(lists, parseCertificate(ca)));
+}
+
+function listsIn(text: string): readonly RevocationList[] {
   try {
-    const revoked = revokedSerials(list);
-    return certificateFacts(cert).some(({ serialNumber }) => revoked.has(serialOf(serialNumber)));
+    return revocationListsIn(Buffer.from(text));
   } catch (error) {
     throw new CertificateError("it is no revocation list, or damaged", { cause: error });
   }

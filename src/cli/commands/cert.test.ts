@@ -139,7 +139,7 @@ for (const [words, message] of [
   [["member", "m2", "--host", "0.0.0.0"], /No one connects to 0\.0\.0\.0/],
   [["member", "m2", "--host", "a b"], /Allowed: host names, IP addresses or URLs/],
   [["client", "x".repeat(65)], /has 65 characters; allowed: 1 to 64/],
-  [["show", "certs/m1.key"], /^keelson: certs\/m1\.key: no certificate in PEM format/],
+  [["show", "certs/m1.key"], /^keelson: certs\/m1\.key: it has no certificate in PEM format/],
   [["revoke", "certs/ca.crt"], /^keelson: certs\/revoked\.crl: an authority can't revoke itself/],
   [["revoke", "certs/m1.crt", "--dir", "documented"], /^keelson: certs\/m1\.crt: another authority signed it/],
   [["revoke", "--serial", "alice"], /Allowed: hexadecimal numbers, separated by commas/],

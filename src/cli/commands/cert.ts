@@ -1,6 +1,7 @@
 // `keelson cert`: the certificates of a cluster with TLS.
 import path from "node:path";
 import { Command } from "commander";
+import { printable, printableLines } from "../../base/index.ts";
 import {
   CertificateError,
   certificateFacts,
@@ -119,7 +120,7 @@ function clientCommand(): Command {
         const { certFile, keyFile } = filesOf(dir, name);
         keepCredentials(client, { certFile, keyFile });
         const { certFile: caFile } = authorityFiles(dir);
-        print(`${certFile}: ${validityOf(client.cert)} for the user ${name}`);
+        print(`${certFile}: ${validityOf(client.cert)} for the user ${printable(name)}`);
         print(`${keyFile}: its key`);
         print(`\nCopy both files and ${caFile} to the client, and connect with these flags:`);
         print(`  ${programName()} endpoint status --endpoints https://HOST:2379 \\`);
@@ -150,10 +151,11 @@ async function renew(
 ): Promise<void> {
   const before = readCredentials(filesBeside(certFile));
   const listFile = revocationListFile(dir);
+  const [facts] = await inFile(certFile, () => certificateFacts(before.cert));
   if (await inFile(listFile, () => isRevoked(before, listFile)))
     return print(`${certFile}: not renewed, because it was revoked`);
   await inFile(certFile, async () => {
-    const isSelfSigned = certificateFacts(before.cert)[0]?.isSelfSigned === true;
+    const isSelfSigned = facts?.isSelfSigned === true;
     const renewed = await renewCertificate(before, { authority: isSelfSigned ? undefined : readAuthority(dir), days });
     if (isSelfSigned) replaceFile(certFile, renewed.cert);
     else replaceCertificate(certFile, { before, renewed });
@@ -233,5 +235,5 @@ async function inFile<T>(file: string, action: () => T | Promise<T>): Promise<T>
 }
 
 function print(line: string): void {
-  process.stdout.write(`${line}\n`);
+  process.stdout.write(`${printableLines(line)}\n`);
 }

@@ -63,7 +63,6 @@ function introduced(endpoint: Endpoint, address: string, options: DialOptions): 
     isSecure: endpoint.isSecure,
     isEncrypted: false,
     hasCertificate: tls?.hasCertificate === true,
-    hasAuthority: tls?.hasAuthority === true,
   };
   socket.once("secureConnect", () => {
     attempt.isEncrypted = true;

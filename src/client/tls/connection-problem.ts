@@ -8,38 +8,17 @@ export interface Attempt {
   /** Whether the handshake was completed at this end. With TLS 1.3, that is before the server judges the client's certificate. */
   readonly isEncrypted: boolean;
   readonly hasCertificate: boolean;
-  /** Whether the program named the authorities to trust. */
-  readonly hasAuthority: boolean;
 }
 
 const CLIENT_CERTIFICATE = "a client certificate (tls.cert and tls.key, --cert and --key)";
-
-/** Codes of Node.js for a server's certificate that it does not accept. */
-const UNKNOWN_AUTHORITY =
-  "the server's certificate comes from an unknown authority; pass the authority's certificate (tls.ca, --cacert)";
-const OTHER_AUTHORITY =
-  "the server's certificate comes from another authority than the given one (tls.ca, --cacert); pass the certificate of its authority";
-const REJECTED_BY_CLIENT: Readonly<Record<string, string>> = {
-  CERT_HAS_EXPIRED: "the server's certificate has expired; renew it",
-  CERT_NOT_YET_VALID: "the server's certificate is not valid yet; compare the clocks of both machines",
-  INVALID_PURPOSE: "the server's certificate is not one for servers",
-  CERT_SIGNATURE_FAILURE: UNKNOWN_AUTHORITY,
-  DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN_AUTHORITY,
-  SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_AUTHORITY,
-  UNABLE_TO_GET_ISSUER_CERT: UNKNOWN_AUTHORITY,
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_AUTHORITY,
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_AUTHORITY,
-};
 
 /** `error`: what the socket reported; undefined if the server closed the connection. */
 export function connectionProblem(error: Error | undefined, attempt: Attempt): string {
   if (error === undefined) return closed(attempt);
   if (!attempt.isSecure) return error.message;
-  const code = "code" in error ? String(error.code) : "";
-  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return wrongName(error);
-  if (attempt.hasAuthority && REJECTED_BY_CLIENT[code] === UNKNOWN_AUTHORITY) return OTHER_AUTHORITY;
+  if (!("code" in error)) return error.message; // the client's own
   // An error that a write meets has the code EPROTO, whatever it is; the words of OpenSSL are always the same.
-  return REJECTED_BY_CLIENT[code] ?? handshakeProblem(error.message, attempt) ?? error.message.split("\n")[0] ?? code;
+  return handshakeProblem(error.message, attempt) ?? error.message.replace(/\n.*/s, "");
 }
 
 function handshakeProblem(message: string, attempt: Attempt): string | undefined {
@@ -62,12 +41,4 @@ function closed({ isSecure, isEncrypted, hasCertificate }: Attempt): string {
   if (!isEncrypted) return `${what} during the TLS handshake; if it speaks no TLS, use http://`;
   if (!hasCertificate) return `${what} after the TLS handshake; it may require ${CLIENT_CERTIFICATE}`;
   return `${what} after the TLS handshake; it may have rejected the client certificate`;
-}
-
-/** Node's error has the names of the certificate, as "DNS:localhost, IP Address:127.0.0.1". */
-function wrongName(
-  error: Error & { readonly host?: string; readonly cert?: { readonly subjectaltname?: string } },
-): string {
-  const names = error.cert?.subjectaltname?.replaceAll(/(DNS|IP Address):/g, "") ?? "another host";
-  return `the server's certificate is for ${names}, not for ${error.host}; connect to one of its names, or set tls.serverName`;
 }

@@ -1,7 +1,8 @@
 // Opens TLS connections to members.
 import { isIP } from "node:net";
-import type { SecureContext, TLSSocket } from "node:tls";
-import { secureContextOf, type TlsOptions } from "./tls-options.ts";
+import type { TLSSocket } from "node:tls";
+import { serverProblem } from "./server-certificate.ts";
+import { materialOf, type TlsMaterial, type TlsOptions } from "./tls-options.ts";
 
 export interface TlsTarget {
   /** The IP address to connect to. */
@@ -13,22 +14,17 @@ export interface TlsTarget {
 
 export class TlsConnector {
   readonly #options: TlsOptions;
-  #context: SecureContext;
+  #material: TlsMaterial;
 
   /** Throws TlsOptionsError if the options cannot be used. */
   constructor(options: TlsOptions) {
     this.#options = options;
-    this.#context = secureContextOf(options);
+    this.#material = materialOf(options);
   }
 
   /** Whether members can be shown a certificate. */
   get hasCertificate(): boolean {
     return this.#options.cert !== undefined;
-  }
-
-  /** Whether the options name the authorities to trust. */
-  get hasAuthority(): boolean {
-    return this.#options.ca !== undefined;
   }
 
   /**
@@ -39,7 +35,7 @@ export class TlsConnector {
     const { ca, cert, key } = this.#options;
     if (![ca, cert, key].some((source) => typeof source === "object" && "file" in source)) return;
     try {
-      this.#context = secureContextOf(this.#options);
+      this.#material = materialOf(this.#options);
     } catch {
       // The next connection tries again. If the old certificate has expired, members say so.
     }
@@ -48,15 +44,20 @@ export class TlsConnector {
   /** A socket that connects, and emits an error if the member's certificate is not accepted: nothing was sent then. */
   connect({ address, port, host }: TlsTarget): TLSSocket {
     const { serverName = host, insecureSkipVerify = false } = this.#options;
-    const { connect, checkServerIdentity } = process.getBuiltinModule("node:tls");
-    const socket = connect({
+    const { secureContext, trusted } = this.#material;
+    const socket = process.getBuiltinModule("node:tls").connect({
       host: address,
       port,
-      secureContext: this.#context,
+      secureContext,
       ALPNProtocols: ["h2"],
       servername: isIP(serverName) === 0 ? serverName : "", // RFC 6066: names only
-      checkServerIdentity: (_, certificate) => checkServerIdentity(serverName, certificate),
-      rejectUnauthorized: !insecureSkipVerify,
+      // The listener below takes the place of Node's checks. It runs in the same turn as they would, before anything is sent.
+      checkServerIdentity: () => undefined,
+      rejectUnauthorized: false,
+    });
+    socket.once("secureConnect", () => {
+      const problem = insecureSkipVerify ? undefined : serverProblem(socket, { serverName, trusted });
+      if (problem !== undefined) socket.destroy(new Error(`the server's certificate ${problem}`));
     });
     return socket.setNoDelay(true).setKeepAlive(true);
   }

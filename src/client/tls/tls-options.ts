@@ -1,6 +1,16 @@
 // The option `tls` of a client: whom it trusts, and how it proves who it is.
 import { readFileSync } from "node:fs";
 import type { SecureContext } from "node:tls";
+import {
+  type Certificate,
+  CertificateError,
+  certificatesIn,
+  type PemText,
+  parseCertificate,
+  pemOf,
+  privateKeyIn,
+  weaknessIn,
+} from "../../pki/index.ts";
 
 /**
  * Certificates or a key in PEM format: the text itself, or the file that has it. Files are read again for each search for a member, so that
@@ -36,64 +46,57 @@ export class TlsOptionsError extends Error {
   }
 }
 
+/** The contents of the options. */
+export interface TlsMaterial {
+  readonly secureContext: SecureContext;
+  /** Undefined: the public CAs that Node trusts. */
+  readonly trusted: readonly Certificate[] | undefined;
+}
+
 /** Reads what the options name. Throws TlsOptionsError. */
-export function secureContextOf({ ca, cert, key }: TlsOptions): SecureContext {
+export function materialOf({ ca, cert, key }: TlsOptions): TlsMaterial {
   if (cert === undefined && key !== undefined) throw new TlsOptionsError("key", "it needs its certificate, too");
   if (cert !== undefined && key === undefined) throw new TlsOptionsError("cert", "it needs its private key, too");
+  const trusted = ca === undefined ? undefined : read("ca", ca, (text) => certificatesIn(text).map(parseCertificate));
   const pem = {
-    // As in Go, an intermediate authority is trusted also without its root.
-    ...(ca !== undefined && { ca: certificatesIn("ca", ca), allowPartialTrustChain: true }),
-    ...(cert !== undefined && { cert: certificatesIn("cert", cert) }),
-    ...(key !== undefined && { key: privateKeyIn(key) }),
+    // As in Go, an intermediate CA is trusted without its root.
+    ...(trusted !== undefined && { ca: trusted.map(({ x509 }) => x509.toString()), allowPartialTrustChain: true }),
+    ...(cert !== undefined && key !== undefined && keyPairOf(cert, key)),
   };
   try {
-    return process.getBuiltinModule("node:tls").createSecureContext({ ...pem, minVersion: "TLSv1.2" });
+    const secureContext = process.getBuiltinModule("node:tls").createSecureContext({ ...pem, minVersion: "TLSv1.2" });
+    return { secureContext, trusted };
   } catch (error) {
-    const isMismatch = error instanceof Error && "code" in error && error.code === "ERR_OSSL_X509_KEY_VALUES_MISMATCH";
-    const problem = isMismatch ? "belongs to another certificate" : `cannot be used: ${reasonOf(error)}`;
-    throw new TlsOptionsError("key", `${subjectOf(key)} ${problem}`, error);
+    const problem = weaknessIn(error) ?? `cannot be used: ${reasonOf(error)}`;
+    throw new TlsOptionsError("cert", `${subjectOf(cert)} ${problem}`, error);
   }
 }
 
-/** Node ignores an authority that it cannot read: every member's would then be reported as unknown. */
-function certificatesIn(option: PemOption, source: PemSource): string {
-  const found = textOf(option, source).match(/^-----BEGIN CERTIFICATE-----.*?^-----END CERTIFICATE-----/gms) ?? [];
-  if (found.length === 0)
-    throw new TlsOptionsError(option, `${subjectOf(source)} has no certificate in PEM format${hintFor(source)}`);
-  const { X509Certificate } = process.getBuiltinModule("node:crypto");
-  for (const certificate of found) {
-    try {
-      new X509Certificate(certificate);
-    } catch (error) {
-      throw new TlsOptionsError(option, `${subjectOf(source)} has a damaged certificate`, error);
-    }
-  }
-  return found.join("\n");
+function keyPairOf(cert: PemSource, key: PemSource): { readonly cert: string; readonly key: string } {
+  const chain = read("cert", cert, certificatesIn);
+  const privateKey = read("key", key, privateKeyIn);
+  const position = chain.findIndex((certificate) => certificate.checkPrivateKey(privateKey));
+  if (position < 0) throw new TlsOptionsError("key", `${subjectOf(key)} belongs to another certificate`);
+  if (position > 0)
+    throw new TlsOptionsError(
+      "cert",
+      `${subjectOf(cert)} must begin with the certificate of the key; move its CAs after it`,
+    );
+  return { cert: chain.join(""), key: pemOf(privateKey) };
 }
 
-function privateKeyIn(source: PemSource): string {
-  const text = textOf("key", source);
-  if (!/^-----BEGIN [\w ]*PRIVATE KEY-----/m.test(text)) {
-    throw new TlsOptionsError("key", `${subjectOf(source)} has no private key in PEM format${hintFor(source)}`);
-  }
-  if (text.includes("ENCRYPTED"))
-    throw new TlsOptionsError("key", `${subjectOf(source)} is encrypted; decrypt it first`);
-  return text;
-}
-
-function textOf(option: PemOption, source: PemSource): string {
-  if (typeof source === "string") return source;
-  if (source instanceof Uint8Array) return Buffer.from(source).toString();
+function read<T>(option: PemOption, source: PemSource, parse: (text: PemText) => T): T {
   try {
-    return readFileSync(source.file, "utf8");
+    return parse(typeof source === "string" || source instanceof Uint8Array ? source : readFileSync(source.file));
   } catch (error) {
-    throw new TlsOptionsError(option, reasonOf(error), error); // it names the file
+    if (!(error instanceof CertificateError)) throw new TlsOptionsError(option, reasonOf(error), error); // it names the file
+    throw new TlsOptionsError(option, `${subjectOf(source)} ${error.message}${hintFor(source)}`, error);
   }
 }
 
 /** For a path that was given as if it were the text. */
 function hintFor(source: PemSource): string {
-  const isPath = typeof source === "string" && source !== "" && !source.includes("\n");
+  const isPath = typeof source === "string" && source !== "" && !/\n|-----/.test(source);
   return isPath ? `; a file is given as { file: ${JSON.stringify(source)} }` : "";
 }
 

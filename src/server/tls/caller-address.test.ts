@@ -1,32 +1,33 @@
 import assert from "node:assert/strict";
+import { isIP } from "node:net";
 import { test } from "node:test";
-import type { PeerCertificate } from "node:tls";
-import { callerProblem } from "./caller-address.ts";
-import { alternativeNames } from "./certificate-names.ts";
+import { callerProblem, type Resolver } from "./caller-address.ts";
 
-const RESOLVER = {
-  namesOf: (address: string) => Promise.resolve(address === "10.0.0.7" ? ["pod-7.Members.example."] : []),
-  addressesOf: (name: string) => Promise.resolve(name === "db-1" ? ["10.0.0.1", "fd00::1"] : []),
+const RESOLVER: Resolver = {
+  reverseLookups: [
+    (address) => Promise.resolve(address === "10.0.0.7" ? ["pod-7.Members.example."] : []),
+    (address) =>
+      address === "10.0.0.7"
+        ? new Promise(() => undefined)
+        : Promise.resolve(address === "10.0.0.8" ? ["db-8.db"] : []),
+  ],
+  addressesOf: (name) => Promise.resolve(name === "db-1" ? ["10.0.0.1", "fd00::1"] : []),
 };
 
-const isAccepted = async (subjectaltname: string | undefined, address: string): Promise<boolean> =>
-  (await callerProblem({ subjectaltname } as PeerCertificate, address, RESOLVER)) === undefined;
+async function isAccepted(all: readonly string[], address: string): Promise<boolean> {
+  const hosts = { names: all.filter((host) => !isIP(host)), addresses: all.filter(isIP) };
+  return (await callerProblem(hosts, address, RESOLVER)) === undefined;
+}
 
 test("a caller's address must be in its certificate, or belong to a name in it", async () => {
-  assert.ok(await isAccepted("IP Address:10.0.0.1, DNS:x", "10.0.0.1"));
-  assert.ok(await isAccepted("IP Address:10.0.0.1", "::ffff:10.0.0.1"), "on an IPv6 socket");
-  assert.ok(await isAccepted("IP Address:FD00:0:0:0:0:0:0:1", "fd00::1"));
-  assert.ok(await isAccepted("DNS:db-1", "10.0.0.1"), "the name leads there");
-  assert.ok(await isAccepted("DNS:*.members.example", "10.0.0.7"), "the address has such a name");
-  assert.ok(await isAccepted(undefined, "10.0.0.9"), "a certificate without names");
-  assert.ok(await isAccepted("URI:spiffe://a", "10.0.0.9"));
-  assert.ok(!(await isAccepted("IP Address:10.0.0.1", "10.0.0.2")));
-  assert.ok(!(await isAccepted("DNS:db-1", "10.0.0.2")));
-  assert.ok(!(await isAccepted("DNS:*.example", "10.0.0.2")));
-});
-
-test("a name with a comma or a quote is one name", () => {
-  const certificate = { subjectaltname: 'URI:"http://a/, DNS:root\\u0000\\"", DNS:b, IP Address:::1' };
-  assert.deepEqual(alternativeNames(certificate, "DNS"), ["b"]);
-  assert.deepEqual(alternativeNames(certificate, "URI"), ['http://a/, DNS:root\u0000"']);
+  assert.ok(await isAccepted(["10.0.0.1", "x"], "10.0.0.1"));
+  assert.ok(await isAccepted(["10.0.0.1"], "::ffff:10.0.0.1"), "on an IPv6 socket");
+  assert.ok(await isAccepted(["fe80::1"], "FE80:0::1%eth0"));
+  assert.ok(await isAccepted(["db-1"], "10.0.0.1"), "the name leads there");
+  assert.ok(await isAccepted(["*.members.example"], "10.0.0.7"), "one lookup finds a name while the other hangs");
+  assert.ok(await isAccepted(["*.db"], "10.0.0.8"), "only the other lookup finds a name");
+  assert.ok(await isAccepted([], "10.0.0.9"), "a certificate without names");
+  assert.ok(!(await isAccepted(["10.0.0.1"], "10.0.0.2")));
+  assert.ok(!(await isAccepted(["db-1"], "10.0.0.2")));
+  assert.ok(!(await isAccepted(["*.example"], "10.0.0.2")));
 });

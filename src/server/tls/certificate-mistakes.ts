@@ -1,30 +1,50 @@
 // Certificates that are set for what they can't do. As in etcd, the member starts nevertheless: some clients check nothing.
-import type { CertificateFacts } from "../../certificates/index.ts";
-import type { TlsSettings } from "../config/tls-flags.ts";
+import { type Chain, isSelfSigned, isUsableAs, keyUsageProblem, nameIn, type Role, verify } from "../../pki/index.ts";
+
+/** The certificates in a file. */
+export interface CertificateFile {
+  readonly file: string;
+  readonly certificates: Chain;
+}
+
+/** The files of one side. */
+type Files = Readonly<Record<"accepting" | "calling" | "cas", CertificateFile | undefined>>;
 
 /** One line each, with what to do. */
-export function mistakesIn(
-  { side, certificate, callingCertificate = certificate, caFile }: TlsSettings,
-  read: (file: string) => readonly CertificateFacts[],
-): readonly string[] {
+export function mistakesIn(side: "client" | "peer", { accepting, calling, cas }: Files): readonly string[] {
   const [prefix, others] = side === "peer" ? ["peer-", "members"] : ["", "clients"];
-  const isFor = (role: "servers" | "clients", file: string | undefined): boolean => {
-    const [own] = file === undefined ? [] : read(file);
-    return own === undefined || own.purpose === "an authority" || own.purpose.includes(role);
+  const mistakes = new Set<string>();
+  const check = (own: CertificateFile | undefined, role: Role, wrongPurpose: string): void => {
+    if (own === undefined) return;
+    const problem = problemOf(own, role, cas);
+    if (!isUsableAs(own.certificates[0], role)) mistakes.add(wrongPurpose);
+    else if (problem !== undefined) mistakes.add(`${others} may refuse the certificate in ${own.file}: it ${problem}`);
   };
-  const mistakes: string[] = [];
-  if (!isFor("servers", certificate?.certFile))
-    mistakes.push(
-      `--${prefix}cert-file: ${certificate?.certFile} is not a certificate for servers, so ${others} will refuse it; create one with "keelson cert member"`,
+  check(
+    accepting,
+    "server",
+    `--${prefix}cert-file: ${accepting?.file} is not a certificate for servers, so ${others} will refuse it; create one with "keelson cert member"`,
+  );
+  check(
+    side === "peer" ? calling : undefined,
+    "client",
+    `${calling?.file} is not a certificate for clients, so members will refuse the calls of this one; create one with "keelson cert member", or set --peer-client-cert-file`,
+  );
+  if (cas !== undefined && !cas.certificates.some((one) => one.x509.ca || isSelfSigned(one)))
+    mistakes.add(
+      `--${prefix}trusted-ca-file: ${cas.file} is the certificate of ${nameIn(cas.certificates[0].x509.subject)}, not of an authority, so no ${others} will be accepted; use the certificate of the authority that signed it, such as ca.crt`,
     );
-  if (side === "peer" && !isFor("clients", callingCertificate?.certFile))
-    mistakes.push(
-      `${callingCertificate?.certFile} is not a certificate for clients, so members will refuse the calls of this one; create one with "keelson cert member", or set --peer-client-cert-file`,
-    );
-  const authorities = caFile === undefined ? [] : read(caFile);
-  if (authorities.length > 0 && !authorities.some((one) => one.purpose === "an authority" || one.isSelfSigned))
-    mistakes.push(
-      `--${prefix}trusted-ca-file: ${caFile} is the certificate of ${authorities[0]?.name}, not of an authority, so no ${others} will be accepted; use the certificate of the authority that signed it, such as ca.crt`,
-    );
-  return mistakes;
+  return [...mistakes];
+}
+
+/** Judges a certificate as another end with the same CA file would. The other end may have other CAs, and expiry has a warning of its own. */
+function problemOf(
+  { certificates }: CertificateFile,
+  role: Role,
+  cas: CertificateFile | undefined,
+): string | undefined {
+  const [leaf] = certificates;
+  const use = { role, nowMs: Math.min(Date.now(), leaf.x509.validToDate.getTime()) };
+  const verdict = verify({ certificates, opensslError: undefined }, cas?.certificates ?? [], use);
+  return verdict.type === "legacy" ? verdict.problem : keyUsageProblem(leaf, role);
 }

@@ -40,6 +40,7 @@ async function listen(
     context: createTlsContext(settings, read(settings)),
     checksCallerAddress: false,
     refused: (_, reason) => refusals.push(reason),
+    tolerated: (_, reason) => assert.fail(reason),
     ...options,
   });
   const secured = (socket: tls.TLSSocket): void => {
@@ -85,7 +86,7 @@ test("clients need a certificate from the CA, and an own version of TLS", async 
   assert.equal(await isGreeted(t, port, { ca, cert, key, ...old }), false);
   assert.deepEqual(port.refusals, [
     "peer did not return a certificate",
-    "its certificate is not accepted (UNABLE_TO_VERIFY_LEAF_SIGNATURE)",
+    `the certificate "alice" comes from "another CA", which leads to no trusted CA; add its CA to the CA file, or its intermediate CAs to the certificate's file`,
     "unsupported protocol",
   ]);
   const [alice] = port.accepted;
@@ -215,7 +216,7 @@ test("a client that doesn't finish its handshake is closed in time", async (t) =
   const slow = net.connect(port.port, LOCALHOST).resume();
   slow.write(Buffer.from([22, 3, 1]));
   await Promise.all([once(silent, "close"), once(slow, "close")]);
-  assert.deepEqual(port.refusals, ["it sends nothing", "ERR_TLS_HANDSHAKE_TIMEOUT"]);
+  assert.deepEqual(port.refusals, ["it sends nothing", "it doesn't finish its handshake in time"]);
   const scanner = net.connect(port.port, LOCALHOST, () => scanner.end()).resume();
   await once(scanner, "close");
   assert.equal(port.refusals[2], undefined, "one that goes away by itself is not worth a line");
@@ -231,7 +232,12 @@ test("a call goes only to a server with the right name and a certificate from th
       {},
     ).config.security.peers;
     const context = createTlsContext(settings, read(settings));
-    const sockets = new SecureSockets({ context, checksCallerAddress: false, refused: () => undefined });
+    const sockets = new SecureSockets({
+      context,
+      checksCallerAddress: false,
+      refused: () => undefined,
+      tolerated: (_, reason) => assert.fail(reason),
+    });
     const socket = sockets.connect({ host: LOCALHOST, port: port.port }, () => undefined);
     t.after(() => socket.destroy());
     return await new Promise((resolve) => {
@@ -246,7 +252,7 @@ test("a call goes only to a server with the right name and a certificate from th
   assert.match(await call(good, ["--peer-crl-file", authority.revoke(good)]), /was revoked/);
   assert.match(
     await call(authority.issue("server", { san: "IP:192.0.2.1" })),
-    /IP: 127.0.0.1 is not in the cert's list/,
+    /is for 192\.0\.2\.1, not for 127\.0\.0\.1; reissue it/,
   );
-  assert.match(await call(other.issue("server")), /unable to verify the first certificate/);
+  assert.match(await call(other.issue("server")), /leads to no trusted CA/);
 });

@@ -1,9 +1,13 @@
 // TLS for the connections of one side, in both directions: handshakes, checks, and certificates that change meanwhile.
-import type net from "node:net";
+import net from "node:net";
 import tls, { type TLSSocket } from "node:tls";
 import { TCP_SOCKETS } from "../../adapters/index.ts";
+import { assert } from "../../base/index.ts";
+import { hostsIn, opensslErrorOn, presentedOn } from "../../pki/index.ts";
 import { callerProblem } from "./caller-address.ts";
+import type { Decision, Identity } from "./certificate-policy.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";
+import { startServerHandshake } from "./server-handshake.ts";
 import type { TlsContext } from "./tls-context.ts";
 
 export interface SecureSocketsOptions {
@@ -12,6 +16,8 @@ export interface SecureSocketsOptions {
   readonly checksCallerAddress: boolean;
   /** A connection to this member was refused. `reason` is undefined if the caller went away by itself. */
   readonly refused: (address: string, reason: string | undefined) => void;
+  /** A peer was accepted although etcd would refuse its certificate. */
+  readonly tolerated: (address: string, reason: string) => void;
   /** The timeout for each step: the first byte, the handshake, the checks. Default: 10,000. */
   readonly stepMsMax?: number;
 }
@@ -34,8 +40,8 @@ export interface AcceptorOptions {
 
 export class SecureSockets {
   readonly #options: SecureSocketsOptions;
-  /** Those whose other end has shown a certificate. */
-  readonly #proven = new Set<TLSSocket>();
+  /** Connections whose other end has shown a certificate. */
+  readonly #proven = new Map<TLSSocket, Identity>();
   readonly #queue = new HandshakeQueue();
   readonly #stepMsMax: number;
   #context: TlsContext;
@@ -49,26 +55,19 @@ export class SecureSockets {
   /** Uses `context` for new connections, and closes those that it would refuse. */
   replaceContext(context: TlsContext): void {
     this.#context = context;
-    for (const socket of this.#proven) {
-      if (socket.destroyed) continue; // it has no certificate any more
-      const refusal = context.refusalOf(socket.getPeerCertificate(true));
+    for (const [socket, identity] of this.#proven) {
+      const refusal = socket.destroyed ? undefined : context.policy.refusalOf(identity);
       if (refusal !== undefined) this.#refuse(socket, refusal);
     }
   }
 
   /** Returns a function that takes accepted connections, and closes those that don't finish their handshake in time. Undefined: this side has no certificate. */
   acceptor(options: AcceptorOptions): ((socket: net.Socket) => void) | undefined {
-    if (!this.#context.canAccept) return undefined;
-    const servers = new WeakMap<TlsContext, tls.Server>();
-    const serverOf = (context: TlsContext): tls.Server => {
-      const server = servers.get(context) ?? this.#serve(context, options);
-      servers.set(context, server);
-      return server;
-    };
+    if (this.#context.accepting === undefined) return undefined;
     return (socket) =>
       this.#whenBegun(socket, (first) => {
         if (first !== HANDSHAKE_RECORD && options.plain !== undefined) options.plain(socket);
-        else this.#queue.add(socket, () => serverOf(this.#context).emit("connection", socket));
+        else this.#queue.add(socket, () => this.#accept(socket, options));
       });
   }
 
@@ -89,65 +88,84 @@ export class SecureSockets {
   /** Starts a connection; `ready` is called when bytes can be sent. Fails like a socket: "error", then "close". */
   connect({ host, port }: { readonly host: string; readonly port: number }, ready: () => void): TLSSocket {
     const socket = TCP_SOCKETS.connect({ host, port }, () => undefined);
-    const secured = tls.connect({ ...this.#context.callingOptions(host), socket }, () => {
-      this.#remember(secured);
-      ready();
+    const { calling: secureContext, checksCalled } = this.#context;
+    // The policy takes the place of Node's checks. It runs in the same turn as they would, before anything is sent.
+    const unchecked = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
+    const servername = net.isIP(host) === 0 ? host : ""; // RFC 6066: names only
+    const secured = tls.connect({ ...unchecked, secureContext, host, servername, socket }, () => {
+      const decision = this.#decide(secured, { opensslError: opensslErrorOn(secured), host });
+      if (decision.type === "accepted" || !checksCalled) ready();
+      else secured.destroy(new Error(decision.reason));
     });
     return secured;
   }
 
-  #serve(context: TlsContext, acceptor: AcceptorOptions): tls.Server {
-    const options = {
-      ...context.acceptingOptions,
-      ALPNProtocols: [...(acceptor.protocols ?? [])],
-      handshakeTimeout: this.#stepMsMax,
-    };
-    const server = tls.createServer(options, (socket) => void this.#check(socket, acceptor));
-    return server.on("tlsClientError", (error, socket) => this.#refuse(socket, reasonOf(error, socket)));
+  #accept(plain: net.Socket, acceptor: AcceptorOptions): void {
+    const { accepting: secureContext, checksCallers } = this.#context;
+    assert(secureContext !== undefined, "a side keeps its certificate");
+    const address = addressOf(plain); // a closed socket has none
+    startServerHandshake(plain, {
+      secureContext,
+      requiresCertificate: checksCallers,
+      protocols: acceptor.protocols ?? [],
+      timeoutMs: this.#stepMsMax,
+      failed: (reason) => this.#options.refused(address, reason),
+      completed: (socket, opensslError) => {
+        const decision = checksCallers ? this.#decide(socket, { opensslError, host: undefined }) : undefined;
+        if (decision?.type === "untrusted") this.#refuse(socket, decision.reason, address);
+        else void this.#admit(socket, { decision, address }, acceptor);
+      },
+    });
   }
 
-  async #check(socket: TLSSocket, { secured, dismiss }: AcceptorOptions): Promise<void> {
-    socket.on("error", () => socket.destroy());
-    this.#remember(socket);
+  /** Sets `socket.authorized`, by which the rest of the member recognizes an accepted certificate. `host`: of a called member. */
+  #decide(
+    socket: TLSSocket,
+    { opensslError, host }: Readonly<Record<"opensslError" | "host", string | undefined>>,
+  ): Decision {
+    let decision: Decision;
+    try {
+      decision = this.#context.policy.decide(presentedOn(socket, opensslError), host);
+    } catch {
+      decision = { type: "untrusted", reason: "its certificate can't be read" };
+    }
+    socket.authorized = decision.type === "accepted";
+    if (decision.type !== "accepted") return decision;
+    for (const warning of decision.warnings) this.#options.tolerated(host ?? addressOf(socket), warning);
+    this.#proven.set(socket, decision.identity);
+    socket.on("close", () => this.#proven.delete(socket));
+    return decision;
+  }
+
+  /** `decision` is undefined if callers need no certificate. */
+  async #admit(
+    socket: TLSSocket,
+    { decision, address }: { readonly decision: Decision | undefined; readonly address: string },
+    { secured, dismiss }: AcceptorOptions,
+  ): Promise<void> {
     const late = setTimeout(() => this.#refuse(socket, "its address could not be looked up in time"), this.#stepMsMax);
-    const refusal = await this.#refusalOf(socket).catch(() => "its certificate can't be read");
+    const refusal = await (decision && this.#refusalOf(decision, address));
     clearTimeout(late);
     if (socket.destroyed) return;
     if (refusal === undefined) return secured(socket);
     const reason = `client certificate authentication failed: ${refusal}`;
-    if (dismiss === undefined) return this.#refuse(socket, reason);
-    this.#options.refused(addressOf(socket), reason);
+    if (dismiss === undefined) return this.#refuse(socket, reason, address);
+    this.#options.refused(address, reason);
     dismiss(socket, refusal);
   }
 
-  async #refusalOf(socket: TLSSocket): Promise<string | undefined> {
-    if (!socket.authorized) return undefined; // a certificate is not required
-    const refusal = this.#context.refusalOf(socket.getPeerCertificate(true));
-    if (refusal !== undefined || !this.#options.checksCallerAddress) return refusal;
-    return await callerProblem(socket.getPeerCertificate(), socket.remoteAddress ?? "");
+  async #refusalOf(decision: Decision, address: string): Promise<string | undefined> {
+    if (decision.type !== "accepted") return decision.reason;
+    if (!this.#options.checksCallerAddress) return undefined;
+    return await callerProblem(hostsIn(decision.identity.chain[0]), address);
   }
 
-  #remember(socket: TLSSocket): void {
-    if (!socket.authorized) return;
-    this.#proven.add(socket);
-    socket.on("close", () => this.#proven.delete(socket));
-  }
-
-  #refuse(socket: net.Socket, reason: string | undefined): void {
-    this.#options.refused(addressOf(socket), reason);
+  #refuse(socket: net.Socket, reason: string | undefined, address = addressOf(socket)): void {
+    this.#options.refused(address, reason);
     socket.destroy();
   }
 }
 
 function addressOf({ remoteAddress }: net.Socket): string {
   return remoteAddress ?? "an unknown address";
-}
-
-/** One line; undefined if the caller went away by itself, as port scanners and health checks do. */
-function reasonOf(error: NodeJS.ErrnoException, { authorizationError }: TLSSocket): string | undefined {
-  // The certificate's problem is a code, whatever the types say.
-  if (authorizationError) return `its certificate is not accepted (${String(authorizationError)})`;
-  if (error.code === "ECONNRESET") return undefined;
-  // OpenSSL's message begins with numbers that differ each time.
-  return "reason" in error && typeof error.reason === "string" ? error.reason : (error.code ?? error.message);
 }

@@ -121,7 +121,11 @@ async function openSide(settings: TlsSettings, log: Logger): Promise<Side> {
   });
   tellMistakes(context.value);
   const refused = (address: string, reason: string | undefined): void => failures.refused(address, reason);
-  const sockets = new SecureSockets({ context: context.value, checksCallerAddress, refused });
+  const warnings = new RefusalLog((address, reason) =>
+    log.warn({ address, reason }, "accepted a peer's certificate that etcd would refuse"),
+  );
+  const tolerated = (address: string, reason: string): void => warnings.refused(address, reason);
+  const sockets = new SecureSockets({ context: context.value, checksCallerAddress, refused, tolerated });
   return { sockets, context, failures };
 }
 

@@ -1,9 +1,9 @@
 // The certificates of --auto-tls and --peer-auto-tls, in the data directory, where etcd has them as well.
 
-import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { hostsOf, isHost, selfSigned, writeCredentials } from "../../certificates/index.ts";
+import { certificatesIn } from "../../pki/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { KeyPairFiles, TlsSettings } from "../config/tls-flags.ts";
 
@@ -29,7 +29,7 @@ export async function withSelfSigned(settings: TlsSettings, config: ServerConfig
 
 function isUsable({ certFile, keyFile }: KeyPairFiles): boolean {
   if (!existsSync(certFile) || !existsSync(keyFile)) return false;
-  const { validToDate } = new X509Certificate(readFileSync(certFile));
+  const [{ validToDate }] = certificatesIn(readFileSync(certFile));
   return validToDate.getTime() - Date.now() > LEFT_DAYS_MIN * DAY_MS;
 }
 

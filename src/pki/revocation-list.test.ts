@@ -3,7 +3,10 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { TestAuthority } from "../../test/server/authority.ts";
-import { revokedSerials, serialOf } from "./revocation-list.ts";
+import { revocationListsIn, serialOf } from "./revocation-list.ts";
+
+const revokedSerials = (file: Buffer): ReadonlySet<bigint> =>
+  new Set(revocationListsIn(file).flatMap(({ serialNumbers }) => [...serialNumbers]));
 
 test("a list is read in PEM and in DER, and several in one file", (t) => {
   const [authority, other] = [new TestAuthority(t), new TestAuthority(t)];
@@ -32,6 +35,6 @@ test("what is damaged, or something else, is an error and no empty list", (t) =>
   const pem = readFileSync(authority.revoke({ ...authority.issue("bob") })).toString();
   const der = Buffer.from(pem.replaceAll(/-----.*-----/g, ""), "base64");
   for (const bytes of [Buffer.alloc(0), Buffer.from("text"), cert, Buffer.from([0x30, 0x80, 0, 0])])
-    assert.throws(() => revokedSerials(bytes), /it is no revocation list/);
+    assert.throws(() => revokedSerials(bytes), /is no revocation list/);
   for (let length = 0; length < der.length; length++) assert.throws(() => revokedSerials(der.subarray(0, length)));
 });

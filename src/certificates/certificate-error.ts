@@ -1,4 +1,0 @@
-/** Why a certificate can't be created. The message is one line; it doesn't name the file that something was read from. */
-export class CertificateError extends Error {
-  override readonly name = "CertificateError";
-}

@@ -1,0 +1,60 @@
+// Checks a server's certificate as etcdctl does.
+import type { TLSSocket } from "node:tls";
+import {
+  type Certificate,
+  hostListOf,
+  matchesHost,
+  opensslErrorOn,
+  type Presented,
+  presentedOn,
+  verify,
+  wrongHost,
+} from "../../pki/index.ts";
+
+export interface Expectation {
+  readonly serverName: string;
+  /** Undefined: the public CAs that Node trusts, which only OpenSSL knows. */
+  readonly trusted: readonly Certificate[] | undefined;
+}
+
+const UNKNOWN_CA = "comes from an unknown authority; pass the authority's certificate (tls.ca, --cacert)";
+const OTHER_CA =
+  "comes from another authority than the given one (tls.ca, --cacert); pass the certificate of its authority";
+
+const PROBLEM_BY_OPENSSL_ERROR: Readonly<Record<string, string>> = {
+  CERT_HAS_EXPIRED: "has expired; renew it",
+  CERT_NOT_YET_VALID: "is not valid yet; compare the clocks of both machines",
+  INVALID_PURPOSE: "is not one for servers",
+  CERT_SIGNATURE_FAILURE: UNKNOWN_CA,
+  DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN_CA,
+  SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_CA,
+  UNABLE_TO_GET_ISSUER_CERT: UNKNOWN_CA,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_CA,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_CA,
+};
+
+/** Why the certificate is refused, with the cure; undefined if it is accepted. It continues "the server's certificate". */
+export function serverProblem(socket: TLSSocket, { serverName, trusted }: Expectation): string | undefined {
+  try {
+    const presented = presentedOn(socket, opensslErrorOn(socket));
+    return chainProblem(presented, trusted) ?? nameProblem(presented.certificates[0], serverName);
+  } catch {
+    return "can't be read";
+  }
+}
+
+function chainProblem(presented: Presented, trusted: Expectation["trusted"]): string | undefined {
+  const { opensslError } = presented;
+  if (trusted === undefined)
+    return opensslError && (PROBLEM_BY_OPENSSL_ERROR[opensslError] ?? `is not valid (${opensslError})`);
+  const verdict = verify(presented, trusted, { role: "server", nowMs: Date.now() });
+  if (verdict.type === "trusted") return undefined;
+  return verdict.type === "unknown-ca" ? OTHER_CA : verdict.problem;
+}
+
+function nameProblem(leaf: Certificate, serverName: string): string | undefined {
+  if (matchesHost(leaf, serverName)) return undefined;
+  const cure =
+    hostListOf(leaf).length === 0 ? "reissue it with one" : "connect to one of its names, or set tls.serverName";
+  return `${wrongHost(leaf, serverName)}; ${cure}`;
+}

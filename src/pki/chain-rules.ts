@@ -1,0 +1,219 @@
+// The rules for a chain whose signatures are valid: those of Go's crypto/x509, and those of OpenSSL that Go doesn't have.
+import { hasShortKey, hasSupportedKey, hasSupportedSignature } from "./algorithms.ts";
+import {
+  type Certificate,
+  EXTENDED_KEY_USAGE,
+  EXTENSION,
+  type Extension,
+  extensionOf,
+  isUsableAs,
+  KEY_USAGE,
+  NAME_TAG,
+  quotedName,
+  type Role,
+} from "./certificate.ts";
+import { type Element, elementsOf, fieldsOf, oidOf, PRINTABLE_STRING } from "./der.ts";
+import { hostsIn, matchesHost } from "./names.ts";
+
+/** The leaf, the CA that signed it, and so on up to a trusted certificate. A trusted leaf is a chain by itself. */
+export type Chain = readonly [Certificate, ...Certificate[]];
+
+export interface Use {
+  readonly role: Role;
+  readonly nowMs: number;
+}
+
+export interface Violation {
+  /** Cause and cure. It continues a sentence that begins with the leaf, such as "the server's certificate". */
+  readonly text: string;
+  /** Go refuses it, but OpenSSL doesn't if it trusts the last certificate for every purpose. */
+  readonly isGoOnly: boolean;
+}
+
+/** A certificate in its chain. */
+interface Link extends Use {
+  readonly certificate: Certificate;
+  /** 0 for the leaf. */
+  readonly depth: number;
+  readonly chain: Chain;
+  /** Undefined for the trusted certificate. */
+  readonly issuer: Certificate | undefined;
+}
+
+/** Returns what is wrong with a certificate, with the cure. */
+type Rule = (link: Link) => string | undefined;
+
+const COMMON_RULES: readonly Rule[] = [validity, purpose, permissionToSign, pathLength];
+const GO_RULES: readonly Rule[] = [
+  trustedPurpose,
+  trustedCaFlag,
+  algorithms,
+  issuerEncoding,
+  wellFormedNames,
+  knownExtensions,
+  excludedWildcard,
+  explicitPolicy,
+];
+const OPENSSL_RULES: readonly Rule[] = [keyLength, signingUsage, nameConstraints];
+
+/** Everything for which Go refuses the chain, except name constraints: OpenSSL checks those. */
+export function violationsOf(chain: Chain, use: Use): readonly Violation[] {
+  return [
+    ...apply(COMMON_RULES, chain, use).map((text) => ({ text, isGoOnly: false })),
+    ...apply(GO_RULES, chain, use).map((text) => ({ text, isGoOnly: true })),
+  ];
+}
+
+/** Why the chain is valid only if OpenSSL accepts it, too; undefined if the rules here cover everything in it. */
+export function reservationOf(chain: Chain, use: Use): string | undefined {
+  return apply(OPENSSL_RULES, chain, use)[0];
+}
+
+/** Why the key usage of a leaf rules out this role, in the form of `Violation.text`. */
+export function keyUsageProblem({ keyUsage, extendedKeyUsage }: Certificate, role: Role): string | undefined {
+  // Go ignores a leaf's key usage. Here the CA must at least have named the role: a key that is only for encrypting mail may be held in escrow.
+  if (keyUsage === undefined || keyUsage & KEY_USAGE.digitalSignature) return undefined;
+  if (extendedKeyUsage?.includes(EXTENDED_KEY_USAGE[role])) return undefined;
+  return `has neither the key usage digitalSignature nor the extended key usage ${role}Auth; reissue it with both`;
+}
+
+function apply(rules: readonly Rule[], chain: Chain, use: Use): readonly string[] {
+  return chain.flatMap((certificate, depth) => {
+    const link = { ...use, certificate, depth, chain, issuer: chain[depth + 1] };
+    const problems = rules.flatMap((rule) => rule(link) ?? []);
+    if (depth === 0) return problems;
+    return problems.map((problem) => `depends on the CA ${quotedName(certificate.x509.subject)}, which ${problem}`);
+  });
+}
+
+// ---- both
+
+function validity({ certificate: { x509 }, nowMs }: Link): string | undefined {
+  if (nowMs >= x509.validFromDate.getTime())
+    return nowMs <= x509.validToDate.getTime() ? undefined : "has expired; renew it";
+  return "is not valid yet; compare the clocks of both machines";
+}
+
+function purpose({ certificate, role, issuer }: Link): string | undefined {
+  return issuer === undefined || isUsableAs(certificate, role) ? undefined : `is not one for ${role}s`;
+}
+
+function permissionToSign({ certificate: { basicConstraints, keyUsage }, depth, issuer }: Link): string | undefined {
+  if (depth === 0) return undefined;
+  if (keyUsage !== undefined && !(keyUsage & KEY_USAGE.keyCertSign))
+    return "lacks the key usage keyCertSign; reissue it with that usage";
+  return (basicConstraints?.isCa ?? issuer === undefined) ? undefined : NOT_A_CA;
+}
+
+const NOT_A_CA = "may not sign certificates; reissue it with basicConstraints=CA:TRUE";
+
+function pathLength({ certificate, depth }: Link): string | undefined {
+  const allowed = certificate.basicConstraints?.pathLength;
+  if (allowed === undefined || depth - 1 <= allowed) return undefined;
+  return `allows ${allowed} CAs below it, not ${depth - 1}; reissue it with a higher pathlen`;
+}
+
+// ---- Go
+
+function trustedPurpose({ certificate, role, issuer }: Link): string | undefined {
+  if (issuer !== undefined || isUsableAs(certificate, role)) return undefined;
+  return `is not one for ${role}s; reissue it with the extended key usage ${role}Auth`;
+}
+
+/** A root of version 1 can't have the flag. */
+function trustedCaFlag({ certificate: { version, basicConstraints }, depth, issuer }: Link): string | undefined {
+  return depth > 0 && issuer === undefined && version === 3 && basicConstraints === undefined ? NOT_A_CA : undefined;
+}
+
+function algorithms({ certificate, issuer }: Link): string | undefined {
+  if (!hasSupportedKey(certificate))
+    return "has an unsupported key; reissue it with RSA of 2048 to 8192 bits, ECDSA on P-256, P-384 or P-521, or Ed25519";
+  if (issuer === undefined || hasSupportedSignature(certificate)) return undefined;
+  return "has a weak or unsupported signature, such as SHA-1; reissue it with SHA-256";
+}
+
+function issuerEncoding({ certificate, issuer }: Link): string | undefined {
+  if (issuer === undefined || certificate.issuer.equals(issuer.subject)) return undefined;
+  return "spells or encodes the name of its CA differently than the CA's certificate does; reissue it from that certificate";
+}
+
+function wellFormedNames({ certificate: { subject, alternativeNames } }: Link): string | undefined {
+  const attributes = elementsOf(subject).flatMap(({ content }) => elementsOf(content).flatMap(fieldsOf));
+  const isMalformed = ({ tag, content }: Element): boolean => {
+    if (tag === PRINTABLE_STRING) return /[^A-Za-z0-9 '()+,./:=?*&-]/.test(content.toString("latin1"));
+    if (tag === NAME_TAG.ip) return content.length !== 4 && content.length !== 16;
+    return isKnownName(tag) && content.some((byte) => byte >= 0x80);
+  };
+  if (![...attributes, ...alternativeNames].some(isMalformed)) return undefined;
+  return "has a name with characters that its encoding doesn't allow; reissue it with a UTF-8 subject, and hosts in ASCII";
+}
+
+function knownExtensions({ certificate }: Link): string | undefined {
+  const { extensions } = certificate;
+  if (new Set(extensions.map(({ oid }) => oid)).size < extensions.length) return "has an extension twice; reissue it";
+  const unknown = extensions.find((extension) => extension.isCritical && !isUnderstood(extension, certificate));
+  return unknown && `has the unsupported critical extension ${unknown.oid}; reissue it without`;
+}
+
+function isUnderstood({ oid }: Extension, certificate: Certificate): boolean {
+  if (oid === EXTENSION.subjectAltName) return certificate.alternativeNames.some(({ tag }) => isKnownName(tag));
+  if (oid !== EXTENSION.nameConstraints) return Object.values<string>(EXTENSION).includes(oid);
+  return [PERMITTED, EXCLUDED].every((list) => subtreesOf(certificate, list).every(({ tag }) => isKnownName(tag)));
+}
+
+function isKnownName(tag: number): boolean {
+  return Object.values<number>(NAME_TAG).includes(tag);
+}
+
+const PERMITTED = 0xa0;
+const EXCLUDED = 0xa1;
+
+/** The names in one of the two lists of a CA's name constraints. */
+function subtreesOf(certificate: Certificate, list: number): readonly Element[] {
+  const constraints = extensionOf(certificate, EXTENSION.nameConstraints);
+  const subtrees = constraints && fieldsOf(constraints).find(({ tag }) => tag === list);
+  return subtrees === undefined ? [] : elementsOf(subtrees.content).flatMap((one) => fieldsOf(one).slice(0, 1));
+}
+
+/** OpenSSL takes the star literally, so `*.example.com` would pass although `db.example.com` is excluded. */
+function excludedWildcard({ certificate, depth, chain: [leaf] }: Link): string | undefined {
+  const excluded = hostsIn({ alternativeNames: subtreesOf(certificate, EXCLUDED) }).names;
+  if (depth === 0 || !excluded.some((name) => matchesHost(leaf, name))) return undefined;
+  return "excludes one of the certificate's hosts; reissue the certificate without it";
+}
+
+const ANY_POLICY = "2.5.29.32.0";
+const REQUIRE_EXPLICIT_POLICY = 0x80;
+
+/** Stricter than RFC 5280, section 6.1: it requires one policy that all certificates name, and knows no mappings. */
+function explicitPolicy({ certificate, issuer, chain }: Link): string | undefined {
+  const constraints = extensionOf(certificate, EXTENSION.policyConstraints);
+  if (issuer === undefined || constraints === undefined) return undefined;
+  if (!fieldsOf(constraints).some(({ tag }) => tag === REQUIRE_EXPLICIT_POLICY)) return undefined;
+  const signed = chain.slice(0, -1);
+  const isMapped = signed.some((one) => extensionOf(one, EXTENSION.policyMappings) !== undefined);
+  const isShared = (policy: string): boolean =>
+    policy !== ANY_POLICY && signed.every((one) => policiesOf(one).includes(policy));
+  if (!isMapped && policiesOf(certificate).some(isShared)) return undefined;
+  return "requires a certificate policy; reissue the certificates of the chain with a common one";
+}
+
+function policiesOf(certificate: Certificate): readonly string[] {
+  const policies = extensionOf(certificate, EXTENSION.certificatePolicies);
+  return policies === undefined ? [] : fieldsOf(policies).map((policy) => oidOf(fieldsOf(policy)[0]));
+}
+
+// ---- OpenSSL
+
+function keyLength({ certificate }: Link): string | undefined {
+  return hasShortKey(certificate) ? "has an RSA key of fewer than 2048 bits; reissue it with a longer key" : undefined;
+}
+
+function signingUsage({ certificate, depth, role }: Link): string | undefined {
+  return depth === 0 ? keyUsageProblem(certificate, role) : undefined;
+}
+
+function nameConstraints({ certificate, depth }: Link): string | undefined {
+  if (depth === 0 || extensionOf(certificate, EXTENSION.nameConstraints) === undefined) return undefined;
+  return "has name constraints that OpenSSL could not confirm; reissue the certificate with permitted names, key identifiers and the key usage digitalSignature";
+}

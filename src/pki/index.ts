@@ -1,0 +1,15 @@
+// Reads and verifies certificates, keys and revocation lists, for members, the client and `keelson cert`.
+export { type Certificate, isUsableAs, nameIn, parseCertificate, quotedName, type Role } from "./certificate.ts";
+export { CertificateError } from "./certificate-error.ts";
+export { type Chain, keyUsageProblem } from "./chain-rules.ts";
+export { opensslErrorOn, presentedOn, weaknessIn } from "./handshake.ts";
+export { canonicalAddress, type Hosts, hostListOf, hostsIn, matchesHost, textNamesIn, wrongHost } from "./names.ts";
+export { certificatesIn, type PemText, pemOf, privateKeyIn, readPem } from "./pem.ts";
+export {
+  isRevokedByIssuer,
+  listsSerialNumber,
+  type RevocationList,
+  revocationListsIn,
+  serialOf,
+} from "./revocation-list.ts";
+export { isAmong, isSelfSigned, isSignedBy, type Presented, type Verdict, verify } from "./verify.ts";

@@ -1,0 +1,102 @@
+// The one reader of PEM (RFC 7468), for members, the client and `keelson cert`.
+//
+// PEM files are edited and concatenated with every kind of tool. A bundle may have a byte order mark before each block, no newline between two
+// blocks, comments in any code page, or one part in UTF-16. The blocks themselves are ASCII. So the reader drops the zero bytes of UTF-16, looks
+// for the boundaries, and ignores the text between blocks. OpenSSL never sees the file, only what Node exports from the parsed blocks.
+import type { KeyObject, X509Certificate } from "node:crypto";
+import { CertificateError } from "./certificate-error.ts";
+
+export type PemText = string | Uint8Array;
+
+export interface PemBlock {
+  /** Such as "CERTIFICATE". */
+  readonly label: string;
+  readonly der: Buffer;
+  readonly isEncrypted: boolean;
+}
+
+/** Receives a part of the text that can't be used. Like every message here, `problem` continues a sentence that begins with the file's name. */
+export type Skipped = (problem: string) => void;
+
+/** A commented-out line, or a boundary. */
+const TOKEN = /^(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)?[ \t]*#.*$|-----(BEGIN|END) ([A-Z0-9 ]+)-----/gm;
+const HEADER = /^[ \t]*[\w-]+:.*$/gm;
+const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
+
+const CERTIFICATE_LABELS = ["CERTIFICATE", "TRUSTED CERTIFICATE", "X509 CERTIFICATE"];
+const KEY_TYPES = ["pkcs8", "pkcs1", "sec1"] as const;
+
+/** All blocks, in order. Throws CertificateError for a damaged one. An incomplete one goes to `skipped`, which by default throws, too. */
+export function readPem(source: PemText, skipped: Skipped = fail): readonly PemBlock[] {
+  const text = Buffer.from(source).toString("latin1").replaceAll("\0", "");
+  const lineAt = (index: number): number => text.slice(0, index).split("\n").length;
+  const incomplete = ({ index }: RegExpExecArray): void =>
+    skipped(`has an incomplete PEM block at line ${lineAt(index)}`);
+  const blocks: PemBlock[] = [];
+  let begin: RegExpExecArray | undefined;
+  for (const token of text.matchAll(TOKEN)) {
+    const [, boundary, label = ""] = token;
+    if (boundary === undefined) continue;
+    if (boundary === "END" && begin?.[2] === label) {
+      const block = blockOf(label, text.slice(begin.index + begin[0].length, token.index));
+      blocks.push(block ?? fail(`has a damaged PEM block at line ${lineAt(begin.index)}`));
+    } else if (begin !== undefined || boundary === "END") incomplete(begin ?? token);
+    begin = boundary === "BEGIN" ? token : undefined;
+  }
+  if (begin !== undefined) incomplete(begin);
+  return blocks;
+}
+
+/** The certificates in a text, which may also hold keys. Throws CertificateError if it has none, or a damaged one. */
+export function certificatesIn(
+  source: PemText,
+  skipped: Skipped = fail,
+): readonly [X509Certificate, ...X509Certificate[]] {
+  const blocks = readPem(source, skipped);
+  if (blocks.some(({ label }) => label === "PKCS7"))
+    skipped('has certificates in a PKCS #7 block; convert it with "openssl pkcs7 -print_certs"');
+  const [first, ...others] = blocks.filter(({ label }) => CERTIFICATE_LABELS.includes(label)).map(certificateOf);
+  return first === undefined ? fail("has no certificate in PEM format") : [first, ...others];
+}
+
+/** The first private key in a text, which may also hold certificates. Throws CertificateError if it has no usable one. */
+export function privateKeyIn(source: PemText): KeyObject {
+  const block = readPem(source).find(({ label }) => label.endsWith("PRIVATE KEY"));
+  if (block === undefined) return fail("has no private key in PEM format");
+  if (block.isEncrypted) return fail('is encrypted; decrypt it first, for example with "openssl pkey"');
+  const { createPrivateKey } = process.getBuiltinModule("node:crypto");
+  for (const type of KEY_TYPES) {
+    try {
+      return createPrivateKey({ key: block.der, format: "der", type });
+    } catch {
+      // As in Go, the label doesn't decide the format.
+    }
+  }
+  return fail("has a damaged private key, or one in another format than PKCS #8, PKCS #1 or SEC 1");
+}
+
+/** A private key as PEM text: PKCS #8, not encrypted. */
+export function pemOf(privateKey: KeyObject): string {
+  return privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+}
+
+/** Undefined if the body is not base64. */
+function blockOf(label: string, body: string): PemBlock | undefined {
+  const base64 = body.replaceAll(HEADER, "").replaceAll(/\s/g, "");
+  if (!BASE64.test(base64)) return undefined;
+  const isEncrypted = label.startsWith("ENCRYPTED") || /Proc-Type:.*ENCRYPTED/.test(body);
+  return { label, der: Buffer.from(base64, "base64"), isEncrypted };
+}
+
+function certificateOf({ der }: PemBlock): X509Certificate {
+  const { X509Certificate } = process.getBuiltinModule("node:crypto"); // not imported: a client without TLS starts faster
+  try {
+    return new X509Certificate(der);
+  } catch (error) {
+    throw new CertificateError("has a damaged certificate", { cause: error });
+  }
+}
+
+function fail(problem: string): never {
+  throw new CertificateError(problem);
+}

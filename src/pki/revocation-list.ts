@@ -1,0 +1,66 @@
+// Reads certificate revocation lists (RFC 5280, section 5.1), for which Node has no API.
+//
+// Signatures and dates are ignored, as in etcd. OpenSSL's own check would refuse every certificate once the list is outdated, and a cluster would
+// stop because no one renewed a file.
+import type { Certificate } from "./certificate.ts";
+import { CertificateError } from "./certificate-error.ts";
+import {
+  contentOf,
+  type Element,
+  elementsOf,
+  fieldsOf,
+  GENERALIZED_TIME,
+  integerOf,
+  SEQUENCE,
+  UTC_TIME,
+} from "./der.ts";
+import { readPem } from "./pem.ts";
+
+export interface RevocationList {
+  /** The name of its CA, in the form of `Certificate.issuer`. */
+  readonly issuer: Buffer;
+  readonly serialNumbers: ReadonlySet<bigint>;
+}
+
+/** The lists in a file: any number in DER or in PEM. Throws CertificateError if it has none, or a damaged one. */
+export function revocationListsIn(file: Buffer): readonly RevocationList[] {
+  const blocks = readPem(file).filter(({ label }) => label === "X509 CRL");
+  try {
+    return (blocks.length > 0 ? blocks.map(({ der }) => der) : [file]).flatMap(parseLists);
+  } catch (error) {
+    throw new CertificateError("is no revocation list, or damaged", { cause: error });
+  }
+}
+
+/** Whether a list has the certificate's serial number, whichever CA issued either. As in etcd, the sign of the number is ignored. */
+export function listsSerialNumber(lists: readonly RevocationList[], { serialNumber }: Certificate): boolean {
+  return lists.some(({ serialNumbers }) => serialNumbers.has(serialNumber) || serialNumbers.has(-serialNumber));
+}
+
+/** Whether the certificate's own CA has revoked it. A root can't be revoked: the list with its name is about the certificates that it signed. */
+export function isRevokedByIssuer(lists: readonly RevocationList[], certificate: Certificate): boolean {
+  const { issuer, subject, serialNumber } = certificate;
+  if (issuer.equals(subject)) return false;
+  return lists.some((list) => list.issuer.equals(issuer) && list.serialNumbers.has(serialNumber));
+}
+
+/** A serial number in hexadecimal digits, as Node prints it. Some CAs issue negative ones. */
+export function serialOf(hexadecimal: string): bigint {
+  return hexadecimal.startsWith("-") ? -BigInt(`0x${hexadecimal.slice(1)}`) : BigInt(`0x${hexadecimal}`);
+}
+
+/** `cat` joins files in DER, too. */
+function parseLists(bytes: Buffer): readonly RevocationList[] {
+  const [first, ...others] = elementsOf(bytes);
+  return [first, ...others].map(parseList);
+}
+
+function parseList(list: Element | undefined): RevocationList {
+  // version?, algorithm, issuer, thisUpdate, nextUpdate?, revokedCertificates?, extensions?
+  const fields = fieldsOf(fieldsOf(list)[0]);
+  const isTime = ({ tag }: Element): boolean => tag === UTC_TIME || tag === GENERALIZED_TIME;
+  const issuer = contentOf(fields[fields.findIndex(isTime) - 1], SEQUENCE);
+  const revoked = fields[fields.findLastIndex(isTime) + 1];
+  const entries = revoked?.tag === SEQUENCE ? fieldsOf(revoked) : [];
+  return { issuer, serialNumbers: new Set(entries.map((entry) => integerOf(fieldsOf(entry)[0]))) };
+}

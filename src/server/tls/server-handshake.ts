@@ -1,0 +1,61 @@
+// The server's half of a TLS handshake, up to the point where the caller's certificate can be judged.
+//
+// `tls.Server` can't be used for this. It closes the connection if OpenSSL refuses the certificate, before the caller's address can be read. It
+// ignores `allowPartialTrustChain`, and on Node 24 it discards the intermediate CAs that the caller sent.
+import type net from "node:net";
+import { type SecureContext, TLSSocket } from "node:tls";
+
+export interface ServerHandshakeOptions {
+  readonly secureContext: SecureContext;
+  /** A caller without a certificate receives the alert "certificate required". One with any certificate completes the handshake. */
+  readonly requiresCertificate: boolean;
+  /** For ALPN, the preferred protocol first. */
+  readonly protocols: readonly string[];
+  readonly timeoutMs: number;
+  /** `opensslError`: the code with which OpenSSL refuses the caller's certificate. */
+  readonly completed: (socket: TLSSocket, opensslError: string | undefined) => void;
+  /** The connection is closed. `reason` is one line; undefined if the caller went away by itself, as port scanners and health checks do. */
+  readonly failed: (reason: string | undefined) => void;
+}
+
+/** What `tls.Server` uses to read OpenSSL's verdict; Node's types lack it. */
+interface Verified {
+  readonly ssl: { verifyError(): { readonly code: string } | null };
+}
+
+/** Calls `completed` or `failed`, once. */
+export function startServerHandshake(plain: net.Socket, options: ServerHandshakeOptions): void {
+  const { secureContext, requiresCertificate, protocols, timeoutMs, completed, failed } = options;
+  const socket = new TLSSocket(plain, {
+    isServer: true,
+    secureContext,
+    requestCert: requiresCertificate,
+    rejectUnauthorized: requiresCertificate,
+    ALPNProtocols: [...protocols],
+  }) as TLSSocket & Verified;
+  let isPending = true;
+  const close = (reason: string | undefined): void => {
+    if (isPending) failed(reason);
+    isPending = false;
+    clearTimeout(late);
+    socket.destroy();
+  };
+  const late = setTimeout(() => close("it doesn't finish its handshake in time"), timeoutMs);
+  const hangUp = (): void => close(undefined);
+  // Without a `tls.Server`, a damaged record after the handshake is reported only as "_tlsError".
+  for (const event of ["error", "_tlsError"]) socket.on(event, (error) => close(reasonOf(error)));
+  socket.on("end", hangUp).on("close", hangUp);
+  socket.once("secure", () => {
+    if (!isPending) return;
+    isPending = false;
+    clearTimeout(late);
+    socket.off("end", hangUp).off("close", hangUp);
+    completed(socket, socket.ssl.verifyError()?.code);
+  });
+}
+
+function reasonOf(error: NodeJS.ErrnoException): string | undefined {
+  if (error.code === "ECONNRESET") return undefined;
+  // OpenSSL's message begins with numbers that differ each time.
+  return "reason" in error && typeof error.reason === "string" ? error.reason : (error.code ?? error.message);
+}
