@@ -68,3 +68,12 @@ test("answers are what the library makes of them", () => {
   assertAsLibrary(AlarmResponseSchema, { alarms: [{ memberID: 5n, alarm: 1 }, { alarm: 0 }] });
   assertAsLibrary(MemberListResponseSchema, { members: [{ ID: 1n, peerURLs: ["http://a", ""], name: 'quo"te' }] });
 });
+
+test("a number of thousands of digits is refused without being converted, or repeated in the error", () => {
+  const digits = "9".repeat(5000);
+  for (const number of [digits, `"${digits}"`])
+    assert.throws(() => fromJsonText(RangeRequestSchema, `{"limit":${number}}`), {
+      code: "invalid-argument",
+      message: /limit from JSON: a number of 5000 characters is too long$/,
+    });
+});

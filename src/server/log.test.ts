@@ -16,6 +16,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
+import type { AccessEvent } from "../api/index.ts";
 import { openLog } from "./log.ts";
 
 const FULL = "/dev/full"; // every write fails: no space left on device
@@ -117,3 +118,32 @@ for (const logFormat of ["json", "console"] as const) {
     if (logFormat === "json") assert.equal(JSON.parse(line).reason, foreign);
   });
 }
+
+function accessEvent(key: string, { isWrite }: { readonly isWrite: boolean }): AccessEvent {
+  return { call: "KV/Txn", user: "ann", client: undefined, outcome: "ok", ms: 1, request: { key }, isWrite };
+}
+
+test("a line of several megabytes is written", async (t) => {
+  const file = path.join(temporaryDirectory(t), "access.log");
+  const log = openLog({ logLevel: "info", logOutputs: ["stderr"], logFormat: "json", accessLog: file });
+  const key = "k".repeat(3_000_000);
+  log.accessed?.(accessEvent(key, { isWrite: false }));
+  await log.written();
+  assert.ok(JSON.parse(readFileSync(file, "utf8")).request.key === key);
+});
+
+test("while the access log is slow, other lines don't displace those of writes, and lost writes are reported", async (t) => {
+  const [accessLog = "", memberLog = ""] = ["access.log", "member.log"].map((name) =>
+    path.join(temporaryDirectory(t), name),
+  );
+  const log = openLog({ logLevel: "info", logOutputs: [memberLog], logFormat: "json", accessLog });
+  // Within one turn of the event loop no write to a file completes.
+  const key = "k".repeat(1_048_576);
+  while (log.droppedLines() === 0) log.accessed?.(accessEvent(key, { isWrite: false }));
+  let writes = 0;
+  for (; log.droppedLines() === 1; writes++) log.accessed?.(accessEvent(`write ${key}`, { isWrite: true }));
+  assert.equal(writes, 64);
+  while (!readFileSync(memberLog, "utf8").includes("\n")) await log.written();
+  assert.match(readFileSync(memberLog, "utf8"), /"lines":2,"writes":1,/);
+  assert.equal(readFileSync(accessLog, "utf8").match(/"write /g)?.length, 63);
+});
