@@ -7,6 +7,7 @@ import {
   type HttpRequest,
   type HttpResponse,
   requireUser,
+  TokenExpiry,
   tryJwtKeys,
 } from "../api/index.ts";
 import { ServerConfigError } from "./config/config-error.ts";
@@ -62,7 +63,9 @@ export function startApi(parts: ApiParts, member: ReplicatedMember): ApiServer {
     countHealth: (isWell) => (isWell ? metrics.healthSuccess : metrics.healthFailures).inc(),
     ui: undefined,
   };
-  const requireSignIn = ({ headers }: HttpRequest) => requireUser(headers, { member, jwt: config.jwt });
+  const { jwt, tokenTtlMs: ttlMs } = config;
+  const tokens = { jwt, tokenExpiry: ttlMs === undefined ? undefined : new TokenExpiry({ ttlMs }) };
+  const requireSignIn = ({ headers }: HttpRequest) => requireUser(headers, { member, ...tokens });
   const page: EndpointOptions["ui"] = (url, request, response) =>
     serveUi({ view: parts.view, requireUser: requireSignIn }, url, { request, response });
   const rpcs = countRpcs(metrics.registry, { extensive: config.extensiveMetrics });
@@ -79,7 +82,7 @@ export function startApi(parts: ApiParts, member: ReplicatedMember): ApiServer {
       leaseTtlSecondsMin: Math.ceil((1.5 * config.electionTimeoutMs) / 1000),
       streamsWithoutLeaderMs: 3 * config.electionTimeoutMs,
       bcryptCost: config.bcryptCost,
-      jwt: config.jwt,
+      ...tokens,
     },
     accessed: parts.accessed,
     certificateUser: (socket) => clientIdentity && certificateUser(socket, clientIdentity),

@@ -2,7 +2,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
+import { pino } from "pino";
 import { Client } from "../../src/client/index.ts";
+import { loadConfig } from "../../src/server/config/server-config.ts";
+import { startReadOnly } from "../../src/server/read-only-server.ts";
 import { Cluster } from "../etcd/cluster/cluster.ts";
 import type { MemberProcess } from "../etcd/cluster/member-process.ts";
 import { freePorts } from "../etcd/cluster/ports.ts";
@@ -27,6 +30,12 @@ async function startListening(member: MemberProcess): Promise<void> {
   while ((await fetch(`${member.clientUrl}/livez`).catch(() => undefined))?.ok !== true) await delay(20);
 }
 
+function startAsIfDiskFull({ flags }: MemberProcess): ReturnType<typeof startReadOnly> {
+  const news = { started() {}, leader() {}, ready() {} };
+  const options = { news, log: pino({ enabled: false }), droppedLogLines: () => 0, version: "0.0.0" };
+  return startReadOnly(loadConfig(flags, {}).config, options);
+}
+
 before(async () => {
   cluster = await Cluster.create({ product: "keelson", size: 3, flags: FLAGS });
   const first = cluster.members.slice(0, 2);
@@ -41,7 +50,7 @@ before(async () => {
   await client.put("last", "1");
 });
 after(async () => {
-  await client.close();
+  client.close();
   await cluster.stop();
 });
 
@@ -85,6 +94,13 @@ test("a learner refuses calls until its first catch-up, also after a restart, an
     assert.deepEqual(await Promise.all(paths.map(status)), [503, 503, 200, 200, 200], start);
   }
 
+  await learner.kill();
+  const readOnly = await startAsIfDiskFull(learner);
+  const answer = await post(learner, "kv/range", READ);
+  await readOnly.stop();
+  assert.match(answer, CATCHING_UP);
+
+  learner.start();
   cluster.member(1).start();
   await learner.ready();
   await Promise.all([learner, ...cluster.members].map((member) => member.kill()));
