@@ -129,5 +129,6 @@ function changeByYaml(name: string, { value, written }: YamlScalar): string | un
   if (text === written || !isFlagName(name) || isSwitch(name)) return undefined;
   if (isNumeric(name))
     return /^0\d+$/.test(written) ? `${written} is read as ${text}, but as octal by etcd; remove the zero` : undefined;
-  return `YAML reads ${written} as ${value === null ? "no value" : text}; write "${written}" in quotes to keep it`;
+  if (value === null) return `YAML reads ${written} as no value, so the line sets nothing`;
+  return `YAML reads ${written} as ${text}; write "${written}" in quotes to keep it`;
 }

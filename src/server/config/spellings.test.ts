@@ -113,6 +113,13 @@ test("a file may use anchors, merge keys, y and n, and end with an empty documen
   assert.deepEqual([config.strictReconfigCheck, warnings], [false, []]);
 });
 
+test("a comment may follow a quote without a space", () => {
+  assert.deepEqual(
+    loadFile("name: 'a'#remark", "cors: [b]#remark", "wal-dir: c#d"),
+    load("--name=a", "--cors=b", "--wal-dir=c#d"),
+  );
+});
+
 test("a text that YAML changes keeps YAML's meaning, with a warning", () => {
   const changes = {
     "01": "1",
@@ -190,7 +197,9 @@ test("a stray word on the command line is refused with its cure", () => {
 
 test("a file that is not YAML is refused with its cure", () => {
   assertRefused(() => loadFile("# member", 'ETCD_NAME="a"', 'ETCD_DATA_DIR="d"'), /EnvironmentFile=/);
-  assertRefused(() => loadFile("name: a", "\tdata-dir: d"), /line \d: /);
+  assertRefused(() => loadFile("name:\u00a0a", "data-dir: d"), /line 1: replace the no-break space/);
+  assertRefused(() => loadFile("socket-options:", "\u00a0\u00a0reuse-port: true"), /line 2: replace the no-break/);
+  assertRefused(() => loadFile("```yaml", "name: a", "```"), /line 1: remove the Markdown fence$/);
   assertRefused(() => loadFile("peer-transport-security:", "\tauto-tls: true"), /line 2: indent with spaces/);
   assertRefused(() => loadFile("name: a", "data-dir:d"), /line 2: put a space after the colon$/);
   assertRefused(() => loadFile("name=a"), /write "name: value"/);

@@ -30,6 +30,9 @@ export interface YamlFile {
 /** The file's own mapping, and its sections. The limit also ends aliases that refer to their own mapping. */
 const DEPTH_MAX = 4;
 const MERGE_KEY = "<<";
+/** Text that was copied from a web page has it. It looks like a space, but YAML takes it for a letter. */
+const NO_BREAK_SPACE = "\u00a0";
+const NO_BREAK_CURE = "replace the no-break space (U+00A0) with a space";
 
 /** The entries of a file with one YAML document. Throws ServerConfigError. */
 export function readYamlFile(file: string): YamlFile {
@@ -37,7 +40,10 @@ export function readYamlFile(file: string): YamlFile {
   const lineCounter = new LineCounter();
   const documents = parseAllDocuments(text, { lineCounter, uniqueKeys: false, prettyErrors: false });
   const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
-  const [error] = documents.flatMap(({ errors }) => errors);
+  // etcd accepts `'a'#remark`. The library reads it in the same way, but reports the missing space.
+  const error = documents
+    .flatMap(({ errors }) => errors)
+    .find(({ message }) => !message.startsWith("Comments must be"));
   if (error !== undefined) {
     const line = lineAt(error.pos[0]);
     const cure = cureOfLine(text.split("\n")[line - 1] ?? "");
@@ -71,6 +77,8 @@ function textOf(file: string): string {
 function cureOfLine(line: string): string | undefined {
   if (/^\s*(export\s+)?ETCD_\w+=/.test(line))
     return "it sets environment variables: load it with EnvironmentFile= or the shell, not with --config-file";
+  if (line.includes(NO_BREAK_SPACE)) return NO_BREAK_CURE;
+  if (line.startsWith("```")) return "remove the Markdown fence";
   if (/^ *\t/.test(line)) return "indent with spaces, not tabs";
   if (/^\s*[\w-]+:[^\s/]/.test(line)) return "put a space after the colon";
   if (/^\s*[\w-]+\s*=/.test(line)) return 'write "name: value", not "name=value"';
@@ -95,6 +103,7 @@ function entriesOf(mapping: YAMLMap, reading: Reading): readonly YamlEntry[] {
     const keyNode = isScalar(pair.key) ? pair.key : undefined;
     const key = keyNode?.source ?? String(pair.key);
     const line = lineAt((keyNode ?? mapping).range?.[0] ?? 0);
+    if (key.includes(NO_BREAK_SPACE)) throw new ServerConfigError(`${file}, line ${line}: ${NO_BREAK_CURE}`);
     const value = yamlValueOf(pair.value, reading);
     if (value === undefined)
       throw new ServerConfigError(`${file}, line ${line}: ${quoted(key)} must be a string, a number, true or false`);
