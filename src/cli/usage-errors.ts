@@ -49,6 +49,9 @@ const FOREIGN_FLAGS = byWord({
   "--version": ["-v", "-V"],
 });
 
+/** The usual first flags of etcd, which needs no command before them. */
+const MEMBER_FLAG = /^--?(name$|data-dir$|config-file$|listen-|advertise-|initial-)/;
+
 /** By command: advice for a word that begins with a dash, but is not meant as its flag. */
 const DASH_CURES: ReadonlyMap<string, string> = new Map([
   ["lock", "put -- before a program with flags: keelson lock NAME -- PROGRAM"],
@@ -68,6 +71,8 @@ export function usageError(error: CommanderError, command: Command): string {
       return unknownOption(word, command);
     case "commander.excessArguments":
       return `${message.replace(/\.$/, "")}; ${cureOfExcess(command)}`;
+    case "commander.missingArgument":
+      return command.getOptionValue("prefix") === true ? `${message}; the key "" selects all keys` : message;
     default:
       return message.replace(/^command-argument value ('.*') is invalid for argument '([^']*)'/, "<$2> cannot be $1");
   }
@@ -100,6 +105,8 @@ function unknownOption(word: string, command: Command): string {
   const next = command.commands.find((child) => command.args.includes(child.name()));
   if (next !== undefined && command.registeredArguments.length === 0)
     return `${problem}; flags go after the command: ${pathOf(next)} ... ${word}`;
+  if (command.parent === null && MEMBER_FLAG.test(name))
+    return `${problem}; to run a member: keelson serve ${word} ...`;
   const foreign = flags.filter((flag) => flag === FOREIGN_FLAGS.get(name));
   const meant = foreign.length > 0 ? foreign : similarNames(name.replace(/^-(?=[^-].{2})/, "--"), flags);
   const dashes = DASH_CURES.get(command.name());

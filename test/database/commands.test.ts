@@ -222,6 +222,13 @@ describe("commands on a database", () => {
     assert.match(health.stderr, /is unhealthy: failed to commit proposal: .*\nError: unhealthy cluster\n$/);
   });
 
+  test("a program that is quoted with its arguments is refused with the cure", async () => {
+    assert.match(
+      (await run(["lock", "job", "ls -l"])).stderr,
+      /^Error: cannot run ls -l: .*; give the program and its/,
+    );
+  });
+
   test("a peer port is recognized as one", async () => {
     const { stderr } = await run(["get", "k", "--endpoints", site.peerUrl, "--dial-timeout", "1s"]);
     assert.match(stderr, /; this may be a peer port \(2380 by default\) or another service: give a client port/);

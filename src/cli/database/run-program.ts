@@ -19,7 +19,8 @@ export async function runProgram(
   if (signal?.aborted === true) end();
   try {
     return await new Promise((resolve, reject) => {
-      child.on("error", (error) => reject(new CommandFailure(`cannot run ${program}: ${error.message}`)));
+      const cure = program.includes(" ") ? "; give the program and its arguments as separate words, or use sh -c" : "";
+      child.on("error", (error) => reject(new CommandFailure(`cannot run ${program}: ${error.message}${cure}`)));
       child.on("close", (status, by) => resolve(status ?? 128 + (by === null ? 0 : constants.signals[by])));
     });
   } finally {

@@ -4,7 +4,7 @@ import { InvalidArgumentError } from "commander";
 /** An id in hexadecimal, as members and leases are printed. */
 export function hexId(text: string): bigint {
   if (!/^[0-9a-f]{1,16}$/i.test(text))
-    throw new InvalidArgumentError("Allowed: an id in hexadecimal, up to 16 digits.");
+    throw new InvalidArgumentError("Allowed: an id in hexadecimal, as `member list` or `lease list` prints it.");
   return BigInt(`0x${text}`);
 }
 
