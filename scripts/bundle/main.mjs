@@ -47,7 +47,7 @@ async function bundlePrograms(directory) {
     // Below node_modules no package.json says that these are modules.
     outExtension: { ".js": ".mjs" },
     // They have native code.
-    external: ["lmdb", "@node-rs/bcrypt"],
+    external: ["lmdb", "@node-rs/bcrypt", "node-unix-socket"],
     // ws would use native code if it were there.
     define: { "process.env.WS_NO_BUFFER_UTIL": "'1'", "process.env.WS_NO_UTF_8_VALIDATE": "'1'" },
     // For packages that are no modules yet.
