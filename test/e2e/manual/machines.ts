@@ -1,0 +1,130 @@
+// Machines as Linux namespaces. Each has its own addresses, loopback, /etc and /var, and a network connects them to each other only.
+// They belong to a user namespace, so the test needs no privileges, and they disappear with their last process.
+import assert from "node:assert/strict";
+import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+
+const BIN = path.resolve(import.meta.dirname, "../../../bin");
+const NEW_NETWORK = ["unshare", "--user", "--map-root-user", "--net"];
+
+const MACHINE_SETUP = `
+ip link set lo up
+mount -t tmpfs tmpfs /etc
+mount -t tmpfs -o size=512m tmpfs /var
+mkdir -p /etc/cron.hourly /etc/systemd/system /var/lib /var/backups
+echo '127.0.0.1 localhost' >/etc/hosts`;
+
+const ENVIRONMENT = {
+  PATH: [BIN, process.env["PATH"], "/usr/sbin", "/sbin"].join(":"),
+  // The defaults are too short for a busy machine.
+  ETCDCTL_DIAL_TIMEOUT: "60s",
+  ETCDCTL_COMMAND_TIMEOUT: "60s",
+};
+
+/** False if machines can be created here, else the reason to skip a test. */
+export function skipWithoutNamespaces(): string | false {
+  const [program = "", ...words] = NEW_NETWORK;
+  const probe = `ip link add name hub type bridge && ip link add name cable type veth\n${MACHINE_SETUP}\nkeelson --version`;
+  const { status } = spawnSync(program, [...words, "--mount", "sh", "-ec", probe], { env: ENVIRONMENT });
+  return status === 0 ? false : "needs Linux with user namespaces; on Debian: apt-get install util-linux iproute2";
+}
+
+/** A running or finished process. Scripts send both streams to its standard output, which keeps their order. */
+export class Process {
+  output = "";
+  readonly ended: Promise<number | null>;
+  readonly #child: ChildProcessWithoutNullStreams;
+
+  constructor([program = "", ...words]: readonly string[], directory: string) {
+    this.#child = spawn(program, words, { cwd: directory, env: ENVIRONMENT });
+    for (const stream of [this.#child.stdout, this.#child.stderr])
+      stream.setEncoding("utf8").on("data", (text: string) => {
+        this.output += text;
+      });
+    this.ended = once(this.#child, "close").then(() => this.#child.exitCode);
+  }
+
+  get pid(): string {
+    return String(this.#child.pid);
+  }
+
+  /** Resolves when the output contains `text`. Rejects if the process exits without printing it. */
+  async prints(text: string): Promise<void> {
+    const ended = this.ended.then(() => "ended");
+    while (!this.output.includes(text)) {
+      const event = await Promise.race([once(this.#child.stdout, "data"), ended]);
+      if (event === "ended") assert.ok(this.output.includes(text), `exited without "${text}":\n${this.output}`);
+    }
+  }
+
+  /** Resolves with the exit status. */
+  stop(signal: NodeJS.Signals): Promise<number | null> {
+    this.#child.kill(signal);
+    return this.ended;
+  }
+}
+
+/** A shell for root in a set of namespaces. */
+export interface Machine {
+  /** The working directory, which the test can reach as well. */
+  readonly directory: string;
+  /** Starts a script, which stops at the first command that fails. */
+  start(script: string): Process;
+  /** Resolves with the output of a script, and rejects if it fails. */
+  run(script: string): Promise<string>;
+}
+
+/** The network 10.0.0.0/24. */
+export class Network implements AsyncDisposable {
+  readonly #directory = mkdtempSync(path.join(tmpdir(), "keelson-manual-"));
+  readonly #processes: Process[] = [];
+  readonly #hub = this.#hold(NEW_NETWORK, "ip link add name hub up type bridge");
+  readonly #killAll = (): Promise<unknown> => Promise.all(this.#processes.map((started) => started.stop("SIGKILL")));
+
+  constructor() {
+    process.once("exit", this.#killAll); // a test that dies leaves no servers behind
+  }
+
+  async addMachine(address: string): Promise<Machine> {
+    const hub = await this.#hub;
+    const inHub = ["nsenter", "--preserve-credentials", "--target", hub, "--user", "--net"];
+    const cable = `cable${address.split(".").at(-1)}`;
+    const setup = `${MACHINE_SETUP}
+      ip link add name eth0 up type veth peer name ${cable} netns ${hub}
+      ip address add ${address}/24 dev eth0
+      nsenter --target ${hub} --net ip link set ${cable} master hub up`;
+    const holder = await this.#hold([...inHub, "unshare", "--net", "--mount"], setup);
+    const directory = path.join(this.#directory, address);
+    mkdirSync(directory);
+    const inside = ["nsenter", "--preserve-credentials", "--target", holder, "--user", "--net", "--mount"];
+    const start = (script: string): Process => this.#start([...inside, `--wd=${directory}`], script);
+    const run = async (script: string): Promise<string> => {
+      const started = start(script);
+      assert.equal(await started.ended, 0, `on ${address}: ${script}\n${started.output}`);
+      return started.output;
+    };
+    return { directory, start, run };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#killAll();
+    process.off("exit", this.#killAll);
+    rmSync(this.#directory, { recursive: true, force: true });
+  }
+
+  /** Creates namespaces, and resolves with the ID of a process that keeps them alive. */
+  async #hold(prefix: readonly string[], setup: string): Promise<string> {
+    const holder = this.#start(prefix, `${setup}\necho set up\nexec cat`);
+    await holder.prints("set up");
+    return holder.pid;
+  }
+
+  #start(prefix: readonly string[], script: string): Process {
+    const started = new Process([...prefix, "sh", "-ec", `exec 2>&1\n${script}`], this.#directory);
+    this.#processes.push(started);
+    return started;
+  }
+}

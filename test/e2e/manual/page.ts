@@ -1,0 +1,94 @@
+// The code blocks of a page of the manual, by section.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import path from "node:path";
+
+const DOCS = path.resolve(import.meta.dirname, "../../../docs");
+
+/** A command, and the output that the page shows for it. Undefined: the page shows none. */
+export interface Step {
+  readonly command: string;
+  readonly shown: string | undefined;
+}
+
+/** A block in `sh` is a script, one in `console` has `$ commands` with their output, and one in `text` is a log message. */
+export interface Block {
+  readonly language: string;
+  readonly text: string;
+}
+
+/** The blocks of each section that has some, by heading. Text before the first section has the page's title as its heading. */
+export function sectionsOf(page: string): ReadonlyMap<string, readonly Block[]> {
+  const sections = new Map<string, Block[]>();
+  let heading = "";
+  const markdown = readFileSync(path.join(DOCS, `${page}.md`), "utf8");
+  for (const [, title, , language = "", text = ""] of markdown.matchAll(
+    /^#+ (.*)$|^ *(```|~~~)(.*)\n([\s\S]*?)^ *\2$/gm,
+  )) {
+    if (title !== undefined) heading = title;
+    else sections.set(heading, [...(sections.get(heading) ?? []), { language, text }]);
+  }
+  return sections;
+}
+
+/** The blocks of one section, to be taken in the order of the page. */
+export class Section {
+  readonly #name: string;
+  readonly #blocks: Block[];
+
+  constructor(page: string, heading: string) {
+    this.#name = `"${heading}" of ${page}.md`;
+    this.#blocks = [...(sectionsOf(page).get(heading) ?? assert.fail(`there are no blocks in ${this.#name}`))];
+  }
+
+  next(): Block {
+    return this.#blocks.shift() ?? assert.fail(`${this.#name} has no further block`);
+  }
+
+  /** Passes over a block that the test can't run. `beginning` ties the excuse to its block. */
+  excuse(beginning: string, reason: string): void {
+    assert.ok(this.next().text.startsWith(beginning), `${this.#name} has another block where "${reason}" applied`);
+  }
+
+  assertFinished(): void {
+    assert.deepEqual(this.#blocks, [], `${this.#name} has blocks that were neither run nor excused`);
+  }
+}
+
+export function stepsOf({ language, text }: Block): readonly Step[] {
+  if (language === "sh") return [{ command: text, shown: undefined }];
+  assert.equal(language, "console");
+  assert.ok(text.startsWith("$ "), `output without a command:\n${text}`);
+  return text
+    .split(/^\$ /m)
+    .slice(1)
+    .map((step) => {
+      const end = step.search(/(?<!\\)\n/);
+      return { command: step.slice(0, end), shown: step.slice(end + 1) };
+    });
+}
+
+/** Compares an output with the page's. A last line `...` on the page stands for any further lines. */
+export function assertShown(output: string, shown: string): void {
+  const expected = comparableLines(shown);
+  const actual = comparableLines(output);
+  if (expected.at(-1) === "...") assert.deepEqual(actual.slice(0, expected.length - 1), expected.slice(0, -1));
+  else assert.deepEqual(actual, expected);
+}
+
+/** The parts of an output that differ between runs. The IDs of the first members and of their cluster don't. */
+const VARIABLE = [
+  /(?<=took = )\S+/g,
+  /(?<=^Member ) *[0-9a-f]+(?= added)/gm,
+  /(?<=^Leadership transferred from )[0-9a-f]+/gm,
+  /\d+ keys, revision \d+/g,
+];
+
+/** Members are listed in the order of their IDs, and the ID of an added member depends on the time. */
+function comparableLines(output: string): readonly string[] {
+  const lines = VARIABLE.reduce((text, pattern) => text.replace(pattern, "*"), output)
+    .replaceAll(/\w=http:[^,\s"]+(,\w=http:[^,\s"]+)+/g, (members) => members.split(",").sort().join(","))
+    .trimEnd()
+    .split("\n");
+  return lines.every((line) => line.includes(" is healthy: ")) ? lines.sort() : lines;
+}
