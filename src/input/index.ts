@@ -1,5 +1,5 @@
 // What people hand to a program: text files, as any editor or shell saves them, and standard input.
-export { InputError } from "./input-error.ts";
+export { InputError, inputErrorOf } from "./input-error.ts";
 export { nextLine } from "./next-line.ts";
 export { didYouMean, similarNames } from "./similar-names.ts";
 export { readStandardInput } from "./standard-input.ts";
