@@ -1,0 +1,24 @@
+// A proxy in front of a member answers with its own page. A stream reports the HTTP status, with the code that gRPC gives it.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import http2 from "node:http2";
+import { test } from "node:test";
+import { Client } from "../../src/client/index.ts";
+import { portOf } from "../etcd/cluster/ports.ts";
+
+for (const [status, code] of [
+  [403, "permission-denied"],
+  [404, "unimplemented"],
+  [502, "unavailable"],
+] as const) {
+  test(`a page with the status ${status} ends a watch as ${code}`, async (t) => {
+    const proxy = http2.createServer((_, response) => {
+      response.writeHead(status, { "content-type": "text/html" }).end("<html>no upstream</html>");
+    });
+    await once(proxy.listen(0, "127.0.0.1"), "listening");
+    t.after(() => proxy.close());
+    await using client = new Client({ endpoints: [`127.0.0.1:${portOf(proxy)}`], requestTimeoutMs: 1000 });
+    const expected = { code, message: new RegExp(`no gRPC server: HTTP status ${status}`) };
+    await assert.rejects(client.watch("a").ready(), expected);
+  });
+}
