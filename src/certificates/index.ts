@@ -13,3 +13,4 @@ export {
   selfSigned,
 } from "./issue.ts";
 export { isIssuedBy, type RevocationOptions, revokeCertificates } from "./revoke.ts";
+export { loadTrustedPemWriter, type TrustedPemWriter } from "./trusted-pem.ts";

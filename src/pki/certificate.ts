@@ -91,6 +91,19 @@ export function isUsableAs({ extendedKeyUsage }: Certificate, role: Role): boole
   return extendedKeyUsage?.some((oid) => oid === EXTENDED_KEY_USAGE[role] || oid === EXTENDED_KEY_USAGE.any) ?? true;
 }
 
+/** Whether the certificate names `issuer` as its issuer, possibly in another encoding. */
+export function namesAsIssuer(certificate: Certificate, issuer: Certificate): boolean {
+  return certificate.issuer.equals(issuer.subject) || certificate.x509.checkIssued(issuer.x509);
+}
+
+export function isSignedBy(certificate: Certificate, issuer: Certificate): boolean {
+  return namesAsIssuer(certificate, issuer) && certificate.x509.verify(issuer.x509.publicKey);
+}
+
+export function isSelfSigned(certificate: Certificate): boolean {
+  return isSignedBy(certificate, certificate);
+}
+
 /** The common name of a distinguished name as Node prints it, in lines such as "O=Example" and "CN=m1". Without one, all lines. */
 export function nameIn(distinguishedName: string | undefined): string {
   const lines = distinguishedName?.split("\n") ?? [];

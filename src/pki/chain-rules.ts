@@ -23,13 +23,6 @@ export interface Use {
   readonly nowMs: number;
 }
 
-export interface Violation {
-  /** Cause and cure. It continues a sentence that begins with the leaf, such as "the server's certificate". */
-  readonly text: string;
-  /** Go refuses it, but OpenSSL doesn't if it trusts the last certificate for every purpose. */
-  readonly isGoOnly: boolean;
-}
-
 /** A certificate in its chain. */
 interface Link extends Use {
   readonly certificate: Certificate;
@@ -43,10 +36,11 @@ interface Link extends Use {
 /** Returns what is wrong with a certificate, with the cure. */
 type Rule = (link: Link) => string | undefined;
 
-const COMMON_RULES: readonly Rule[] = [validity, purpose, permissionToSign, pathLength];
 const GO_RULES: readonly Rule[] = [
-  trustedPurpose,
-  trustedCaFlag,
+  validity,
+  purpose,
+  permissionToSign,
+  pathLength,
   algorithms,
   issuerEncoding,
   wellFormedNames,
@@ -56,12 +50,12 @@ const GO_RULES: readonly Rule[] = [
 ];
 const OPENSSL_RULES: readonly Rule[] = [keyLength, signingUsage, nameConstraints];
 
-/** Everything for which Go refuses the chain, except name constraints: OpenSSL checks those. */
-export function violationsOf(chain: Chain, use: Use): readonly Violation[] {
-  return [
-    ...apply(COMMON_RULES, chain, use).map((text) => ({ text, isGoOnly: false })),
-    ...apply(GO_RULES, chain, use).map((text) => ({ text, isGoOnly: true })),
-  ];
+/**
+ * Everything for which Go refuses the chain, except name constraints: OpenSSL checks those. Each text has cause and cure, and continues a sentence
+ * that begins with the leaf, such as "the server's certificate".
+ */
+export function violationsOf(chain: Chain, use: Use): readonly string[] {
+  return apply(GO_RULES, chain, use);
 }
 
 /** Why the chain is valid only if OpenSSL accepts it, too; undefined if the rules here cover everything in it. */
@@ -69,7 +63,7 @@ export function reservationOf(chain: Chain, use: Use): string | undefined {
   return apply(OPENSSL_RULES, chain, use)[0];
 }
 
-/** Why the key usage of a leaf rules out this role, in the form of `Violation.text`. */
+/** Why the key usage of a leaf rules out this role, in the form of `violationsOf`. */
 export function keyUsageProblem({ keyUsage, extendedKeyUsage }: Certificate, role: Role): string | undefined {
   // Go ignores a leaf's key usage. Here the CA must at least have named the role: a key that is only for encrypting mail may be held in escrow.
   if (keyUsage === undefined || keyUsage & KEY_USAGE.digitalSignature) return undefined;
@@ -86,7 +80,7 @@ function apply(rules: readonly Rule[], chain: Chain, use: Use): readonly string[
   });
 }
 
-// ---- both
+// ---- Go
 
 function validity({ certificate: { x509 }, nowMs }: Link): string | undefined {
   if (nowMs >= x509.validFromDate.getTime())
@@ -94,35 +88,25 @@ function validity({ certificate: { x509 }, nowMs }: Link): string | undefined {
   return "is not valid yet; compare the clocks of both machines";
 }
 
-function purpose({ certificate, role, issuer }: Link): string | undefined {
-  return issuer === undefined || isUsableAs(certificate, role) ? undefined : `is not one for ${role}s`;
+function purpose({ certificate, role, depth }: Link): string | undefined {
+  if (isUsableAs(certificate, role)) return undefined;
+  return `is not one for ${role}s${depth === 0 ? "" : `; reissue it with the extended key usage ${role}Auth`}`;
 }
 
-function permissionToSign({ certificate: { basicConstraints, keyUsage }, depth, issuer }: Link): string | undefined {
+function permissionToSign({ certificate, depth, issuer }: Link): string | undefined {
   if (depth === 0) return undefined;
+  const { version, basicConstraints, keyUsage } = certificate;
   if (keyUsage !== undefined && !(keyUsage & KEY_USAGE.keyCertSign))
     return "lacks the key usage keyCertSign; reissue it with that usage";
-  return (basicConstraints?.isCa ?? issuer === undefined) ? undefined : NOT_A_CA;
+  // A trusted certificate of version 1 can't have the flag.
+  const isCa = basicConstraints?.isCa ?? (issuer === undefined && version < 3);
+  return isCa ? undefined : "may not sign certificates; reissue it with basicConstraints=CA:TRUE";
 }
-
-const NOT_A_CA = "may not sign certificates; reissue it with basicConstraints=CA:TRUE";
 
 function pathLength({ certificate, depth }: Link): string | undefined {
   const allowed = certificate.basicConstraints?.pathLength;
   if (allowed === undefined || depth - 1 <= allowed) return undefined;
   return `allows ${allowed} CAs below it, not ${depth - 1}; reissue it with a higher pathlen`;
-}
-
-// ---- Go
-
-function trustedPurpose({ certificate, role, issuer }: Link): string | undefined {
-  if (issuer !== undefined || isUsableAs(certificate, role)) return undefined;
-  return `is not one for ${role}s; reissue it with the extended key usage ${role}Auth`;
-}
-
-/** A root of version 1 can't have the flag. */
-function trustedCaFlag({ certificate: { version, basicConstraints }, depth, issuer }: Link): string | undefined {
-  return depth > 0 && issuer === undefined && version === 3 && basicConstraints === undefined ? NOT_A_CA : undefined;
 }
 
 function algorithms({ certificate, issuer }: Link): string | undefined {
@@ -209,8 +193,9 @@ function keyLength({ certificate }: Link): string | undefined {
   return hasShortKey(certificate) ? "has an RSA key of fewer than 2048 bits; reissue it with a longer key" : undefined;
 }
 
-function signingUsage({ certificate, depth, role }: Link): string | undefined {
-  return depth === 0 ? keyUsageProblem(certificate, role) : undefined;
+/** A leaf in the CA file is exempt: the operator has chosen it for this use. */
+function signingUsage({ certificate, depth, issuer, role }: Link): string | undefined {
+  return depth === 0 && issuer !== undefined ? keyUsageProblem(certificate, role) : undefined;
 }
 
 function nameConstraints({ certificate, depth }: Link): string | undefined {

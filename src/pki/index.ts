@@ -1,5 +1,14 @@
 // Reads and verifies certificates, keys and revocation lists, for members, the client and `keelson cert`.
-export { type Certificate, isUsableAs, nameIn, parseCertificate, quotedName, type Role } from "./certificate.ts";
+export {
+  type Certificate,
+  isSelfSigned,
+  isSignedBy,
+  isUsableAs,
+  nameIn,
+  parseCertificate,
+  quotedName,
+  type Role,
+} from "./certificate.ts";
 export { CertificateError } from "./certificate-error.ts";
 export { type Chain, keyUsageProblem } from "./chain-rules.ts";
 export { opensslErrorOn, presentedOn, weaknessIn } from "./handshake.ts";
@@ -12,4 +21,4 @@ export {
   revocationListsIn,
   serialOf,
 } from "./revocation-list.ts";
-export { isAmong, isSelfSigned, isSignedBy, type Presented, type Verdict, verify } from "./verify.ts";
+export { isAmong, type Presented, type Verdict, verify } from "./verify.ts";

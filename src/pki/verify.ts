@@ -6,7 +6,7 @@
 //
 // Node has no hook into OpenSSL's verification, and reports only its last error. So the chain is built and checked here, completely, as Go does
 // it. A chain with something that these rules don't cover, such as name constraints, also needs OpenSSL's consent.
-import { type Certificate, EXTENSION, extensionOf, quotedName } from "./certificate.ts";
+import { type Certificate, EXTENSION, extensionOf, isSignedBy, namesAsIssuer, quotedName } from "./certificate.ts";
 import { type Chain, reservationOf, type Use, violationsOf } from "./chain-rules.ts";
 
 /** The result of a handshake. */
@@ -20,9 +20,9 @@ export interface Presented {
 /** `problem` has cause and cure. It continues a sentence that begins with the leaf, such as "the server's certificate". */
 export type Verdict =
   | { readonly type: "trusted"; readonly chain: Chain }
-  /** etcd refuses it, but members of Keelson 0.1 accept it. */
-  | { readonly type: "legacy"; readonly chain: Chain; readonly problem: string }
-  | { readonly type: "invalid" | "unknown-ca"; readonly problem: string };
+  /** The signatures of `chain` are valid, but it breaks a rule. */
+  | { readonly type: "invalid"; readonly chain: Chain; readonly problem: string }
+  | { readonly type: "unknown-ca"; readonly problem: string };
 
 /** Bounds the work for a stranger's certificates. A usual chain needs one to three. */
 const SIGNATURE_CHECKS_MAX = 24;
@@ -38,25 +38,8 @@ export function verify(presented: Presented, trusted: readonly Certificate[], us
   if (chain !== undefined) return { type: "trusted", chain };
   const [best] = found;
   if (best === undefined) return { type: "unknown-ca", problem: unknownCa(certificates[0]) };
-  const problem = best.violations[0]?.text ?? `${reservationOf(best.chain, use)} (${opensslError})`;
-  // Keelson 0.1 left the decision to OpenSSL, but exempted trusted certificates from its check of the purpose. OpenSSL checks key lengths,
-  // signatures, dates and name constraints after that, so they are valid if its last error is the purpose.
-  const isExempt =
-    opensslError === "INVALID_PURPOSE" &&
-    best.violations.length > 0 &&
-    best.violations.every(({ isGoOnly }) => isGoOnly);
-  return opensslError === undefined || isExempt
-    ? { type: "legacy", chain: best.chain, problem }
-    : { type: "invalid", problem };
-}
-
-/** Whether the key of `issuer` signed the certificate under that name. The name may be encoded differently; a rule reports that. */
-export function isSignedBy(certificate: Certificate, issuer: Certificate): boolean {
-  return namesAsIssuer(certificate, issuer) && certificate.x509.verify(issuer.x509.publicKey);
-}
-
-export function isSelfSigned(certificate: Certificate): boolean {
-  return isSignedBy(certificate, certificate);
+  const problem = best.violations[0] ?? `${reservationOf(best.chain, use)} (${opensslError})`;
+  return { type: "invalid", chain: best.chain, problem };
 }
 
 export function isAmong({ x509 }: Certificate, certificates: readonly Certificate[]): boolean {
@@ -65,9 +48,8 @@ export function isAmong({ x509 }: Certificate, certificates: readonly Certificat
 
 /** The chains of valid signatures from the leaf to a trusted certificate, shortest first. */
 function chainsOf([leaf, ...intermediates]: Chain, trusted: readonly Certificate[]): readonly Chain[] {
-  if (isAmong(leaf, trusted)) return [[leaf]];
   const candidates = [...trusted, ...intermediates.filter((one) => !isAmong(one, trusted))];
-  const complete: Chain[] = [];
+  const complete: Chain[] = isAmong(leaf, trusted) ? [[leaf]] : [];
   const partial: Chain[] = [[leaf]];
   let checksLeft = SIGNATURE_CHECKS_MAX;
   for (const chain of partial) {
@@ -85,10 +67,6 @@ function chainsOf([leaf, ...intermediates]: Chain, trusted: readonly Certificate
 function possibleIssuers(certificate: Certificate, candidates: readonly Certificate[]): ReadonlySet<Certificate> {
   const named = candidates.filter((one) => namesAsIssuer(certificate, one));
   return new Set([...named.filter(({ x509 }) => certificate.x509.checkIssued(x509)), ...named]);
-}
-
-function namesAsIssuer(certificate: Certificate, issuer: Certificate): boolean {
-  return certificate.issuer.equals(issuer.subject) || certificate.x509.checkIssued(issuer.x509);
 }
 
 /** Two CAs that have signed each other would form a loop. */

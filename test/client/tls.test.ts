@@ -10,6 +10,8 @@ import tls from "node:tls";
 import { ServerCredentials } from "@grpc/grpc-js";
 import { type Credentials, createAuthority, issueCertificate } from "../../src/certificates/index.ts";
 import { Client, RpcError, type TlsOptions, TlsOptionsError } from "../../src/client/index.ts";
+import { issueCa, issueLeaf } from "../pki/issuer.ts";
+import { PEM_STYLES } from "../pki/pem-styles.ts";
 import { TestAuthority } from "../server/authority.ts";
 import { Cable } from "./cable.ts";
 import { FakeMember } from "./fake-member.ts";
@@ -76,6 +78,26 @@ test("an intermediate authority is trusted without its root, as in etcdctl", asy
   const { cert, key } = intermediate.issue("server");
   await using server = await start({ cert: cert.toString(), key: key.toString() }, { isMutual: false });
   assert.equal(await put(`https://${server.endpoint}`, { ca: intermediate.ca }), "OK");
+});
+
+test("a common name is no host name; a wildcard and an IPv6 address are matched as in etcdctl", async () => {
+  const root = issueCa("root");
+  const call = async (hosts: readonly string[], serverName: string): Promise<string> => {
+    await using server = await start(issueLeaf("localhost", { hosts }, root), { isMutual: false });
+    return await put(`https://${server.endpoint}`, { ca: root.cert, serverName });
+  };
+  assert.match(await call([], "localhost"), /^the server's certificate has no subject alternative name for localhost/);
+  assert.equal(await call(["*.etcd"], "etcd-0.etcd"), "OK");
+  assert.equal(await call(["0000:0000:0000:0000:0000:0000:0000:0001"], "::1"), "OK");
+  assert.match(await call(["a\n\u001b[2J"], "b"), /^the server's certificate is for a\\n\\u001b\[2J, not for b;/);
+});
+
+test("the last CA of a bundle is trusted, however the files were saved", async () => {
+  await using server = await start();
+  for (const { name, join } of PEM_STYLES) {
+    const options = { ca: join([stranger.cert, ca]), cert: join([alice.cert]), key: join([alice.key]) };
+    assert.equal(await put(`https://${server.endpoint}`, options), "OK", name);
+  }
 });
 
 test("expired certificates, and those of clients, are no servers' certificates", async () => {

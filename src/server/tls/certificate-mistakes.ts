@@ -46,5 +46,5 @@ function problemOf(
   const [leaf] = certificates;
   const use = { role, nowMs: Math.min(Date.now(), leaf.x509.validToDate.getTime()) };
   const verdict = verify({ certificates, opensslError: undefined }, cas?.certificates ?? [], use);
-  return verdict.type === "legacy" ? verdict.problem : keyUsageProblem(leaf, role);
+  return verdict.type === "invalid" ? verdict.problem : keyUsageProblem(leaf, role);
 }

@@ -1,7 +1,7 @@
 // Decides which certificates one side of a member accepts: the chain, the host, the revocation lists and the allowed names.
 //
-// The rules are etcd's. Keelson 0.1 had OpenSSL's and Node's, which accept some certificates that etcd refuses. Between members these are still
-// accepted, with a warning. Otherwise an upgraded member would be cut off from its cluster.
+// The rules are etcd's. Keelson 0.1 has OpenSSL's and Node's, which accept some certificates that etcd refuses. A peer that passes all of those
+// rules is still accepted, with a warning. Otherwise an upgraded member would be cut off from its cluster.
 import { isIP } from "node:net";
 import { checkServerIdentity } from "node:tls";
 import { printable } from "../../base/index.ts";
@@ -16,7 +16,6 @@ import {
   type Presented,
   quotedName,
   type RevocationList,
-  type Role,
   type Verdict,
   verify,
   wrongHost,
@@ -32,9 +31,8 @@ export interface PolicyOptions extends Pick<TlsSettings, "side" | "allowedCommon
 
 /** The other end of a connection, whose certificate leads to a trusted CA. */
 export interface Identity {
-  readonly role: Role;
   readonly chain: Chain;
-  /** Everything that it sent. */
+  /** The leaf, and everything else that it sent. */
   readonly presented: Chain;
 }
 
@@ -43,13 +41,6 @@ export type Decision =
   | { readonly type: "accepted"; readonly identity: Identity; readonly warnings: readonly string[] }
   /** "untrusted": no CA vouches for the other end. "refused": one does, but the certificate is revoked or has the wrong name. */
   | { readonly type: "untrusted" | "refused"; readonly reason: string };
-
-/** A reason for which etcd refuses a certificate. */
-interface Objection {
-  readonly reason: string;
-  /** Keelson 0.1 accepts it. */
-  readonly isLegacy: boolean;
-}
 
 export class CertificatePolicy {
   readonly #options: PolicyOptions;
@@ -60,86 +51,92 @@ export class CertificatePolicy {
 
   /** `host`: the name or address at which a server was called; undefined for a caller. */
   decide(presented: Presented, host: string | undefined): Decision {
-    const role = host === undefined ? "client" : "server";
-    const [leaf] = presented.certificates;
-    const verdict = this.#verify(presented, role);
-    const problems =
-      verdict.type === "trusted" ? [] : [`the certificate ${quotedName(leaf.x509.subject)} ${verdict.problem}`];
-    if (verdict.type !== "trusted" && (verdict.type !== "legacy" || !this.#toleratesLegacy))
-      return { type: "untrusted", reason: problems.join() };
-    const identity = { role, chain: verdict.chain, presented: presented.certificates } as const;
-    const objections = [...(host === undefined ? [] : hostObjections(leaf, host)), ...this.#objectionsTo(identity)];
-    const reason = this.#refusalAmong(objections);
-    if (reason !== undefined) return { type: "refused", reason };
-    return { type: "accepted", identity, warnings: [...problems, ...objections.map((one) => one.reason)] };
-  }
-
-  /** Why an identity that an earlier policy accepted loses its connection; undefined if it keeps it. */
-  refusalOf(identity: Identity): string | undefined {
-    return this.#refusalAmong(this.#objectionsTo(identity));
-  }
-
-  get #toleratesLegacy(): boolean {
-    return this.#options.side === "peer";
-  }
-
-  #verify(presented: Presented, role: Role): Verdict {
-    const { trusted } = this.#options;
-    if (trusted !== undefined) return verify(presented, trusted, { role, nowMs: Date.now() });
     const { certificates, opensslError } = presented;
-    if (opensslError === undefined) return { type: "trusted", chain: [certificates[0]] };
-    return { type: "invalid", problem: `is not valid under a public CA (${opensslError}); set --peer-trusted-ca-file` };
-  }
-
-  #refusalAmong(objections: readonly Objection[]): string | undefined {
-    return objections.find(({ isLegacy }) => !(isLegacy && this.#toleratesLegacy))?.reason;
-  }
-
-  #objectionsTo(identity: Identity): readonly Objection[] {
-    return [...this.#revocations(identity), ...this.#nameObjections(identity.chain[0])];
+    const [leaf] = certificates;
+    const verdict = this.#verify(presented, host);
+    const about = (problem: string): string => `the certificate ${quotedName(leaf.x509.subject)} ${problem}`;
+    // For peers, OpenSSL is set up as in Keelson 0.1.
+    const isLegacyChain = this.#options.side === "peer" && opensslError === undefined;
+    if (verdict.type === "unknown-ca" || (verdict.type === "invalid" && !isLegacyChain))
+      return { type: "untrusted", reason: about(verdict.problem) };
+    const identity = { chain: verdict.chain, presented: certificates };
+    const refusal = this.revocationOf(identity) ?? this.#commonNameProblem(leaf);
+    if (refusal !== undefined) return { type: "refused", reason: refusal };
+    const objections = [
+      host === undefined ? this.#listedCaProblem(certificates) : hostProblem(leaf, host),
+      this.#allowedHostProblem(leaf),
+      verdict.type === "invalid" ? about(verdict.problem) : undefined,
+    ].filter((objection) => objection !== undefined);
+    const [reason] = objections;
+    if (reason === undefined || (isLegacyChain && this.#hasLegacyNames(leaf, host)))
+      return { type: "accepted", identity, warnings: objections };
+    return { type: "refused", reason };
   }
 
   /**
-   * etcd looks up the serial number of each certificate that a caller sends, whichever CA issued the list. But CAs count independently: in the usual
-   * OpenSSL recipe, an intermediate CA and its first client both have the number 1000. OpenSSL also sends CAs from the caller's CA file unasked,
-   * which Go doesn't. So a CA from our own CA file, which the caller needn't send, is revoked only by its issuer's list.
+   * Why an identity is revoked; undefined if it isn't. As in etcd, any list with the leaf's serial number revokes it. A CA is revoked only by the
+   * list of its issuer, because CAs count independently: in the usual OpenSSL recipe, an intermediate CA and its first client are both number 1000.
    */
-  #revocations({ role, chain, presented }: Identity): readonly Objection[] {
+  revocationOf({ chain, presented }: Identity): string | undefined {
     const { revocationLists: lists, trusted = [] } = this.#options;
-    if (lists.length === 0) return [];
+    if (lists.length === 0) return undefined;
     const [leaf, ...sent] = presented;
     const revoked = listsSerialNumber(lists, leaf)
       ? leaf
       : [...sent, ...withIssuers(chain, trusted)].find((one) => isRevokedByIssuer(lists, one));
-    if (revoked !== undefined)
-      return [{ reason: `certificate ${revoked.x509.serialNumber} was revoked`, isLegacy: false }];
-    const namesakes =
-      role === "client" ? sent.filter((one) => listsSerialNumber(lists, one) && !isAmong(one, trusted)) : [];
-    return namesakes.map(({ x509 }) => ({
-      reason: `the CA ${quotedName(x509.subject)} has the serial number of a revoked certificate, ${x509.serialNumber}; add that CA to the CA file`,
-      isLegacy: true,
-    }));
+    return revoked && `certificate ${revoked.x509.serialNumber} was revoked`;
   }
 
-  #nameObjections(leaf: Certificate): readonly Objection[] {
-    const { allowedCommonNames, allowedHostnames } = this.#options;
-    if (allowedCommonNames.length > 0) {
-      const name = commonNameOf(leaf.x509) ?? "";
-      if (allowedCommonNames.includes(name)) return [];
-      return [{ reason: `the common name ${printable(JSON.stringify(name))} is not allowed`, isLegacy: false }];
-    }
-    if (allowedHostnames.length === 0 || allowedHostnames.some((host) => matchesHost(leaf, host))) return [];
-    const isLegacy = allowedHostnames.some(
-      (host) => isIP(host) === 0 && leaf.x509.checkHost(host, { subject: "never" }) !== undefined,
-    );
-    return [{ reason: "the certificate is for none of the allowed host names", isLegacy }];
+  #verify(presented: Presented, host: string | undefined): Verdict {
+    const { trusted } = this.#options;
+    const role = host === undefined ? "client" : "server";
+    if (trusted !== undefined) return verify(presented, trusted, { role, nowMs: Date.now() });
+    const { certificates, opensslError } = presented;
+    const chain: Chain = [certificates[0]];
+    if (opensslError === undefined) return { type: "trusted", chain };
+    const problem = `is not valid under a public CA (${opensslError}); set --peer-trusted-ca-file`;
+    return { type: "invalid", chain, problem };
+  }
+
+  /**
+   * etcd refuses a caller that sends any CA with a listed serial number. CAs in our own CA file are exempt: etcd accepts the same caller if it leaves
+   * them out. Go's clients do, but OpenSSL adds them from the caller's CA file unasked.
+   */
+  #listedCaProblem([, ...sent]: Chain): string | undefined {
+    const { revocationLists, trusted = [] } = this.#options;
+    const listed = sent.find((one) => listsSerialNumber(revocationLists, one) && !isAmong(one, trusted))?.x509;
+    if (listed === undefined) return undefined;
+    return `the CA ${quotedName(listed.subject)} has the serial number of a revoked certificate, ${listed.serialNumber}; add that CA to the CA file`;
+  }
+
+  #commonNameProblem({ x509 }: Certificate): string | undefined {
+    const { allowedCommonNames } = this.#options;
+    if (allowedCommonNames.length === 0) return undefined;
+    const name = commonNameOf(x509) ?? "";
+    return allowedCommonNames.includes(name)
+      ? undefined
+      : `the common name ${printable(JSON.stringify(name))} is not allowed`;
+  }
+
+  #allowedHostProblem(leaf: Certificate): string | undefined {
+    const { allowedHostnames } = this.#options;
+    if (allowedHostnames.length === 0 || allowedHostnames.some((host) => matchesHost(leaf, host))) return undefined;
+    return "the certificate is for none of the allowed host names";
+  }
+
+  /** The checks of names in Keelson 0.1. */
+  #hasLegacyNames({ x509 }: Certificate, host: string | undefined): boolean {
+    const { allowedHostnames } = this.#options;
+    if (host !== undefined && checkServerIdentity(host, x509.toLegacyObject()) !== undefined) return false;
+    const isFor = (name: string): boolean =>
+      (isIP(name) === 0 ? x509.checkHost(name, { subject: "never" }) : x509.checkIP(name)) !== undefined;
+    return allowedHostnames.length === 0 || allowedHostnames.some(isFor);
   }
 }
 
-function hostObjections(leaf: Certificate, host: string): readonly Objection[] {
-  if (matchesHost(leaf, host)) return [];
-  const reason = `the certificate ${wrongHost(leaf, host)}; reissue it with that host as a subject alternative name`;
-  return [{ reason, isLegacy: checkServerIdentity(host, leaf.x509.toLegacyObject()) === undefined }];
+function hostProblem(leaf: Certificate, host: string): string | undefined {
+  if (matchesHost(leaf, host)) return undefined;
+  return `the certificate ${wrongHost(leaf, host)}; reissue it with that host as a subject alternative name`;
 }
 
 /** The chain, and the trusted CAs above its end. */

@@ -145,6 +145,24 @@ test("a handshake that is damaged or cut off ends its connection, is counted onc
   assert.equal(port.refusals.length, attempts);
 });
 
+test("a damaged record after the handshake closes its connection", async (t) => {
+  const authority = new TestAuthority(t);
+  const port = await listen(t, serverFlags(authority.issue("server"), authority));
+  const plain = net.connect(port.port, LOCALHOST).on("error", () => undefined);
+  t.after(() => plain.destroy());
+  // Through a stream, so that the test can write past TLS, and never closes the connection itself.
+  const below = new Duplex({ read: () => undefined, write: (bytes, _, done) => plain.write(bytes, done) });
+  plain.on("data", (bytes) => below.push(bytes));
+  const { cert, key } = authority.issue("alice");
+  const client = tls
+    .connect({ socket: below, host: LOCALHOST, ca: authority.ca, cert, key })
+    .on("error", () => undefined);
+  await once(client, "data");
+  const accepted = port.accepted[0]?.resume() ?? assert.fail();
+  plain.write(Buffer.concat([Buffer.from([23, 3, 3, 0, 32]), Buffer.alloc(32)]));
+  await once(accepted, "close");
+});
+
 test("an intermediate authority is trusted without its root, and what is no authority vouches for no one: both as in etcd", async (t) => {
   const root = new TestAuthority(t);
   const accepts = async (authority: TestAuthority, client: TestCertificate): Promise<boolean> => {

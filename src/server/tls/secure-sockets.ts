@@ -52,11 +52,11 @@ export class SecureSockets {
     this.#context = options.context;
   }
 
-  /** Uses `context` for new connections, and closes those that it would refuse. */
+  /** Uses `context` for new connections, and closes those whose certificates it revokes. */
   replaceContext(context: TlsContext): void {
     this.#context = context;
     for (const [socket, identity] of this.#proven) {
-      const refusal = socket.destroyed ? undefined : context.policy.refusalOf(identity);
+      const refusal = socket.destroyed ? undefined : context.policy.revocationOf(identity);
       if (refusal !== undefined) this.#refuse(socket, refusal);
     }
   }

@@ -4,6 +4,7 @@ import { copyFileSync, writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import tls from "node:tls";
 import { pino } from "pino";
+import { freePorts } from "../../../test/etcd/cluster/ports.ts";
 import { TestAuthority, type TestCertificate } from "../../../test/server/authority.ts";
 import { loadConfig } from "../config/server-config.ts";
 import { Listeners } from "../listeners.ts";
@@ -39,9 +40,10 @@ function greeting(port: number, authority: TestAuthority, { cert, key }: TestCer
 
 /** The client and metrics ports of a member. */
 async function start(t: TestContext, log: Logger, flags: readonly string[]) {
+  const [second] = await freePorts(1);
   const { config } = loadConfig(
     [
-      ...["--listen-client-urls", "https://127.0.0.1:0,https://127.0.0.1:0", "--listen-metrics-urls"],
+      ...["--listen-client-urls", `https://127.0.0.1:0,https://127.0.0.1:${second}`, "--listen-metrics-urls"],
       ...["https://127.0.0.1:0", ...flags],
     ],
     {},

@@ -1,5 +1,6 @@
 // What secures a running member: TLS for its clients and its peers, and the secret that peers share. All of it is made of files, which may change.
 import type { ClusterSecret } from "../../adapters/index.ts";
+import { loadTrustedPemWriter } from "../../certificates/index.ts";
 import type { PeerAccess } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
@@ -110,9 +111,10 @@ async function openSide(settings: TlsSettings, log: Logger): Promise<Side> {
   const tellMistakes = ({ mistakes }: TlsContext): void => {
     for (const mistake of mistakes) log.warn(mistake);
   };
+  const trustedPem = side === "peer" && settings.caFile !== undefined ? await loadTrustedPemWriter() : undefined;
   const context = await openFiles<TlsContext>(`TLS for ${side}s`, {
     files: filesOf(settings),
-    make: (files) => createTlsContext(settings, files),
+    make: (files) => createTlsContext(settings, files, trustedPem),
     changed(changed) {
       tellMistakes(changed);
       sockets.replaceContext(changed);

@@ -2,6 +2,7 @@
 // list, an allowed name or a minimum version can't hold on one listener and be missing on another.
 import { constants } from "node:crypto";
 import tls, { type SecureContext, type SecureContextOptions } from "node:tls";
+import type { TrustedPemWriter } from "../../certificates/index.ts";
 import {
   type Certificate,
   CertificateError,
@@ -52,8 +53,15 @@ export function filesOf({ certificate, callingCertificate, caFile, crlFile }: Tl
   return [...pairs, caFile, crlFile].filter((file) => file !== undefined);
 }
 
-/** Throws an Error of one line if a file can't be used. */
-export function createTlsContext(settings: TlsSettings, files: FileContents): TlsContext {
+/**
+ * Throws an Error of one line if a file can't be used. The peers' side needs `trustedPem`: with CAs in that form, OpenSSL's verdict is the one of
+ * Keelson 0.1, which the policy falls back on.
+ */
+export function createTlsContext(
+  settings: TlsSettings,
+  files: FileContents,
+  trustedPem?: TrustedPemWriter,
+): TlsContext {
   const { certificate, callingCertificate, caFile, crlFile } = settings;
   const accepting = certificate && readKeyPair(certificate, files);
   const calling = callingCertificate === undefined ? accepting : readKeyPair(callingCertificate, files);
@@ -62,9 +70,10 @@ export function createTlsContext(settings: TlsSettings, files: FileContents): Tl
   const skip = (problem: string): void => void skipped.push(`${caFile} ${problem}: that part is ignored`);
   const cas = caFile === undefined ? undefined : readCertificates(caFile, files, skip);
   const revocationLists = crlFile === undefined ? [] : read(crlFile, files, revocationListsIn);
+  const trust = cas && trustIn(cas, trustedPem);
   return {
-    accepting: accepting && secureContextOf(settings, accepting, cas),
-    calling: secureContextOf(settings, calling, cas),
+    accepting: accepting && secureContextOf(settings, accepting, trust),
+    calling: secureContextOf(settings, calling, trust),
     checksCallers: settings.requiresCertificate,
     checksCalled: settings.selfSigned === undefined,
     policy: new CertificatePolicy({ ...settings, trusted: cas?.certificates, revocationLists }),
@@ -73,12 +82,17 @@ export function createTlsContext(settings: TlsSettings, files: FileContents): Tl
   };
 }
 
+/** In both forms, as in Go, an intermediate CA is trusted without its root. */
+function trustIn({ certificates }: CertificateFile, trustedPem: TrustedPemWriter | undefined): SecureContextOptions {
+  if (trustedPem !== undefined) return { ca: certificates.map(({ x509 }) => trustedPem(x509)) };
+  return { ca: certificates.map(({ x509 }) => x509.toString()), allowPartialTrustChain: true };
+}
+
 function secureContextOf(
   { minVersion, maxVersion, ciphers }: TlsSettings,
   own: KeyPair | undefined,
-  cas: CertificateFile | undefined,
+  trust: SecureContextOptions | undefined,
 ): SecureContext {
-  const textsOf = ({ certificates }: CertificateFile): string[] => certificates.map(({ x509 }) => x509.toString());
   const options: SecureContextOptions = {
     minVersion,
     maxVersion,
@@ -88,9 +102,8 @@ function secureContextOf(
     // longer has, costs a member far more than its client.
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
     sessionIdContext: "keelson",
-    // As in Go, an intermediate CA is trusted without its root.
-    ...(cas !== undefined && { ca: textsOf(cas), allowPartialTrustChain: true }),
-    ...(own !== undefined && { cert: textsOf(own).join(""), key: own.key }),
+    ...trust,
+    ...(own !== undefined && { cert: own.certificates.map(({ x509 }) => x509).join(""), key: own.key }),
   };
   try {
     return tls.createSecureContext(options);

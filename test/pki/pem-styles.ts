@@ -1,0 +1,38 @@
+// The ways in which editors and shells save and join PEM blocks.
+
+export interface PemStyle {
+  readonly name: string;
+  /** Go's encoding/pem reads all blocks. */
+  readonly isReadByGo: boolean;
+  /** Each block ends with a newline. */
+  readonly join: (blocks: readonly string[]) => Buffer;
+}
+
+const BOM = "\ufeff";
+
+const style = (name: string, isReadByGo: boolean, write: (block: string, at: number) => Buffer | string): PemStyle => ({
+  name,
+  isReadByGo,
+  join: (blocks) => Buffer.concat(blocks.map((block, at) => Buffer.from(write(block, at)))),
+});
+
+const crlf = (text: string): string => text.replaceAll("\n", "\r\n");
+const utf16 = (text: string): Buffer => Buffer.from(text, "utf16le");
+
+export const PLAIN = style("plain", true, (block) => block);
+
+export const PEM_STYLES: readonly PemStyle[] = [
+  PLAIN,
+  style("CRLF", true, crlf),
+  { name: "no final newline", isReadByGo: true, join: (blocks) => Buffer.from(blocks.join("").trimEnd()) },
+  style("text between blocks", true, (block) => `Bag Attributes\n    friendlyName: ENCRYPTED disks\n\n${block}\n`),
+  style("a comment in Latin-1", true, (block) => Buffer.from(`# M\u00fcller\n${block}`, "latin1")),
+  style("a commented-out copy", true, (block) => `${block.trimEnd().replaceAll(/^/gm, "# ")}\n${block}`),
+  style("one line of base64", true, (block) => block.replaceAll(/(?<!-)\n(?!-)/g, "")),
+  style("no newline between blocks", false, (block) => block.trimEnd()),
+  style("indented", false, (block) => block.replaceAll(/^/gm, "    ")),
+  style("a BOM before each block", false, (block) => BOM + crlf(block)),
+  style("UTF-16LE", false, (block) => utf16(BOM + crlf(block))),
+  style("UTF-16BE", false, (block) => utf16(BOM + block).swap16()),
+  style("UTF-8 and UTF-16 mixed", false, (block, at) => (at % 2 === 0 ? block : utf16(BOM + block))),
+];

@@ -1,0 +1,49 @@
+// Members that share a wildcard certificate, and find each other in /etc/hosts. They run in namespaces with their own hosts file and no network.
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { test } from "node:test";
+import { issueCa, issueLeaf } from "../pki/issuer.ts";
+
+const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");
+const UNSHARE = ["--map-root-user", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
+const PREPARE = "ip link set lo up";
+
+const skip =
+  spawnSync("unshare", [...UNSHARE, "sh", "-c", PREPARE]).status !== 0 && "needs Linux's user namespaces, and ip";
+
+/** $1 is the program, $2 the host of both members. The members end with the namespace. */
+const SCRIPT = `${PREPARE} && mount --bind hosts /etc/hosts || exit
+for n in 1 2; do
+  "$1" serve --name m$n --data-dir m$n --initial-cluster "m1=https://$2:12380,m2=https://$2:22380" \\
+    --listen-peer-urls https://127.0.0.1:$n"2380" --initial-advertise-peer-urls "https://$2:$n"2380 \\
+    --listen-client-urls https://127.0.0.1:$n"2379" --cert-file m.crt --key-file m.key \\
+    --peer-cert-file m.crt --peer-key-file m.key --peer-trusted-ca-file ca.crt &
+done
+until "$1" put a 1 --endpoints "https://$2:12379" --cacert ca.crt; do sleep 0.2; done`;
+
+for (const [wildcard, host, hostsFile] of [
+  ["*.db", "db-0.db", "127.0.0.1 localhost db-0.db"],
+  ["*.db.example.test", "a.db.example.test", "127.0.0.1 a.db.example.test"],
+  ["*.db.example.test", "a.db.example.test", "127.0.0.1 localhost\n127.0.0.1 a.db.example.test a"],
+] as const) {
+  test(`members and a client accept ${wildcard} with the hosts file ${JSON.stringify(hostsFile)}`, { skip }, (t) => {
+    const cwd = mkdtempSync(path.join(tmpdir(), "keelson-wildcard-"));
+    t.after(() => rmSync(cwd, { recursive: true }));
+    const ca = issueCa("ca");
+    const { cert, key } = issueLeaf("member", { hosts: [wildcard] }, ca);
+    for (const [file, text] of Object.entries({
+      hosts: `${hostsFile}\n`,
+      "ca.crt": ca.cert,
+      "m.crt": cert,
+      "m.key": key,
+    }))
+      writeFileSync(path.join(cwd, file), text);
+    const options = { cwd, encoding: "utf8", timeout: 120_000, killSignal: "SIGKILL" } as const;
+    const { stdout, stderr } = spawnSync("unshare", [...UNSHARE, "sh", "-c", SCRIPT, "sh", PROGRAM, host], options);
+    assert.equal(stdout, "OK\n", stderr);
+    assert.doesNotMatch(stderr, /etcd would refuse/);
+  });
+}
