@@ -61,6 +61,9 @@ export async function send(members: PickFirst, request: Request): Promise<Uint8A
     if (isFinal) throw doubt ?? error;
     dialDeadlineMs = deadlineMs; // the cluster is there: patience is worth it
     await pause(tries, request);
+    // A try without time could only report a timeout, which would hide this cause.
+    if (Math.max(nowMs + pauseMs(tries), performance.now()) >= deadlineMs)
+      throw doubt ?? cancellation(request) ?? error;
   }
 }
 
@@ -143,7 +146,10 @@ function cancellation({ closed, signal }: Request): RpcError | undefined {
 
 async function pause(tries: number, { signal, closed, deadlineMs }: Request): Promise<void> {
   if (tries < 2) return;
-  const pauseMs = Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** (tries - 2));
-  const endMs = Math.min(deadlineMs, performance.now() + pauseMs);
+  const endMs = Math.min(deadlineMs, performance.now() + pauseMs(tries));
   await within(undefined, { timeMs: endMs, signals: [signal, closed] });
+}
+
+function pauseMs(tries: number): number {
+  return tries < 2 ? 0 : Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** (tries - 2));
 }
