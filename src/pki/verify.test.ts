@@ -2,11 +2,13 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
+import { rootCertificates } from "node:tls";
 import fc from "fast-check";
 import { NULL } from "../../test/pki/der-writer.ts";
 import { extension, type Issued, issueCa, issueLeaf, newKey, type Profile } from "../../test/pki/issuer.ts";
 import "../../test/seeded-properties.ts";
 import { type Certificate, parseCertificate } from "./certificate.ts";
+import { certificatesIn } from "./pem.ts";
 import { verify } from "./verify.ts";
 
 const parsed = ({ der }: Pick<Issued, "der">): Certificate => parseCertificate(new X509Certificate(der));
@@ -53,6 +55,13 @@ for (const [flaw, problem] of [
 ] satisfies readonly (readonly [Flaw, RegExp])[]) {
   test(`a chain is refused: ${problem.source}`, () => assert.match(verdictWith(flaw), problem));
 }
+
+test("every public root can be read, and vouches for itself while it is valid", () => {
+  for (const root of certificatesIn(rootCertificates.join("\n")).map(parseCertificate)) {
+    const use = { role: "server", nowMs: root.x509.validFromDate.getTime() } as const;
+    assert.equal(verify({ certificates: [root], opensslError: undefined }, [root], use).type, "trusted", root.x509.subject);
+  }
+});
 
 test("a CA with the name of a trusted one vouches for no one", () => {
   const [ca, impostor] = [issueCa("ca"), issueCa("ca")];

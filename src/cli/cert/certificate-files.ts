@@ -1,4 +1,5 @@
 // Where `keelson cert` keeps certificates and keys: NAME.crt and NAME.key in one directory, with those of the authority, ca.crt and ca.key.
+import { readFileSync } from "node:fs";
 import path from "node:path";
 import {
   CertificateError,
@@ -6,7 +7,7 @@ import {
   type Credentials,
   writeCredentials,
 } from "../../certificates/index.ts";
-import { InputError, readTextFile } from "../../input/index.ts";
+import { inputErrorOf } from "../../input/index.ts";
 import { ConfigError } from "../flags.ts";
 import { programName } from "../package.ts";
 
@@ -42,13 +43,12 @@ export function readCredentials({ certFile, keyFile }: CredentialFiles): Credent
   return { cert: readText(certFile), key: readText(keyFile) };
 }
 
-/** Throws ConfigError if the file cannot be read. */
+/** One character per byte, for the PEM reader, which knows the encodings. Throws ConfigError if the file cannot be read. */
 export function readText(file: string): string {
   try {
-    return readTextFile(file);
+    return readFileSync(file, "latin1");
   } catch (error) {
-    if (error instanceof InputError) throw new ConfigError(`${file}: ${error.message}`);
-    throw error;
+    throw new ConfigError(`${file}: ${inputErrorOf(error).message}`);
   }
 }
 

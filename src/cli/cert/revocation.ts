@@ -80,7 +80,7 @@ export function isRevoked({ cert }: Credentials, listFile: string): boolean {
 
 function listsIn(text: string): readonly RevocationList[] {
   try {
-    return revocationListsIn(Buffer.from(text));
+    return revocationListsIn(Buffer.from(text, "latin1"));
   } catch (error) {
     throw new CertificateError("it is no revocation list, or damaged", { cause: error });
   }

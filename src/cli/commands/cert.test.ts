@@ -2,11 +2,13 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { issueCa, issueLeaf } from "../../../test/pki/issuer.ts";
+import { PEM_STYLES } from "../../../test/pki/pem-styles.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../../bin/keelson", import.meta.url));
 const directory = mkdtempSync(path.join(tmpdir(), "keelson-cert-"));
@@ -131,6 +133,38 @@ test("revoke extends the list of its authority, which OpenSSL accepts", () => {
       "keelson: certs/revoked.crl: it is no revocation list, or damaged\n",
     );
   rmSync(path.join(directory, "certs", "revoked.crl"));
+});
+
+test("show reads every certificate of a bundle, however it was saved, and escapes the names", () => {
+  const bundle = [issueCa("first"), issueLeaf("a\n\u001b[2J", { hosts: ["b\r"] }, undefined)].map(({ cert }) => cert);
+  for (const [at, { join }] of PEM_STYLES.entries()) writeFileSync(path.join(directory, `${at}.pem`), join(bundle));
+  const values = ok("show", ...PEM_STYLES.map((_, at) => `${at}.pem`)).match(/(?<=^ {2}(name|hosts) +)\S.*/gm);
+  assert.deepEqual(
+    values,
+    PEM_STYLES.flatMap(() => ["first", "a\\n\\u001b[2J", "b\\r"]),
+  );
+});
+
+test("an intermediate CA renews a certificate with its chain, and revokes one with its own serial number", () => {
+  const issuing = issueCa("issuing", { serial: 0x1000n }, issueCa("root"));
+  const [gone, kept] = [
+    issueLeaf("gone", { serial: 0x1000n }, issuing),
+    issueLeaf("kept", { serial: 0x1001n }, issuing),
+  ];
+  const file = (name: string): string => path.join(directory, "issuing", name);
+  mkdirSync(file(""));
+  for (const [name, { cert, key }] of Object.entries({ ca: issuing, gone, kept })) {
+    writeFileSync(file(`${name}.crt`), name === "ca" ? cert : cert + issuing.cert);
+    writeFileSync(file(`${name}.key`), key);
+  }
+  assert.match(ok("revoke", "issuing/gone.crt"), /lists 1 certificate\n/);
+  assert.match(ok("renew", "issuing/kept.crt"), /valid until/);
+  assert.ok(readFileSync(file("kept.crt"), "utf8").endsWith(`-----\n${issuing.cert}`));
+  writeFileSync(
+    file("ca.key"),
+    issuing.privateKey.export({ type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase: "x" }),
+  );
+  assert.match(cert("client", "bob", "--dir", "issuing").stderr, /the authority's key file is encrypted; decrypt it/);
 });
 
 for (const [words, message] of [

@@ -160,7 +160,7 @@ test("a damaged record after the handshake closes its connection", async (t) => 
   await once(client, "data");
   const accepted = port.accepted[0]?.resume() ?? assert.fail();
   plain.write(Buffer.concat([Buffer.from([23, 3, 3, 0, 32]), Buffer.alloc(32)]));
-  await once(accepted, "close");
+  await new Promise((resolve) => accepted.on("close", resolve));
 });
 
 test("an intermediate authority is trusted without its root, and what is no authority vouches for no one: both as in etcd", async (t) => {
