@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
+import { createPublicKey } from "node:crypto";
 import { test } from "node:test";
 import { issueCa, newKey, pem, revocationList } from "../../test/pki/issuer.ts";
 import { PEM_STYLES } from "../../test/pki/pem-styles.ts";
-import { certificatesIn, privateKeyIn } from "./pem.ts";
+import { certificatesIn, privateKeyIn, publicKeyIn } from "./pem.ts";
 import { revocationListsIn } from "./revocation-list.ts";
 
 const [one, two] = [issueCa("one"), issueCa("two")];
@@ -52,4 +53,12 @@ test("a key is read in each of its formats, and an encrypted one is called encry
   }
   assert.throws(() => privateKeyIn(one.cert), /has no private key in PEM format/);
   assert.throws(() => privateKeyIn(pem("OPENSSH PRIVATE KEY", one.der)), /in another format than PKCS #8/);
+});
+
+test("a public key is read by itself, from a certificate, or from a private key", () => {
+  const { cert, key, privateKey } = issueCa("rsa", { key: newKey("rsa-1024") });
+  const expected = createPublicKey(privateKey);
+  const exported = (["spki", "pkcs1"] as const).map((type) => expected.export({ type, format: "pem" }).toString());
+  for (const text of [...exported, cert, key]) assert.ok(publicKeyIn(`\ufeff${text}`).equals(expected));
+  assert.throws(() => publicKeyIn("text"), /has no public key in PEM format/);
 });

@@ -75,9 +75,26 @@ export function privateKeyIn(source: PemText): KeyObject {
   return fail("has a damaged private key, or one in another format than PKCS #8, PKCS #1 or SEC 1");
 }
 
-/** A private key as PEM text: PKCS #8, not encrypted. */
-export function pemOf(privateKey: KeyObject): string {
-  return privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+/** The first public key in a text; else that of its first certificate, or of its private key. Throws CertificateError if it has none. */
+export function publicKeyIn(source: PemText): KeyObject {
+  const { createPublicKey } = process.getBuiltinModule("node:crypto");
+  const blocks = readPem(source);
+  const block = blocks.find(({ label }) => label.endsWith("PUBLIC KEY"));
+  if (block === undefined) {
+    if (blocks.some(({ label }) => CERTIFICATE_LABELS.includes(label))) return certificatesIn(source)[0].publicKey;
+    const hasPrivateKey = blocks.some(({ label }) => label.endsWith("PRIVATE KEY"));
+    return hasPrivateKey ? createPublicKey(privateKeyIn(source)) : fail("has no public key in PEM format");
+  }
+  try {
+    return createPublicKey({ key: block.der, format: "der", type: block.label.startsWith("RSA") ? "pkcs1" : "spki" });
+  } catch (error) {
+    throw new CertificateError("has a damaged public key", { cause: error });
+  }
+}
+
+/** A key as PEM text: PKCS #8 without encryption, or SubjectPublicKeyInfo. */
+export function pemOf(key: KeyObject): string {
+  return key.export({ type: key.type === "private" ? "pkcs8" : "spki", format: "pem" }).toString();
 }
 
 /** Undefined if the body is not base64. */

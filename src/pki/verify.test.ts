@@ -59,7 +59,11 @@ for (const [flaw, problem] of [
 test("every public root can be read, and vouches for itself while it is valid", () => {
   for (const root of certificatesIn(rootCertificates.join("\n")).map(parseCertificate)) {
     const use = { role: "server", nowMs: root.x509.validFromDate.getTime() } as const;
-    assert.equal(verify({ certificates: [root], opensslError: undefined }, [root], use).type, "trusted", root.x509.subject);
+    assert.equal(
+      verify({ certificates: [root], opensslError: undefined }, [root], use).type,
+      "trusted",
+      root.x509.subject,
+    );
   }
 });
 
