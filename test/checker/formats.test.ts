@@ -84,9 +84,12 @@ test("EDN: a vector, a list and one map per line, with everything that is to be 
   assert.equal(verdict(`{:name "test" :history [${maps.join(",")}]}`), "linearizable register 2");
 });
 
-test("lines may end as on Windows", () => {
+test("lines may end with CRLF or CR", () => {
   const text = log("0 :invoke :write 1", "0 :ok :write 1", "1 :invoke :read nil", "1 :ok :read 2");
   assert.equal(verdict(text.replaceAll("\n", "\r\n")), "not-linearizable register 2");
+  assert.equal(verdict(text.replaceAll("\n", "\r")), "not-linearizable register 2");
+  const commented = "[0 :invoke :read nil] ; a comment ends with its line\r[0 :ok :read 2]";
+  assert.equal(verdict(commented), "not-linearizable register 1");
 });
 
 test("EDN: events as rows, names with a namespace, and notes of nobody", () => {
@@ -346,6 +349,9 @@ test("malformed histories are told by line", () => {
     ["[".repeat(5000), /^1: nested deeper/],
     ['{"process":1,"f":"read","call":2,"return":1}', /^1: "return" 1 is before "call" 2/],
     ['{"process":1,"f":"read"', /^1: not JSON/],
+    ['{"process":1,"f":"write","call":0,"value":NaN}', /^1: not JSON: .*NaN/],
+    ['[\n{"process":1,"f":"read","call":0},\n{"process":1,}\n]', /^3: not JSON/],
+    ['[\n{"process":1,"f":"read","call":0},\n\n{"process":1}\n]', /^4: "f", the operation, is missing/],
     [edn("0 :invoke :cas :value 3"), /^1: a cas takes \[from to\]/],
   ];
   for (const [text, expected] of cases) assert.match(verdict(text), expected);

@@ -45,8 +45,12 @@ function arrayElements(text: string): readonly JsonLine[] {
 function parse(text: string, line: number): unknown {
   try {
     return parseExactJson(text);
-  } catch {
-    throw new HistoryFormatError(line, `not JSON: ${quoted(text.trim().slice(0, 80))}`);
+  } catch (error) {
+    // The parser's message quotes the place, or gives its line within the text.
+    const message = error instanceof Error ? error.message : String(error);
+    const lineInText = Number(/\(line (\d+) column \d+\)$/.exec(message)?.[1] ?? 1);
+    const cause = message.replace(/ (?:in JSON )?at position .*| is not valid JSON$/, "").replaceAll(/\s+/g, " ");
+    throw new HistoryFormatError(line + lineInText - 1, `not JSON: ${cause}`);
   }
 }
 

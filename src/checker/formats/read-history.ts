@@ -45,10 +45,10 @@ export function readHistory(text: string): ReadHistoryResult {
   }
 }
 
-/** A text without a byte order mark and without colours, which consoles and their logs have. */
+/** A text without a byte order mark, without the colours of a console, and with no line that ends in a lone CR. */
 function plainText(text: string): string {
   const unmarked = text.startsWith("\uFEFF") ? text.slice(1) : text;
-  const [first = "", ...others] = unmarked.split("\u001B");
+  const [first = "", ...others] = unmarked.replaceAll(/\r(?![\r\n])/g, "\n").split("\u001B");
   // What a terminal is told begins with this character: ESC [ 1;31 m.
   return others.length === 0 ? first : first + others.map((piece) => piece.replace(/^\[[\d;]*[A-Za-z]/, "")).join("");
 }

@@ -28,10 +28,7 @@ const LEGEND =
 const LABEL_LENGTH_MAX = 40;
 
 /** One HTML page that shows a violation of the history called `title`. It has no script and loads nothing. */
-export function timelinePage(
-  violation: Omit<RecordedViolation, "reason" | "initialState">,
-  { title }: { readonly title: string },
-): string {
+export function timelinePage(violation: RecordedViolation, { title }: { readonly title: string }): string {
   const { part, blocked, blockedDescription, explanation } = violation;
   const placement = placementOf(violation);
   const heading = escapeHtml(`${title}${part === "" ? "" : `, ${part}`}: not linearizable`);

@@ -80,7 +80,7 @@ Exit status: 0 linearizable, 1 not linearizable, 2 invalid input or flags, 3 unk
 With several files, the first of 2, 1, 3, 0 that occurred.
 
 Examples:
-  keelson check history.edn
+  keelson check examples/history.edn
   keelson check --model cas-register --initial 0 --html violation.html jepsen.log.gz
   keelson simulate --seed 7 --trace trace.jsonl && keelson check trace.jsonl`,
     )
