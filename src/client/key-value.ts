@@ -1,6 +1,6 @@
 // Keys, values and headers as a program sees them. Revisions, versions and terms are numbers: they count changes, and 2^53 of them take
 // 285 years at a million a second. Ids of leases, members and clusters use all 64 bits: they are bigints.
-import type { KeyValue as KeyValueMessage, ResponseHeader } from "../api/proto/index.ts";
+import type { ResponseHeader } from "../api/proto/index.ts";
 
 /** A key or a value as it is given: text is taken as UTF-8. */
 export type Bytes = string | Uint8Array;
@@ -15,6 +15,8 @@ export interface Header {
   readonly raftTerm: number;
 }
 
+type Counter = "createRevision" | "modRevision" | "version";
+
 /** A key with its value, as it stood at some revision. */
 export class KeyValue {
   readonly key: Uint8Array;
@@ -28,12 +30,13 @@ export class KeyValue {
   /** 0n: none. */
   readonly lease: bigint;
 
-  constructor(fields: Pick<KeyValue, "key" | "value" | "createRevision" | "modRevision" | "version" | "lease">) {
+  /** Takes the fields of another KeyValue, or the API's message. */
+  constructor(fields: Pick<KeyValue, "key" | "value" | "lease"> & Record<Counter, number | bigint>) {
     this.key = fields.key;
     this.value = fields.value;
-    this.createRevision = fields.createRevision;
-    this.modRevision = fields.modRevision;
-    this.version = fields.version;
+    this.createRevision = Number(fields.createRevision);
+    this.modRevision = Number(fields.modRevision);
+    this.version = Number(fields.version);
     this.lease = fields.lease;
   }
 
@@ -51,17 +54,6 @@ export class KeyValue {
   get text(): string {
     return textOf(this.value);
   }
-}
-
-export function keyValueOf(message: KeyValueMessage): KeyValue {
-  return new KeyValue({
-    key: message.key,
-    value: message.value,
-    createRevision: Number(message.createRevision),
-    modRevision: Number(message.modRevision),
-    version: Number(message.version),
-    lease: message.lease,
-  });
 }
 
 const ENCODER = new TextEncoder();

@@ -12,7 +12,7 @@ import {
   TxnRequestSchema,
   TxnResponseSchema,
 } from "../api/proto/index.ts";
-import { headerOf, keyValueOf } from "./key-value.ts";
+import { headerOf, KeyValue } from "./key-value.ts";
 import { putRequest, rangeRequest } from "./kv.ts";
 import { encodePut, encodeRange, encodeTxn } from "./kv-requests.ts";
 import { decodeDelete, decodePut, decodeRange, decodeTxn } from "./kv-responses.ts";
@@ -66,7 +66,7 @@ const kv = {
 test("answers are read as the library reads them", () => {
   const put = create(PutResponseSchema, { header, prevKv: kv });
   const kvs = [create(PutResponseSchema, { prevKv: kv }).prevKv, create(PutResponseSchema, { prevKv: {} }).prevKv];
-  const expected = kvs.map((one) => one && keyValueOf(one));
+  const expected = kvs.map((one) => one && new KeyValue(one));
   const expectedHeader = headerOf(put.header);
   for (let round = 0; round < 2; round++) {
     // The second time the ids are known.

@@ -9,15 +9,7 @@ import {
   type WatchResponse,
 } from "../api/proto/index.ts";
 import type { Connection } from "./connection.ts";
-import {
-  type Bytes,
-  type Header,
-  headerOf,
-  type KeySelection,
-  type KeyValue,
-  keyRange,
-  keyValueOf,
-} from "./key-value.ts";
+import { type Bytes, type Header, headerOf, type KeySelection, KeyValue, keyRange } from "./key-value.ts";
 import { watchMessages } from "./watch-messages.ts";
 
 export interface WatchOptions extends KeySelection {
@@ -115,7 +107,7 @@ function eventOf({ type, kv, prevKv }: EventMessage): WatchEvent {
   if (kv === undefined) throw new TypeError("an event without a key");
   return {
     type: type === Event_EventType.DELETE ? "delete" : "put",
-    kv: keyValueOf(kv),
-    prevKv: prevKv === undefined ? undefined : keyValueOf(prevKv),
+    kv: new KeyValue(kv),
+    prevKv: prevKv === undefined ? undefined : new KeyValue(prevKv),
   };
 }
