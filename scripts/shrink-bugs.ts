@@ -7,6 +7,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
+import { packageVersion } from "../src/cli/package.ts";
 import { formatScenarioFile } from "../src/simulator/scenario-file/index.ts";
 import { plantedBugs } from "../test/mutations/catalogue/index.ts";
 import { inParallel } from "../test/mutations/hunt.ts";
@@ -110,7 +111,7 @@ function keep(directory: string, bug: PlantedBug, { scenario, violation }: NonNu
     `This history broke "${violation.rule}" when a bug was planted: ${bug.does}.`,
     "With the core as it is, it must pass.",
   ];
-  const text = formatScenarioFile({ scenario, expect: "passes" }, { keelson: "0.1.0", remarks });
+  const text = formatScenarioFile({ scenario, expect: "passes" }, { keelson: packageVersion(), remarks });
   writeFileSync(path.join(directory, `${bug.name}.scenario`), text);
 }
 
