@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { skipWithout } from "../etcd/programs.ts";
-import { checkOutFirstRelease, skipWithoutFirstRelease } from "../server/first-release.ts";
+import { checkOut, skipWithout as skipWithoutRelease } from "../releases/releases.ts";
 import { skipWithoutNamespaces } from "./manual/machines.ts";
 import { assertCluster, type Host, putData, Site, startAll } from "./manual/operator.ts";
 import { type Block, Section, sectionsOf } from "./manual/page.ts";
@@ -244,7 +244,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
   procedure(
     ["maintenance", "Upgrade"],
     async (section, site) => {
-      const release = checkOutFirstRelease();
+      const release = checkOut("d036a0c");
       try {
         const hosts = await site.configured();
         await startAll(hosts, `'${release.directory}/bin/keelson' serve --config-file /etc/keelson/member.yaml`);
@@ -259,10 +259,10 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
         for (const host of hosts) await host.logs(upgraded);
         await assertCluster(hosts);
       } finally {
-        release.remove();
+        release[Symbol.dispose]();
       }
     },
-    { skip: skipWithoutFirstRelease },
+    { skip: skipWithoutRelease("d036a0c") },
   );
 
   procedure(["maintenance", "Free space"], async (section, site) => {

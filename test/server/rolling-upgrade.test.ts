@@ -1,15 +1,20 @@
-// Three members of the first release are replaced by this one under load, one at a time.
+// Three members of each release are replaced by today's under load, one at a time.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../src/client/index.ts";
 import { NEWEST_VERSION } from "../../src/replica/index.ts";
 import { Cluster } from "../etcd/cluster/cluster.ts";
 import type { MemberProcess } from "../etcd/cluster/member-process.ts";
 import { Channel } from "../etcd/wire/channel.ts";
-import { callRpc } from "../etcd/wire/rpcs.ts";
-import { checkOutFirstRelease, skipWithoutFirstRelease } from "./first-release.ts";
+import { callRpc, type RequestOf, type ResponseOf, type Rpc } from "../etcd/wire/rpcs.ts";
+import { checkOut, RELEASES, type Release, skipWithout } from "../releases/releases.ts";
+
+/** The newest cluster version of each release. Version 3 brought users. */
+const VERSIONS: Readonly<Record<Release, number>> = { d036a0c: 1, "915ba75": 3 };
+
+const ROOT_USER = { name: "root", password: "password of root" };
 
 /** Writes one key after the other through one member, without retrying, and remembers which were acknowledged. */
 class Writer {
@@ -19,10 +24,12 @@ class Writer {
   failedAtRestarts = 0;
   isRestarting = false;
   readonly #member: MemberProcess;
+  readonly #token: string | undefined;
   #isStopped = false;
   #done: Promise<void> | undefined;
 
-  constructor(member: MemberProcess) {
+  constructor(member: MemberProcess, token: string | undefined) {
+    this.#token = token;
     this.#member = member;
   }
 
@@ -41,7 +48,7 @@ class Writer {
       const wasRestarting = this.isRestarting;
       if (channel?.isOpen !== true) channel = await Channel.connect(this.#member.clientUrl).catch(() => undefined);
       const key = `load/${this.#member.name}/${number}`;
-      const answer = channel && (await callRpc(channel, "Put", { key, value: "x" }));
+      const answer = channel && (await callRpc(channel, "Put", { key, value: "x" }, { token: this.#token }));
       if (answer?.ok === true) this.acknowledged.push(key);
       else if (wasRestarting || this.isRestarting) this.failedAtRestarts++;
       else this.failures.push(`${key}: ${answer?.message ?? "cannot connect"}`);
@@ -51,11 +58,41 @@ class Writer {
   }
 }
 
-test("a cluster of the first release is upgraded one member at a time, under load", {
-  skip: skipWithoutFirstRelease,
-}, async (t) => {
-  const old = checkOutFirstRelease();
-  t.after(() => old.remove());
+/** Calls a member over a connection of its own, and fails the test if the call fails. */
+async function call<R extends Rpc>(
+  member: MemberProcess,
+  rpc: R,
+  request: RequestOf<R>,
+  token?: string,
+): Promise<ResponseOf<R>> {
+  const channel = await Channel.connect(member.clientUrl);
+  const answer = await callRpc(channel, rpc, request, { token, timeoutMs: 60_000 });
+  channel.close();
+  assert.ok(answer.ok, `${rpc} at ${member.name}: ${answer.ok || answer.message}`);
+  return answer.response;
+}
+
+/** Turns authentication on, as soon as the cluster has agreed on a version that has it. */
+async function enableAuth(member: MemberProcess, version: number): Promise<void> {
+  while (!readFileSync(member.logFile, "utf8").includes(`cluster version ${version}`)) await delay(50);
+  await call(member, "UserAdd", ROOT_USER);
+  await call(member, "UserGrantRole", { user: "root", role: "root" });
+  await call(member, "AuthEnable", {});
+}
+
+async function signIn(member: MemberProcess): Promise<string> {
+  return String((await call(member, "Authenticate", ROOT_USER)).token);
+}
+
+for (const release of RELEASES) {
+  test(`a cluster of ${release} is upgraded one member at a time, under load`, { skip: skipWithout(release) }, (t) =>
+    upgrade(t, release),
+  );
+}
+
+async function upgrade(t: TestContext, release: Release): Promise<void> {
+  const old = checkOut(release);
+  t.after(() => old[Symbol.dispose]());
   const cluster = await Cluster.create({ product: "keelson", size: 3 });
   t.after(() => cluster.stop());
   for (const member of cluster.members) {
@@ -63,7 +100,17 @@ test("a cluster of the first release is upgraded one member at a time, under loa
     member.start();
   }
   await Promise.all(cluster.members.map((member) => member.ready()));
-  const writers = cluster.members.map((member) => new Writer(member));
+  const hasAuth = VERSIONS[release] >= 3;
+  if (hasAuth) await enableAuth(cluster.member(0), VERSIONS[release]);
+  const tokens = hasAuth ? [await signIn(cluster.member(0))] : [];
+  const writers = cluster.members.map((member) => new Writer(member, tokens[0]));
+  t.after(() => Promise.all(writers.map((writer) => writer.stop())));
+  /** Every member, old or new, accepts every token that any of them has issued so far. */
+  const assertTokensValid = async (): Promise<void> => {
+    for (const member of cluster.members) {
+      for (const token of tokens) await call(member, "Range", { key: "load/" }, token);
+    }
+  };
   for (const writer of writers) writer.start();
 
   const restart = async (at: number, checkout?: string): Promise<void> => {
@@ -76,6 +123,8 @@ test("a cluster of the first release is upgraded one member at a time, under loa
     member.start();
     await member.ready();
     writer.isRestarting = false;
+    if (hasAuth) tokens.push(await signIn(member));
+    await assertTokensValid();
   };
   await restart(0);
   await restart(1);
@@ -85,8 +134,11 @@ test("a cluster of the first release is upgraded one member at a time, under loa
   for (const writer of writers) await writer.stop();
   const logs = (): readonly string[] => cluster.members.map(({ logFile }) => readFileSync(logFile, "utf8"));
   while (!logs().every((log) => log.includes(`cluster version ${NEWEST_VERSION}`))) await delay(50);
+  await assertTokensValid();
 
-  await using client = new Client({ endpoints: cluster.members.map(({ clientUrl }) => clientUrl) });
+  const endpoints = cluster.members.map(({ clientUrl }) => clientUrl);
+  const credentials = hasAuth ? { user: ROOT_USER.name, password: ROOT_USER.password } : undefined;
+  await using client = new Client({ endpoints, credentials });
   const { kvs } = await client.get("load/", { prefix: true, keysOnly: true });
   const present = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
   const acknowledged = writers.flatMap((writer) => writer.acknowledged);
@@ -108,10 +160,15 @@ test("a cluster of the first release is upgraded one member at a time, under loa
   await late.ended();
   late.checkout = old.directory;
   late.start();
-  const refusal = `the cluster has version ${NEWEST_VERSION}, the refused member supports version 1 only: start that member with a newer program`;
-  while (!logs().every((log) => log.includes(refusal))) await delay(50);
+  const refusal = `the cluster has version ${NEWEST_VERSION}, the refused member supports version ${VERSIONS[release]} only: start that member with a newer program`;
+  // The first release knows no cluster version, so its peers refuse it. Later ones refuse their own data directory.
+  if (VERSIONS[release] === 1) {
+    while (!logs().every((log) => log.includes(refusal))) await delay(50);
+  } else {
+    assert.equal(await late.ended(), 2);
+  }
   await late.kill();
   late.checkout = undefined;
   late.start();
   await late.ready();
-});
+}

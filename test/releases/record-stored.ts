@@ -1,0 +1,200 @@
+// Has a release write every kind of file that it stores, and packs them with its own answers about them. stored.ts lists the files.
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { cpSync, existsSync, globSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import type { StateFile } from "../../src/course/replica/state-file.ts";
+import type { MemberProcess } from "../etcd/cluster/member-process.ts";
+import { fixtureOf, type Release, temporaryDirectory } from "./releases.ts";
+import {
+  type Answers,
+  base64,
+  COURSE_RUN,
+  type Exchange,
+  identityFlags,
+  jwtFlag,
+  keelson,
+  memberOn,
+  outlineOf,
+  PASSWORDS,
+  PEER_URLS,
+  post,
+  signIn,
+} from "./stored.ts";
+import { importFrom } from "./surface.ts";
+
+interface Place {
+  readonly checkout: string;
+  readonly directory: string;
+}
+
+type Request = Omit<Exchange, "response">;
+
+const LEASES = ["7001", "7002"];
+const COMPACTED_REVISION = 20;
+const ALL_KEYS = { key: base64("\0"), range_end: base64("\0") };
+
+/** Writes stored.tar.gz of a release whose code is in `checkout`. */
+export async function recordStoredFiles(release: Release, checkout: string): Promise<void> {
+  using temporary = temporaryDirectory();
+  const place = { checkout, directory: temporary.directory };
+  const hasAuth = existsSync(path.join(checkout, "src", "auth"));
+  const answers: Answers = {
+    ...(await recordMembers(place, hasAuth)),
+    traces: recordSimulations(place),
+    courseState: await recordCourse(place),
+  };
+  if (hasAuth) recordCertificates(place);
+  writeFileSync(path.join(place.directory, "answers.json"), JSON.stringify(answers));
+  for (const log of globSync("*.log", { cwd: place.directory })) rmSync(path.join(place.directory, log));
+  const anonymous = ["--owner=0", "--group=0", "--numeric-owner"];
+  execFileSync("tar", ["-czSf", fixtureOf(release, "stored.tar.gz"), ...anonymous, "-C", place.directory, "."]);
+}
+
+async function recordMembers(place: Place, hasAuth: boolean): Promise<Pick<Answers, "store" | "tokens">> {
+  const { checkout, directory } = place;
+  await using cleanup = new AsyncDisposableStack();
+  const start = async (name: keyof typeof PEER_URLS, more: readonly string[]): Promise<MemberProcess> => {
+    const flags = [...identityFlags(name), `--listen-peer-urls=${PEER_URLS[name]}`, "--snapshot-count=20", ...more];
+    const member = await memberOn(name, { directory, flags });
+    cleanup.defer(() => member.kill());
+    member.checkout = checkout;
+    member.start();
+    return member;
+  };
+  const rootOf = async (member: MemberProcess) => (hasAuth ? signIn(member, "root") : undefined);
+
+  const alone = await start("first", []);
+  await alone.ready();
+  for (const request of [...writes(), ...(hasAuth ? accounts() : [])]) await post(alone, request);
+  const root = await rootOf(alone);
+  const { revision } = await post(alone, { path: "kv/range", request: ALL_KEYS }, root);
+  const store: Exchange[] = [];
+  for (const request of questions(Number(revision), hasAuth)) {
+    store.push({ ...request, response: await post(alone, request, root) });
+  }
+  const signed = hasAuth ? await signIn(alone, "reader") : undefined;
+  const user = hasAuth ? [`--user=root:${PASSWORDS.root}`] : [];
+  keelson(["snapshot", "save", "backup.db", `--endpoints=${alone.clientUrl}`, ...user], place);
+  keelson(["snapshot", "restore", "backup.db", "--data-dir=restored", ...identityFlags("first")], place);
+  await alone.kill();
+  cpSync(path.join(directory, "first"), path.join(directory, "alone"), { recursive: true });
+
+  if (hasAuth) writeFileSync(path.join(directory, "jwt.key"), randomBytes(32).toString("hex"));
+  const tokenFlags = hasAuth ? [jwtFlag(directory)] : [];
+  const first = await start("first", tokenFlags);
+  await first.ready();
+  const asRoot = await rootOf(first);
+  const add = { path: "cluster/member/add", request: { peerURLs: [PEER_URLS.second], isLearner: true } };
+  const promote = { path: "cluster/member/promote", request: (await post(first, add, asRoot))["member"] ?? {} };
+  const second = await start("second", ["--initial-cluster-state=existing", ...tokenFlags]);
+  const isPromoted = (): Promise<boolean> =>
+    post(first, promote, asRoot).then(
+      () => true,
+      () => false,
+    );
+  while (second.isRunning && !(await isPromoted())) await delay(100);
+  await second.ready();
+  const jwt = hasAuth ? await signIn(second, "reader") : undefined;
+  second.signal("SIGTERM");
+  await second.ended();
+  await first.kill();
+  renameSync(path.join(directory, "second"), path.join(directory, "joined"));
+  rmSync(path.join(directory, "first"), { recursive: true });
+  return { store, ...(signed !== undefined && jwt !== undefined && { tokens: { signed, jwt } }) };
+}
+
+/** Enough for a snapshot of the log, with every kind of change. */
+function writes(): readonly Request[] {
+  const put = (key: string, value: string, lease?: string) => ({ key: base64(key), value: base64(value), lease });
+  const puts = [
+    ...Array.from({ length: 24 }, (_, number) => put(`app/${number % 5}`, `value ${number}`)),
+    ...LEASES.map((lease) => put(`leased/${lease}`, "", lease)),
+    put("private/\u0000ü", "x".repeat(10_000)),
+  ];
+  const swap = [{ request_put: put("app/0", "swapped") }, { request_delete_range: { key: base64("app/1") } }];
+  return [
+    ...[...LEASES, "7003"].map((ID) => ({ path: "lease/grant", request: { ID, TTL: 86_400 } })),
+    ...[...puts, put("leased/revoked", "", "7003")].map((request) => ({ path: "kv/put", request })),
+    { path: "kv/compaction", request: { revision: COMPACTED_REVISION, physical: true } },
+    { path: "kv/txn", request: { success: swap } },
+    { path: "lease/revoke", request: { ID: "7003" } },
+  ];
+}
+
+function accounts(): readonly Request[] {
+  const perm = { permType: "READ", key: base64("app/"), range_end: base64("app0") };
+  return [
+    ...Object.entries(PASSWORDS).flatMap(([name, password]) => [
+      { path: "auth/user/add", request: { name, password } },
+      { path: "auth/role/add", request: { name } },
+      { path: "auth/user/grant", request: { user: name, role: name } },
+    ]),
+    { path: "auth/user/add", request: { name: "by-certificate", options: { no_password: true } } },
+    { path: "auth/role/grant", request: { name: "reader", perm } },
+    { path: "auth/enable", request: {} },
+  ];
+}
+
+/** Requests whose responses together show the whole store. */
+function questions(newest: number, hasAuth: boolean): readonly Request[] {
+  const revisions = Array.from({ length: newest - COMPACTED_REVISION + 1 }, (_, at) => COMPACTED_REVISION + at);
+  const aboutAccounts = [
+    ...["auth/user/list", "auth/role/list"].map((route) => ({ path: route, request: {} })),
+    ...Object.keys(PASSWORDS).flatMap((name) => [
+      { path: "auth/user/get", request: { name } },
+      { path: "auth/role/get", request: { role: name } },
+    ]),
+  ];
+  return [
+    ...revisions.map((revision) => ({ path: "kv/range", request: { ...ALL_KEYS, revision, serializable: true } })),
+    { path: "maintenance/hashkv", request: {} },
+    { path: "lease/leases", request: {} },
+    ...LEASES.map((ID) => ({ path: "lease/timetolive", request: { ID, keys: true } })),
+    ...(hasAuth ? aboutAccounts : []),
+  ];
+}
+
+function recordSimulations(place: Place): Answers["traces"] {
+  // The release's own shrinker wrote its regression scenarios. Their traces are much shorter than that of a seed.
+  const source = path.join(place.checkout, "test", "replay");
+  const isSmall = (scenario: string): boolean => statSync(path.join(source, scenario)).size < 2000;
+  const scenarios = globSync("*.scenario", { cwd: source }).filter(isSmall);
+  const traces = scenarios.map((scenario) => {
+    cpSync(path.join(source, scenario), path.join(place.directory, "scenarios", scenario));
+    const trace = scenario.replace(/scenario$/, "jsonl.gz");
+    keelson(["replay", "--quiet", `--trace=${trace}`, path.join("scenarios", scenario)], place);
+    const { verdict, operations } = JSON.parse(keelson(["check", "--json", trace], place));
+    return [trace, { verdict, operations }] as const;
+  });
+  return Object.fromEntries(traces);
+}
+
+async function recordCourse(place: Place): Promise<string> {
+  const lenient = [1000, 2000, 3000];
+  const benchmarks = { total_msgs: lenient, failures: lenient, duplicates: lenient, median_latency: lenient };
+  const tests = { benchmarks, maximum_get_generation_fail_fraction: 1 };
+  // The first release gives replicas a state directory only in runs with a restart.
+  const events = [
+    { type: "kill", time: 5.2, replica: "0002" },
+    { type: "restart", time: 5.4 },
+  ];
+  const config = { lifetime: 6, start_wait: 4, end_wait: 1, replicas: 3, requests: 10, mix: 0.5, events, tests };
+  writeFileSync(path.join(place.directory, "short.json"), JSON.stringify(config));
+  keelson(["course", "short.json", "--seed=1", `--replica=${path.join(place.checkout, "3700kvstore")}`], place);
+  // Opening rewrites the file, so the release opens a copy.
+  using copy = temporaryDirectory();
+  cpSync(path.join(place.directory, COURSE_RUN, "state", "0000"), copy.directory, { recursive: true });
+  // Only the first release takes the second argument.
+  type Module = { StateFile: new (directory: string, options: { bornAt: number }) => Pick<StateFile, "restored"> };
+  const released = await importFrom<Module>(place.checkout, "course/replica/state-file.ts");
+  return outlineOf(new released.StateFile(copy.directory, { bornAt: 0 }));
+}
+
+function recordCertificates(place: Place): void {
+  keelson(["cert", "ca", "--days=36500"], place);
+  keelson(["cert", "member", "m1", "--host=127.0.0.1"], place);
+  for (const name of ["alice", "bob"]) keelson(["cert", "client", name], place);
+  keelson(["cert", "revoke", "certs/bob.crt"], place);
+}

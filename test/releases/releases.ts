@@ -1,0 +1,63 @@
+// The releases whose promises hold: their commits, their fixtures, and their programs from the history of git.
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+
+/** The commits of the releases, oldest first. To add one, list it here and run `node test/releases/record.ts COMMIT`. */
+export const RELEASES = ["d036a0c", "915ba75"] as const;
+
+export type Release = (typeof RELEASES)[number];
+
+/** Today's checkout. */
+export const ROOT = path.resolve(import.meta.dirname, "../..");
+
+/** The path of one of a release's fixtures. */
+export function fixtureOf(release: Release, name: string): string {
+  return path.join(ROOT, "test", "fixtures", "releases", release, name);
+}
+
+/** A temporary directory that is removed when it is disposed. */
+export function temporaryDirectory(): { readonly directory: string } & Disposable {
+  const directory = mkdtempSync(path.join(tmpdir(), "keelson-release-"));
+  return { directory, [Symbol.dispose]: () => rmSync(directory, { recursive: true, force: true }) };
+}
+
+/** Why the release can't be checked out here; false if it can. */
+export function skipWithout(release: Release): string | false {
+  try {
+    execFileSync("git", ["cat-file", "-e", `${release}^{tree}`], { cwd: ROOT, stdio: "ignore" });
+    return false;
+  } catch {
+    return `commit ${release} is not in the history: needs git and a clone that is not shallow`;
+  }
+}
+
+/** Unpacks a release into a temporary directory. It uses today's dependencies. */
+export function checkOut(release: Release): { readonly directory: string } & Disposable {
+  const temporary = temporaryDirectory();
+  const archive = path.join(temporary.directory, "archive.tar");
+  const directory = path.join(temporary.directory, "checkout");
+  mkdirSync(directory);
+  execFileSync("git", ["archive", "--output", archive, release], { cwd: ROOT });
+  execFileSync("tar", ["-xf", archive, "-C", directory]);
+  symlinkSync(path.join(ROOT, "node_modules"), path.join(directory, "node_modules"));
+  return { ...temporary, directory };
+}
+
+type FactsFile = "surface.txt" | "routes.txt";
+
+/** Stores facts of the form "subject: item", one line for each subject. */
+export function writeFacts(release: Release, name: FactsFile, facts: readonly string[]): void {
+  const bySubject = Map.groupBy(facts, (fact) => fact.slice(0, fact.indexOf(": ") + 2));
+  const lines = [...bySubject].map(
+    ([subject, all]) => subject + all.map((fact) => fact.slice(subject.length)).join(", "),
+  );
+  writeFileSync(fixtureOf(release, name), `${lines.join("\n")}\n`);
+}
+
+/** The facts that `writeFacts` stored. */
+export function readFacts(release: Release, name: FactsFile): readonly string[] {
+  const lines = readFileSync(fixtureOf(release, name), "utf8").matchAll(/^(.*?): (.*)$/gm);
+  return [...lines].flatMap(([, subject, items = ""]) => items.split(", ").map((item) => `${subject}: ${item}`));
+}

@@ -1,0 +1,56 @@
+// The routes that a running member serves, as facts: "client GET: /health", "client gRPC: /etcdserverpb.KV/Put", "peer GET: /version".
+import type { DescService } from "@bufbuild/protobuf";
+import { Cluster } from "../etcd/cluster/cluster.ts";
+import { Channel } from "../etcd/wire/channel.ts";
+import { importFrom, sourcesOf } from "./surface.ts";
+
+const UNIMPLEMENTED = 12;
+/** No JSON and no protobuf: a route that exists refuses it, and does nothing. */
+const GARBAGE = Uint8Array.of(0xff);
+
+/** Routes that a checkout might serve: the methods of its services, and every path in its sources under each prefix of the gateway. */
+export async function candidateRoutes(checkout: string): Promise<readonly string[]> {
+  const api = Object.values(await importFrom<Record<string, Partial<DescService>>>(checkout, "api/proto/index.ts"));
+  const methods = api.flatMap(({ kind, typeName, methods = [] }) =>
+    kind === "service" ? methods.map(({ name }) => `/${typeName}/${name}`) : [],
+  );
+  const source = sourcesOf(checkout, "{api,server}");
+  const paths = source.match(/(?<=")\/[a-z][\w/.-]*(?=")/g) ?? [];
+  const checks = sourcesOf(checkout, "server/http").match(/(?<=")[a-z]+_[a-z]+(?=")/g) ?? [];
+  const probes = checks.flatMap((check) => [`/livez/${check}`, `/readyz/${check}`]);
+  return [
+    ...methods.map((path) => `client gRPC: ${path}`),
+    ...paths.flatMap((path) => [`client POST: /v3${path}`, `client POST: /v3beta${path}`, `peer GET: ${path}`]),
+    ...[...paths.filter((path) => !path.startsWith("/v3")), ...probes].map((path) => `client GET: ${path}`),
+  ];
+}
+
+/** Starts a member of a checkout, and returns those of the routes that it serves, sorted. */
+export async function servedRoutes(checkout: string, routes: readonly string[]): Promise<readonly string[]> {
+  await using cleanup = new AsyncDisposableStack();
+  const cluster = await Cluster.create({ product: "keelson" });
+  cleanup.defer(() => cluster.stop());
+  const member = cluster.member(0);
+  member.checkout = checkout;
+  member.start();
+  await member.ready();
+  const channel = await Channel.connect(member.clientUrl);
+  cleanup.defer(() => channel.close());
+  const peerUrl = member.flags[member.flags.indexOf("--listen-peer-urls") + 1];
+
+  const isServed = async (route: string): Promise<boolean> => {
+    const [port, method = "", path = ""] = route.split(/:? /);
+    if (method === "gRPC") {
+      const answer = await channel.call(path, GARBAGE);
+      if (!answer.ok && answer.origin === "connection") throw new Error(`${route}: ${answer.message}`);
+      return answer.ok || answer.code !== UNIMPLEMENTED;
+    }
+    const url = `${port === "peer" ? peerUrl : member.clientUrl}${path}`;
+    const response = await fetch(url, { method, redirect: "manual", ...(method === "POST" && { body: GARBAGE }) });
+    await response.body?.cancel();
+    return ![404, 405, 501].includes(response.status);
+  };
+  const served: string[] = [];
+  for (const route of new Set(routes)) if (await isServed(route)) served.push(route);
+  return served.sort();
+}

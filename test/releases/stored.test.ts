@@ -1,0 +1,140 @@
+// Everything that a release stored opens whole. The fixtures were written by the release's own code (record-stored.ts).
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import path from "node:path";
+import { after, describe, type TestContext, test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
+import { StateFile } from "../../src/course/replica/state-file.ts";
+import type { MemberProcess } from "../etcd/cluster/member-process.ts";
+import { fixtureOf, RELEASES, ROOT, temporaryDirectory } from "./releases.ts";
+import {
+  type Answers,
+  base64,
+  COURSE_RUN,
+  type Exchange,
+  identityFlags,
+  jwtFlag,
+  keelson,
+  memberOn,
+  outlineOf,
+  post,
+  signIn,
+} from "./stored.ts";
+
+const READ = { path: "kv/range", request: { key: base64("app/0"), serializable: true } };
+const WRITE = { path: "kv/put", request: { key: base64("app/0"), value: base64("new") } };
+
+async function assertAnswers(member: MemberProcess, exchanges: readonly Exchange[], token?: string): Promise<void> {
+  for (const exchange of exchanges) {
+    assert.deepEqual(await post(member, exchange, token), exchange.response, JSON.stringify(exchange.request));
+  }
+}
+
+/** The token has the permissions of the user `reader`, and no others. */
+async function assertReader(member: MemberProcess, token: string): Promise<void> {
+  assert.equal((await post(member, READ, token))["count"], "1");
+  const secret = { ...READ, request: { ...READ.request, key: base64("private/") } };
+  await assert.rejects(post(member, secret, token), /permission denied/);
+  await assert.rejects(post(member, READ), /user name is empty/);
+}
+
+for (const release of RELEASES) {
+  describe(`the files of ${release}`, () => {
+    const temporary = temporaryDirectory();
+    after(() => temporary[Symbol.dispose]());
+    const { directory } = temporary;
+    execFileSync("tar", ["-xzf", fixtureOf(release, "stored.tar.gz"), "-C", directory]);
+    const answers: Answers = JSON.parse(readFileSync(path.join(directory, "answers.json"), "utf8"));
+    const { store, tokens } = answers;
+    const run = (...words: readonly string[]): string => keelson(words, { checkout: ROOT, directory });
+
+    const start = async (t: TestContext, name: string, flags: readonly string[]): Promise<MemberProcess> => {
+      const member = await memberOn(name, { directory, flags });
+      t.after(() => member.kill().then(() => member.closeLog()));
+      member.start();
+      return member;
+    };
+
+    /** The member has all the data and accepts the old passwords. It takes a write, and keeps it over a crash. */
+    const assertWhole = async (member: MemberProcess): Promise<void> => {
+      await member.ready();
+      const root = tokens && (await signIn(member, "root"));
+      await assertAnswers(member, store, root);
+      if (tokens !== undefined) await assertReader(member, await signIn(member, "reader"));
+      const { revision } = await post(member, WRITE, root);
+      await member.kill();
+      member.start();
+      await member.ready();
+      assert.equal((await post(member, READ, root))["revision"], revision);
+    };
+
+    test("the data directory of a member that crashed, and the token that it signed", async (t) => {
+      const member = await start(t, "alone", identityFlags("first"));
+      await assertWhole(member);
+      if (tokens !== undefined) await assertReader(member, tokens.signed);
+    });
+
+    test("the data directory of a member that joined serves without a majority, and accepts its JWT", async (t) => {
+      const flags = [...identityFlags("second"), "--initial-cluster-state=existing"];
+      const member = await start(t, "joined", tokens === undefined ? flags : [...flags, jwtFlag(directory)]);
+      const isAlive = () =>
+        fetch(`${member.clientUrl}/livez`).then(
+          ({ ok }) => ok,
+          () => false,
+        );
+      while (member.isRunning && !(await isAlive())) await delay(50);
+      if (tokens === undefined)
+        await assertAnswers(
+          member,
+          store.filter((exchange) => exchange.path === READ.path),
+        );
+      else assert.equal((await post(member, READ, tokens.jwt))["count"], "1");
+      await member.kill();
+      member.flags = [...member.flags, "--force-new-cluster"];
+      member.start();
+      await assertWhole(member);
+      if (tokens !== undefined) await assertReader(member, tokens.jwt);
+    });
+
+    test("a data directory that the release restored", async (t) => {
+      await assertWhole(await start(t, "restored", identityFlags("first")));
+    });
+
+    test("a backup", async (t) => {
+      run("snapshot", "restore", "backup.db", "--data-dir=from-backup", ...identityFlags("first"));
+      await assertWhole(await start(t, "from-backup", identityFlags("first")));
+    });
+
+    test("traces", () => {
+      const traces = Object.keys(answers.traces);
+      const checked = run("check", "--json", ...traces)
+        .trimEnd()
+        .split("\n")
+        .map((line) => JSON.parse(line));
+      const verdicts = checked.map(({ file, verdict, operations }) => [file, { verdict, operations }]);
+      assert.deepEqual(Object.fromEntries(verdicts), answers.traces);
+      for (const trace of traces) assert.match(run("trace", "stats", trace), /events/);
+    });
+
+    test("scenarios have their expected outcomes", () => {
+      const scenarios = globSync("scenarios/*.scenario", { cwd: directory });
+      assert.notEqual(scenarios.length, 0);
+      run("replay", "--quiet", ...scenarios);
+    });
+
+    test("a run of the course, and its replicas' state", () => {
+      assert.match(run("course", "log", COURSE_RUN), /0000/);
+      const state = new StateFile(path.join(directory, COURSE_RUN, "state", "0000"));
+      assert.equal(outlineOf(state), answers.courseState);
+    });
+
+    if (tokens !== undefined) {
+      test("a CA renews its certificates, and extends its revocation list", () => {
+        run("cert", "renew", "certs/m1.crt");
+        assert.match(run("cert", "show", "certs/m1.crt"), /127\.0\.0\.1/);
+        assert.match(run("cert", "revoke", "certs/alice.crt"), /2 certificates/);
+      });
+    }
+  });
+}

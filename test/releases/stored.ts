@@ -1,0 +1,105 @@
+// The contents of a release's stored.tar.gz, and the means that its recorder and its tests share.
+//
+//   alone/, joined/, restored/     data directories: after a crash, of the second member of two, and restored but never started
+//   backup.db                      the backup of `alone`
+//   answers.json                   the release's own answers about all of this (`Answers`)
+//   jwt.key, certs/                only if the release has authentication
+//   *.jsonl.gz, scenarios/, runs/  traces, scenario files, and a run of the course
+import { execFileSync } from "node:child_process";
+import path from "node:path";
+import type { StateFile } from "../../src/course/replica/state-file.ts";
+import { MemberProcess } from "../etcd/cluster/member-process.ts";
+import { freePorts } from "../etcd/cluster/ports.ts";
+
+/** A request to the JSON gateway, and the response without the parts that change by themselves. */
+export interface Exchange {
+  readonly path: string;
+  readonly request: object;
+  readonly response: unknown;
+}
+
+export interface Answers {
+  /** Everything in the store: its keys at each revision, leases, users and roles. */
+  readonly store: readonly Exchange[];
+  /** Tokens of the user `reader`: one that `alone` signed, and a JWT of `joined`. */
+  readonly tokens?: { readonly signed: string; readonly jwt: string };
+  /** The verdict of `keelson check` on each trace. */
+  readonly traces: Readonly<Record<string, { readonly verdict: string; readonly operations: number }>>;
+  /** The state file of the course's replica 0000, as the release read it. */
+  readonly courseState: string;
+}
+
+/** Data directories contain their members' peer URLs. Only the recorder listens on these, so an opened fixture never reaches a member. */
+export const PEER_URLS = { first: "http://127.91.5.1:23801", second: "http://127.91.5.2:23801" } as const;
+
+export const PASSWORDS = { root: "pässword of root", reader: "password of reader" } as const;
+
+/** The directory of the course's run. */
+export const COURSE_RUN = path.join("runs", "short-1");
+
+/** The flag for JWTs that stay valid for a century. */
+export function jwtFlag(directory: string): string {
+  return `--auth-token=jwt,sign-method=HS256,priv-key=${path.join(directory, "jwt.key")},ttl=876000h`;
+}
+
+/** A member on the data directory of this name, with a free client port. It listens for peers on a free port unless `flags` name one. */
+export async function memberOn(
+  name: string,
+  { directory, flags }: { readonly directory: string; readonly flags: readonly string[] },
+): Promise<MemberProcess> {
+  const [clientUrl = "", peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+  const addresses = [`--listen-client-urls=${clientUrl}`, `--listen-peer-urls=${peerUrl}`];
+  return new MemberProcess({
+    product: "keelson",
+    name,
+    clientUrl,
+    logFile: path.join(directory, `${name}.log`),
+    flags: [`--data-dir=${path.join(directory, name)}`, ...addresses, ...flags],
+  });
+}
+
+/** The flags that say who a member is. */
+export function identityFlags(name: keyof typeof PEER_URLS): readonly string[] {
+  const members = Object.entries(PEER_URLS).slice(0, name === "first" ? 1 : 2);
+  const cluster = members.map((member) => member.join("=")).join(",");
+  return [`--name=${name}`, `--initial-advertise-peer-urls=${PEER_URLS[name]}`, `--initial-cluster=${cluster}`];
+}
+
+/** Calls the JSON gateway. Of the header only the revision is kept, and nothing of a lease's remaining time. */
+export async function post(
+  { clientUrl }: MemberProcess,
+  { path: route, request }: Omit<Exchange, "response">,
+  token?: string,
+): Promise<Record<string, unknown>> {
+  const headers = token === undefined ? {} : { authorization: token };
+  const response = await fetch(`${clientUrl}/v3/${route}`, { method: "POST", headers, body: JSON.stringify(request) });
+  const { header, TTL: _, ...fields } = JSON.parse(await response.text());
+  if (!response.ok) throw new Error(`${route}: ${fields.message}`);
+  return { revision: header.revision, ...fields };
+}
+
+/** Signs in, and returns the token. */
+export async function signIn(member: MemberProcess, name: keyof typeof PASSWORDS): Promise<string> {
+  const { token } = await post(member, { path: "auth/authenticate", request: { name, password: PASSWORDS[name] } });
+  return String(token);
+}
+
+/** Runs `keelson` of a checkout, and returns what it printed. Throws if it fails. */
+export function keelson(
+  words: readonly string[],
+  { checkout, directory }: { readonly checkout: string; readonly directory: string },
+): string {
+  const options = { cwd: directory, encoding: "utf8", stdio: "pipe", maxBuffer: 1 << 28 } as const;
+  return execFileSync(path.join(checkout, "bin", "keelson"), words, options);
+}
+
+/** A key or value as the gateway writes it. */
+export function base64(text: string): string {
+  return Buffer.from(text).toString("base64");
+}
+
+/** The term, vote and log positions in the state of a course's replica. The bytes of its commands differ between releases. */
+export function outlineOf({ restored: { hardState, entries = [] } }: Pick<StateFile, "restored">): string {
+  const log = entries.map(({ index, term, type }) => `${index}/${term} ${type}`).join(", ");
+  return `term ${hardState?.currentTerm}, vote ${hardState?.votedFor}, commit ${hardState?.commitIndex}: ${log}`;
+}

@@ -1,0 +1,65 @@
+// Programs written against a release still compile.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { declarationsOf } from "./declarations.ts";
+import { fixtureOf, RELEASES, type Release, ROOT } from "./releases.ts";
+import { typeBreaks } from "./type-breaks.ts";
+
+/** The differences that remain, with their reasons. All of them are between two releases, so today's types can match only one. */
+const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
+  d036a0c: [
+    // Lists that grew. Only an exhaustive `switch` notices.
+    'keelson/checker CellOperation has the new case "delete"',
+    "keelson/checker MODEL_NAMES has another type",
+    ...["counter", "fifo-queue", "owner-aware-mutex", "set", "unordered-queue"].map(
+      (name) => `keelson/checker ModelName has the new case "${name}"`,
+    ),
+    // Results that grew. Only a program that builds one itself notices.
+    ...[
+      ...["Violation", "RecordedViolation"].flatMap((type) => [
+        `checker ${type}.initialState`,
+        `checker ${type}.reason`,
+      ]),
+      ...["catchUpBytesMax", "committedEntriesPerReadyMax"].map((field) => `raft RaftConfig.${field}`),
+      ...["leader", "mustSync", "number", "role"].map((field) => `raft Ready.${field}`),
+    ].map((field) => `keelson/${field} is newly required`),
+    // The subclass RestoredError has another name.
+    "keelson CompactedError.name has another type",
+    // The raw streams were those of grpc-js. They are Node streams with the same events, and `endpoint` is only for `moveOn`.
+    ...["answers", "duplex", "moveOn"].map((method) => `keelson Connection.${method} has another type`),
+    ...["client", "close", "reach", "text"].map((field) => `keelson Connection.duplex()<1>.endpoint.${field} is gone`),
+  ],
+  "915ba75": [],
+};
+
+const today = declarationsOf(ROOT);
+
+for (const release of RELEASES) {
+  test(`today's types fit the programs of ${release}`, () => {
+    const earlier = readFileSync(fixtureOf(release, "declarations.txt"), "utf8");
+    assert.deepEqual(typeBreaks({ earlier, later: today }), DIFFERENCES[release].toSorted());
+  });
+}
+
+test("each kind of break is found in today's declarations", () => {
+  const changes: readonly (readonly [from: string | RegExp, to: string, found: string])[] = [
+    [/export \{ timelinePage \}.*/, "", "keelson/checker timelinePage is gone"],
+    [/export \{ timelinePage \}.*/, "", "keelson checker.timelinePage is gone"],
+    [/export type \{ HistoryWarning \}.*/, "", "keelson/checker HistoryWarning is gone"],
+    ["get keyText(): string;", "", "keelson KeyValue.keyText is gone"],
+    ["readonly leaseTicks?: number;", "", "keelson/raft RaftConfig.leaseTicks is gone"],
+    ["readonly owesAnswer?: boolean | undefined;", "", "keelson Connection.duplex(parameter 2).owesAnswer is gone"],
+    ["readValue(text: string)", "readValue()", "keelson/checker readValue(parameter 1) is gone"],
+    ["readHistory(text: string", "readHistory(text: string, more: 1", "keelson/checker readHistory has another type"],
+    ["refusesToken(error: unknown)", "refusesToken(error: Error)", "keelson Connection.refusesToken has another type"],
+    ["(compactRevision: number,", "(compactRevision: 1,", "keelson CompactedError.new has another type"],
+    ["readonly mustSync: boolean", "readonly mustSync?: boolean", "keelson/raft Ready.mustSync has another type"],
+    ["readonly withOrders?:", "readonly withOrders:", "keelson/checker CheckRequest.withOrders is newly required"],
+    ['"eager" | "thrifty"', '"eager"', 'keelson/raft ReplicationMode rejects "thrifty"'],
+  ];
+  for (const [from] of changes) assert.notEqual(today.replace(from, ""), today, `the declarations have no ${from}`);
+  const later = changes.reduce((text, [from, to]) => text.replace(from, to), today);
+  const breaks = typeBreaks({ earlier: today, later });
+  for (const [, , found] of changes) assert.ok(breaks.includes(found), `${found} is not among:\n${breaks.join("\n")}`);
+});
