@@ -1,88 +1,42 @@
-// What a user of the package gets: packs it, installs it into an empty project, runs the main job there, imports and type-checks every export.
+// The installed package in depth: its exports and types, its programs, and the files that it holds. test/smoke/package.test.ts has the basics.
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
-import { once } from "node:events";
-import {
-  copyFileSync,
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, before, test } from "node:test";
-import { freePortPairs } from "./etcd/cluster/ports.ts";
+import { test } from "node:test";
+import {
+  entries,
+  exportedNames,
+  installPackage,
+  packageJson,
+  program,
+  project,
+  root,
+  run,
+  workshop,
+} from "./installed-package.ts";
+import { RELEASES, readFacts } from "./releases/releases.ts";
 
-const root = path.dirname(import.meta.dirname);
-const binaries = path.join(root, "node_modules", ".bin");
-/** With a space in its path, as many home directories on Windows and macOS have. */
-const workshop = mkdtempSync(path.join(tmpdir(), "keelson package-"));
-const project = path.join(workshop, "project");
-/** A symbolic link, which npm makes. */
-const program = path.join(project, "node_modules", ".bin", "keelson");
-let tarball = "";
+const tarball = installPackage();
 
-interface PackageJson {
-  readonly version: string;
-  readonly exports: Readonly<Record<string, unknown>>;
-}
-
-const packageJson = JSON.parse(readFileSync(path.join(root, "package.json"), "utf8")) as PackageJson;
-
-/** "keelson", "keelson/raft", …: the entries that hold code. */
-const entries = Object.keys(packageJson.exports)
-  .filter((entry) => !entry.endsWith(".json"))
-  .map((entry) => path.posix.join("keelson", entry));
-
-/** A user's shell, not a script of this package: nothing of the npm that runs the tests, but the same Node. */
-const env = {
-  ...Object.fromEntries(
-    Object.entries(process.env).filter(
-      ([name]) => !/^(npm_(package|lifecycle)_|INIT_CWD$|NODE_COMPILE_CACHE$)/.test(name),
-    ),
-  ),
-  PATH: `${binaries}${path.delimiter}${process.env["PATH"]}`,
-  XDG_CACHE_HOME: path.join(workshop, "cache"),
-};
-
-/** Runs a program and gives what it printed to stdout; throws, with all of its output, when it fails. */
-function run(file: string, words: readonly string[], directory: string): string {
-  try {
-    return execFileSync(file, words, { cwd: directory, env, encoding: "utf8", stdio: "pipe" });
-  } catch (error) {
-    const { stdout = "", stderr = "" } = error as { stdout?: string; stderr?: string };
-    throw new Error(`${file} ${words.join(" ")} failed:\n${stdout}${stderr}`);
-  }
-}
-
-/** The names that `entry` exports at run time, imported as an installed package. */
-function exportedNames(entry: string): string[] {
-  const script = `import(${JSON.stringify(entry)}).then((m) => console.log(JSON.stringify(Object.keys(m))))`;
-  return JSON.parse(run("node", ["-e", script], project)) as string[];
-}
-
-before(() => {
-  run("npm", ["pack", "--pack-destination", workshop], root);
-  const packed = readdirSync(workshop).filter((file) => file.endsWith(".tgz"));
-  assert.equal(packed.length, 1);
-  tarball = path.join(workshop, String(packed[0]));
-  mkdirSync(project);
-  writeFileSync(
-    path.join(project, "package.json"),
-    JSON.stringify({ name: "consumer", private: true, type: "module" }),
+test("the installed package exports every value that a release did", () => {
+  const installed = entries.flatMap((entry) => exportedNames(entry).map((name) => `${entry} ${name}`));
+  const facts = RELEASES.flatMap((release) => readFacts(release, "surface.txt"));
+  const promised = facts
+    .filter((fact) => fact.startsWith("exports"))
+    .map((fact) => fact.replace(/^exports of (.*): \w+/, "$1"));
+  assert.ok(promised.includes("keelson/checker timelinePage"));
+  assert.deepEqual(
+    promised.filter((name) => !installed.includes(name)),
+    [],
   );
-  run("npm", ["install", "--no-audit", "--no-fund", "--prefer-offline", tarball], project);
 });
 
-after(() => rmSync(workshop, { recursive: true, force: true }));
-
-test("every export can be imported and exports something", () => {
-  assert.ok(entries.length > 0);
-  for (const entry of entries) assert.notEqual(exportedNames(entry).length, 0, entry);
+test("the installed checker draws a violation", () => {
+  const script = `import { checkRecorded, readHistory, timelinePage } from "keelson/checker";
+    const { violations } = checkRecorded(readHistory("0 :invoke :read nil\\n0 :ok :read 7").history);
+    console.log(timelinePage(violations[0], { title: "stale" }));`;
+  const page = run("node", ["--input-type=module", "-e", script], project);
+  assert.match(page, /^<!doctype html>.*class="bar blocked".*read\(\) -&gt; 7/s);
 });
 
 test("what programs import needs no other package, and nothing of the server", () => {
@@ -138,31 +92,6 @@ test("the installed program tells its version and lists its commands", () => {
   assert.equal(run(program, ["--version"], workshop), `${packageJson.version}\n`);
   assert.match(run(program, ["--help"], workshop), /^ {2}course\b/m);
   assert.notEqual(readdirSync(path.join(workshop, "cache", "keelson")).length, 0, "compiled code is kept");
-});
-
-test("the installed program runs a cluster in an empty directory", { timeout: 120_000 }, async () => {
-  const directory = path.join(workshop, "empty");
-  mkdirSync(directory);
-  const ports = await freePortPairs(3);
-  const dev = spawn(program, ["dev", `--ports=${ports.join(",")}`], { cwd: directory, env, stdio: "pipe" });
-  const ended = once(dev, "close");
-  let output = "";
-  dev.stderr.on("data", (text: Buffer) => {
-    output += text.toString();
-  });
-  try {
-    for await (const text of dev.stdout) {
-      output += String(text);
-      if (/ready, /.test(output)) break;
-    }
-    assert.match(output, /ready, /);
-    const endpoints = `--endpoints=127.0.0.1:${ports[0]}`;
-    assert.equal(run(program, ["put", endpoints, "greeting", "hello"], directory), "OK\n");
-    assert.equal(run(program, ["get", endpoints, "greeting"], directory), "greeting\nhello\n");
-  } finally {
-    dev.kill("SIGINT");
-    await ended;
-  }
 });
 
 test("the installed program runs a config with the installed replica", () => {
