@@ -1,6 +1,7 @@
 // The flags for users' passwords and tokens: etcd's names and meanings.
 import { readFileSync } from "node:fs";
 import { JWT_ALGORITHMS, type JwtOptions, jwtKeys } from "../../api/index.ts";
+import { CertificateError, pemOf, privateKeyIn, publicKeyIn } from "../../pki/index.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { durationMs, integer, parsed } from "./values.ts";
 
@@ -47,14 +48,28 @@ export function jwtOf(given: "simple" | ReadonlyMap<string, string>): JwtOptions
   const isAlgorithm = JWT_ALGORITHMS.some((known) => known === algorithm);
   if (!isAlgorithm || ttlMs === undefined || ttlMs === 0)
     throw new ServerConfigError(`--auth-token: allowed: ${ALLOWED}`);
-  const read = (name: string): Uint8Array | undefined => {
+  const read = (name: string, keyIn: typeof privateKeyIn): Uint8Array | undefined => {
     const file = given.get(name);
-    return file === undefined ? undefined : readFileSync(file);
+    if (file === undefined) return undefined;
+    // As in etcd, every byte of an HMAC secret counts.
+    return algorithm.startsWith("HS") ? readFileSync(file) : readKey(file, keyIn);
   };
   try {
-    const keys = jwtKeys(algorithm, { privateKey: read("priv-key"), publicKey: read("pub-key") });
+    const keys = jwtKeys(algorithm, {
+      privateKey: read("priv-key", privateKeyIn),
+      publicKey: read("pub-key", publicKeyIn),
+    });
     return { algorithm, ttlSeconds: ttlMs / 1000, ...keys };
   } catch (error) {
     throw new ServerConfigError(`--auth-token: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
+
+/** The key in a file, as plain PEM. Throws Error with the file's name. */
+function readKey(file: string, keyIn: typeof privateKeyIn): Uint8Array {
+  try {
+    return Buffer.from(pemOf(keyIn(readFileSync(file))));
+  } catch (error) {
+    throw error instanceof CertificateError ? new Error(`${file} ${error.message}`) : error;
   }
 }

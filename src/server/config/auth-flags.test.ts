@@ -1,0 +1,22 @@
+import assert from "node:assert/strict";
+import { generateKeyPairSync } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { test } from "node:test";
+import { jwtOf } from "./auth-flags.ts";
+
+test("a key for JWTs is read like every PEM file, and a refusal names the file", (t) => {
+  const directory = mkdtempSync(path.join(tmpdir(), "keelson-jwt-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const file = path.join(directory, "key.pem");
+  const optionsFor = (name: string, content: string | Buffer) => {
+    writeFileSync(file, content);
+    return jwtOf(new Map(Object.entries({ "sign-method": "ES256", [name]: file })));
+  };
+  const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const utf16 = Buffer.from(`\ufeff${privateKey.export({ type: "sec1", format: "pem" })}`, "utf16le");
+  for (const name of ["priv-key", "pub-key"]) assert.ok(optionsFor(name, utf16)?.verifyingKey.equals(publicKey), name);
+  const encrypted = privateKey.export({ type: "pkcs8", format: "pem", cipher: "aes-128-cbc", passphrase: "secret" });
+  assert.throws(() => optionsFor("priv-key", encrypted), /--auth-token: .*key\.pem is encrypted/);
+});
