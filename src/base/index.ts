@@ -9,6 +9,7 @@ export { escapeHtml } from "./html.ts";
 export { printable, printableLines } from "./printable.ts";
 export { Prng } from "./prng.ts";
 export { MessageReader, MessageWriter } from "./protobuf.ts";
+export { didYouMean, similarNames } from "./similar-names.ts";
 export { Slab, unshared } from "./slab.ts";
 export { isSystemError } from "./system-error.ts";
 export { TransientMap } from "./transient-map.ts";

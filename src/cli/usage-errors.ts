@@ -1,6 +1,6 @@
 // Mistakes in the words of a command line: one line each, with the cure.
 import type { Command, CommanderError } from "commander";
-import { similarNames } from "../input/index.ts";
+import { similarNames } from "../base/index.ts";
 
 /** Commands of etcdctl 2, of etcdctl 3 and of other databases, by what to do instead. */
 const FOREIGN_COMMANDS = byWord({

@@ -1,7 +1,6 @@
 // What people hand to a program: text files, as any editor or shell saves them, and standard input.
 export { InputError, inputErrorOf } from "./input-error.ts";
 export { nextLine } from "./next-line.ts";
-export { didYouMean, similarNames } from "./similar-names.ts";
 export { readStandardInput } from "./standard-input.ts";
 export { readText, readTextFile, textOf } from "./text-file.ts";
 export { textLines, textPieces } from "./text-stream.ts";

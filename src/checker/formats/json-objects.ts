@@ -59,8 +59,8 @@ function objectOf(
   { text, line, what }: { readonly text: string; readonly line: number; readonly what: string },
 ): JsonLine {
   if (!isFields(value)) throw new HistoryFormatError(line, `${what} is not a JSON object`);
-  // Each field has a colon, so most objects need no second look.
-  const repeated = text.split(":").length - 1 > Object.keys(value).length ? contradictedField(text) : undefined;
+  // Each name ends with a quote and a colon, so most objects need no second look.
+  const repeated = (text.match(/"\s*:/g)?.length ?? 0) > Object.keys(value).length ? contradictedField(text) : undefined;
   if (repeated !== undefined) throw HistoryFormatError.repeatedField(line, quoted(repeated));
   return { fields: value, line };
 }

@@ -7,6 +7,7 @@
 // resembles. It is cleared if some record has both: `node` beside `return` on line 1 is not the return of line 2. A suspect that is never
 // cleared makes the history malformed. All other unknown fields share one warning.
 
+import { similarNames } from "../../base/index.ts";
 import { HistoryFormatError, quoted } from "./format-error.ts";
 import type { HistoryWarning } from "./warnings.ts";
 
@@ -41,6 +42,8 @@ export class UnknownFields {
   readonly #suspects = new Map<string, Suspect>();
   readonly #cleared = new Set<string>();
   readonly #used = new Set<string>();
+  /** By unknown and known name: a long history asks about the same names in every record. */
+  readonly #resemblances = new Map<string, Map<string, boolean>>();
   #latest: { readonly line: number; readonly names: readonly string[] } | undefined;
 
   /** `spell` writes a name as the format does. */
@@ -55,7 +58,7 @@ export class UnknownFields {
     for (const unknown of unknownNames) {
       if (!this.#firstLines.has(unknown)) this.#firstLines.set(unknown, line);
       for (const field of known) {
-        const isCertain = needed.includes(field) || resembles(unknown, field);
+        const isCertain = needed.includes(field) || this.#resembles(unknown, field);
         if (!isCertain && field !== neededIfUsed) continue;
         const pair = `${field} ${unknown}`;
         if (names.includes(field)) this.#cleared.add(pair);
@@ -83,7 +86,7 @@ export class UnknownFields {
 
   /** The error for the suspects of one line. A similar name is the likeliest mistake. */
   #refusal(suspects: readonly Suspect[]): HistoryFormatError {
-    const similar = suspects.filter(({ unknown, missing }) => resembles(unknown, missing));
+    const similar = suspects.filter(({ unknown, missing }) => this.#resembles(unknown, missing));
     const named = similar.length > 0 ? similar : suspects;
     const unknown = [...new Set(named.map((suspect) => suspect.unknown))];
     const missing = [...new Set(named.map((suspect) => this.#spell(suspect.missing)))].join(" and no ");
@@ -91,22 +94,18 @@ export class UnknownFields {
     return new HistoryFormatError(suspects[0]?.line ?? 1, `${this.#listed(unknown)}, and no ${missing}: ${cure}`);
   }
 
+  #resembles(unknown: string, field: string): boolean {
+    const byField = this.#resemblances.get(unknown) ?? new Map<string, boolean>();
+    const cached = byField.get(field);
+    if (cached !== undefined) return cached;
+    const resembles = similarNames(unknown.trim(), [field]).length > 0;
+    this.#resemblances.set(unknown, byField.set(field, resembles));
+    return resembles;
+  }
+
   #listed(names: readonly string[]): string {
     const listed = names.slice(0, LISTED_MAX).map(this.#spell).join(", ");
     const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : "";
     return `unknown ${names.length === 1 ? "field" : "fields"} ${listed}${more}`;
   }
-}
-
-/** Whether a name differs from a known one only in case, in what surrounds it ("_key", "key "), and by at most one typing error. */
-function resembles(name: string, known: string): boolean {
-  const [written, meant] = [name.toLowerCase().replaceAll(/^[\W_]+|[\W_]+$/g, ""), known.toLowerCase()];
-  if (written === meant) return true;
-  if (meant.length < 3 || Math.abs(written.length - meant.length) > 1) return false;
-  let at = 0;
-  while (written[at] === meant[at]) at += 1;
-  const isSameAfter = (inWritten: number, inMeant: number): boolean =>
-    written.slice(at + inWritten) === meant.slice(at + inMeant);
-  const isSwapped = written[at] === meant[at + 1] && written[at + 1] === meant[at] && isSameAfter(2, 2);
-  return isSwapped || isSameAfter(1, 1) || isSameAfter(1, 0) || isSameAfter(0, 1);
 }

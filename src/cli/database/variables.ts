@@ -1,5 +1,5 @@
 // Environment variables that are meant for a command, but that it doesn't read.
-import { didYouMean, similarNames } from "../../input/index.ts";
+import { didYouMean, similarNames } from "../../base/index.ts";
 
 const ETCDCTL_NAMES = [
   ...["API", "ENDPOINTS", "WRITE_OUT", "HEX", "DIAL_TIMEOUT", "COMMAND_TIMEOUT", "USER", "PASSWORD"],

@@ -1,5 +1,5 @@
 // The command line in the syntax of Go's flag package, as etcd reads it: -name value, --name value, --name=value, --switch.
-import { didYouMean } from "../../input/index.ts";
+import { didYouMean } from "../../base/index.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { isSwitch } from "./foreign-flags.ts";
 import { flagsLike, isKnownName } from "./known-names.ts";

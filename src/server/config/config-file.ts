@@ -1,5 +1,5 @@
 // The settings in the file of --config-file, which has etcd's form: flags as keys, and three sections.
-import { didYouMean, similarNames } from "../../input/index.ts";
+import { didYouMean, similarNames } from "../../base/index.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { isFlagName, isNumeric, kindOf } from "./flags.ts";
 import { currentNameOf, isSwitch } from "./foreign-flags.ts";

@@ -1,5 +1,5 @@
 // The names that a setting may have, and the ones to suggest for a name that is none of them.
-import { similarNames } from "../../input/index.ts";
+import { similarNames } from "../../base/index.ts";
 import { FLAG_NAMES, isFlagName } from "./flags.ts";
 import { FOREIGN_FLAGS } from "./foreign-flags.ts";
 

@@ -1,5 +1,5 @@
 // Collects settings from the command line, the environment and a file, in this order of precedence.
-import { didYouMean, similarNames } from "../../input/index.ts";
+import { didYouMean, similarNames } from "../../base/index.ts";
 import { readArguments } from "./arguments.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { readConfigFile } from "./config-file.ts";
