@@ -5,7 +5,15 @@ import { test } from "node:test";
 import { rootCertificates } from "node:tls";
 import fc from "fast-check";
 import { NULL } from "../../test/pki/der-writer.ts";
-import { extension, type Issued, issueCa, issueLeaf, newKey, type Profile } from "../../test/pki/issuer.ts";
+import {
+  extension,
+  type Issued,
+  issueCa,
+  issueLeaf,
+  newKey,
+  type Profile,
+  REQUIRES_POLICY,
+} from "../../test/pki/issuer.ts";
 import "../../test/seeded-properties.ts";
 import { type Certificate, parseCertificate } from "./certificate.ts";
 import { certificatesIn } from "./pem.ts";
@@ -51,6 +59,12 @@ for (const [flaw, problem] of [
   [{ issuing: { key: newKey("rsa-1024") } }, /"issuing", which has an RSA key of fewer than 2048 bits/],
   [{ leaf: { issuerName: { commonName: "ISSUING" } } }, /^spells or encodes the name of its CA differently/],
   [{ leaf: { extensions: [extension("1.2.3", NULL, { isCritical: true })] } }, /critical extension 1\.2\.3;/],
+  [{ leaf: { subject: { commonName: "a_b", isPrintable: true } } }, /^has a name with characters that its encoding/],
+  [
+    { root: { excluded: ["db-1.db"] }, leaf: { hosts: ["*.db"] } },
+    /"root", which excludes one of the certificate's hosts/,
+  ],
+  [{ issuing: { extensions: [REQUIRES_POLICY] } }, /"issuing", which requires a certificate policy/],
   [{ root: { permitted: ["example.test"] } }, /"root", which has name constraints that OpenSSL could not confirm/],
 ] satisfies readonly (readonly [Flaw, RegExp])[]) {
   test(`a chain is refused: ${problem.source}`, () => assert.match(verdictWith(flaw), problem));

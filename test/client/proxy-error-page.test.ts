@@ -1,4 +1,4 @@
-// A proxy in front of a member answers with its own page. A stream reports the HTTP status, with the code that gRPC gives it.
+// A proxy in front of a member answers with its own page. Calls and streams report the HTTP status, with the code that gRPC gives it.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";
@@ -11,7 +11,7 @@ for (const [status, code] of [
   [404, "unimplemented"],
   [502, "unavailable"],
 ] as const) {
-  test(`a page with the status ${status} ends a watch as ${code}`, async (t) => {
+  test(`a page with the status ${status} ends a get and a watch as ${code}`, async (t) => {
     const proxy = http2.createServer((_, response) => {
       response.writeHead(status, { "content-type": "text/html" }).end("<html>no upstream</html>");
     });
@@ -19,6 +19,7 @@ for (const [status, code] of [
     t.after(() => proxy.close());
     await using client = new Client({ endpoints: [`127.0.0.1:${portOf(proxy)}`], requestTimeoutMs: 1000 });
     const expected = { code, message: new RegExp(`no gRPC server: HTTP status ${status}`) };
+    await assert.rejects(client.get("a"), expected);
     await assert.rejects(client.watch("a").ready(), expected);
   });
 }

@@ -76,6 +76,9 @@ const HASH_ARCS = {
   sha512: { rsa: 13, ecdsa: "3.4", plain: 3 },
 };
 
+/** The extension policyConstraints: certificates below this CA need a policy. */
+export const REQUIRES_POLICY = extension("2.5.29.36", sequence(value(0x80, Buffer.from([0]))));
+
 export function newKey(type: KeyType = "P-256"): KeyObject {
   if (type === "ed25519") return generateKeyPairSync("ed25519").privateKey;
   if (type === "ed448") return generateKeyPairSync("ed448").privateKey;

@@ -143,6 +143,8 @@ test("a revoked intermediate CA vouches for no one, whether it is sent or in the
   for (const side of ["clients", "peers"] as const) {
     assert.match(await offer(side, [alice, issuing], [root], { crl }), /^refused .*certificate 07 was revoked$/);
     assert.match(await offer(side, [alice], [issuing, root], { crl }), /^refused .*certificate 07 was revoked$/);
+    const below = issueCa("below", {}, issuing);
+    assert.match(await offer(side, [issueLeaf("bob", {}, below)], [below, issuing, root], { crl }), /was revoked$/);
   }
 });
 

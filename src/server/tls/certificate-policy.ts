@@ -44,9 +44,11 @@ export type Decision =
 
 export class CertificatePolicy {
   readonly #options: PolicyOptions;
+  readonly #revokedCas: readonly Certificate[];
 
   constructor(options: PolicyOptions) {
     this.#options = options;
+    this.#revokedCas = revokedCasOf(options);
   }
 
   /** `host`: the name or address at which a server was called; undefined for a caller. */
@@ -78,12 +80,12 @@ export class CertificatePolicy {
    * list of its issuer, because CAs count independently: in the usual OpenSSL recipe, an intermediate CA and its first client are both number 1000.
    */
   revocationOf({ chain, presented }: Identity): string | undefined {
-    const { revocationLists: lists, trusted = [] } = this.#options;
+    const { revocationLists: lists } = this.#options;
     if (lists.length === 0) return undefined;
     const [leaf, ...sent] = presented;
     const revoked = listsSerialNumber(lists, leaf)
       ? leaf
-      : [...sent, ...withIssuers(chain, trusted)].find((one) => isRevokedByIssuer(lists, one));
+      : [...sent, ...chain].find((one) => isRevokedByIssuer(lists, one) || isAmong(one, this.#revokedCas));
     return revoked && `certificate ${revoked.x509.serialNumber} was revoked`;
   }
 
@@ -139,9 +141,9 @@ function hostProblem(leaf: Certificate, host: string): string | undefined {
   return `the certificate ${wrongHost(leaf, host)}; reissue it with that host as a subject alternative name`;
 }
 
-/** The chain, and the trusted CAs above its end. */
-function withIssuers(chain: Chain, trusted: readonly Certificate[]): readonly Certificate[] {
-  const all = new Set(chain);
-  for (const certificate of all) for (const ca of trusted) if (!all.has(ca) && isSignedBy(certificate, ca)) all.add(ca);
-  return [...all];
+/** The trusted CAs that are revoked, and those below them. */
+function revokedCasOf({ trusted = [], revocationLists }: PolicyOptions): readonly Certificate[] {
+  const revoked = new Set(trusted.filter((ca) => isRevokedByIssuer(revocationLists, ca)));
+  for (const issuer of revoked) for (const ca of trusted) if (isSignedBy(ca, issuer)) revoked.add(ca);
+  return [...revoked];
 }
