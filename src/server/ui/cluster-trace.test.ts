@@ -25,7 +25,7 @@ function events(
     { id: "a", name: "m1", recording: ofA, offset: 0 },
     { id: "b", name: "m2", recording: ofB, offset: 50_000, isOlder },
   ];
-  const log = { entryAt: () => undefined, withKeys: false };
+  const log = { entryAt: () => undefined, keysUpTo: 0 };
   const text = finish(traceOf(members, { now: 100_000, date: 0, version: "1", log }));
   return text
     .trim()

@@ -132,8 +132,9 @@ export class ClusterView {
       }),
     );
     const inOrder = recorded.toSorted(byName);
-    const withKeys = !member.auth.isEnabled && member.auth.users.length === 0;
-    const log = { entryAt: (index: number) => replica.entryAt(index), withKeys };
+    // An entry that isn't applied yet may follow one that turns authentication on.
+    const keysUpTo = !member.auth.isEnabled && member.auth.users.length === 0 ? replica.appliedIndex : 0;
+    const log = { entryAt: (index: number) => replica.entryAt(index), keysUpTo };
     return inTurns(traceOf(inOrder, { now: monotonicMs(), date: Date.now(), version, log }));
   }
 

@@ -17,7 +17,7 @@ const entryOf = (index: number, term: number, command: MemberCommand): Entry => 
 
 /** Terms and texts of a log after these ends, for a member that has `entries` itself. */
 function logAfter(entries: readonly Entry[], ends: readonly (readonly [index: number, term: number])[]) {
-  const followed = new FollowedLog({ entryAt: (index) => entries[index - 1], withKeys: true });
+  const followed = new FollowedLog({ entryAt: (index) => entries[index - 1], keysUpTo: entries.length });
   const state = new RunState();
   for (const [index, term] of ends)
     state.apply({ type: "state", at: 0, replica: "m1", log: followed.changesTo({ index, term }) });
@@ -72,4 +72,14 @@ test("of a log that grows quickly, only the newest entries are told", () => {
   assert.equal(view.snapshotIndex + view.entries.length, 5000);
   assert.ok(view.entries.length < 20);
   assert.equal(view.entries.at(-1)?.text, "put key 4999=…");
+});
+
+test("keys are named only up to the given index", () => {
+  const entries = [entryOf(1, 1, put("open")), entryOf(2, 1, put("guarded"))];
+  const followed = new FollowedLog({ entryAt: (index) => entries[index - 1], keysUpTo: 1 });
+  const texts = [
+    { index: 1, term: 1, text: "put open=…" },
+    { index: 2, term: 1, text: "put …=…" },
+  ];
+  assert.deepEqual(followed.changesTo({ index: 2, term: 1 }), [{ kind: "append", entries: texts }]);
 });

@@ -25,8 +25,8 @@ type LogChange =
 export interface KnownLog {
   /** Undefined: compacted, or not there yet. */
   readonly entryAt: (index: number) => Entry | undefined;
-  /** Whether the trace may name keys. */
-  readonly withKeys: boolean;
+  /** The trace names the keys of entries up to this index. */
+  readonly keysUpTo: number;
 }
 
 /** Follows the log of one member from note to note. */
@@ -52,7 +52,7 @@ export class FollowedLog {
       const told = index <= this.#last ? this.#terms.get(index) : undefined;
       const term = known?.term ?? Math.min(told ?? lastTerm, lastTerm);
       if (told === term) break; // and so are all before it
-      entries.unshift({ index, term, ...(known && contentOf(known, this.#known.withKeys)) });
+      entries.unshift({ index, term, ...(known && contentOf(known, index <= this.#known.keysUpTo)) });
     }
     const changes: LogChange[] = [];
     const [first] = entries;
