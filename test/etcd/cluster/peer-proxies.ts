@@ -2,6 +2,7 @@
 // so that it works for every product. Linux only (/proc).
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import net from "node:net";
+import type { Duplex } from "node:stream";
 import { portOf } from "./ports.ts";
 
 interface Connection {
@@ -24,6 +25,7 @@ export class PeerProxies {
   readonly #pids: PeerProxiesOptions["pids"];
   readonly #connections = new Set<Connection>();
   #isCut: (from: number | undefined, to: number) => boolean = () => false;
+  #filterFor: ((receiver: number | undefined) => Duplex) | undefined;
 
   private constructor(servers: readonly net.Server[], { targets, pids }: PeerProxiesOptions) {
     this.#servers = servers;
@@ -59,6 +61,11 @@ export class PeerProxies {
     this.#isCut = () => false;
   }
 
+  /** Each direction of a new connection passes through a stream of `filterFor`. */
+  intercept(filterFor: (receiver: number | undefined) => Duplex): void {
+    this.#filterFor = filterFor;
+  }
+
   async close(): Promise<void> {
     for (const connection of this.#connections) end(connection);
     await Promise.all(this.#servers.map((server) => new Promise((resolve) => server.close(resolve))));
@@ -89,8 +96,12 @@ export class PeerProxies {
         this.#connections.delete(connection);
       });
     }
-    socket.pipe(onward);
-    onward.pipe(socket);
+    this.#filtered(socket, to).pipe(onward);
+    this.#filtered(onward, from).pipe(socket);
+  }
+
+  #filtered(source: net.Socket, receiver: number | undefined): Duplex {
+    return this.#filterFor === undefined ? source : source.pipe(this.#filterFor(receiver));
   }
 }
 
