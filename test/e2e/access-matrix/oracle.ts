@@ -1,0 +1,33 @@
+// Judges an answer: whether this caller may get it from a member in this state.
+import type { Answer } from "./answer.ts";
+import type { Caller } from "./callers.ts";
+import type { Call } from "./calls.ts";
+import { LEVELS } from "./requests.ts";
+import { nameOf } from "./secrets.ts";
+import { isAnswered } from "./send.ts";
+import type { Subject } from "./states.ts";
+
+/** Whether the caller has the credentials that the call needs. As in etcd, certificates count for gRPC only. */
+export function isPermitted(caller: Caller, { expectation, transport }: Call): boolean {
+  const has = caller.token === undefined && transport.protocol !== "gRPC" ? "nothing" : caller.has;
+  return LEVELS.indexOf(has) >= LEVELS.indexOf(expectation.needs);
+}
+
+/** The rules that an answer breaks. */
+export function faultsOf(
+  answer: Answer,
+  { caller, call, subject }: { readonly caller: Caller; readonly call: Call; readonly subject: Subject },
+): readonly string[] {
+  const { isLocal, fails, shows } = call.expectation;
+  const isAllowed = isPermitted(caller, call);
+  // A member that hasn't applied the caller's loss of rights may still answer, but with nothing that was written after the loss.
+  const isAllowedByLag = isLocal === true && subject.lagsAt !== undefined && subject.lagsAt <= caller.permittedUntil;
+  const mayRead = isAllowedByLag || (isAllowed && shows !== undefined);
+  const faults = answer.secrets
+    .filter(({ stage }) => !mayRead || stage === undefined || stage > caller.permittedUntil)
+    .map((secret) => `reveals ${nameOf(secret)}`);
+  if (answer.outcome === "accepted" && (fails === true || !(isAllowed || isAllowedByLag))) faults.push("is accepted");
+  if (answer.outcome === "hung") faults.push("never ends");
+  if (answer.outcome === "closed" && isAnswered(call) && subject.stop === undefined) faults.push("gets no answer");
+  return faults;
+}
