@@ -12,6 +12,8 @@ const CLIENT_LIKES_A_LEADER = "hasleader";
  * they give up.
  */
 const LEARNER = ["unavailable", "etcdserver: rpc not supported for learner"] as const;
+/** For Keelson's client, which takes the learner's refusal as final if it has one endpoint. Every release of it retries after this one. */
+const NOT_CAPABLE = ["unavailable", "etcdserver: not capable"] as const;
 
 /** Resolves when the member has caught up for the first time. Rejects with RpcError if that takes long: the call was not carried out. */
 export async function requireCaughtUp(member: Member, call: Call): Promise<void> {
@@ -22,7 +24,8 @@ export async function requireCaughtUp(member: Member, call: Call): Promise<void>
   await member.awaitCatchUp();
   if (isCancelled) throw new RpcError("cancelled", "context canceled");
   if (!member.isCatchingUp) return;
-  throw wantsLeader(call) && member.leader === 0n ? new RpcError(...NO_LEADER) : new RpcError(...LEARNER);
+  if (wantsLeader(call) && member.leader === 0n) throw new RpcError(...NO_LEADER);
+  throw call.metadata("user-agent") === "keelson" ? new RpcError(...NOT_CAPABLE) : new RpcError(...LEARNER);
 }
 
 /** Adds etcd's checks to the methods: whether a learner serves them, and whether there is a leader if the client demands one. */

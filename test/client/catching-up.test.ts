@@ -1,0 +1,21 @@
+// A member that joins refuses calls until it has caught up. That ends by itself, so a client without another endpoint retries.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Client } from "../../src/client/index.ts";
+import { MemoryMember, serveMember } from "../api/memory-member.ts";
+
+test("a client with one endpoint retries until the member has caught up", async () => {
+  const member = new MemoryMember();
+  const outcomes: string[] = [];
+  const accessed = ({ outcome }: { readonly outcome: string }): void => {
+    outcomes.push(outcome);
+    member.isCatchingUp = false;
+  };
+  await using served = await serveMember({ member, accessed });
+  await using client = new Client({ endpoints: [served.address] });
+  for (const call of [() => client.put("k", "v"), () => client.get("k", { serializable: true })]) {
+    member.isCatchingUp = true;
+    await call();
+    assert.deepEqual(outcomes.splice(0), ["unavailable", "ok"]);
+  }
+});
