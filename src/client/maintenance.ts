@@ -76,6 +76,19 @@ export class MaintenanceCalls {
 
   /** The member's store, in pieces; ends with the last one, or throws RpcError. */
   async *snapshot({ signal }: Cancellable = {}): AsyncGenerator<SnapshotResponse, void, undefined> {
+    let hasBegun = false;
+    try {
+      for await (const response of this.#snapshotOnce(signal)) {
+        hasBegun = true;
+        yield response;
+      }
+    } catch (error) {
+      if (!this.#connection.refusesToken(error) || hasBegun) throw error;
+      yield* this.#snapshotOnce(signal); // with a new token
+    }
+  }
+
+  async *#snapshotOnce(signal: AbortSignal | undefined): AsyncGenerator<SnapshotResponse, void, undefined> {
     const stream = await this.#connection.answers(Maintenance.method.snapshot, {}, { signal });
     const cancel = (): void => stream.cancel();
     stream.on("error", () => {}); // told by the iteration

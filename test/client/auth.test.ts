@@ -1,5 +1,6 @@
 // The client on a cluster with authentication.
 import assert from "node:assert/strict";
+import { Readable } from "node:stream";
 import { test } from "node:test";
 import { Client, type ConnectionOptions } from "../../src/client/index.ts";
 import { serveMember } from "../api/memory-member.ts";
@@ -85,4 +86,15 @@ test("credentials do no harm while authentication is off", async () => {
   await using served = await serveMember();
   await using client = new Client({ endpoints: [served.address], credentials: { user: "ann", password: "x" } });
   await client.put("a", "1");
+});
+
+test("a backup signs in again when its token is void, but not when its user is denied", async () => {
+  await using users = await serveUsers();
+  await using ann = users.ann;
+  const { root } = users;
+  const backUp = (client: Client) => Readable.from(client.maintenance.snapshot()).toArray();
+  const chunks = await backUp(root);
+  await root.auth.rotateTokenKey();
+  assert.equal((await backUp(root)).length, chunks.length);
+  await assert.rejects(backUp(ann), { code: "permission-denied" });
 });
