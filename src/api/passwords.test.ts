@@ -38,6 +38,19 @@ test("500 clients of one user cost one hash", async () => {
   assert.deepEqual([results.every(Boolean), verified.length], [true, 1]);
 });
 
+test("a full queue of remembered passwords is answered over several turns of the event loop", async (t) => {
+  const { verified, signIn } = countedPasswords();
+  let nowMs = performance.now();
+  t.mock.method(performance, "now", () => nowMs++);
+  let answered = 0;
+  const answers = times(2000, (at) => signIn("ann", "right", { client: `10.0.0.1:${at}` }).then(() => answered++));
+  await answers[0];
+  await new Promise(setImmediate);
+  assert.ok(answered < 100, `${answered} answers in two turns`);
+  await Promise.all(answers);
+  assert.equal(verified.length, 1);
+});
+
 test("a remembered password is void for a new hash, and once no sign-in is pending", async () => {
   const { verified, signIn } = countedPasswords();
   const results = await Promise.all([signIn("ann", "right"), signIn("ann", "right", { hashed: "new" })]);

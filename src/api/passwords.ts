@@ -7,6 +7,7 @@
 import { createHmac, randomBytes } from "node:crypto";
 import type { User } from "../auth/index.ts";
 import { BCRYPT_THREADS, BcryptThreads } from "./bcrypt-threads.ts";
+import { hasTime } from "./in-turns.ts";
 import { RpcError } from "./rpc-error.ts";
 import type { Call } from "./service.ts";
 import { type Pending, SignInQueue } from "./sign-in-queue.ts";
@@ -99,6 +100,8 @@ export class Passwords {
         .digest("base64");
       if (this.#remembered.has(digest)) attempt.result.resolve(true);
       else this.#check(attempt, digest).then(attempt.result.resolve, attempt.result.reject);
+      // Each selection reads the whole queue, so a full one would stall the event loop for 0.3 s.
+      if (!hasTime()) return void setImmediate(() => this.#serveQueue());
     }
     if (this.#checking.size === 0) this.#remembered.clear();
   }
