@@ -104,7 +104,7 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
   return [...etcdMethods, ...ownMethods];
 }
 
-/** A token for a user's password. Nobody learns whether the name or the password was wrong. */
+/** A token for a user's password. A refusal doesn't reveal whether the name or the password was wrong. */
 async function signIn(
   member: Member,
   { name, password, call }: { readonly name: string; readonly password: string; readonly call: Call },

@@ -49,7 +49,7 @@ export function requirePermission({ auth }: Member, caller: Caller, accesses: It
   if (refusal !== undefined) throw authError(refusal);
 }
 
-/** Throws RpcError if the caller lacks this by the member's present users. */
+/** Throws RpcError if the caller doesn't meet this need, by the users that the member has applied. */
 export function requireNeed(member: Member, caller: Caller, need: Need): void {
   const refusal = refusalOfNeed(member, caller, need);
   if (refusal !== undefined) throw authError(refusal);
@@ -72,7 +72,7 @@ export async function refusalOnStream(
   });
 }
 
-/** The method, open only to those who have what it needs. */
+/** The method, restricted to callers that meet its need. */
 export function authorized(method: BoundMethod, options: CallerOptions): BoundMethod {
   const need = needOf(method);
   // Also without users, so that the first call of a new service shows that its entry is missing.
@@ -128,7 +128,7 @@ export async function requireUser(
   if (refusal !== undefined) throw authError(refusal);
 }
 
-/** With users, authentication may be on already, and this member not have heard of it. */
+/** Whether calls need no check. Once there are users, authentication may be on before this member has applied that. */
 function isOpen({ isCatchingUp, auth }: Member): boolean {
   return !isCatchingUp && !auth.isEnabled && auth.users.length === 0;
 }

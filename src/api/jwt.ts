@@ -90,7 +90,7 @@ export async function issueJwt(
   return withPoolShare(() => token.sign(signingKey));
 }
 
-/** Whom a token was given to; undefined if it is not valid, of another cluster, or older than the user's password. */
+/** The user of a token; undefined if it is not valid, of another cluster, or older than the user's password. */
 export async function holderOfJwt(
   token: string,
   auth: Pick<AuthState, "user" | "tokenKey">,
