@@ -10,7 +10,7 @@ import ts from "typescript";
 import { ROOT } from "./releases.ts";
 
 /** The options of a strict program that uses the package. */
-export const COMPILER_OPTIONS: ts.CompilerOptions = {
+const COMPILER_OPTIONS: ts.CompilerOptions = {
   target: ts.ScriptTarget.ES2024,
   lib: ["lib.es2024.d.ts", "lib.esnext.disposable.d.ts"],
   module: ts.ModuleKind.Preserve,

@@ -60,7 +60,8 @@ function objectOf(
 ): JsonLine {
   if (!isFields(value)) throw new HistoryFormatError(line, `${what} is not a JSON object`);
   // Each name ends with a quote and a colon, so most objects need no second look.
-  const repeated = (text.match(/"\s*:/g)?.length ?? 0) > Object.keys(value).length ? contradictedField(text) : undefined;
+  const repeated =
+    (text.match(/"\s*:/g)?.length ?? 0) > Object.keys(value).length ? contradictedField(text) : undefined;
   if (repeated !== undefined) throw HistoryFormatError.repeatedField(line, quoted(repeated));
   return { fields: value, line };
 }
