@@ -223,7 +223,7 @@ export function addFlags(member: MemberProcess, ...flags: readonly string[]): vo
 }
 
 /** The value of the last `--name value` or `--name=value`. */
-export function flagOf({ flags }: MemberProcess, name: string): string {
+function flagOf({ flags }: MemberProcess, name: string): string {
   const words = flags.flatMap((flag) => (flag.startsWith("--") ? flag.split(/=(.*)/s, 2) : flag));
   return words[words.lastIndexOf(`--${name}`) + 1] ?? "";
 }

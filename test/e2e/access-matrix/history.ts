@@ -16,7 +16,7 @@ export const SPARE = "spare";
 export const DELETED_USER = { name: "deleted", password: "password of deleted" };
 /** Has the role root until that is revoked, and keeps a role for OWN_KEY. */
 export const UNPERMITTED_USER = { name: "unpermitted", password: "password of unpermitted" };
-export const OWN_KEY = Buffer.from("own");
+const OWN_KEY = Buffer.from("own");
 export const BCRYPT_COST = 4;
 
 /** The objects that requests aim at, as far as they differ between clusters. */
