@@ -13,7 +13,7 @@ import {
   type Role,
 } from "./certificate.ts";
 import { type Element, elementsOf, fieldsOf, oidOf, PRINTABLE_STRING } from "./der.ts";
-import { hostsIn, matchesHost } from "./names.ts";
+import { nameConstraintsOf, satisfies } from "./name-constraints.ts";
 
 /** The leaf, the CA that signed it, and so on up to a trusted certificate. A trusted leaf is a chain by itself. */
 export type Chain = readonly [Certificate, ...Certificate[]];
@@ -45,14 +45,14 @@ const GO_RULES: readonly Rule[] = [
   issuerEncoding,
   wellFormedNames,
   knownExtensions,
-  excludedWildcard,
+  permittedNames,
   explicitPolicy,
 ];
 const OPENSSL_RULES: readonly Rule[] = [keyLength, signingUsage, nameConstraints];
 
 /**
- * Everything for which Go refuses the chain, except name constraints: OpenSSL checks those. Each text has cause and cure, and continues a sentence
- * that begins with the leaf, such as "the server's certificate".
+ * Everything for which Go refuses the chain, except some name constraints, which OpenSSL checks. Each text has cause and cure, and continues a
+ * sentence that begins with the leaf, such as "the server's certificate".
  */
 export function violationsOf(chain: Chain, use: Use): readonly string[] {
   return apply(GO_RULES, chain, use);
@@ -142,28 +142,17 @@ function knownExtensions({ certificate }: Link): string | undefined {
 function isUnderstood({ oid }: Extension, certificate: Certificate): boolean {
   if (oid === EXTENSION.subjectAltName) return certificate.alternativeNames.some(({ tag }) => isKnownName(tag));
   if (oid !== EXTENSION.nameConstraints) return Object.values<string>(EXTENSION).includes(oid);
-  return [PERMITTED, EXCLUDED].every((list) => subtreesOf(certificate, list).every(({ tag }) => isKnownName(tag)));
+  const { permitted, excluded } = nameConstraintsOf(certificate);
+  return [...permitted, ...excluded].every(({ tag }) => isKnownName(tag));
 }
 
 function isKnownName(tag: number): boolean {
   return Object.values<number>(NAME_TAG).includes(tag);
 }
 
-const PERMITTED = 0xa0;
-const EXCLUDED = 0xa1;
-
-/** The names in one of the two lists of a CA's name constraints. */
-function subtreesOf(certificate: Certificate, list: number): readonly Element[] {
-  const constraints = extensionOf(certificate, EXTENSION.nameConstraints);
-  const subtrees = constraints && fieldsOf(constraints).find(({ tag }) => tag === list);
-  return subtrees === undefined ? [] : elementsOf(subtrees.content).flatMap((one) => fieldsOf(one).slice(0, 1));
-}
-
-/** OpenSSL takes the star literally, so `*.example.com` would pass although `db.example.com` is excluded. */
-function excludedWildcard({ certificate, depth, chain: [leaf] }: Link): string | undefined {
-  const excluded = hostsIn({ alternativeNames: subtreesOf(certificate, EXCLUDED) }).names;
-  if (depth === 0 || !excluded.some((name) => matchesHost(leaf, name))) return undefined;
-  return "excludes one of the certificate's hosts; reissue the certificate without it";
+function permittedNames({ certificate, depth, chain: [leaf] }: Link): string | undefined {
+  if (depth === 0 || satisfies(leaf, nameConstraintsOf(certificate))) return undefined;
+  return "has name constraints that rule out one of the certificate's names; reissue the certificate without it";
 }
 
 const ANY_POLICY = "2.5.29.32.0";

@@ -62,10 +62,11 @@ for (const [flaw, problem] of [
   [{ leaf: { subject: { commonName: "a_b", isPrintable: true } } }, /^has a name with characters that its encoding/],
   [
     { root: { excluded: ["db-1.db"] }, leaf: { hosts: ["*.db"] } },
-    /"root", which excludes one of the certificate's hosts/,
+    /"root", which has name constraints that rule out one/,
   ],
   [{ issuing: { extensions: [REQUIRES_POLICY] } }, /"issuing", which requires a certificate policy/],
-  [{ root: { permitted: ["example.test"] } }, /"root", which has name constraints that OpenSSL could not confirm/],
+  [{ root: { permitted: ["localhost"] } }, /"root", which has name constraints that OpenSSL could not confirm/],
+  [{ root: { permitted: ["example.test"] } }, /"root", which has name constraints that rule out one of/],
 ] satisfies readonly (readonly [Flaw, RegExp])[]) {
   test(`a chain is refused: ${problem.source}`, () => assert.match(verdictWith(flaw), problem));
 }
@@ -79,6 +80,15 @@ test("every public root can be read, and vouches for itself while it is valid", 
       root.x509.subject,
     );
   }
+});
+
+test("OpenSSL's consent to another chain doesn't lift name constraints", () => {
+  const [root, key] = [issueCa("root"), newKey()];
+  const constrained = issueCa("issuing", { key, permitted: ["example.test"] }, root);
+  const weak = issueCa("issuing", { key, hash: "sha224" }, root);
+  const certificates = [parsed(issueLeaf("leaf", {}, constrained)), parsed(weak), parsed(constrained)] as const;
+  const use = { role: "client", nowMs: Date.now() } as const;
+  assert.equal(verify({ certificates, opensslError: undefined }, [parsed(root)], use).type, "invalid");
 });
 
 test("a CA with the name of a trusted one vouches for no one", () => {
