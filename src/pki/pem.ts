@@ -4,7 +4,9 @@
 // blocks, comments in any code page, or one part in UTF-16. The blocks themselves are ASCII. So the reader drops the zero bytes of UTF-16, looks
 // for the boundaries, and ignores the text between blocks. OpenSSL never sees the file, only what Node exports from the parsed blocks.
 import type { KeyObject, X509Certificate } from "node:crypto";
+import { EXTENDED_KEY_USAGE } from "./certificate.ts";
 import { CertificateError } from "./certificate-error.ts";
+import { elementsOf, fieldsOf, oidOf } from "./der.ts";
 
 export type PemText = string | Uint8Array;
 
@@ -24,6 +26,7 @@ const HEADER = /^[ \t]*[\w-]+:.*$/gm;
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 
 const CERTIFICATE_LABELS = ["CERTIFICATE", "TRUSTED CERTIFICATE", "X509 CERTIFICATE"];
+const REJECTED_USES_TAG = 0xa0;
 const KEY_TYPES = ["pkcs8", "pkcs1", "sec1"] as const;
 
 /** All blocks, in order. Throws CertificateError for a damaged one. An incomplete one goes to `skipped`, which by default throws, too. */
@@ -52,11 +55,15 @@ export function certificatesIn(
   source: PemText,
   skipped: Skipped = fail,
 ): readonly [X509Certificate, ...X509Certificate[]] {
+  return certificatesOf(readPem(source, skipped), skipped);
+}
+
+/** Like `certificatesIn`, without the CAs that the text itself marks as rejected for servers, as the bundles of some systems do. */
+export function serverCasIn(source: PemText, skipped: Skipped): readonly X509Certificate[] {
   const blocks = readPem(source, skipped);
-  if (blocks.some(({ label }) => label === "PKCS7"))
-    skipped('has certificates in a PKCS #7 block; convert it with "openssl pkcs7 -print_certs"');
-  const [first, ...others] = blocks.filter(({ label }) => CERTIFICATE_LABELS.includes(label)).map(certificateOf);
-  return first === undefined ? fail("has no certificate in PEM format") : [first, ...others];
+  const usable = blocks.filter((block) => !isRejectedForServers(block));
+  if (usable.length === 0 && blocks.length > 0) fail("has only CAs that it marks as rejected for servers");
+  return certificatesOf(usable, skipped);
 }
 
 /** The first private key in a text, which may also hold certificates. Throws CertificateError if it has no usable one. */
@@ -103,6 +110,24 @@ function blockOf(label: string, body: string): PemBlock | undefined {
   if (!BASE64.test(base64)) return undefined;
   const isEncrypted = label.startsWith("ENCRYPTED") || /Proc-Type:.*ENCRYPTED/.test(body);
   return { label, der: Buffer.from(base64, "base64"), isEncrypted };
+}
+
+function certificatesOf(
+  blocks: readonly PemBlock[],
+  skipped: Skipped,
+): readonly [X509Certificate, ...X509Certificate[]] {
+  if (blocks.some(({ label }) => label === "PKCS7"))
+    skipped('has certificates in a PKCS #7 block; convert it with "openssl pkcs7 -print_certs"');
+  const [first, ...others] = blocks.filter(({ label }) => CERTIFICATE_LABELS.includes(label)).map(certificateOf);
+  return first === undefined ? fail("has no certificate in PEM format") : [first, ...others];
+}
+
+/** In OpenSSL's format, the certificate is followed by its trusted and its rejected uses. */
+function isRejectedForServers({ label, der }: PemBlock): boolean {
+  const [, settings] = label === "TRUSTED CERTIFICATE" ? elementsOf(der) : [];
+  const rejected = settings && fieldsOf(settings).find(({ tag }) => tag === REJECTED_USES_TAG);
+  const uses = rejected === undefined ? [] : elementsOf(rejected.content).map(oidOf);
+  return uses.includes(EXTENDED_KEY_USAGE.server) || uses.includes(EXTENDED_KEY_USAGE.any);
 }
 
 function certificateOf({ der }: PemBlock): X509Certificate {

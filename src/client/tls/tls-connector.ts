@@ -20,6 +20,7 @@ export class TlsConnector {
   constructor(options: TlsOptions) {
     this.#options = options;
     this.#material = materialOf(options);
+    for (const warning of this.#material.warnings) process.emitWarning(warning);
   }
 
   /** Whether members can be shown a certificate. */

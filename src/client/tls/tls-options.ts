@@ -9,6 +9,7 @@ import {
   parseCertificate,
   pemOf,
   privateKeyIn,
+  serverCasIn,
   weaknessIn,
 } from "../../pki/index.ts";
 
@@ -51,21 +52,33 @@ export interface TlsMaterial {
   readonly secureContext: SecureContext;
   /** Undefined: the public CAs that Node trusts. */
   readonly trusted: readonly Certificate[] | undefined;
+  /** The parts of `ca` that are ignored, one line each. */
+  readonly warnings: readonly string[];
 }
 
 /** Reads what the options name. Throws TlsOptionsError. */
 export function materialOf({ ca, cert, key }: TlsOptions): TlsMaterial {
   if (cert === undefined && key !== undefined) throw new TlsOptionsError("key", "it needs its certificate, too");
   if (cert !== undefined && key === undefined) throw new TlsOptionsError("cert", "it needs its private key, too");
-  const trusted = ca === undefined ? undefined : read("ca", ca, (text) => certificatesIn(text).map(parseCertificate));
+  const warnings: string[] = [];
+  // As in etcdctl, an incomplete block doesn't make the other CAs unusable.
+  const skip = (problem: string): void =>
+    void warnings.push(`tls.ca: ${subjectOf(ca)} ${problem}: that part is ignored`);
+  const trusted =
+    ca === undefined ? undefined : read("ca", ca, (text) => serverCasIn(text, skip).map(parseCertificate));
   const pem = {
     // As in Go, an intermediate CA is trusted without its root.
     ...(trusted !== undefined && { ca: trusted.map(({ x509 }) => x509.toString()), allowPartialTrustChain: true }),
     ...(cert !== undefined && key !== undefined && keyPairOf(cert, key)),
   };
   try {
-    const secureContext = process.getBuiltinModule("node:tls").createSecureContext({ ...pem, minVersion: "TLSv1.2" });
-    return { secureContext, trusted };
+    const secureContext = process.getBuiltinModule("node:tls").createSecureContext({
+      ...pem,
+      minVersion: "TLSv1.2",
+      // The server's certificate is checked once per connection, so it must not change.
+      secureOptions: process.getBuiltinModule("node:crypto").constants.SSL_OP_NO_RENEGOTIATION,
+    });
+    return { secureContext, trusted, warnings };
   } catch (error) {
     const problem = weaknessIn(error) ?? `cannot be used: ${reasonOf(error)}`;
     throw new TlsOptionsError("cert", `${subjectOf(cert)} ${problem}`, error);
