@@ -32,9 +32,12 @@ export function revocationListsIn(file: Buffer): readonly RevocationList[] {
   }
 }
 
-/** Whether a list has the certificate's serial number, whichever CA issued either. As in etcd, the sign of the number is ignored. */
-export function listsSerialNumber(lists: readonly RevocationList[], { serialNumber }: Certificate): boolean {
-  return lists.some(({ serialNumbers }) => serialNumbers.has(serialNumber) || serialNumbers.has(-serialNumber));
+/** Whether a list has the certificate's serial number, whichever CA issued either. */
+export function listsSerialNumber(
+  lists: readonly RevocationList[],
+  { serialNumber }: Pick<Certificate, "serialNumber">,
+): boolean {
+  return lists.some(({ serialNumbers }) => serialNumbers.has(serialNumber));
 }
 
 /** Whether the certificate's own CA has revoked it. A root can't be revoked: the list with its name is about the certificates that it signed. */

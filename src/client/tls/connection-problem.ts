@@ -25,6 +25,8 @@ function handshakeProblem(message: string, attempt: Attempt): string | undefined
   if (/disconnected before secure TLS/.test(message)) return closed(attempt);
   if (/wrong version number|packet length too long/.test(message)) return "the server speaks no TLS; use http://";
   if (/alert protocol version|unsupported protocol/.test(message)) return "the server has no TLS 1.2 or newer";
+  if (/cert not for signing/.test(message))
+    return "the server's certificate lacks the key usage digitalSignature; reissue it with that usage, or allow TLS 1.3";
   if (/no application protocol/.test(message)) return "the server does not speak HTTP/2";
   const [, alert] =
     /alert (certificate required|handshake failure|(?:bad|unsupported) certificate|unknown ca|certificate \w+)/.exec(

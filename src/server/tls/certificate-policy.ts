@@ -65,7 +65,7 @@ export class CertificatePolicy {
     const refusal = this.revocationOf(identity) ?? this.#commonNameProblem(leaf);
     if (refusal !== undefined) return { type: "refused", reason: refusal };
     const objections = [
-      host === undefined ? this.#listedCaProblem(certificates) : hostProblem(leaf, host),
+      host === undefined ? this.#listedNumberProblem(certificates) : hostProblem(leaf, host),
       this.#allowedHostProblem(leaf),
       verdict.type === "invalid" ? about(verdict.problem) : undefined,
     ].filter((objection) => objection !== undefined);
@@ -101,12 +101,16 @@ export class CertificatePolicy {
   }
 
   /**
-   * etcd refuses a caller that sends any CA with a listed serial number. CAs in our own CA file are exempt: etcd accepts the same caller if it leaves
-   * them out. Go's clients do, but OpenSSL adds them from the caller's CA file unasked.
+   * etcd refuses a caller that sends any certificate with a listed serial number, whatever its sign. CAs in our own CA file are exempt: etcd accepts
+   * the same caller if it leaves them out. Go's clients do, but OpenSSL adds them from the caller's CA file unasked.
    */
-  #listedCaProblem([, ...sent]: Chain): string | undefined {
+  #listedNumberProblem([leaf, ...sent]: Chain): string | undefined {
     const { revocationLists, trusted = [] } = this.#options;
-    const listed = sent.find((one) => listsSerialNumber(revocationLists, one) && !isAmong(one, trusted))?.x509;
+    const isListed = ({ serialNumber }: Certificate): boolean =>
+      [serialNumber, -serialNumber].some((one) => listsSerialNumber(revocationLists, { serialNumber: one }));
+    if (isListed(leaf))
+      return `the revocation list has the serial number ${leaf.x509.serialNumber} with another sign; reissue the certificate`;
+    const listed = sent.find((one) => isListed(one) && !isAmong(one, trusted))?.x509;
     if (listed === undefined) return undefined;
     return `the CA ${quotedName(listed.subject)} has the serial number of a revoked certificate, ${listed.serialNumber}; add that CA to the CA file`;
   }
