@@ -1,0 +1,172 @@
+// Offers generated PKIs to etcd, to Keelson and to the previous release, and compares who gets in.
+import { existsSync } from "node:fs";
+import path from "node:path";
+import { checkOut } from "../../releases/releases.ts";
+import { ETCD_35, etcdVersion } from "../programs.ts";
+import { isRevoked, STATED_DIFFERENCES } from "./differences.ts";
+import { generatePki, type Offer, type Pki } from "./generate.ts";
+import { checkOutMended } from "./mended-release.ts";
+import { askAcceptingMember, type Outcome, offerTo, ROLES, type Role } from "./verifiers.ts";
+
+export interface CampaignOptions {
+  readonly seeds: readonly number[];
+  readonly onFailure?: (report: string) => void;
+}
+
+export interface CampaignResult {
+  /** How often each kind of result occurred. */
+  readonly counts: ReadonlyMap<string, number>;
+  readonly failures: readonly string[];
+  readonly summary: string;
+}
+
+/** One offer in one role. */
+interface Comparison {
+  readonly offer: Offer;
+  readonly kind: string;
+  /** Undefined if the result is right. */
+  readonly failure?: string;
+}
+
+/** Who admitted an offer. */
+interface Admissions {
+  readonly etcd: boolean;
+  readonly keelson: boolean;
+  /** Only for peers. */
+  readonly previous: boolean;
+  /** The same without its faults that lock out sound certificates. */
+  readonly mendedPrevious: boolean;
+  /** etcd admits the same certificate if the caller leaves out the CAs that are in the member's CA file. */
+  readonly etcdWithoutTrusted: boolean;
+}
+
+const RUNS_MAX = 4;
+const LEGACY_WARNING = "accepted a peer's certificate that etcd would refuse";
+
+export async function runCampaign({ seeds, onFailure }: CampaignOptions): Promise<CampaignResult> {
+  if (existsSync(ETCD_35)) process.env["PATH"] = [ETCD_35, process.env["PATH"]].join(path.delimiter);
+  using previous = checkOut("915ba75");
+  const counts = new Map<string, number>();
+  const failures: string[] = [];
+  for (const seed of seeds) {
+    for (const { kind, failure } of await compareSeed(seed, previous.directory)) {
+      counts.set(kind, (counts.get(kind) ?? 0) + 1);
+      if (failure === undefined) continue;
+      const report = `seed ${seed}: ${failure}\n  replay: node test/etcd/certificates.ts --seeds ${seed}`;
+      failures.push(report);
+      onFailure?.(report);
+    }
+  }
+  const total = [...counts.values()].reduce((sum, count) => sum + count, 0);
+  const lines = [...counts]
+    .sort((one, other) => other[1] - one[1])
+    .map(([kind, count]) => `${String(count).padStart(7)}  ${kind}`);
+  const summary = [`${seeds.length} PKIs, ${total} comparisons with etcd ${etcdVersion()}`, ...lines].join("\n");
+  return { counts, failures, summary };
+}
+
+/**
+ * On a busy machine, a member may give up a connection that it would have accepted. It never does the reverse. So offers with a wrong result are
+ * tried again by themselves, and count as admitted if any run admits them.
+ */
+async function compareSeed(seed: number, previous: string): Promise<readonly Comparison[]> {
+  const pki = generatePki(seed);
+  const runs = [await runAll(pki, previous)];
+  for (;;) {
+    const comparisons = compareAll(pki, runs);
+    const offers = [...new Set(comparisons.flatMap(({ offer, failure }) => (failure === undefined ? [] : [offer])))];
+    if (offers.length === 0 || runs.length === RUNS_MAX) return comparisons;
+    using mended = checkOutMended();
+    const [again, mendedPrevious] = await Promise.all([
+      runAll({ ...pki, offers }, previous),
+      offerTo({ product: "keelson", checkout: mended.directory }, { ...pki, offers }),
+    ]);
+    runs.push({ ...again, mendedPrevious });
+  }
+}
+
+type Run = Pick<Pki, "offers"> & { readonly [Verifier in keyof Admissions]?: Outcome | undefined };
+
+async function runAll(pki: Pki, checkout: string): Promise<Run> {
+  const [etcd, keelson, previous] = await Promise.all([
+    offerTo({ product: "etcd" }, pki),
+    offerTo({ product: "keelson" }, pki),
+    offerTo({ product: "keelson", checkout }, pki),
+  ]);
+  const isStricter = keelson.admitted.client.some((isAdmitted, at) => isAdmitted && !etcd.admitted.client[at]);
+  return {
+    offers: pki.offers,
+    etcd,
+    keelson,
+    previous,
+    etcdWithoutTrusted: isStricter && pki.revocations ? await askWithoutTrusted(pki) : undefined,
+  };
+}
+
+/**
+ * etcd refuses a caller that sends a CA with the serial number of a revoked certificate, even one that another CA revoked. If that CA is in the
+ * member's CA file, the same caller gets in by not sending it. So etcd does trust this identity.
+ */
+async function askWithoutTrusted(pki: Pki): Promise<Outcome> {
+  const isCollision = (ca: Offer["leaf"]): boolean =>
+    pki.trusted.includes(ca) && pki.revocations?.serials.includes(ca.serial < 0n ? -ca.serial : ca.serial) === true;
+  const offers = pki.offers.map((offer) => ({ ...offer, sent: offer.sent.filter((ca) => !isCollision(ca)) }));
+  const { clients, peers, log } = await askAcceptingMember({ product: "etcd" }, { ...pki, offers });
+  return { admitted: { client: clients, server: [], "calling peer": peers, "called peer": [] }, log };
+}
+
+function compareAll(pki: Pki, runs: readonly Run[]): readonly Comparison[] {
+  const hasWarned = runs.some(({ keelson }) => keelson?.log.includes(LEGACY_WARNING));
+  return pki.offers.flatMap((offer, at) =>
+    ROLES.map((role) => {
+      const by = (verifier: keyof Admissions): boolean =>
+        runs.some((run) => run[verifier]?.admitted[role][run.offers.indexOf(offer)]);
+      const isPeer = role.endsWith("peer");
+      const admissions = {
+        etcd: by("etcd"),
+        keelson: by("keelson"),
+        previous: isPeer && by("previous"),
+        mendedPrevious: isPeer && by("mendedPrevious"),
+        etcdWithoutTrusted: by("etcdWithoutTrusted"),
+      };
+      const { kind, isRight } = classify(admissions, { offer, role, pki, hasWarned });
+      return isRight
+        ? { offer, kind }
+        : { offer, kind, failure: `offer ${at} as ${role}: ${kind}\n  ${describe(offer, pki)}` };
+    }),
+  );
+}
+
+function classify(
+  { etcd, keelson, previous, mendedPrevious, etcdWithoutTrusted }: Admissions,
+  {
+    offer,
+    role,
+    pki,
+    hasWarned,
+  }: { readonly offer: Offer; readonly role: Role; readonly pki: Pki; readonly hasWarned: boolean },
+): { readonly kind: string; readonly isRight: boolean } {
+  const right = (kind: string) => ({ kind, isRight: true });
+  const wrong = (kind: string) => ({ kind: `WRONG: ${kind}`, isRight: false });
+  if (keelson) {
+    if (etcd) return right("both admit");
+    if (etcdWithoutTrusted)
+      return right("both admit, etcd only if a trusted CA with a listed serial number isn't sent");
+    if (!previous && !mendedPrevious) return wrong("only Keelson admits");
+    return hasWarned
+      ? right("admitted between members with a warning, as by 915ba75")
+      : wrong("admitted without a warning");
+  }
+  // On Node 24, 915ba75 doesn't see the CAs that a caller sends. It does refuse to call such a member, so no cluster can depend on this.
+  if (previous && role === "calling peer" && offer.sent.some((ca) => isRevoked(ca, pki)))
+    return right("915ba75 admits a caller whose CA is revoked, and Keelson doesn't");
+  if (previous) return wrong("915ba75 admits this member, and Keelson doesn't");
+  if (!etcd) return right("both refuse");
+  const stated = STATED_DIFFERENCES.find(({ appliesTo }) => appliesTo(offer, role, pki));
+  return stated === undefined ? wrong("only etcd admits") : right(`only etcd admits: ${stated.name} (${stated.why})`);
+}
+
+function describe({ leaf, host, traits }: Offer, { allowed, revocations, style }: Pki): string {
+  const flags = [allowed && `allowed ${allowed.kind} ${allowed.name}`, revocations && "a revocation list", style.name];
+  return [...traits, `for ${leaf.profile.hosts?.join(" ")}`, `called at ${host}`, ...flags].filter(Boolean).join("; ");
+}
