@@ -173,6 +173,12 @@ test("what only Keelson 0.1 accepted is refused from clients, and accepted from 
   }
 });
 
+test("a serial number that is listed with the other sign is refused from clients, and accepted from members", async () => {
+  const [leaf, crl] = [issueLeaf("old", { serial: -5n }, ca), revocationList(ca, [5n])];
+  assert.match(await offer("clients", [leaf], [ca], { crl }), /^refused .*with another sign/);
+  assert.match(await offer("peers", [leaf], [ca], { crl }), /^warning: .*with another sign.*\naccepted$/);
+});
+
 test("a called member whose host is only its common name is accepted with a warning", async () => {
   const called = { own: [issueLeaf("localhost", { hosts: [] }, ca)], trusted: [ca] } as const;
   const caller = { own: [member], trusted: [ca] } as const;
