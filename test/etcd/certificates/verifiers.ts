@@ -1,7 +1,7 @@
 // Offers the certificates of a PKI to one product, in every place where it verifies one.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { Client } from "../../../src/client/index.ts";
 import { pem, revocationList } from "../../pki/issuer.ts";
@@ -161,7 +161,7 @@ class SetUp implements AsyncDisposable {
     const isEtcd = this.#cluster.product === "etcd";
     this.member.signal(isEtcd ? "SIGKILL" : "SIGTERM");
     await this.member.ended();
-    return isEtcd ? "" : readFileSync(this.files.log, "utf8");
+    return existsSync(this.files.log) ? readFileSync(this.files.log, "utf8") : "";
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
