@@ -47,7 +47,7 @@ async function runTier(tier: Tier, files: readonly string[]): Promise<boolean> {
   const events = run({
     cwd: root,
     files,
-    concurrency: availableParallelism(),
+    concurrency: availableParallelism() + 1, // many files wait for timers or processes
     execArgv: [`--test-timeout=${TEST_TIMEOUT_MS}`],
     signal: AbortSignal.timeout(TIER_TIMEOUT_MS),
   });

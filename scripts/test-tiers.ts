@@ -16,15 +16,18 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
     "test/torture/{torture,soak/soak}.test.ts",
     "test/client/{cluster,tls}.test.ts",
     "test/course/{command,replicas,explain/planted-mistakes}.test.ts",
+    "test/trace/course-trace.test.ts",
     "src/server/tls/{peer-sockets,secure-sockets,security}.test.ts",
     "src/pki/revocation-list.test.ts",
     "src/cli/commands/cert.test.ts",
   ],
-  // Many seeds in virtual time.
+  // Many seeds, or every crash point, in virtual time.
   sim: [
     "test/{mutations,simulate,simulation,replay}/**",
     "test/course/{replica-in-virtual-time,explain/sound-replica}.test.ts",
     "test/explain/any-trace.test.ts",
+    "test/replica/{long-commands,crash-points}.test.ts",
+    "test/wal/crash.test.ts",
   ],
 };
 
