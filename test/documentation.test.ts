@@ -21,7 +21,7 @@ function tableAfter(page: string, heading: string): string[][] {
 }
 
 test("README's comparison with etcd is that of docs/performance.md", () => {
-  const [, , ...claimed] = tableAfter(read("README.md"), "## Beside etcd 3.4");
+  const [, , ...claimed] = tableAfter(read("README.md"), "## Beside etcd 3.5");
   const measured = new Map(tableAfter(read("docs/performance.md"), "## Beside etcd").map((row) => [row[0], row[3]]));
   assert.equal(claimed.length, 5);
   for (const [row, ratio] of claimed) assert.equal(ratio, measured.get(row), row);
