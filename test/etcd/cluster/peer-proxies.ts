@@ -1,9 +1,9 @@
 // TCP proxies before the members' peer ports, which can cut any directed link: who connects is found by the process that owns the socket,
 // so that it works for every product. Linux only (/proc).
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import net from "node:net";
 import type { Duplex } from "node:stream";
 import { portOf } from "./ports.ts";
+import { SocketOwners } from "./socket-owners.ts";
 
 interface Connection {
   readonly from: number | undefined;
@@ -22,17 +22,17 @@ export interface PeerProxiesOptions {
 export class PeerProxies {
   readonly urls: readonly string[];
   readonly #servers: readonly net.Server[];
-  readonly #pids: PeerProxiesOptions["pids"];
+  readonly #owners: SocketOwners;
   readonly #connections = new Set<Connection>();
   #isCut: (from: number | undefined, to: number) => boolean = () => false;
   #filterFor: ((receiver: number | undefined) => Duplex) | undefined;
 
   private constructor(servers: readonly net.Server[], { targets, pids }: PeerProxiesOptions) {
     this.#servers = servers;
-    this.#pids = pids;
+    this.#owners = new SocketOwners(pids);
     this.urls = servers.map((server) => `http://127.0.0.1:${portOf(server)}`);
     servers.forEach((server, to) => {
-      server.on("connection", (socket: net.Socket) => this.#accept(socket, { to, port: targets[to] ?? 0 }));
+      server.on("connection", (socket: net.Socket) => void this.#accept(socket, { to, port: targets[to] ?? 0 }));
     });
   }
 
@@ -67,7 +67,7 @@ export class PeerProxies {
   }
 
   async close(): Promise<void> {
-    for (const connection of this.#connections) end(connection);
+    this.#cut(() => true);
     await Promise.all(this.#servers.map((server) => new Promise((resolve) => server.close(resolve))));
   }
 
@@ -78,10 +78,10 @@ export class PeerProxies {
     }
   }
 
-  #accept(socket: net.Socket, { to, port }: { readonly to: number; readonly port: number }): void {
-    const from = socket.remotePort === undefined ? undefined : ownerOf(socket.remotePort, this.#pids());
-    if (this.#isCut(from, to)) {
-      socket.on("error", () => {});
+  async #accept(socket: net.Socket, { to, port }: { readonly to: number; readonly port: number }): Promise<void> {
+    socket.on("error", () => {});
+    const from = await this.#owners.of(socket.remotePort);
+    if (socket.destroyed || this.#isCut(from, to)) {
       socket.destroy();
       return;
     }
@@ -107,38 +107,4 @@ export class PeerProxies {
 
 function end(connection: Connection): void {
   for (const socket of connection.sockets) socket.destroy();
-}
-
-/** Position in `pids` of the process that owns the socket with this local port; undefined when none of them does. */
-function ownerOf(localPort: number, pids: readonly (number | undefined)[]): number | undefined {
-  const port = `:${localPort.toString(16).toUpperCase().padStart(4, "0")}`;
-  const inodes = ["/proc/net/tcp", "/proc/net/tcp6"].flatMap((table) => {
-    const rows = readText(table).split("\n").slice(1);
-    return rows.map((row) => row.trim().split(/\s+/)).flatMap((row) => (row[1]?.endsWith(port) ? [row[9]] : []));
-  });
-  const names = new Set(inodes.map((inode) => `socket:[${inode}]`));
-  const found = pids.findIndex((pid) => pid !== undefined && socketsOf(pid).some((name) => names.has(name)));
-  return found === -1 ? undefined : found;
-}
-
-function socketsOf(pid: number): readonly string[] {
-  try {
-    return readdirSync(`/proc/${pid}/fd`).flatMap((fd) => {
-      try {
-        return [readlinkSync(`/proc/${pid}/fd/${fd}`)];
-      } catch {
-        return []; // closed in the meantime
-      }
-    });
-  } catch {
-    return []; // the process has ended
-  }
-}
-
-function readText(file: string): string {
-  try {
-    return readFileSync(file, "utf8");
-  } catch {
-    return "";
-  }
 }
