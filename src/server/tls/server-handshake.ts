@@ -18,6 +18,9 @@ export interface ServerHandshakeOptions {
   readonly failed: (reason: string | undefined) => void;
 }
 
+/** The parts of OpenSSL that verify signatures, as its errors name them. */
+const SIGNATURE_FAILURE = /:(rsa|elliptic curve|digital envelope|asn1 encoding) routines:/;
+
 /** What `tls.Server` uses to read OpenSSL's verdict; Node's types lack it. */
 interface Verified {
   readonly ssl: { verifyError(): { readonly code: string } | null };
@@ -57,5 +60,9 @@ export function startServerHandshake(plain: net.Socket, options: ServerHandshake
 function reasonOf(error: NodeJS.ErrnoException): string | undefined {
   if (error.code === "ECONNRESET") return undefined;
   // OpenSSL's message begins with numbers that differ each time.
-  return "reason" in error && typeof error.reason === "string" ? error.reason : (error.code ?? error.message);
+  const reason = "reason" in error && typeof error.reason === "string" ? error.reason : (error.code ?? error.message);
+  // Without key identifiers, OpenSSL may try the wrong one of two CAs with the same name. The policy would find the right one. But the error stays
+  // in OpenSSL's queue, and Node reports it as soon as the handshake has to wait for more bytes.
+  if (!SIGNATURE_FAILURE.test(error.message)) return reason;
+  return `a signature can't be verified (${reason}); if two CAs have the same name, reissue the certificate with key identifiers`;
 }

@@ -34,6 +34,18 @@ export const STATED_DIFFERENCES: readonly StatedDifference[] = [
       profile.keyUsage?.includes("digitalSignature") === false,
   },
   {
+    name: "two CAs with one name, and no key identifiers",
+    why: "OpenSSL's failure at the wrong CA ends a handshake that has to wait for more bytes",
+    appliesTo: ({ leaf, sent }, role, { trusted }) =>
+      (role === "client" || role === "calling peer") &&
+      [leaf, ...sent].some(
+        ({ profile, issuerName }) =>
+          profile.keyIds === "none" &&
+          new Set([...trusted, ...sent].filter((ca) => ca.profile.subject.commonName === issuerName.commonName)).size >
+            1,
+      ),
+  },
+  {
     name: "name constraints in a chain that OpenSSL refuses",
     why: "only OpenSSL checks name constraints, so its refusal is final",
     appliesTo: ({ issuers }) => issuers.some(({ profile }) => (profile.permitted ?? profile.excluded) !== undefined),
