@@ -6,11 +6,20 @@ import { AssertionError } from "../base/index.ts";
 import { clientOf } from "./connection-failure.ts";
 import { readTimeout } from "./grpc/index.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
+import { jsonPieces } from "./json-pieces.ts";
 import { ObjectCutter } from "./json-scanner.ts";
 import { toJsonText } from "./json-text.ts";
 import { roomInTime } from "./room-in-time.ts";
 import { RpcError } from "./rpc-error.ts";
-import type { BoundMethod, Call, Init, PreparedSeries, Responses } from "./service.ts";
+import {
+  type Answer,
+  type BoundMethod,
+  type Call,
+  Encoded,
+  type Init,
+  type PreparedSeries,
+  type Responses,
+} from "./service.ts";
 
 /** The prefix of HTTP headers that stand for gRPC metadata. */
 const METADATA_PREFIX = "grpc-metadata-";
@@ -27,6 +36,8 @@ export class JsonCall implements Call, Responses<Init> {
   readonly #response: HttpResponse;
   readonly #method: BoundMethod;
   #cancelListeners: (() => void)[] = [];
+  /** The last of the lines that are being written piece by piece. Further lines are queued behind it. */
+  #writing: Promise<void> | undefined;
   /** Taken at the start: a closed socket has no address. */
   readonly client: string | undefined;
   isCancelled = false;
@@ -91,16 +102,43 @@ export class JsonCall implements Call, Responses<Init> {
   }
 
   get hasRoom(): boolean {
-    return !this.#response.writableNeedDrain;
+    return this.#writing === undefined && !this.#response.writableNeedDrain;
   }
 
-  send(message: Init): void {
+  send(message: Answer<Init>): void {
     if (this.isCancelled) return;
     if (!this.#response.headersSent) {
       this.#response.writeHead(200, { "content-type": "application/json" });
       this.#response.flushHeaders();
     }
-    this.#response.write(`{"result":${toJsonText(this.#method.output, message)}}\n`);
+    const { output } = this.#method;
+    if (message instanceof Encoded) this.#queueLine(jsonPieces(output, message.portions), message.release);
+    else if (this.#writing !== undefined) this.#queueLine([toJsonText(output, message)]);
+    else this.#response.write(`{"result":${toJsonText(output, message)}}\n`);
+  }
+
+  /** Resolves when all that was sent has been passed to the response, which may then be ended. */
+  async written(): Promise<void> {
+    while (this.#writing !== undefined) await this.#writing;
+  }
+
+  #queueLine(pieces: Iterable<string>, done?: () => void): void {
+    const writing = this.#writeLine(pieces, { after: this.#writing }).finally(() => {
+      if (this.#writing === writing) this.#writing = undefined;
+      done?.();
+    });
+    this.#writing = writing;
+  }
+
+  /** As `write`, but a stream waits for its client without a time limit. */
+  async #writeLine(pieces: Iterable<string>, { after }: { readonly after: Promise<void> | undefined }): Promise<void> {
+    await after;
+    for (const piece of asLine(pieces)) {
+      if (this.isCancelled) return;
+      this.#response.write(piece);
+      await nextTurn();
+      await this.#drained();
+    }
   }
 
   /**
@@ -120,13 +158,24 @@ export class JsonCall implements Call, Responses<Init> {
     for (const message of series.messages()) this.send(message);
   }
 
-  room(): Promise<void> {
-    if (this.hasRoom || this.isCancelled) return Promise.resolve();
+  async room(): Promise<void> {
+    await this.written();
+    await this.#drained();
+  }
+
+  #drained(): Promise<void> {
+    if (!this.#response.writableNeedDrain || this.isCancelled) return Promise.resolve();
     return new Promise((resolve) => {
       this.#response.once("drain", resolve);
       this.onCancel(resolve);
     });
   }
+}
+
+function* asLine(pieces: Iterable<string>): Generator<string, void, undefined> {
+  yield '{"result":';
+  yield* pieces;
+  yield "}\n";
 }
 
 /** As an unhandled rejection, which ends the process. */

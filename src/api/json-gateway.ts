@@ -79,6 +79,7 @@ export class JsonGateway {
         method.kind === "unary"
           ? { error: message, code: status, message }
           : { error: { grpc_code: status, http_code: httpStatus, message, http_status: httpText, code: status } };
+      await call.written();
       json(response, httpStatus, body);
     }
     request.resume(); // the client can use the connection again when the rest of its request has been read
@@ -115,6 +116,7 @@ export class JsonGateway {
     } else {
       await method.handle(this.#messages(method, request, call) as never, call, call);
     }
+    await call.written();
     if (call.isCancelled) return;
     if (!response.headersSent) response.writeHead(200, { "content-type": "application/json" });
     response.end();

@@ -47,6 +47,7 @@ function endOf(field: DescField | undefined, separator: string): string {
 }
 
 function scalarText(field: DescField, bytes: Cursor): string {
+  if (field.enum !== undefined) return `"${field.enum.value[Number(bytes.varint())]?.name}"`;
   switch (field.scalar) {
     case ScalarType.BYTES:
       return `"${bytes.take(Number(bytes.varint())).toString("base64")}"`;

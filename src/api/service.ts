@@ -73,7 +73,7 @@ export type Answer<Response> = Response | Encoded;
 export interface Responses<Response> {
   /** Whether most of what was sent has left the process. Sending without room fills the memory. */
   readonly hasRoom: boolean;
-  send(response: Response): void;
+  send(response: Answer<Response>): void;
   sendSeries(series: PreparedSeries<Response>): void;
   /** Resolves when there is room, or when the call is cancelled. */
   room(): Promise<void>;

@@ -7,8 +7,6 @@ const SERIES_BYTES = 65_536;
 /** etcd's limit for a watcher that catches up. */
 const BATCH_REVISIONS = 1000;
 
-export type OtherResponse = Exclude<WatchResponse, EventsResponse>;
-
 interface Batch {
   readonly watchId: number;
   readonly events: WatchEvent[];
@@ -25,13 +23,13 @@ export function batched(responses: readonly WatchResponse[]): Iterable<WatchResp
   return isOneRevision(responses) ? responses : joinedByWatcher(responses);
 }
 
-/** Groups responses that are sent together: about `SERIES_BYTES` of events, or one response that isn't events. */
-export function inSeries(responses: Iterable<WatchResponse>): readonly (readonly EventsResponse[] | OtherResponse)[] {
-  const all: (readonly EventsResponse[] | OtherResponse)[] = [];
+/** Groups responses that are sent together: about `SERIES_BYTES` of events, or one response that isn't events or has a `rest`. */
+export function inSeries(responses: Iterable<WatchResponse>): readonly (readonly EventsResponse[] | WatchResponse)[] {
+  const all: (readonly EventsResponse[] | WatchResponse)[] = [];
   let series: EventsResponse[] = [];
   let bytes = SERIES_BYTES; // a full series takes no more: the next events begin one
   for (const response of responses) {
-    if (response.type !== "events") {
+    if (response.type !== "events" || response.rest !== undefined) {
       all.push(response);
       bytes = SERIES_BYTES;
       continue;
@@ -66,7 +64,7 @@ function* joinedByWatcher(responses: readonly WatchResponse[]): Generator<WatchR
     const { watchId } = response;
     const bytes = watchResponseBytes(response);
     const batch = batches.get(watchId);
-    if (batch !== undefined && batch.bytes + bytes <= BATCH_BYTES && batch.revisions < BATCH_REVISIONS) {
+    if (batch !== undefined && hasRoom(batch, bytes)) {
       batch.events.push(...response.events);
       batch.bytes += bytes;
       batch.revisions++;
@@ -77,6 +75,11 @@ function* joinedByWatcher(responses: readonly WatchResponse[]): Generator<WatchR
     batches.set(watchId, { watchId, events: [...response.events], bytes, revisions: 1, last: response });
   }
   for (const batch of batches.values()) yield joined(batch);
+}
+
+/** Nothing can follow a `rest`: it is sent after all `events`. */
+function hasRoom({ bytes, revisions, last }: Batch, addedBytes: number): boolean {
+  return bytes + addedBytes <= BATCH_BYTES && revisions < BATCH_REVISIONS && last.rest === undefined;
 }
 
 function joined({ events, revisions, last }: Batch): EventsResponse {

@@ -1,12 +1,17 @@
 // Encodes events for watchers. Many watchers receive the same events, so what their messages share is encoded once.
 import { MessageWriter } from "../base/index.ts";
 import { PREFIX_BYTES, prefixOf, writePrefix } from "../http2/index.ts";
-import { Pace, type Steps, type WatchEvent } from "../mvcc/index.ts";
+import { type EncodedEvents, Pace, type Steps, type WatchEvent } from "../mvcc/index.ts";
 import type { HeaderNumbers } from "./headers.ts";
 import { lengthOfHeader, lengthOfKeyValue, nestedLength, writeHeader, writeKeyValue } from "./kv-encoding.ts";
+import { Encoded } from "./service.ts";
 
 /** The cost of encoding an event, in the units of Pace. */
 const EVENT_COST = 15;
+/** A chunk of encoded events ends with the event that reaches this size. */
+const CHUNK_BYTES = 65_536;
+/** In etcdserverpb.WatchResponse. */
+const EVENTS_FIELD = 11;
 
 /** A client's id of a watcher, and its field in a message: a bigint is slow to encode. */
 export interface WatchId {
@@ -32,6 +37,7 @@ interface Shared {
 
 const sharedByEvents = new WeakMap<readonly WatchEvent[], Shared>();
 const encodedEvents = new WeakMap<WatchEvent, Uint8Array>();
+const chunksByEvents = new WeakMap<readonly WatchEvent[], readonly EncodedEvents[]>();
 
 export function watchIdOf(value: bigint): WatchId {
   const writer = new MessageWriter(new Uint8Array(MessageWriter.int64Length(value)));
@@ -60,7 +66,28 @@ export function encodeEvents(messages: readonly EventsMessage[]): Uint8Array {
   return bytes;
 }
 
-/** Encodes events in steps, so that `encodeEvents` only has to join them. A revision may have any number of events. */
+/** The EventsEncoder of a stream: each chunk is a part of an etcdserverpb.WatchResponse. */
+export function encodeChunks(events: readonly WatchEvent[]): readonly EncodedEvents[] {
+  const known = chunksByEvents.get(events);
+  if (known !== undefined) return known;
+  const chunks: EncodedEvents[] = [];
+  let [from, length] = [0, 0];
+  for (const [at, event] of events.entries()) {
+    length += nestedLength(lengthOfEvent(event));
+    if (length < CHUNK_BYTES && at < events.length - 1) continue;
+    chunks.push(chunkOf(events.slice(from, at + 1), length));
+    [from, length] = [at + 1, 0];
+  }
+  chunksByEvents.set(events, chunks);
+  return chunks;
+}
+
+/** One etcdserverpb.WatchResponse whose events continue in chunks of `encodeChunks`. They aren't copied. */
+export function encodeWithChunks(message: EventsMessage, chunks: readonly EncodedEvents[]): Encoded {
+  return Encoded.whole([encodeEvents([message]).subarray(PREFIX_BYTES), ...chunks.map(({ bytes }) => bytes)]);
+}
+
+/** Encodes events in steps, so that `encodeEvents` only has to join them. */
 export function* encodeAhead(told: Iterable<{ readonly events: readonly WatchEvent[] }>): Steps<void> {
   const pace = new Pace();
   for (const { events } of told) {
@@ -98,28 +125,40 @@ function encodedRest({ fragment, events }: EventsMessage): Uint8Array {
   const eventBytes = events.reduce((sum, event) => sum + nestedLength(encodedEvent(event).length), 0);
   const writer = new MessageWriter(Buffer.allocUnsafe((fragment ? 2 : 0) + eventBytes));
   if (fragment) writer.number(7, 1);
-  for (const event of events) writer.bytes(11, encodedEvent(event));
+  for (const event of events) writer.bytes(EVENTS_FIELD, encodedEvent(event));
   return writer.finish();
 }
 
-/** mvccpb.Event. */
+function chunkOf(events: readonly WatchEvent[], length: number): EncodedEvents {
+  const writer = new MessageWriter(Buffer.allocUnsafe(length));
+  for (const event of events) {
+    writer.message(EVENTS_FIELD, lengthOfEvent(event));
+    writeEvent(writer, event);
+  }
+  return { count: events.length, bytes: writer.finish() };
+}
+
 function encodedEvent(event: WatchEvent): Uint8Array {
   const known = encodedEvents.get(event);
   if (known !== undefined) return known;
-  const { type, kv, prevKv } = event;
-  const kvBytes = lengthOfKeyValue(kv);
-  const prevBytes = prevKv === undefined ? 0 : lengthOfKeyValue(prevKv);
-  const length =
-    (type === "delete" ? 2 : 0) + nestedLength(kvBytes) + (prevKv === undefined ? 0 : nestedLength(prevBytes));
-  const writer = new MessageWriter(Buffer.allocUnsafe(length));
-  if (type === "delete") writer.number(1, 1);
-  writer.message(2, kvBytes);
-  writeKeyValue(writer, kv);
-  if (prevKv !== undefined) {
-    writer.message(3, prevBytes);
-    writeKeyValue(writer, prevKv);
-  }
+  const writer = new MessageWriter(Buffer.allocUnsafe(lengthOfEvent(event)));
+  writeEvent(writer, event);
   const encoded = writer.finish();
   encodedEvents.set(event, encoded);
   return encoded;
+}
+
+function lengthOfEvent({ type, kv, prevKv }: WatchEvent): number {
+  const prevBytes = prevKv === undefined ? 0 : nestedLength(lengthOfKeyValue(prevKv));
+  return (type === "delete" ? 2 : 0) + nestedLength(lengthOfKeyValue(kv)) + prevBytes;
+}
+
+/** mvccpb.Event. */
+function writeEvent(writer: MessageWriter, { type, kv, prevKv }: WatchEvent): void {
+  if (type === "delete") writer.number(1, 1);
+  writer.message(2, lengthOfKeyValue(kv));
+  writeKeyValue(writer, kv);
+  if (prevKv === undefined) return;
+  writer.message(3, lengthOfKeyValue(prevKv));
+  writeKeyValue(writer, prevKv);
 }

@@ -6,6 +6,7 @@ import {
   type EventsResponse,
   fragmentResponse,
   type WatchCreated,
+  type WatchResponse,
   type WatchStream,
 } from "../mvcc/index.ts";
 import { watchRefusalText } from "./authorization.ts";
@@ -16,8 +17,16 @@ import type { Member } from "./member.ts";
 import { type ApiOptions, OVERHEAD_BYTES } from "./options.ts";
 import { type WatchCreateRequest, WatchCreateRequest_FilterType, type WatchResponseSchema } from "./proto/index.ts";
 import { type Call, PreparedSeries, type Responses } from "./service.ts";
-import { batched, inSeries, type OtherResponse } from "./watch-batches.ts";
-import { type EventsMessage, encodeAhead, encodeEvents, type WatchId, watchIdOf } from "./watch-encoding.ts";
+import { batched, inSeries } from "./watch-batches.ts";
+import {
+  type EventsMessage,
+  encodeAhead,
+  encodeChunks,
+  encodeEvents,
+  encodeWithChunks,
+  type WatchId,
+  watchIdOf,
+} from "./watch-encoding.ts";
 import { eventsMessage } from "./watch-messages.ts";
 
 type Message = MessageInitShape<typeof WatchResponseSchema>;
@@ -69,6 +78,7 @@ export class WatchSession {
     this.#options = options;
     this.#stream = member.watchable.openStream({
       onResponses: () => void this.#flush(),
+      encode: encodeChunks,
     });
     this.#stopListening = member.onUsersChange(() => this.#endForbidden());
   }
@@ -197,17 +207,19 @@ export class WatchSession {
       for (const next of inSeries(batched(this.#stream.take()))) {
         // What was taken waits here: at most one stream's worth of bytes.
         if (!responses.hasRoom) await responses.room();
-        if ("type" in next) this.#tell(next);
-        else {
+        if (!("type" in next)) {
           if (next.some(({ events }) => events.length > EVENTS_AT_ONCE)) await inTurns(encodeAhead(next));
           this.#tellEvents(next);
-        }
+        } else if (next.type === "events") {
+          await inTurns(encodeAhead([next]));
+          this.#tellLong(next);
+        } else this.#tell(next);
       }
     }
     this.#flushing = false;
   }
 
-  #tell(response: OtherResponse): void {
+  #tell(response: Exclude<WatchResponse, EventsResponse>): void {
     const { responses } = this.#options;
     const watched = this.#byStoreId.get(response.watchId);
     if (response.type === "progress") {
@@ -223,9 +235,23 @@ export class WatchSession {
     responses.send({ header: headerOf(this.#member, 0), watchId: watched.id.value, canceled: true, compactRevision });
   }
 
+  /** Sends all fragments in one turn: etcd's Go client drops those that it has when another response comes between them. */
+  #tellLong(response: EventsResponse): void {
+    const watched = this.#byStoreId.get(response.watchId);
+    if (watched === undefined) return; // cancelled while its response waited
+    watched.isQuiet = false;
+    const header = headerNumbers(this.#member, response.storeRevision);
+    const parts = watched.fragment ? fragmentResponse(response, this.#fragmentBytesMax) : [response];
+    for (const { fragment, events, rest = [] } of parts)
+      this.#options.responses.send(encodeWithChunks({ header, watchId: watched.id, fragment, events }, rest));
+  }
+
+  get #fragmentBytesMax(): number {
+    return this.#options.requestBytesMax + OVERHEAD_BYTES;
+  }
+
   #tellEvents(series: readonly EventsResponse[]): void {
     const told: EventsMessage[] = [];
-    const bytesMax = this.#options.requestBytesMax + OVERHEAD_BYTES;
     let header = headerNumbers(this.#member, 0);
     for (const response of series) {
       const watched = this.#byStoreId.get(response.watchId);
@@ -235,7 +261,7 @@ export class WatchSession {
       const watchId = watched.id;
       if (!watched.fragment) told.push({ header, watchId, fragment: false, events: response.events });
       else {
-        for (const { fragment, events } of fragmentResponse(response, bytesMax))
+        for (const { fragment, events } of fragmentResponse(response, this.#fragmentBytesMax))
           told.push({ header, watchId, fragment, events });
       }
     }

@@ -124,7 +124,8 @@ class ResponseOverSocket extends Writable implements HttpResponse {
   flushHeaders(): void {}
 
   override _write(piece: string | Buffer, _: unknown, written: (error?: Error | null) => void): void {
-    const lines = (this.#line + piece.toString()).split("\n");
+    const [end = "", ...others] = piece.toString().split("\n"); // not the whole line: it may have many megabytes
+    const lines = [this.#line + end, ...others];
     this.#line = lines.pop() ?? "";
     if (lines.length === 0) return written();
     for (const line of lines.slice(0, -1)) this.#socket.send(line);

@@ -28,6 +28,7 @@ export { finish, Pace, STEP_UNITS, type Steps } from "./steps.ts";
 export { type ApplyingOptions, type OperationCounts, Store } from "./store.ts";
 export { partsOf, type TxnPart } from "./txn-parts.ts";
 export {
+  type EncodedEvents,
   type EventsResponse,
   fragmentResponse,
   type WatchCreated,

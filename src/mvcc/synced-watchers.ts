@@ -1,4 +1,4 @@
-// The synced watchers, indexed so that a change finds those that it concerns.
+// Watchers that are at the same place in the history, indexed so that a change finds those that it concerns.
 import { type KeyText, textOf } from "./bytes.ts";
 import { inRange } from "./key-index.ts";
 import type { KeyEvent } from "./requests.ts";
@@ -44,7 +44,7 @@ export class SyncedWatchers<Watcher extends Wishes> {
     this.#ofKeys.clear();
   }
 
-  /** Calls `tell` for each watcher that wants some of `events`, with those events in order. `tell` may delete the watcher. */
+  /** Calls `tell` for each watcher that wants some of `events`, with those events in order; with `events` itself if it wants all. `tell` may delete the watcher. */
   forConcerned(events: readonly KeyEvent[], tell: (watcher: Watcher, wanted: readonly KeyEvent[]) => void): void {
     if (this.#ofKeys.size === 0 && this.#ofRanges.size === 0) return;
     const [first] = events;
@@ -55,7 +55,7 @@ export class SyncedWatchers<Watcher extends Wishes> {
     }
     const concerned = new Map<Watcher, KeyEvent[]>();
     for (const event of events) this.#forEach(event, (watcher) => note(concerned, watcher, event));
-    for (const [watcher, wanted] of concerned) tell(watcher, wanted);
+    for (const [watcher, wanted] of concerned) tell(watcher, wanted.length === events.length ? events : wanted);
   }
 
   #forEach({ type, kv }: KeyEvent, act: (watcher: Watcher) => void): void {

@@ -1,6 +1,5 @@
 // The requests and responses of watchers, as data.
-import { textOf } from "./bytes.ts";
-import { inRange, type KeyRange } from "./key-index.ts";
+import type { KeyRange } from "./key-index.ts";
 import type { KeyValue } from "./key-value.ts";
 import type { KeyEvent, Refused } from "./requests.ts";
 
@@ -26,6 +25,15 @@ export interface WatchEvent extends KeyEvent {
   readonly prevKv?: KeyValue;
 }
 
+/** Consecutive events, in the form in which their stream sends them. */
+export interface EncodedEvents {
+  readonly count: number;
+  readonly bytes: Uint8Array;
+}
+
+/** Gets the same array for all watchers that want the same events. */
+export type EventsEncoder = (events: readonly WatchEvent[]) => readonly EncodedEvents[];
+
 /** "compacted": the watcher has ended, because what it needs next is gone. "progress": everything up to `revision` was delivered. */
 export type WatchResponse =
   | {
@@ -36,6 +44,8 @@ export type WatchResponse =
       /** The store's revision when they were read, for the header. */
       readonly storeRevision: number;
       readonly events: readonly WatchEvent[];
+      /** The events after `events`, in a long revision. Only on a stream that has an EventsEncoder. */
+      readonly rest?: readonly EncodedEvents[];
       /** More events of the same revision follow. */
       readonly fragment: boolean;
     }
@@ -51,11 +61,6 @@ export interface Wishes {
   readonly request: WatchRequest;
 }
 
-/** The events that a watcher wants. */
-export function wantedOf({ range, request }: Wishes, events: readonly KeyEvent[]): readonly KeyEvent[] {
-  return events.filter(({ type, kv }) => wantsType(request, type) && inRange(range, textOf(kv.key)));
-}
-
 export function wantsType({ noPut, noDelete }: WatchRequest, type: KeyEvent["type"]): boolean {
   return (type === "put" ? noPut : noDelete) !== true;
 }
@@ -64,8 +69,10 @@ const EVENT_OVERHEAD_BYTES = 64;
 
 /** The estimated size of a response, in memory and in a message. */
 export function watchResponseBytes(response: WatchResponse): number {
+  if (response.type !== "events") return 0;
   let bytes = 0;
-  if (response.type === "events") for (const event of response.events) bytes += watchEventBytes(event);
+  for (const event of response.events) bytes += watchEventBytes(event);
+  if (response.rest !== undefined) for (const encoded of response.rest) bytes += encoded.bytes.length;
   return bytes;
 }
 
@@ -73,8 +80,11 @@ function watchEventBytes({ kv, prevKv }: WatchEvent): number {
   return kv.key.length + kv.value.length + (prevKv?.value.length ?? 0) + EVENT_OVERHEAD_BYTES;
 }
 
-/** Splits a response into fragments of about `bytesMax`, with at least one event each, for clients that allow it. */
-export function fragmentResponse(response: EventsResponse, bytesMax: number): readonly EventsResponse[] {
+/** Splits a response into fragments of about `bytesMax`, with at least one event each, for clients that allow it. Each part of `rest` is one. */
+export function fragmentResponse(
+  { rest = [], ...response }: EventsResponse,
+  bytesMax: number,
+): readonly EventsResponse[] {
   const pieces: WatchEvent[][] = [];
   let bytes = Number.POSITIVE_INFINITY;
   for (const event of response.events) {
@@ -86,5 +96,6 @@ export function fragmentResponse(response: EventsResponse, bytesMax: number): re
     pieces.at(-1)?.push(event);
     bytes += size;
   }
-  return pieces.map((events, at) => ({ ...response, events, fragment: at < pieces.length - 1 }));
+  const contents = [...pieces.map((events) => ({ events })), ...rest.map((part) => ({ events: [], rest: [part] }))];
+  return contents.map((content, at) => ({ ...response, ...content, fragment: at < contents.length - 1 }));
 }

@@ -6,6 +6,8 @@
 //   revision 7 puts "a"    1 and 2 are notified. The queue of 3 is full: 3 becomes unsynced, at position 7
 //   revision 8 puts "a"    1 and 2 are notified
 //   3 reads its queue      `syncWatchers` reads revisions 7 and 8 from the history for 3, which is then synced again
+import { GatheredEvents } from "./gathered-events.ts";
+import type { RevisionEvents } from "./history.ts";
 import { type KeyRange, keyRange } from "./key-index.ts";
 import type { Applied, Command, KeyEvent } from "./requests.ts";
 import type { Revision } from "./revision.ts";
@@ -13,11 +15,11 @@ import type { Steps } from "./steps.ts";
 import type { ApplyingOptions, Store } from "./store.ts";
 import { SyncedWatchers } from "./synced-watchers.ts";
 import {
+  type EventsEncoder,
   type WatchCreated,
   type WatchEvent,
   type WatchRequest,
   type WatchResponse,
-  wantedOf,
   watchResponseBytes,
 } from "./watch.ts";
 
@@ -33,10 +35,25 @@ interface Watcher {
   next: number;
 }
 
+/** One reading of the history for unsynced watchers. It ends with a whole revision, so it may take several calls of `syncWatchers`. */
+interface Pass {
+  readonly first: Watcher;
+  /** The next change to read. */
+  readonly from: Revision;
+  /** Only shrinks: a watcher that came later would have missed the beginning of the revision. */
+  readonly served: Set<Watcher>;
+  /** Those that were served at the beginning. */
+  readonly index: SyncedWatchers<Watcher>;
+  /** What they want of the revision that is being read. */
+  readonly gathered: Map<Watcher, GatheredEvents>;
+}
+
 /** How the owner of a stream is notified. */
 export interface StreamOptions {
   /** Called when the queue was empty and gets its first response. It is called during the change, so it must only take note. */
   readonly onResponses?: () => void;
+  /** Lets the stream hold a long revision in little memory: see gathered-events.ts. */
+  readonly encode?: EventsEncoder;
 }
 
 /** Figures for metrics. */
@@ -56,9 +73,9 @@ export class WatchableStore {
   readonly #unsynced = new Set<Watcher>();
   readonly #streams = new Set<WatchStream>();
   readonly #streamBytesMax: number;
-  readonly #withPrev = new WeakMap<KeyEvent, WatchEvent>();
-  /** A revision of which only a part has been read for the unsynced watchers, with the events that they want. */
-  #begun: { readonly first: Watcher; readonly next: Revision; readonly wanted: Map<Watcher, KeyEvent[]> } | undefined;
+  readonly #withPrev = new WeakMap<readonly KeyEvent[], readonly WatchEvent[]>();
+  /** A pass that has read only a part of a revision. */
+  #begun: Pass | undefined;
   #store: Store;
   #onBehind: () => void = () => undefined;
 
@@ -132,11 +149,11 @@ export class WatchableStore {
    * then, and whenever responses were taken.
    */
   syncWatchers(eventsMax: number): boolean {
-    const first = [...this.#unsynced].find(({ stream }) => stream.hasRoom);
+    const first = this.#firstWithRoom();
     if (first === undefined) return true;
     if (first.next < this.#store.compactRevision) this.#endCompacted(first);
     else this.#syncFrom(first, eventsMax);
-    return ![...this.#unsynced].some(({ stream }) => stream.hasRoom);
+    return this.#firstWithRoom() === undefined;
   }
 
   /** For the stream: adds a watcher. */
@@ -157,6 +174,7 @@ export class WatchableStore {
   remove(watcher: Watcher): void {
     this.#synced.delete(watcher);
     this.#unsynced.delete(watcher);
+    if (this.#begun?.first === watcher) this.#begun = undefined; // it would keep its events in memory
   }
 
   isSynced(watcher: Watcher): boolean {
@@ -176,7 +194,7 @@ export class WatchableStore {
   #notify(events: readonly KeyEvent[]): void {
     const { revision } = this.#store;
     this.#synced.forConcerned(events, (watcher, wanted) => {
-      if (revision < watcher.next || this.#deliver(watcher, { revision, wanted })) return;
+      if (revision < watcher.next || this.#deliver(watcher, wanted)) return;
       watcher.next = revision;
       this.#synced.delete(watcher);
       this.#unsynced.add(watcher);
@@ -188,31 +206,26 @@ export class WatchableStore {
     watcher.stream.end(watcher.id, this.#store.compactRevision);
   }
 
+  #firstWithRoom(): Watcher | undefined {
+    for (const watcher of this.#unsynced) if (watcher.stream.hasRoom) return watcher;
+    return undefined;
+  }
+
   /** One pass over the history serves all unsynced watchers, except those behind `first`. */
   #syncFrom(first: Watcher, eventsMax: number): void {
-    const begun = this.#begun?.first === first ? this.#begun : undefined;
+    const pass = this.#begun?.first === first ? this.#begun : this.#beginPass(first);
     this.#begun = undefined;
-    const from = begun?.next ?? { main: first.next, sub: 0 };
-    const { revisions, next } = this.#store.readHistory({ from, to: this.#store.revision, eventsMax });
-    const wanted = begun?.wanted ?? new Map<Watcher, KeyEvent[]>();
-    // Watchers that were added while a revision was being read have missed its beginning.
-    const candidates = begun === undefined ? this.#unsynced : wanted.keys();
-    const served = new Set([...candidates].filter((one) => this.#unsynced.has(one) && one.stream.hasRoom));
-    for (const watcher of served) if (watcher.next < first.next) served.delete(watcher);
+    const { served, gathered } = pass;
     // A watcher that misses this part of a revision must not get the rest: it reads the whole revision again later.
-    for (const watcher of wanted.keys()) if (!served.has(watcher)) wanted.delete(watcher);
-    for (const { revision, events } of revisions) {
-      for (const watcher of served) {
-        if (watcher.next > revision) continue;
-        const before = wanted.get(watcher) ?? [];
-        for (const event of wantedOf(watcher, events)) before.push(event);
-        if (revision === next?.main) wanted.set(watcher, before);
-        else if (!this.#deliver(watcher, { revision, wanted: before })) {
-          watcher.next = revision;
-          served.delete(watcher);
-        }
-      }
-      if (revision !== next?.main) wanted.clear();
+    for (const watcher of served) {
+      if (this.#unsynced.has(watcher) && watcher.stream.hasRoom) continue;
+      served.delete(watcher);
+      gathered.delete(watcher);
+    }
+    const { revisions, next } = this.#store.readHistory({ from: pass.from, to: this.#store.revision, eventsMax });
+    for (const part of revisions) {
+      this.#gather(pass, part);
+      if (part.revision !== next?.main) this.#deliverGathered(pass, part.revision);
     }
     const reached = next === undefined ? this.#store.revision : next.main - 1;
     for (const watcher of served) {
@@ -221,38 +234,70 @@ export class WatchableStore {
       this.#unsynced.delete(watcher);
       this.#synced.add(watcher);
     }
-    if (next !== undefined && revisions.at(-1)?.revision === next.main) {
-      for (const watcher of served) if (!wanted.has(watcher)) wanted.set(watcher, []);
-      this.#begun = { first, next, wanted };
-    } else if (this.#unsynced.delete(first)) this.#unsynced.add(first); // to the back of the queue
+    if (next !== undefined && revisions.at(-1)?.revision === next.main) this.#begun = { ...pass, from: next };
+    else if (this.#unsynced.delete(first)) this.#unsynced.add(first); // to the back of the queue
   }
 
-  /** Queues what the watcher wants of one revision. False: its stream has no room. */
-  #deliver(
-    { id, stream, request }: Watcher,
-    { revision, wanted }: { readonly revision: number; readonly wanted: readonly KeyEvent[] },
-  ): boolean {
-    if (wanted.length === 0) return true;
-    if (!stream.hasRoom) return false;
-    const events = request.prevKv === true ? wanted.map((event) => this.#withPrevious(event)) : wanted;
+  #beginPass(first: Watcher): Pass {
+    const served = new Set<Watcher>();
+    const index = new SyncedWatchers<Watcher>();
+    for (const watcher of this.#unsynced) {
+      if (watcher.next < first.next || !watcher.stream.hasRoom) continue;
+      served.add(watcher);
+      index.add(watcher);
+    }
+    return { first, from: { main: first.next, sub: 0 }, served, index, gathered: new Map() };
+  }
+
+  #gather({ served, index, gathered }: Pass, { revision, events }: RevisionEvents): void {
+    index.forConcerned(events, (watcher, wanted) => {
+      if (!served.has(watcher) || watcher.next > revision) return;
+      const own = gathered.get(watcher) ?? new GatheredEvents(watcher.stream.encode);
+      gathered.set(watcher, own);
+      own.add(this.#asRequested(watcher, wanted));
+    });
+  }
+
+  #deliverGathered({ served, gathered }: Pass, revision: number): void {
     const { revision: storeRevision } = this.#store;
-    stream.push({ type: "events", watchId: id, revision, storeRevision, events, fragment: false });
+    for (const [watcher, { all }] of gathered) {
+      const { id: watchId, stream } = watcher;
+      if (stream.hasRoom) stream.push({ type: "events", watchId, revision, storeRevision, ...all, fragment: false });
+      else {
+        watcher.next = revision;
+        served.delete(watcher);
+      }
+    }
+    gathered.clear();
+  }
+
+  /** Queues what a synced watcher wants of the newest revision. False: its stream has no room. */
+  #deliver(watcher: Watcher, wanted: readonly KeyEvent[]): boolean {
+    const { id: watchId, stream } = watcher;
+    if (!stream.hasRoom) return false;
+    const { revision } = this.#store;
+    const events = this.#asRequested(watcher, wanted);
+    stream.push({ type: "events", watchId, revision, storeRevision: revision, events, fragment: false });
     return true;
   }
 
-  /** Returns the same object for all watchers, so that it is encoded once. */
-  #withPrevious(event: KeyEvent): WatchEvent {
-    const known = this.#withPrev.get(event);
+  /** Adds the previous versions if the watcher wants them. Watchers of the same array get the same result, so that it is encoded once. */
+  #asRequested({ request }: Watcher, events: readonly KeyEvent[]): readonly WatchEvent[] {
+    if (request.prevKv !== true) return events;
+    const known = this.#withPrev.get(events);
     if (known !== undefined) return known;
-    const prevKv = this.#store.previousOf(event);
-    const told = prevKv === undefined ? event : { ...event, prevKv };
-    this.#withPrev.set(event, told);
-    return told;
+    const completed = events.map((event) => {
+      const prevKv = this.#store.previousOf(event);
+      return prevKv === undefined ? event : { ...event, prevKv };
+    });
+    this.#withPrev.set(events, completed);
+    return completed;
   }
 }
 
 /** The watchers of one client stream, with one queue of responses for all of them. */
 export class WatchStream {
+  readonly encode: EventsEncoder | undefined;
   readonly #watchable: WatchableStore;
   readonly #bytesMax: number;
   readonly #onResponses: (() => void) | undefined;
@@ -261,7 +306,11 @@ export class WatchStream {
   #queuedBytes = 0;
   #nextId = 0;
 
-  constructor(watchable: WatchableStore, { bytesMax, onResponses }: StreamOptions & { readonly bytesMax: number }) {
+  constructor(
+    watchable: WatchableStore,
+    { bytesMax, onResponses, encode }: StreamOptions & { readonly bytesMax: number },
+  ) {
+    this.encode = encode;
     this.#watchable = watchable;
     this.#bytesMax = bytesMax;
     this.#onResponses = onResponses;
@@ -272,7 +321,12 @@ export class WatchStream {
   }
 
   get pendingEvents(): number {
-    return this.#queue.reduce((sum, response) => sum + (response.type === "events" ? response.events.length : 0), 0);
+    let pending = 0;
+    for (const response of this.#queue) {
+      if (response.type !== "events") continue;
+      pending += (response.rest ?? []).reduce((sum, { count }) => sum + count, response.events.length);
+    }
+    return pending;
   }
 
   get hasResponses(): boolean {

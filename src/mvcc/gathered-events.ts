@@ -1,0 +1,33 @@
+// The events of one revision for one watcher, collected while the history is read in parts.
+//
+// A revision is delivered as a whole, and one deletion can have a million events. As objects they would take half a gigabyte of the heap,
+// and each pass over them would block the event loop. So only the first are kept as objects. The others are encoded as they are read: a
+// deleted key then takes its length plus 10 bytes, outside the heap.
+import type { EncodedEvents, EventsEncoder, EventsResponse, WatchEvent } from "./watch.ts";
+
+/** Parts that are added after this many events are encoded. */
+const OBJECTS_MAX = 1000;
+
+export class GatheredEvents {
+  readonly #encode: EventsEncoder | undefined;
+  readonly #events: WatchEvent[] = [];
+  #rest: EncodedEvents[] | undefined;
+
+  /** Without `encode`, all events are kept as objects. */
+  constructor(encode: EventsEncoder | undefined) {
+    this.#encode = encode;
+  }
+
+  add(events: readonly WatchEvent[]): void {
+    if (this.#encode === undefined || this.#events.length < OBJECTS_MAX) {
+      for (const event of events) this.#events.push(event);
+    } else {
+      this.#rest ??= [];
+      this.#rest.push(...this.#encode(events));
+    }
+  }
+
+  get all(): Pick<EventsResponse, "events" | "rest"> {
+    return { events: this.#events, ...(this.#rest !== undefined && { rest: this.#rest }) };
+  }
+}

@@ -1,0 +1,142 @@
+// Watchers of a revision with very many changes: each receives it whole, and no turn of the member handles all its events.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Watch, type WatchResponse } from "../../src/api/proto/index.ts";
+import { encodeChunks } from "../../src/api/watch-encoding.ts";
+import { MemoryEngine, Store, WatchableStore, type WatchEvent } from "../../src/mvcc/index.ts";
+import { TestClient } from "./grpc-client.ts";
+import { serveMember } from "./memory-member.ts";
+import { bytes, text } from "./text.ts";
+
+const KEYS = Array.from({ length: 6000 }, (_, at) => `k${String(at).padStart(4, "0")}`);
+const range = { key: bytes("k"), rangeEnd: bytes("l") };
+const PORTION = 500;
+
+function fill(watchable: WatchableStore): void {
+  for (const key of KEYS)
+    watchable.apply({ type: "put", request: { key: bytes(key), value: bytes(`value of ${key}`) } });
+}
+
+/** The long revision, between two short ones. */
+function change(watchable: WatchableStore): void {
+  watchable.apply({ type: "put", request: { key: bytes("k0000"), value: bytes("value of k0000") } });
+  watchable.apply({ type: "delete-range", request: range });
+  watchable.apply({ type: "put", request: { key: bytes("kz"), value: bytes("") } });
+}
+
+const EXPECTED = ["PUT k0000 value of k0000", ...KEYS.map((key) => `DELETE ${key} value of ${key}`), "PUT kz "];
+
+test("no step reads or encodes more than a portion, and watchers of the same keys share the work", (t) => {
+  const watchable = new WatchableStore(new Store(new MemoryEngine()));
+  fill(watchable);
+  const encoded = new Set<readonly WatchEvent[]>();
+  const encode = (events: readonly WatchEvent[]) => {
+    encoded.add(events);
+    return encodeChunks(events);
+  };
+  const streams = Array.from({ length: 20 }, () => watchable.openStream({ encode }));
+  for (const stream of streams) stream.watch({ ...range, prevKv: true });
+  watchable.apply({ type: "delete-range", request: range });
+  const { mock: previous } = t.mock.method(watchable.store, "previousOf");
+  for (let isDone = false; !isDone; previous.resetCalls(), encoded.clear()) {
+    isDone = watchable.syncWatchers(PORTION);
+    assert.ok(previous.callCount() <= PORTION, `${previous.callCount()} previous versions in one step`);
+    assert.ok([...encoded].flat().length <= PORTION, `${[...encoded].flat().length} events encoded in one step`);
+  }
+  for (const stream of streams) {
+    assert.equal(stream.pendingEvents, KEYS.length);
+    const objects = stream.take().flatMap((response) => (response.type === "events" ? response.events : []));
+    assert.ok(objects.length <= 1000 + PORTION, `${objects.length} events are left to encode`);
+  }
+});
+
+test("a step doesn't compare every event with every watcher of a single key", () => {
+  const watchable = new WatchableStore(new Store(new MemoryEngine()));
+  fill(watchable);
+  const stream = watchable.openStream();
+  let looks = 0;
+  for (const key of KEYS) {
+    stream.watch({
+      key: bytes(key),
+      get noDelete() {
+        looks++;
+        return false;
+      },
+    });
+  }
+  watchable.apply({ type: "delete-range", request: range });
+  while (!watchable.syncWatchers(PORTION));
+  assert.equal(stream.take().length, KEYS.length);
+  assert.equal(looks, KEYS.length);
+});
+
+for (const fragment of [false, true]) {
+  test(`over gRPC it arrives in order, ${fragment ? "in consecutive fragments" : "in one message"}`, async () => {
+    await using served = await serveMember();
+    using client = new TestClient(served.address);
+    fill(served.member.watchable);
+    const stream = client.stream(Watch, "watch");
+    stream.send({ requestUnion: { case: "createRequest", value: { ...range, prevKv: true, fragment, watchId: 7n } } });
+    await stream.next();
+    change(served.member.watchable);
+    const responses: WatchResponse[] = [];
+    while (text(responses.at(-1)?.events.at(-1)?.kv?.key) !== "kz") responses.push(await stream.next());
+    const events = responses.flatMap(({ events }) => events);
+    assert.deepEqual(
+      events.map(({ type, kv, prevKv }) => `${type === 0 ? "PUT" : "DELETE"} ${text(kv?.key)} ${text(prevKv?.value)}`),
+      EXPECTED,
+    );
+    assert.ok(responses.every(({ watchId, header }) => watchId === 7n && header?.memberId === served.member.memberId));
+    const long = responses.filter(({ events }) => events.some(({ type }) => type === 1));
+    assert.equal(long.length > 1, fragment);
+    assert.deepEqual(
+      long.map((response) => response.fragment),
+      long.map((_, at) => at < long.length - 1),
+    );
+  });
+}
+
+interface JsonLine {
+  readonly result: {
+    readonly created?: boolean;
+    readonly events?: readonly { type?: string; kv: { key: string }; prev_kv?: { value: string } }[];
+  };
+}
+
+test("over JSON it is one line, and an answer that is due meanwhile follows it", async () => {
+  await using served = await serveMember();
+  fill(served.member.watchable);
+  const requests = new TransformStream<string, Uint8Array>({
+    transform: (piece, controller) => controller.enqueue(bytes(piece)),
+  });
+  const writer = requests.writable.getWriter();
+  const create = () => void writer.write('{"create_request":{"key":"aw==","range_end":"bA==","prev_kv":true}}');
+  create();
+  const response = await fetch(`http://${served.address}/v3/watch`, {
+    method: "POST",
+    body: requests.readable,
+    duplex: "half",
+  });
+  change(served.member.watchable);
+  let body = "";
+  let hasAsked = false;
+  const lines = (): readonly JsonLine[] =>
+    body
+      .split("\n")
+      .slice(0, -1)
+      .map((line) => JSON.parse(line));
+  const isComplete = (): boolean =>
+    body.endsWith("\n") && body.includes(btoa("kz")) && lines().filter(({ result }) => result.created).length === 2;
+  for await (const piece of response.body ?? []) {
+    body += text(piece);
+    if (!hasAsked && body.includes("DELETE")) create();
+    hasAsked = body.includes("DELETE");
+    if (isComplete()) break;
+  }
+  const events = lines().map(({ result }) => result.events ?? []);
+  assert.deepEqual(
+    events.flat().map(({ type = "PUT", kv, prev_kv }) => `${type} ${atob(kv.key)} ${atob(prev_kv?.value ?? "")}`),
+    EXPECTED,
+  );
+  assert.equal(events.filter((ofLine) => ofLine.some(({ type }) => type === "DELETE")).length, 1);
+});
