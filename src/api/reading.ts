@@ -14,6 +14,7 @@ export function reading<Answer extends object>(
   read: (store: Store) => Steps<Answer | Refused>,
   call: Pick<Call, "onCancel">,
 ): Promise<Answer | Refused> | Answer | Refused {
+  if (member.watchable.store.isReplaced) return wholeStore(member).then(() => reading(member, read, call));
   const answer = inTurns(read(member.watchable.store), call);
   if (!(answer instanceof Promise)) return answer;
   return answer.then((late) =>
@@ -21,8 +22,8 @@ export function reading<Answer extends object>(
   );
 }
 
-/** The member's store when no command is being applied, and no large commit written: for reads of the rows themselves. */
+/** The member's store when no command is being applied, no large commit written and no snapshot installed: for reads of the rows themselves. */
 export async function wholeStore({ watchable }: Member): Promise<Store> {
-  while (watchable.store.isApplying || watchable.store.isCommitting) await nextTurn();
+  while (watchable.store.isApplying || watchable.store.isCommitting || watchable.store.isReplaced) await nextTurn();
   return watchable.store;
 }

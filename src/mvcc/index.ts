@@ -25,7 +25,7 @@ export * from "./requests.ts";
 export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
 export { findWrite, rowsWithin } from "./sorted-writes.ts";
 export { finish, Pace, STEP_UNITS, type Steps } from "./steps.ts";
-export { type ApplyingOptions, type OperationCounts, Store } from "./store.ts";
+export { type ApplyingOptions, type OperationCounts, type OversizedStore, Store } from "./store.ts";
 export { partsOf, type TxnPart } from "./txn-parts.ts";
 export {
   type EncodedEvents,

@@ -28,7 +28,7 @@ export function inRange({ from, to }: KeyRange, key: KeyText): boolean {
 }
 
 /** What a key takes in memory beside its bytes and its revisions (`npm test -- mvcc/memory` compares it with the heap). */
-const HISTORY_BYTES = 110;
+export const HISTORY_BYTES = 110;
 
 /** The index of a store. */
 export class KeyIndex {
@@ -77,10 +77,12 @@ export class KeyIndex {
     return next;
   }
 
-  put(key: KeyText, revision: Revision): void {
+  /** Returns the index's own copy of the key. Keep that one: an equal string takes the memory again. */
+  put(key: KeyText, revision: Revision): KeyText {
     const history = this.#historyOf(key);
     if (!history.isLive) this.#liveKeys++;
     history.put(revision);
+    return history.key;
   }
 
   tombstone(key: KeyText, revision: Revision): void {
@@ -90,12 +92,12 @@ export class KeyIndex {
     this.#liveKeys--;
   }
 
-  /** Takes in the next record of a store that is being opened. */
+  /** Adds the next record of a store that is being opened. Returns the key as `put` does. */
   restore(
     key: KeyText,
     revision: Revision,
     record: "tombstone" | { readonly created: number; readonly version: number },
-  ): void {
+  ): KeyText {
     const history = this.#historyOf(key);
     if (record === "tombstone") {
       if (history.isLive) this.tombstone(key, revision);
@@ -106,6 +108,14 @@ export class KeyIndex {
       this.#liveKeys++;
       history.restore(revision, record);
     }
+    return history.key;
+  }
+
+  /** Frees the memory of all keys. `liveKeys` keeps its value. */
+  release(): void {
+    this.#histories.clear();
+    this.#keyBytes = 0;
+    this.#recent = undefined;
   }
 
   /**

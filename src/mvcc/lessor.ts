@@ -31,8 +31,8 @@ interface HeldLease {
 }
 
 /** Memory, estimated. */
-const LEASE_BYTES = 400;
-const ATTACHED_KEY_BYTES = 100;
+export const LEASE_BYTES = 400;
+export const ATTACHED_KEY_BYTES = 100;
 
 /** All leases. Invariant: a key is attached to at most one, and that one exists. */
 export class Lessor {
@@ -126,7 +126,13 @@ export class Lessor {
     const held = this.#leases.get(id);
     assert(held !== undefined, "a key is attached to a lease that exists");
     held.keys.set(key, undefined);
-    this.#leaseOf.set(key, id);
+    this.#leaseOf.set(key, held.lease.id); // one bigint for all its keys
+  }
+
+  /** Frees the memory of all leases. */
+  release(): void {
+    this.#leases.clear();
+    this.#leaseOf.clear();
   }
 }
 

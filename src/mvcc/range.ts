@@ -64,6 +64,7 @@ export class RangeReading {
 
   static open(state: StoreState, request: RangeRequest, { revision, compactRevision }: Sight): RangeReading | Refused {
     const { revision: asked = 0 } = request;
+    if (state.isReplaced) return refuse("store-replaced");
     if (asked > revision) return refuse("future-revision");
     const at = asked > 0 ? asked : revision;
     if (at < compactRevision) return refuse("compacted");
@@ -189,6 +190,7 @@ export function* executeRange(
       }
       if (pace.spend(cost)) yield;
     }
+    if (state.isReplaced) return refuse("store-replaced");
     const { revision, more, count } = reading;
     return { revision, kvs, more, count };
   } finally {

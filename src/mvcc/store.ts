@@ -3,7 +3,7 @@ import { assert } from "../base/index.ts";
 import { AnswerRecords } from "./answer.ts";
 import { type Backup, backupOf } from "./backup.ts";
 import type { BucketRows } from "./bolt/writer.ts";
-import { bytesOf } from "./bytes.ts";
+import { bytesOf, END_OF_KEYS } from "./bytes.ts";
 import { isReadOnly, TXN_VISITS_MAX } from "./check-request.ts";
 import { continueCompaction, isCompactionHeld, startCompaction } from "./compaction.ts";
 import type { Engine } from "./engine.ts";
@@ -29,7 +29,14 @@ import {
 import { revisionKey } from "./revision.ts";
 import { writeSnapshot } from "./snapshot.ts";
 import { finish, Pace, type Steps } from "./steps.ts";
-import { openingState, readNumber, type StoreState, writeNumber } from "./store-state.ts";
+import {
+  measuringState,
+  memoryBytesOf,
+  openingState,
+  readNumber,
+  type StoreState,
+  writeNumber,
+} from "./store-state.ts";
 import { executeTxn, type TxnRun } from "./txn.ts";
 import { WriteTxn } from "./write-txn.ts";
 
@@ -41,8 +48,11 @@ export interface OperationCounts {
   ranges: number;
 }
 
-/** Memory of each revision of a key. */
-const REVISION_BYTES = 48;
+/** A store whose rows are intact, but whose keys don't fit into the memory that it may use. */
+export interface OversizedStore {
+  /** It needs at most this much. */
+  readonly memoryBytes: number;
+}
 
 export interface ApplyingOptions {
   readonly pace?: Pace;
@@ -74,16 +84,18 @@ export class Store {
   #durableAppliedIndex = 0;
 
   /** Opens the store in `engine`, or creates one in an empty engine. No one else may write to the engine. `state`: from `opening`. */
-  constructor(engine: Engine, state: StoreState = finish(openingState(engine))) {
+  constructor(engine: Engine, state = finish(openingState(engine, Number.POSITIVE_INFINITY))) {
+    assert(state !== undefined, "without a limit every store fits");
     this.#engine = engine;
     this.#state = state;
     this.#committedRevision = state.revision;
     this.#appliedIndex = readNumber(state.buffer, "consistent_index") ?? 0;
   }
 
-  /** Opens the store in steps of about 1 ms. May be stopped early. */
-  static *opening(engine: Engine): Steps<Store> {
-    return new Store(engine, yield* openingState(engine));
+  /** Opens the store in steps of about 1 ms, unless its `memoryBytes` would exceed the limit. May be stopped early. */
+  static *opening(engine: Engine, memoryBytesMax: number): Steps<Store | OversizedStore> {
+    const state = yield* openingState(engine, memoryBytesMax);
+    return state === undefined ? { memoryBytes: yield* measuringState(engine) } : new Store(engine, state);
   }
 
   /** The revision of the last transaction that changed something; 1 in a new store. */
@@ -103,8 +115,7 @@ export class Store {
 
   /** The estimated memory of keys, revisions and leases, without values. It shrinks only when keys are deleted and compacted. */
   get memoryBytes(): number {
-    const { index, lessor, buffer } = this.#state;
-    return index.memoryBytes + lessor.memoryBytes + buffer.rows * REVISION_BYTES;
+    return memoryBytesOf(this.#state);
   }
 
   /** How many keys exist. */
@@ -115,6 +126,11 @@ export class Store {
   /** Rows that wait for `commit`. */
   get pendingWrites(): number {
     return this.#state.buffer.pendingWrites;
+  }
+
+  /** Commits that the engine hasn't made durable yet. It may hold their rows in memory. */
+  get unflushedCommits(): number {
+    return this.#engine.commits - this.#engine.flushedCommits;
   }
 
   /** The log's index at the last `commit`; after opening, the index up to which the engine has applied the log. */
@@ -168,6 +184,7 @@ export class Store {
     try {
       const bounded = { request, visitsMax: TXN_VISITS_MAX };
       const result = yield* executeTxn(this.#state, bounded, { ...run, txn: new WriteTxn(this.#state, run) });
+      if (this.#state.isReplaced) return refuse("store-replaced");
       return run.answer.isCut ? refuse("answer-too-large") : result;
     } finally {
       this.#state.readings.delete(reading);
@@ -259,8 +276,9 @@ export class Store {
     return this.#state.lessor.leases();
   }
 
-  /** The first key of a lease that isn't below `from`. */
+  /** The first key of a lease that isn't below `from`. A replaced store doesn't know, and answers as if the lease had every key. */
   leaseKeyFrom(id: LeaseId, from: KeyRange["from"]): KeyRange["from"] | undefined {
+    if (this.#state.isReplaced) return from < END_OF_KEYS ? from : undefined;
     return this.#state.lessor.keyFrom(id, from);
   }
 
@@ -333,10 +351,9 @@ export class Store {
 
   /**
    * Writes `rowCount` rows of the next commit ahead of it, so that the commit doesn't block the event loop for long. A crash in between loses nothing: the
-   * log still has the commands. False: fewer rows can be written ahead.
+   * log still has the commands. That also holds for rows of the command that is being applied. False: fewer rows can be written ahead.
    */
   commitAhead(rowCount: number): boolean {
-    assert(!this.#isApplying, "a command is committed as a whole");
     const isAhead = this.#state.buffer.commitAhead(rowCount);
     this.#isCommitting ||= isAhead;
     return isAhead;
@@ -374,9 +391,16 @@ export class Store {
     return backupOf(this.#engine.view(), this.#state.buffer, others);
   }
 
-  /** Another store has replaced this one: reads from it end. */
+  /** Another store replaces this one. Frees the memory of keys and leases, even if a slow reader still holds the store. */
   replaced(): void {
     this.#state.isReplaced = true;
+    this.#state.index.release();
+    this.#state.lessor.release();
+  }
+
+  /** Reads of keys are refused, and leases are unknown. */
+  get isReplaced(): boolean {
+    return this.#state.isReplaced;
   }
 
   /** See HashKv; `revision` 0: now. */
@@ -385,9 +409,9 @@ export class Store {
   }
 
   /** `hash`, after the command that is being applied. */
-  *hashing(): Steps<{ readonly hash: number }> {
+  *hashing(): Steps<{ readonly hash: number } | Refused> {
     while (this.#isApplying) yield;
-    return { hash: this.hash() };
+    return this.#state.isReplaced ? refuse("store-replaced") : { hash: this.hash() };
   }
 
   /** A hash of everything that the log determines; equal on members at the same index. Finishes a compaction first. */

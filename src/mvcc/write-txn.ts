@@ -116,9 +116,8 @@ export class WriteTxn {
     assert(this.#state.revision < this.#next, "a finished transaction changes nothing");
     const revision = { main: this.#next, sub: this.#changes };
     buffer.append(revisionKey(revision, type === "put" ? "put" : "tombstone"), encodeKeyValue(kv));
-    if (type === "put") index.put(key, revision);
-    else index.tombstone(key, revision);
-    lessor.attach(key, kv.lease);
+    if (type === "delete") index.tombstone(key, revision);
+    lessor.attach(type === "put" ? index.put(key, revision) : key, kv.lease);
     if (type === "put") this.puts++;
     else this.deletes++;
     if (this.#changes <= EVENTS_MAX)

@@ -64,7 +64,7 @@ export class Applier {
     this.#pendingChange = undefined;
   }
 
-  /** An entry is being applied; `proceed` continues it. Until it is done, nothing else may be applied, committed or installed. */
+  /** An entry is being applied, or a snapshot installed; `proceed` continues it. Until it is done, nothing else may be applied, committed or installed. */
   get isBusy(): boolean {
     return this.#underway !== undefined;
   }
@@ -82,6 +82,13 @@ export class Applier {
     assert(index === this.#appliedIndex + 1, "entries are applied in order, each once");
     if (entry.type === "command") this.#execute(entry);
     else this.#end(entry, undefined);
+  }
+
+  /** Does the first step of work that must end before the next entry is applied. */
+  begin(steps: Steps<void>): void {
+    assert(!this.isBusy, "one piece of work is under way at a time");
+    this.#underway = steps;
+    this.proceed();
   }
 
   /** Takes the next step. */
@@ -104,8 +111,7 @@ export class Applier {
     if (refused !== undefined) return end({ refused });
     const isAnswered = claim !== undefined && !claim.isSilent;
     if (command.type === "put") return end(watchable.apply(command, { isAnswered }).result);
-    this.#underway = this.#inSteps(command, { isAnswered, end });
-    this.proceed();
+    this.begin(this.#inSteps(command, { isAnswered, end }));
   }
 
   *#inSteps(

@@ -14,6 +14,7 @@ export type {
   MemberCommandResult,
   MembershipCommand,
 } from "./member-command.ts";
+export { openingStore, StoreTooLargeError } from "./open-store.ts";
 export { memberIdOf, nodeIdOf, type ReplicaLimits, type ReplicaOptions, type ReplicaPast } from "./options.ts";
 export type {
   LeaseOutcome,
@@ -38,6 +39,7 @@ export {
 } from "./peer-message.ts";
 export { Replica } from "./replica.ts";
 export { beginRestoredLog, RESTORED } from "./restored-log.ts";
+export { STORE_SHARE } from "./space.ts";
 export type { StateHash } from "./state-hashes.ts";
 export { FIRST_ENGINE } from "./ticket.ts";
 export { committed, isOnlyVoter, leftAlone } from "./whole-log.ts";

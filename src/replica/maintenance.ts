@@ -5,6 +5,8 @@ import type { ReplicaLimits } from "./options.ts";
 
 /** Uncommitted rows are held in memory, and twice while they are being written. */
 const UNCOMMITTED_BYTES_MAX = 16 * 1024 * 1024;
+/** While more commits than this wait for the disk, a long command that is short of memory waits, too. */
+const COMMITS_WAITING_MAX = 8;
 
 type MaintenanceLimits = Pick<ReplicaLimits, "commitRows" | "commitIntervalMs" | "compactedRecords" | "syncedEvents">;
 
@@ -68,6 +70,17 @@ export class Maintenance {
     this.#committedBytes = this.#watchable.store.sizeBytes;
   }
 
+  /** Frees memory between two steps of a long command, by writing some of its rows ahead. False: there are too few; the command may continue. */
+  relieve(): boolean {
+    const { store } = this.#watchable;
+    if (store.pendingWrites < this.#portionRows) return false;
+    return store.unflushedCommits > COMMITS_WAITING_MAX || store.commitAhead(this.#portionRows);
+  }
+
+  get #portionRows(): number {
+    return Math.ceil(this.#limits.commitRows / 5);
+  }
+
   /** Does one portion, and returns what it achieved. */
   work(now: number, appliedIndex: LogIndex): { readonly synced: boolean; readonly compacted: boolean } {
     const { store } = this.#watchable;
@@ -90,7 +103,7 @@ export class Maintenance {
     if (pendingWrites <= rowsMax) return false;
     this.#isCommitDue = true; // whatever is left, others wait for the end
     // Rows that arrive meanwhile are included: otherwise a member under load would never complete the commit.
-    this.#leftRows = Math.min(this.#leftRows, pendingWrites) - Math.ceil(this.#limits.commitRows / 5);
+    this.#leftRows = Math.min(this.#leftRows, pendingWrites) - this.#portionRows;
     return store.commitAhead(Math.min(pendingWrites - this.#leftRows, rowsMax));
   }
 }

@@ -1,8 +1,9 @@
 // Opens a member's store and checks that it fits the log.
-import { Store } from "../mvcc/index.ts";
+import { finish, type Store } from "../mvcc/index.ts";
 import { type HardState, type InitialState, type LogIndex, membershipOf } from "../raft/index.ts";
 import { CorruptionError, type Recovered, StorageError } from "../wal/index.ts";
 import type { Engines } from "./engines.ts";
+import { openingStore, StoreTooLargeError } from "./open-store.ts";
 import { nodeIdOf, type ReplicaPast } from "./options.ts";
 import { decodeTicket, FIRST_ENGINE, type Ticket } from "./ticket.ts";
 
@@ -15,15 +16,15 @@ export interface OpenedPast {
 
 /**
  * Opens the store that the log names, and deletes incomplete engines. The store may be behind the log, which is then applied again, or ahead
- * of the recovered commit index. Throws CorruptionError if one of the two has lost durable data.
+ * of the recovered commit index. Throws CorruptionError if one of the two has lost durable data, and StoreTooLargeError.
  */
-export function openPast({ recovered, engines, firstMembers }: Omit<ReplicaPast, "wal">): OpenedPast {
+export function openPast({ recovered, engines, firstMembers, capacityBytes }: Omit<ReplicaPast, "wal">): OpenedPast {
   const ticket = ticketOf(recovered);
   const engine = ticket?.engine ?? FIRST_ENGINE;
   const names = engines.list();
   if (ticket !== undefined && !names.includes(engine)) throw new CorruptionError(engine, "the store is missing");
   for (const name of names) if (name !== engine) engines.remove(name);
-  const store = openStore(engines, engine);
+  const store = openStore(engines, engine, capacityBytes);
   const lastApplied = checkedLastApplied(store, { engine, ticket, recovered });
   const { snapshot, entries, hardState } = recovered;
   const initial: InitialState = {
@@ -37,12 +38,13 @@ export function openPast({ recovered, engines, firstMembers }: Omit<ReplicaPast,
 }
 
 /** The storage engine and the store report damaged rows in their own words. */
-function openStore(engines: Engines, name: string): Store {
+function openStore(engines: Engines, name: string, capacityBytes: number | undefined): Store {
   const engine = engines.open(name);
   try {
-    return new Store(engine);
+    return finish(openingStore(engine, capacityBytes));
   } catch (error) {
-    if (error instanceof StorageError || error instanceof CorruptionError) throw error;
+    if (error instanceof StorageError || error instanceof CorruptionError || error instanceof StoreTooLargeError)
+      throw error;
     throw new CorruptionError(name, `the store is damaged: ${error instanceof Error ? error.message : String(error)}`);
   }
 }

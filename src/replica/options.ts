@@ -91,6 +91,8 @@ export interface ReplicaPast {
   /** The first members of the cluster, the same on each of them. Empty on a member that joins later. */
   readonly firstMembers: readonly MemberAttributes[];
   readonly engines: Engines;
+  /** A store with more `memoryBytes` isn't opened, because it would crash the process: StoreTooLargeError. Default: no limit. */
+  readonly capacityBytes?: number;
 }
 
 /** The complete Raft configuration. A ticket must fit into one chunk. */

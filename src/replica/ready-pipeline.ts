@@ -28,7 +28,7 @@ interface Underway {
 export interface StateMachine {
   install(snapshot: Snapshot): void;
   apply(entry: Entry): void;
-  /** The last entry is still being applied. */
+  /** The last entry or snapshot isn't done yet: the next one must wait. */
   readonly isBusy: boolean;
 }
 
@@ -105,6 +105,7 @@ export class ReadyPipeline {
       if (this.#applying >= this.#persisted) return false;
       machine.install(snapshot);
       underway.installed = true;
+      if (machine.isBusy) return false;
     }
     for (let next = committedEntries[underway.applied]; next !== undefined; next = committedEntries[underway.applied]) {
       if (next.index > this.#durableIndex) return false;

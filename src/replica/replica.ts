@@ -2,7 +2,15 @@
 // reads, leases and snapshots, decide what to propose and what to ask; this file connects them with the log.
 import { AuthState, bucketsOf } from "../auth/index.ts";
 import { type Alarm, assert, type ClusterMember, type MemberAttributes, type MemberId } from "../base/index.ts";
-import { type Backup, type LeaseId, TXN_VISITS_MAX, WatchableStore } from "../mvcc/index.ts";
+import {
+  type Backup,
+  type Engine,
+  type LeaseId,
+  type Steps,
+  type Store,
+  TXN_VISITS_MAX,
+  WatchableStore,
+} from "../mvcc/index.ts";
 import {
   type Entry,
   type LogIndex,
@@ -28,6 +36,7 @@ import { Maintenance } from "./maintenance.ts";
 import type { MemberCommand } from "./member-command.ts";
 import { faultOf } from "./message-fault.ts";
 import { openPast } from "./open-past.ts";
+import { openingStore } from "./open-store.ts";
 import { limitsOf, memberIdOf, nodeIdOf, type ReplicaOptions, type ReplicaPast, raftConfigOf } from "./options.ts";
 import type { ProposeResult, RequestId } from "./outcome.ts";
 import type { PeerMessage } from "./peer-message.ts";
@@ -54,6 +63,7 @@ export class Replica {
   readonly watchable: WatchableStore;
   readonly #firstMembers: readonly MemberAttributes[];
   readonly #engines: Engines;
+  readonly #capacityBytes: number | undefined;
   readonly #wal: Wal;
   readonly #node: RaftNode;
   readonly #shared: Shared;
@@ -81,7 +91,7 @@ export class Replica {
   #wasMember: boolean;
   readonly #machine: StateMachine;
 
-  /** The repairs of `past.wal` must be done. Throws CorruptionError if the store doesn't fit the log. */
+  /** The repairs of `past.wal` must be done. Throws CorruptionError if the store doesn't fit the log, and StoreTooLargeError. */
   constructor(options: ReplicaOptions, past: ReplicaPast, now: number) {
     const { engine, store, initial } = openPast(past);
     const { createNode = (...args) => new RaftNode(...args) } = options;
@@ -93,6 +103,7 @@ export class Replica {
     this.watchable = watchable;
     this.#firstMembers = firstMembers;
     this.#engines = engines;
+    this.#capacityBytes = past.capacityBytes;
     this.#wal = wal;
     this.#node = node;
     this.#engine = engine;
@@ -127,11 +138,12 @@ export class Replica {
     this.#background = new Background(wal, this.#snapshots.compactor, now);
     const applier = new Applier(this.#shared, this.#writes, this.#applyListener());
     this.#applier = applier;
+    const { space } = this.#writes;
     this.#machine = {
       install: (snapshot) => this.#install(snapshot),
       apply: (entry) => applier.apply(entry),
       get isBusy() {
-        return applier.isBusy;
+        return applier.isBusy || space.awaitsCompaction;
       },
     };
   }
@@ -301,7 +313,7 @@ export class Replica {
    */
   maintain(now: number): boolean {
     this.#now = now;
-    if (this.#applier.isBusy) this.#applier.proceed();
+    if (this.#applier.isBusy) this.#proceed();
     if (this.#applier.isBusy) return true;
     const { outbox } = this.#shared;
     const { receiver } = this.#snapshots;
@@ -310,6 +322,12 @@ export class Replica {
     outbox.watchersHaveNews ||= synced;
     outbox.compacted ||= compacted;
     return this.#maintenance.isDue || receiver.isLoading;
+  }
+
+  #proceed(): void {
+    const isShort = this.watchable.store.isApplying && this.#writes.space.hasTooManyRows;
+    if (isShort && this.#maintenance.relieve()) return;
+    this.#applier.proceed();
   }
 
   /** Calls `listener` when `maintain` has work although no event has happened. It may be called during an event, and must only take note. */
@@ -321,6 +339,8 @@ export class Replica {
   flush(now: number): void {
     this.#now = now;
     while (this.#applier.isBusy) this.#applier.proceed();
+    while (this.#writes.space.awaitsCompaction)
+      this.watchable.store.continueCompaction(this.#shared.limits.compactedRecords);
     this.#maintenance.commit(now, this.appliedIndex);
     this.#isFlushDue = true;
   }
@@ -418,7 +438,7 @@ export class Replica {
     if (append !== undefined || this.#pipeline.isIdle) this.#isFlushDue = false;
     for (const message of this.#released) outbox.messages.push(message);
     this.#released = [];
-    if (this.#cluster.hasPlace(self.node)) this.#reads.serve(this.appliedIndex);
+    if (this.#cluster.hasPlace(self.node) && !this.watchable.store.isReplaced) this.#reads.serve(this.appliedIndex);
     return append;
   }
 
@@ -442,17 +462,24 @@ export class Replica {
     const ticket = decodeTicket(state);
     assert(ticket !== undefined, "a snapshot holds the ticket of a store");
     this.#writes.proposals.snapshotInstalled();
-    if (ticket.engine !== this.#engine) this.#replaceStore(ticket.engine, membership);
+    if (ticket.engine !== this.#engine) this.#applier.begin(this.#replacingStore(ticket.engine, membership));
   }
 
   #ownStore(): OwnStore {
     const durableIndex = this.watchable.store.durableAppliedIndex;
-    return { engine: this.#engine, appliedIndex: this.appliedIndex, durableIndex };
+    const { spareBytes } = this.#writes.space;
+    return { engine: this.#engine, appliedIndex: this.appliedIndex, durableIndex, spareBytes };
   }
 
-  #replaceStore(engine: string, membership: Membership): void {
+  /** Frees the keys of the store in use, and then reads those of another. */
+  #openInstead(engine: Engine): Steps<Store> {
+    this.watchable.store.replaced();
+    return openingStore(engine, this.#capacityBytes);
+  }
+
+  *#replacingStore(engine: string, membership: Membership): Steps<void> {
     const { outbox } = this.#shared;
-    const store = this.#snapshots.receiver.taken(engine);
+    const store = yield* this.#snapshots.receiver.take(engine, (received) => this.#openInstead(received));
     this.watchable.replaceStore(store);
     this.#engines.remove(this.#engine);
     this.#engine = engine;

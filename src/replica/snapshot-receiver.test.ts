@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { MemoryEngine, Store } from "../mvcc/index.ts";
+import { finish, MemoryEngine, Store } from "../mvcc/index.ts";
 import { membershipOf } from "../raft/index.ts";
 import { Outbox } from "./effects.ts";
 import type { StoreChunk, StoreChunkResponse } from "./peer-message.ts";
@@ -25,7 +25,7 @@ function received() {
   const node = { term: 1, leader: "b" };
   const engines = { list: () => [], open: () => engine, remove: () => undefined };
   const commits: number[] = [];
-  const own = { engine: "store-1", appliedIndex: 0, durableIndex: 0 };
+  const own = { engine: "store-1", appliedIndex: 0, durableIndex: 0, spareBytes: Number.POSITIVE_INFINITY };
   const receiver = new SnapshotReceiver("a", {
     node,
     outbox,
@@ -73,7 +73,7 @@ test("while the disk is behind chunks are not acknowledged; then the leader hear
     ["durable"],
   );
   receiver.reserve("store-2");
-  assert.equal(receiver.taken("store-2").liveKeys, KEYS);
+  assert.equal(finish(receiver.take("store-2", () => assert.fail("it fits"))).liveKeys, KEYS);
 });
 
 test("a store that is ahead of its log is kept when the leader's is older", () => {

@@ -13,10 +13,13 @@
 //   1 -> 3    Raft's InstallSnapshot. Member 3 puts its own ticket into it: store-2
 //   3         saves the ticket, continues with store-2, and removes store-1
 //
+// Member 3 reads the keys of store-2 into memory before it says "durable", so it serves without a break. If the keys of both stores don't
+// fit, it only checks the rows then. After it has saved the ticket, it frees the keys of store-1 and reads those of store-2; reads wait meanwhile.
+//
 // The store may be ahead of the log that came with it. If the log falls behind the leader's again before it has caught up, the member already
 // has what the next snapshot stands for, and another leader's store may be older than its own. So it keeps its own, and says "durable" at once.
 import { assert } from "../base/index.ts";
-import { type Engine, SnapshotLoader, Store } from "../mvcc/index.ts";
+import { type Engine, type OversizedStore, SnapshotLoader, type Steps, Store } from "../mvcc/index.ts";
 import type { LogIndex, NodeId, RaftNode, Term } from "../raft/index.ts";
 import type { Outbox } from "./effects.ts";
 import type { Engines } from "./engines.ts";
@@ -34,6 +37,8 @@ export interface OwnStore {
   readonly appliedIndex: LogIndex;
   /** May be less than what is durable: after a start it is 0 until the first commit. */
   readonly durableIndex: LogIndex;
+  /** The memory that is left for other stores. */
+  readonly spareBytes: number;
 }
 
 const NO_BYTES = new Uint8Array(0);
@@ -54,7 +59,7 @@ interface Incoming {
   /** "filled": complete, and being written to disk; "loading": durable, and its keys are being read; "ready": they have been read. */
   state: "receiving" | "filled" | "loading" | "ready";
   opening: Generator<void, void, void> | undefined;
-  store: Store | undefined;
+  store: Store | OversizedStore | undefined;
 }
 
 export class SnapshotReceiver {
@@ -149,7 +154,7 @@ export class SnapshotReceiver {
   load(): void {
     const incoming = this.#incoming;
     if (incoming?.state !== "loading") return;
-    incoming.opening ??= openStore(incoming);
+    incoming.opening ??= openStore(incoming, this.#spareBytes());
     if (incoming.opening.next().done !== true) return;
     incoming.state = "ready";
     this.#acknowledge(incoming);
@@ -162,12 +167,19 @@ export class SnapshotReceiver {
     this.#incoming = undefined;
   }
 
-  /** The snapshot of this engine is installed: its store is the member's store now. */
-  taken(name: string): Store {
-    const store = this.#reserved.get(name)?.store;
-    assert(store !== undefined, "the ticket of a snapshot is this member's own");
+  /** The snapshot of this engine is installed: returns its store. `openInstead` opens one that didn't fit beside the store in use. */
+  *take(name: string, openInstead: (engine: Engine) => Steps<Store>): Steps<Store> {
+    const incoming = this.#reserved.get(name);
+    assert(incoming?.store !== undefined, "the ticket of a snapshot is this member's own");
+    const store = incoming.store instanceof Store ? incoming.store : yield* openInstead(incoming.engine);
     this.#reserved.delete(name);
     return store;
+  }
+
+  #spareBytes(): number {
+    let { spareBytes } = this.#ownStore();
+    for (const { store } of this.#reserved.values()) spareBytes -= store?.memoryBytes ?? 0;
+    return spareBytes;
   }
 
   /** The stream of a chunk; undefined if its beginning was missed. */
@@ -235,8 +247,8 @@ function withTicket(message: InstallSnapshot, ticket: Ticket): InstallSnapshot {
   return { ...message, offset: 0, chunk, totalBytes: chunk.length };
 }
 
-function* openStore(incoming: Incoming): Generator<void, void, void> {
-  incoming.store = yield* Store.opening(incoming.engine);
+function* openStore(incoming: Incoming, memoryBytesMax: number): Steps<void> {
+  incoming.store = yield* Store.opening(incoming.engine, memoryBytesMax);
 }
 
 function isBehind({ engine }: Incoming): boolean {

@@ -5,9 +5,11 @@ import type { Proposals } from "./proposals.ts";
 import type { Shared } from "./shared.ts";
 
 /** The rest is for deletions: until they are compacted, deleted keys take more memory than before … */
-const STORE_SHARE = 0.6;
+export const STORE_SHARE = 0.6;
 /** … and each takes this much until it is written. */
 const DELETION_BYTES = 1100;
+/** The share of the free memory that the uncommitted rows of a long command may take. */
+const ROWS_SHARE = 1 / 3;
 
 /** What a version of a key and a lease take besides their contents, by etcd's estimate. */
 const VERSION_BYTES = 256;
@@ -32,7 +34,34 @@ export class Space {
 
   tick(): void {
     if (this.#ticksUntilRetry > 0) this.#ticksUntilRetry--;
-    if (this.#isMemoryFull) this.#raiseAlarm();
+    if (this.#isMemoryFull && !this.awaitsCompaction) this.#raiseAlarm();
+  }
+
+  /** The memory that is left for a second store, received from the leader. */
+  get spareBytes(): number {
+    const { memoryBytesMax } = this.#shared.limits;
+    if (memoryBytesMax === 0) return Number.POSITIVE_INFINITY;
+    return STORE_SHARE * memoryBytesMax - this.#shared.watchable.store.memoryBytes;
+  }
+
+  /**
+   * The next entry must wait until a compaction has freed memory. A member that catches up applies entries faster than it compacts, so it
+   * would hold the old keys and the new ones together, which the leader never did. Under the alarm no entry adds keys.
+   */
+  get awaitsCompaction(): boolean {
+    const { store } = this.#shared.watchable;
+    if (!store.isCompacting || store.isCompactionHeld) return false;
+    return this.#isMemoryFull && !this.#shared.cluster().hasAlarm("nospace");
+  }
+
+  /**
+   * The rows that wait for a commit take too much of the free memory. Not every deletion can be refused in advance: a lease expires with
+   * any number of keys, and deletions that fit one at a time may follow each other in the log.
+   */
+  get hasTooManyRows(): boolean {
+    const { memoryBytesMax } = this.#shared.limits;
+    const { pendingWrites, memoryBytes } = this.#shared.watchable.store;
+    return memoryBytesMax > 0 && pendingWrites * DELETION_BYTES > ROWS_SHARE * (memoryBytesMax - memoryBytes);
   }
 
   /** Why a command isn't proposed. */
@@ -57,8 +86,7 @@ export class Space {
   }
 
   get #isMemoryFull(): boolean {
-    const { memoryBytesMax } = this.#shared.limits;
-    return memoryBytesMax > 0 && this.#shared.watchable.store.memoryBytes >= STORE_SHARE * memoryBytesMax;
+    return this.spareBytes <= 0;
   }
 
   #raiseAlarm(): void {

@@ -1,19 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import { bytesOf } from "../../src/mvcc/bytes.ts";
 import { type Engine, MemoryEngine, Store } from "../../src/mvcc/index.ts";
+import { heapBytes } from "../heap.ts";
 
 const KEYS = 20_000;
-
-setFlagsFromString("--expose-gc");
-const collectGarbage: () => void = runInNewContext("gc");
-
-function heapBytes(): number {
-  collectGarbage();
-  return process.memoryUsage().heapUsed;
-}
 
 /** Forgets the rows, which a storage engine keeps in its file. */
 function emptyEngine(): Engine {
@@ -47,6 +38,11 @@ const cases: Readonly<Record<string, (store: Store, key: number) => void>> = {
   "leases with a key": (store, key) => {
     store.apply({ type: "lease-grant", id: BigInt(key + 1), ttlSeconds: 60 });
     put(store, key, BigInt(key + 1));
+  },
+  "long keys that are put again with a lease": (store, key) => {
+    if (key === 0) store.apply({ type: "lease-grant", id: 1n, ttlSeconds: 60 });
+    for (const lease of [0n, 1n])
+      store.apply({ type: "put", request: { key: bytesOf(`${key}`.padEnd(300)), value: bytesOf("value"), lease } });
   },
 };
 

@@ -1,0 +1,74 @@
+// Stores whose keys don't fit into the memory that they may use, and stores that have freed their keys for another one.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import "../seeded-properties.ts";
+import { reading } from "../../src/api/reading.ts";
+import { finish, MemoryEngine, Store } from "../../src/mvcc/index.ts";
+import { MemoryMember } from "../api/memory-member.ts";
+import { command } from "./arbitraries.ts";
+
+const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
+
+function filled(keys: number, engine = new MemoryEngine()): Store {
+  const store = new Store(engine);
+  store.apply({ type: "lease-grant", id: 7n, ttlSeconds: 10 });
+  for (let at = 0; at < keys; at++)
+    store.apply({ type: "put", request: { key: Buffer.from(`k${at}`), value: Buffer.from("v"), lease: 7n } });
+  store.commit(1);
+  return store;
+}
+
+test("a store that doesn't fit names a limit under which it opens", () => {
+  const property = fc.property(fc.array(command, { maxLength: 40, size: "max" }), fc.nat(5), (commands, portion) => {
+    const engine = new MemoryEngine();
+    const store = filled(1, engine);
+    for (const one of commands) {
+      store.apply(one);
+      store.continueCompaction(portion);
+    }
+    store.commit(2);
+    const oversized = finish(Store.opening(engine, 0));
+    if (oversized instanceof Store) return assert.deepEqual([store.liveKeys, store.leases()], [0, []]);
+    const opened = finish(Store.opening(engine, oversized.memoryBytes));
+    assert.ok(opened instanceof Store);
+    assert.deepEqual(opened.range(everything), store.range(everything));
+  });
+  fc.assert(property, { numRuns: 300 });
+});
+
+test("the limit that it names is exact if every key has one revision", () => {
+  const engine = new MemoryEngine();
+  const { memoryBytes } = filled(100, engine);
+  assert.deepEqual(finish(Store.opening(engine, memoryBytes - 1)), { memoryBytes });
+});
+
+test("the rows of a store that doesn't fit are checked all the same", () => {
+  const engine = new MemoryEngine();
+  filled(100, engine);
+  const [key] = [...engine.range("key", {})].at(-1) ?? assert.fail();
+  engine.commit([{ table: "key", key, value: undefined }]);
+  assert.throws(() => finish(Store.opening(engine, 0)), /checksum/);
+});
+
+test("reads that are under way when the keys are freed are refused, not answered with fewer keys", () => {
+  const store = filled(20_000);
+  const compare = [{ ...everything, target: "version", result: "equal", operand: 1 }] as const;
+  const reads = [
+    store.ranging({ ...everything, countOnly: true }),
+    store.readTxn({ compare, success: [], failure: [] }),
+    store.hashKv(0),
+  ];
+  for (const read of reads) assert.equal(read.next().done, false);
+  store.replaced();
+  for (const read of [...reads, store.hashing()]) assert.deepEqual(finish<object>(read), { refused: "store-replaced" });
+  assert.equal(store.leaseKeyFrom(7n, "secret"), "secret", "no permission follows from the lack of keys");
+});
+
+test("a client's read waits for the next store", async () => {
+  const member = new MemoryMember();
+  member.watchable.store.replaced();
+  const answer = reading(member, (store) => store.ranging({ ...everything, countOnly: true }), { onCancel() {} });
+  member.watchable.replaceStore(filled(3));
+  assert.partialDeepStrictEqual(await answer, { count: 3 });
+});
