@@ -34,6 +34,18 @@ describeEngine("lmdb engine", () => {
 const key = (n: number): Uint8Array => Buffer.from(`k${String(n).padStart(6, "0")}`);
 const put = (n: number, value: string): Write => ({ table: "key", key: key(n), value: Buffer.from(value) });
 
+test("a range over large rows copies few of them at a time, and returns all", async () => {
+  const engine = openEngine();
+  const value = new Uint8Array(512 * 1024);
+  engine.commit(Array.from({ length: 40 }, (_, n) => ({ table: "key", key: key(n), value })));
+  await engine.flushed();
+  const before = process.memoryUsage().arrayBuffers;
+  const [first] = engine.range("key", {});
+  const copied = process.memoryUsage().arrayBuffers - before;
+  assert.ok(first !== undefined && copied < 4 * value.length, `${copied} bytes for the first row`);
+  assert.equal([...engine.range("key", {})].length, 40);
+});
+
 function rowsOf(engine: Pick<Engine, "range">, bounds = {}): string[] {
   return [...engine.range("key", bounds)].map(([at, value]) => `${Buffer.from(at)}=${Buffer.from(value)}`);
 }

@@ -6,17 +6,18 @@ import { type Database, type DatabaseOptions, open, type RootDatabase } from "lm
 import { assert } from "../base/index.ts";
 import type { Bounds, Row, Table, Write } from "../mvcc/index.ts";
 import { CorruptionError, StorageError } from "../wal/index.ts";
+import { mapBytes, requireAddressSpace } from "./address-space.ts";
 import { fullnessOf } from "./directories.ts";
 import { RowCopies } from "./row-copies.ts";
 
-/** Address space for the file, which grows only as it is filled. Up to this size the map never moves while it is read; beyond it, lmdb remaps. */
-export const STORE_BYTES_MAX = 64 * 1024 ** 3;
 /** No key is below it. */
 const LOWEST_KEY = Uint8Array.of(0);
 export const TABLES: readonly Table[] = ["key", "lease", "meta"];
 /** Ranges are read in pieces, without an open cursor between them: it would keep old pages from being reused. */
 const FIRST_PIECE_ROWS = 32;
 const PIECE_ROWS_MAX = 1024;
+/** A piece ends with the row that reaches this size. */
+const PIECE_BYTES = 1024 * 1024;
 /** lmdb-js reports a transaction of its thread with these: done and durable, visible, callbacks are due. */
 const GOOD_STATUSES = new Set([0, 1, 2]);
 
@@ -64,6 +65,8 @@ export class LmdbFile {
     };
     try {
       requireLmdb(path);
+      const mapSize = mapBytes();
+      requireAddressSpace(Math.max(mapSize, statSync(path, { throwIfNoEntry: false })?.size ?? 0));
       // overlappingSync, the default: a transaction is visible before it is durable, and lmdb goes back to a durable one after a crash.
       this.#root = open({
         path,
@@ -71,7 +74,7 @@ export class LmdbFile {
         // lmdb's thread begins when it has been given everything: else both threads would wait for each other again and again.
         ...wholeBatches,
         maxDbs: TABLES.length,
-        mapSize: STORE_BYTES_MAX,
+        mapSize,
         noSubdir: true,
         separateFlushed: true,
       });
@@ -102,14 +105,18 @@ export class LmdbFile {
     let [start, exclusiveStart] = [from === undefined || from.length === 0 ? LOWEST_KEY : from, false];
     for (let limit = FIRST_PIECE_ROWS; ; limit = Math.min(limit * 4, PIECE_ROWS_MAX)) {
       const options = { ...fixed, start, exclusiveStart, limit };
-      const piece = this.#copies.together(() => {
-        const read: Row[] = [];
-        for (const { key, value } of rows.getRange(options)) read.push([key, value]);
-        return read;
+      const piece: Row[] = [];
+      let bytes = 0;
+      this.#copies.together(() => {
+        for (const { key, value } of rows.getRange(options)) {
+          piece.push([key, value]);
+          bytes += value.length;
+          if (bytes >= PIECE_BYTES) return;
+        }
       });
       yield* piece;
       const last = piece[piece.length - 1];
-      if (last === undefined || piece.length < limit) return;
+      if (last === undefined || (piece.length < limit && bytes < PIECE_BYTES)) return;
       [start, exclusiveStart] = [last[0], true];
     }
   }

@@ -11,6 +11,8 @@ import { Turns } from "./turns.ts";
 export const BCRYPT_THREADS = Math.min(4, Math.max(1, availableParallelism() - 1));
 /** A thread needs about 10 MB, so an idle one exits. */
 const IDLE_MS_MAX = 30_000;
+/** V8 would reserve 512 MiB for the code of each thread. Under `ulimit -d` or `-v`, that aborts the process. */
+const RESOURCE_LIMITS = { codeRangeSizeMb: 16 };
 
 /** A thread's whole program. As text, it needs no file of its own in a bundle. */
 const PROGRAM = `
@@ -57,7 +59,7 @@ export class BcryptThreads {
     const idle = this.#idle.pop();
     if (idle === undefined) {
       const library = fileURLToPath(import.meta.resolve("@node-rs/bcrypt"));
-      return new Worker(PROGRAM, { eval: true, execArgv: [], workerData: library });
+      return new Worker(PROGRAM, { eval: true, execArgv: [], workerData: library, resourceLimits: RESOURCE_LIMITS });
     }
     clearTimeout(idle.exit);
     idle.worker.ref();

@@ -1,14 +1,14 @@
 // Opens a member's files: the log, the engines, and the replica on top of them.
 import { randomBytes } from "node:crypto";
 import { EngineDirectory, NodeDisk } from "../adapters/index.ts";
-import { leftAlone, nodeIdOf, Replica } from "../replica/index.ts";
+import { leftAlone, nodeIdOf, Replica, StoreTooLargeError } from "../replica/index.ts";
 import { type Recovered, type StorageError, Wal } from "../wal/index.ts";
 import { type DataLayout, type MemberIdentity, noteStart } from "./bootstrap/index.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { requireRoom } from "./disk-full.ts";
 import { monotonicMs } from "./member/clock.ts";
-import { storeMemoryBytesMax } from "./memory-limit.ts";
+import { explainTooLarge, memoryBudget } from "./memory-limit.ts";
 
 export interface DataFiles {
   readonly disk: NodeDisk;
@@ -28,7 +28,7 @@ export interface EngineListener {
 
 /**
  * Opens or creates the files of a member. Throws CorruptionError, IncompatibleError or StorageError (src/wal) if they can't be used, and
- * ServerConfigError if the log is missing.
+ * ServerConfigError if the log is missing or the keys don't fit into memory.
  */
 export async function openDataFiles(
   config: ServerConfig,
@@ -57,13 +57,15 @@ export async function openDataFiles(
   try {
     const replica = new Replica(
       replicaOptions(config, memberId),
-      { wal, recovered: past, firstMembers, engines },
+      { wal, recovered: past, firstMembers, engines, capacityBytes: memoryBudget().capacityBytes },
       monotonicMs(),
     );
     return { disk, engines, replica, recovered, isForced };
   } catch (error) {
     await engines.close(); // open files would keep the process, which has to end
     await disk.close();
+    if (error instanceof StoreTooLargeError)
+      throw new ServerConfigError(`--data-dir ${config.dataDir}: ${explainTooLarge(error)}`);
     throw error;
   }
 }
@@ -89,6 +91,8 @@ export function replicaOptions(config: ServerConfig, memberId: bigint): Construc
     learnersMax,
     strictReconfigCheck,
   } = config;
+  const { storeBytes, bufferBytes } = memoryBudget();
+  const commandBytesMax = config.requestBytesMax + COMMAND_OVERHEAD_BYTES;
   return {
     raft: {
       id: nodeIdOf(memberId),
@@ -96,12 +100,14 @@ export function replicaOptions(config: ServerConfig, memberId: bigint): Construc
       tickMs,
       heartbeatTicks: 1,
       electionTimeoutTicks: Math.ceil(electionTimeoutMs / tickMs),
-      commandBytesMax: config.requestBytesMax + COMMAND_OVERHEAD_BYTES,
+      commandBytesMax,
     },
     incarnation: randomBytes(4).readUInt32LE(),
     limits: {
       quotaBytes: Number.isFinite(quotaBytes) ? quotaBytes : 0,
-      memoryBytesMax: storeMemoryBytesMax(),
+      memoryBytesMax: storeBytes,
+      logBytesMax: bufferBytes,
+      pendingBytesMax: Math.max(bufferBytes, commandBytesMax),
       snapshotCount,
       learnersMax,
       strictReconfigCheck,

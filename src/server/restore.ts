@@ -5,8 +5,8 @@ import path from "node:path";
 import { pino } from "pino";
 import { EngineDirectory, type LmdbEngine, NodeDisk } from "../adapters/index.ts";
 import { restoreUsers } from "../auth/index.ts";
-import { BoltError, BoltFile, restoreBackup, Store } from "../mvcc/index.ts";
-import { beginRestoredLog, FIRST_ENGINE } from "../replica/index.ts";
+import { BoltError, BoltFile, finish, restoreBackup, type Store } from "../mvcc/index.ts";
+import { beginRestoredLog, FIRST_ENGINE, openingStore, StoreTooLargeError } from "../replica/index.ts";
 import { Wal } from "../wal/index.ts";
 import {
   askBy,
@@ -24,6 +24,7 @@ import {
 } from "./bootstrap/index.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
+import { explainTooLarge, memoryBudget } from "./memory-limit.ts";
 import { startError } from "./start-error.ts";
 import { Security } from "./tls/index.ts";
 
@@ -167,7 +168,7 @@ async function fillStore(
       progress(doneBytes, totalBytes);
     }
   } catch (error) {
-    throw error instanceof BoltError ? damaged(file, error.message) : error;
+    throw error instanceof BoltError ? cannotRestore(file, error.message) : error;
   }
   const store = openStore(engine, file);
   store.forgetCluster();
@@ -179,9 +180,10 @@ async function fillStore(
 
 function openStore(engine: LmdbEngine, file: string): Store {
   try {
-    return new Store(engine);
+    return finish(openingStore(engine, memoryBudget().capacityBytes));
   } catch (error) {
-    throw damaged(file, error instanceof Error ? error.message : String(error));
+    if (error instanceof StoreTooLargeError) throw cannotRestore(file, explainTooLarge(error));
+    throw cannotRestore(file, error instanceof Error ? error.message : String(error));
   }
 }
 
@@ -192,14 +194,14 @@ function openBackup(file: string, { skipHashCheck = false }: RestoreOptions): Ha
     const { size } = fstatSync(descriptor);
     const hasHash = size % PAGE_BYTES_MIN === HASH_BYTES;
     const totalBytes = hasHash ? size - HASH_BYTES : size;
-    if (totalBytes === 0) throw damaged(file, "it is empty");
+    if (totalBytes === 0) throw cannotRestore(file, "it is empty");
     const hash = hashOf(descriptor, totalBytes);
     if (!skipHashCheck) {
       if (!hasHash && size % PAGE_BYTES_MIN === 0)
-        throw damaged(file, "it has no checksum; add --skip-hash-check if it is a copy of etcd's member/snap/db");
+        throw cannotRestore(file, "it has no checksum; add --skip-hash-check if it is a copy of etcd's member/snap/db");
       const isRight = hasHash && hash.equals(readAt(descriptor, { at: totalBytes, length: HASH_BYTES }));
       if (!isRight)
-        throw damaged(file, "its checksum is wrong; the file was changed or truncated after it was written");
+        throw cannotRestore(file, "its checksum is wrong; the file was changed or truncated after it was written");
     }
     return { file, descriptor, totalBytes, hash };
   } catch (error) {
@@ -237,6 +239,6 @@ function emptyDirectory(directory: string): void {
     rmSync(path.join(directory, name), { recursive: true, force: true });
 }
 
-function damaged(file: string, fault: string): ServerConfigError {
+function cannotRestore(file: string, fault: string): ServerConfigError {
   return new ServerConfigError(`cannot restore ${file}: ${fault}`);
 }

@@ -3,12 +3,12 @@ import type { Alarm, Replica } from "../../replica/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { idText } from "../ids.ts";
 import type { Logger } from "../log.ts";
-import { storeMemoryBytesMax } from "../memory-limit.ts";
+import { memoryBudget } from "../memory-limit.ts";
 
 const TEXTS: Readonly<Record<Alarm["type"], string>> = {
   nospace:
     "NOSPACE alarm: the cluster refuses writes. Delete keys, compact, then disarm the alarm; or first raise --quota-backend-bytes, or " +
-    "NODE_OPTIONS=--max-old-space-size if the keys need more memory",
+    "NODE_OPTIONS=--max-old-space-size and the container's memory if the keys need more",
   corrupt:
     "CORRUPT alarm: the cluster refuses writes, because the data of this member differs from that of the others (member 0: compare them with " +
     "keelson endpoint hashkv --cluster). Replace the member, then disarm the alarm",
@@ -21,7 +21,7 @@ export function alarmLog(replica: Replica, { quotaBytes }: Pick<ServerConfig, "q
     const alarms = replica.alarms();
     for (const alarm of alarms.filter((each) => !includes(known, each))) {
       const { sizeBytes, memoryBytes } = replica.watchable.store;
-      const space = { sizeBytes, quotaBytes, memoryBytes, memoryBytesMax: storeMemoryBytesMax() };
+      const space = { sizeBytes, quotaBytes, memoryBytes, memoryBytesMax: memoryBudget().storeBytes };
       const member = idText(alarm.memberId);
       log.warn({ member, ...(alarm.type === "nospace" && space) }, TEXTS[alarm.type]);
     }

@@ -1,0 +1,44 @@
+// The limits of this process on virtual memory, and how large a memory map of the store may be under them. Only Linux enforces them.
+import { readFileSync } from "node:fs";
+
+const GIB = 1024 ** 3;
+/** A multiple of every page size. */
+const MAP_STEP_BYTES = 1024 * 1024;
+
+/** Address space for a store's file, which grows only as it is filled. Up to this size the map never moves while it is read; beyond it, lmdb remaps. */
+export const STORE_BYTES_MAX = 64 * GIB;
+
+/** Node reserves about this much address space for code and threads, and uses little of it. */
+export const RESERVED_ADDRESS_BYTES = 2 * GIB;
+/** The rest has equal parts: memory, and the maps of the store in use, of a store from the leader, and of a copy made by defragmenting. */
+export const ADDRESS_PARTS = 4;
+
+/** `ulimit -v` or `ulimit -d`; infinite if there is none. */
+export function softLimitBytes(resource: "address space" | "data size"): number {
+  const limit = new RegExp(`^Max ${resource}\\s+(\\d+)`, "m").exec(readOwn("limits"))?.[1];
+  return limit === undefined ? Number.POSITIVE_INFINITY : Number(limit);
+}
+
+/** The size of a store's memory map: STORE_BYTES_MAX, unless `ulimit -v` leaves less. */
+export function mapBytes(limitBytes = softLimitBytes("address space")): number {
+  const partBytes = Math.floor((limitBytes - RESERVED_ADDRESS_BYTES) / ADDRESS_PARTS / MAP_STEP_BYTES) * MAP_STEP_BYTES;
+  return Math.min(STORE_BYTES_MAX, Math.max(MAP_STEP_BYTES, partBytes));
+}
+
+/** Throws if `bytes` can't be mapped now. lmdb-js would crash the process instead of reporting that. */
+export function requireAddressSpace(bytes: number): void {
+  const limitBytes = softLimitBytes("address space");
+  const usedBytes = 1024 * Number(/^VmSize:\s+(\d+)/m.exec(readOwn("status"))?.[1] ?? 0);
+  if (usedBytes + bytes <= limitBytes) return;
+  const neededKib = Math.ceil((RESERVED_ADDRESS_BYTES + ADDRESS_PARTS * bytes) / 1024);
+  throw new Error(`the address space is too small to map it; raise ulimit -v (LimitAS) to at least ${neededKib} KiB`);
+}
+
+/** Empty on other systems than Linux. */
+function readOwn(file: "limits" | "status"): string {
+  try {
+    return readFileSync(`/proc/self/${file}`, "utf8");
+  } catch {
+    return "";
+  }
+}
