@@ -203,7 +203,9 @@ test("a server answers pings, which are no responses", async () => {
   const [session] = server.sessions;
   const pinged = new Promise((resolve) => session?.once("ping", resolve));
   client.connection.ping();
+  assert.ok(client.connection.isPingPending);
   await pinged;
+  while (client.connection.isPingPending) await new Promise((resolve) => setImmediate(resolve));
   assert.equal(client.connection.responseFrames, 0);
 });
 

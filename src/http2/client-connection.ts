@@ -20,6 +20,7 @@ export class ClientConnection extends Connection<ClientStream> {
   readonly #options: ClientOptions;
   #nextStream = 1;
   #responseFrames = 0;
+  #isPingPending = false;
   /** The number of streams that the server allows to be open. */
   #streamsMax = Number.POSITIVE_INFINITY;
 
@@ -31,12 +32,12 @@ export class ClientConnection extends Connection<ClientStream> {
 
   /** Whether a further stream can be opened now. Not if the server is shutting down, or its limit is reached. */
   get canOpen(): boolean {
-    return (
-      this.hasSettings &&
-      this.state === "open" &&
-      this.streams.size < this.#streamsMax &&
-      this.#nextStream <= STREAM_ID_MAX
-    );
+    return this.freeStreams > 0;
+  }
+
+  /** The number of streams that can be opened now. */
+  get freeStreams(): number {
+    return this.hasSettings && !this.isEnding ? Math.max(0, this.#streamsMax - this.streams.size) : 0;
   }
 
   /** Whether no further stream can ever be opened. */
@@ -47,6 +48,11 @@ export class ClientConnection extends Connection<ClientStream> {
   /** Frames of responses received; answers to pings and settings don't count. */
   get responseFrames(): number {
     return this.#responseFrames;
+  }
+
+  /** Whether a ping was sent, and no acknowledgement has arrived since. */
+  get isPingPending(): boolean {
+    return this.#isPingPending;
   }
 
   /** Starts a request with a header block made by `encodeHeaders`. Only while `canOpen`. */
@@ -61,6 +67,7 @@ export class ClientConnection extends Connection<ClientStream> {
 
   /** Makes the server send something, whatever else it does. */
   ping(): void {
+    this.#isPingPending = true;
     this.sender.frame(FRAME.ping, { flags: 0, stream: 0 }, PING_PAYLOAD);
   }
 
@@ -124,6 +131,10 @@ export class ClientConnection extends Connection<ClientStream> {
 
   protected override introduced(): void {
     this.#options.ready();
+  }
+
+  protected override pingAcknowledged(): void {
+    this.#isPingPending = false;
   }
 
   #finishAll(endOf: (stream: ClientStream) => StreamEnd | undefined): void {

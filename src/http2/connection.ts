@@ -123,6 +123,7 @@ export abstract class Connection<S extends Stream> {
   protected abstract setting(id: number, value: number): void;
   /** The peer's first settings have arrived. */
   protected introduced(): void {}
+  protected pingAcknowledged(): void {}
 
   protected sendSettings(settings: Settings): void {
     this.sender.settings([
@@ -158,6 +159,8 @@ export abstract class Connection<S extends Stream> {
         return this.#settings(received.settings);
       case "ping":
         return this.sender.acknowledge(FRAME.ping, received.payload);
+      case "ping-acknowledgement":
+        return this.pingAcknowledged();
       case "go-away":
         return this.peerGoesAway(received.lastStream, received.code);
       case "nothing":

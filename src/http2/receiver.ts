@@ -11,9 +11,10 @@ export type Received =
   | { readonly type: "reset"; readonly stream: number; readonly code: number }
   | { readonly type: "settings"; readonly settings: Settings }
   | { readonly type: "ping"; readonly payload: Uint8Array }
+  | { readonly type: "ping-acknowledgement" }
   | { readonly type: "go-away"; readonly lastStream: number; readonly code: number }
   | ReceivedWindowUpdate
-  /** Part of a header block, an acknowledgement, or a frame that is ignored. */
+  /** Part of a header block, an acknowledgement of settings, or a frame that is ignored. */
   | { readonly type: "nothing" };
 
 export interface ReceivedData {
@@ -127,7 +128,7 @@ function settings({ flags, stream, payload }: Frame): Received {
 function ping(frame: Frame): Received {
   if (frame.stream !== 0) throw new ConnectionError(ERROR.protocol, "a ping belongs to the connection");
   requireLength(frame, 8);
-  return (frame.flags & FLAG.ack) === 0 ? { type: "ping", payload: frame.payload } : NOTHING;
+  return (frame.flags & FLAG.ack) === 0 ? { type: "ping", payload: frame.payload } : { type: "ping-acknowledgement" };
 }
 
 function goAway({ stream, payload }: Frame): Received {
