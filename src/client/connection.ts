@@ -20,7 +20,8 @@ import type { Channel } from "./grpc/channel.ts";
 import type { Link } from "./grpc/dial.ts";
 import type { Outcome } from "./grpc/unary-call.ts";
 import { type Farewell, PickFirst } from "./pick-first.ts";
-import { findMember, type Request, send } from "./request.ts";
+import { performance } from "./real-time.ts";
+import { openStream, type Request, send } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
 import { type Credentials, SignIn } from "./sign-in.ts";
 import { TlsConnector } from "./tls/tls-connector.ts";
@@ -155,7 +156,7 @@ export class Connection {
   /**
    * Opens a stream of messages both ways at the member in use, as a Node stream: with `cancel()`, the events `metadata` and `status`, and errors
    * with `code` and `details`. `endpoint` is for `moveOn`, should it fail. `owesAnswer`: the member is to answer at once, as a call is answered, and
-   * is left when it is silent.
+   * is left when it is silent. Such a stream goes first among the calls that wait for a connection.
    */
   async duplex<I extends DescMessage, O extends DescMessage>(
     method: DescMethodBiDiStreaming<I, O>,
@@ -214,14 +215,15 @@ export class Connection {
   ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly link: Link }> {
     const metadata = (await this.#signIn?.metadata(options.metadata)) ?? options.metadata;
     const request = this.#requestOf(pathOf(method), new Uint8Array(0), { ...options, metadata, kind: "read" });
-    const link = await findMember(this.#members, request);
     const codec = {
       encode: (message: MessageShape<I>) => toBinary(method.input, message),
       decode: (bytes: Uint8Array) => fromBinary(method.output, bytes),
     };
-    const headers = headersOf({ ...request, endpoint: link.endpoint });
-    const open = (listener: ResponseListener) => link.channel.stream(headers, listener, { owesAnswer });
-    return { stream: new CallStream(codec, open), link };
+    return await openStream(this.#members, { ...request, isUrgent: owesAnswer }, (link) => {
+      const headers = headersOf({ ...request, endpoint: link.endpoint });
+      const open = (listener: ResponseListener) => link.channel.stream(headers, listener, { owesAnswer });
+      return { stream: new CallStream(codec, open), link };
+    });
   }
 
   async #authenticate({ user: name, password }: Credentials): Promise<string> {

@@ -1,12 +1,14 @@
 // Which member is in use: the first that speaks, until it fails. (gRPC calls this policy pick_first.)
+import { CallQueue, type Place } from "./call-queue.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { UnreachableError } from "./errors.ts";
 import type { Channel } from "./grpc/channel.ts";
 import { dial, type Link } from "./grpc/dial.ts";
 import type { LivenessOptions } from "./grpc/liveness.ts";
+import { performance } from "./real-time.ts";
 import { headersOf } from "./request-headers.ts";
 import type { TlsConnector } from "./tls/tls-connector.ts";
-import { TIMER_MS_MAX } from "./within.ts";
+import { TIMER_MS_MAX, within } from "./within.ts";
 
 export interface PickFirstOptions extends LivenessOptions {
   /** In the order in which they are tried; one at least. */
@@ -19,7 +21,10 @@ export interface PickFirstOptions extends LivenessOptions {
 
 /** The next endpoint is tried beside one that has not answered for this long. */
 const STAGGER_MS = 250;
+/** The minimum time between new connections to an address that has just failed. */
+const REDIAL_PAUSE_MS = 250;
 const NOT_IN_TIME = "no connection in time";
+const NO_STREAMS = "the server accepts no calls on a new connection";
 
 /** A request to be sent without waiting for its answer. */
 export interface Farewell {
@@ -39,7 +44,10 @@ export class PickFirst {
   #links: readonly Link[] = [];
   /** Connections that were left, on which calls may still be under way. */
   #left: readonly Channel[] = [];
-  #search: Promise<void> | undefined;
+  readonly #queue = new CallQueue();
+  #isSearching = false;
+  /** When a member was last left. */
+  #leftMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: PickFirstOptions) {
     this.#options = options;
@@ -51,17 +59,27 @@ export class PickFirst {
     return this.#links.find(({ channel }) => channel.canOpen);
   }
 
-  /** Looks for a member once; callers at the same time share the search. Rejects with UnreachableError. */
-  search(): Promise<void> {
-    this.#search ??= this.#dial().finally(() => {
-      this.#search = undefined;
-    });
-    return this.#search;
+  /** Whether a member is in use, though its connections may have no free stream. */
+  get isConnected(): boolean {
+    return this.#links.some(({ channel }) => channel.isUsable);
   }
 
-  /** Takes another member for new calls, if there is another one. Calls under way go on. */
-  leave({ endpoint, address, isOnlyOne }: Link): void {
-    if (!isOnlyOne) this.#drop((link) => link.endpoint === endpoint && link.address === address);
+  /** Queues a call that found no `link`. Connections are added while calls are queued. */
+  enqueue(call: { readonly isUrgent: boolean }): Place {
+    const place = this.#queue.enter(call);
+    if (!this.#isSearching) void this.#search();
+    return place;
+  }
+
+  /**
+   * Takes another member for new calls, unless that has been done. Calls in flight continue. A single address may be a balancer's, so the client
+   * reconnects to it, but not for every call that fails.
+   */
+  leave(link: Link): void {
+    const nowMs = performance.now();
+    if (!this.#links.includes(link) || (link.isOnlyOne && nowMs < this.#leftMs + REDIAL_PAUSE_MS)) return;
+    this.#leftMs = nowMs;
+    this.#dropAllLike(link);
   }
 
   /** For those who cannot wait for the end of the search. */
@@ -71,11 +89,11 @@ export class PickFirst {
 
   /** Ends all calls; `farewells` are still sent, if a member is in use. */
   close(farewells: readonly Farewell[]): void {
-    const last = this.link;
+    let unsent = farewells;
     for (const { channel, endpoint } of this.#links) {
       const headersFor = (path: string) => headersOf({ path, endpoint, requireLeader: false });
-      const requests = channel === last?.channel ? farewells : [];
-      channel.finish(requests.map(({ path, message }) => ({ headers: headersFor(path), message })));
+      const sent = channel.finish(unsent.map(({ path, message }) => ({ headers: headersFor(path), message })));
+      unsent = unsent.slice(sent);
     }
     for (const channel of this.#left) channel.finish([]);
     this.#links = [];
@@ -83,7 +101,20 @@ export class PickFirst {
     this.#end.abort();
   }
 
-  async #dial(): Promise<void> {
+  async #search(): Promise<void> {
+    const { signal } = this.#end;
+    this.#isSearching = true;
+    while (!this.#queue.isEmpty && !signal.aborted) {
+      const found = await this.#dial();
+      if (!(found instanceof UnreachableError)) this.#use(found);
+      else if (!this.isConnected) this.#queue.fail(found);
+      // The server may limit connections as well. Meanwhile the queue moves as streams end.
+      else await within(undefined, { timeMs: performance.now() + REDIAL_PAUSE_MS, signals: [signal] });
+    }
+    this.#isSearching = false;
+  }
+
+  async #dial(): Promise<Link | UnreachableError> {
     const { dialTimeoutMs } = this.#options;
     const endpoints = this.#endpoints;
     this.#options.tls?.refresh();
@@ -96,21 +127,46 @@ export class PickFirst {
           this.#end.signal,
           AbortSignal.timeout(Math.min(Math.ceil(dialTimeoutMs), TIMER_MS_MAX)),
         ]),
-        failed: (channel) => this.#drop((one) => one.channel === channel),
+        failed: (channel) => this.#failed(channel),
       });
-      this.#drop(({ channel }) => !channel.isUsable);
-      this.#links = [...this.#links, link];
-      this.#endpoints = [link.endpoint, ...endpoints.filter((one) => one !== link.endpoint)];
+      if (link.channel.canOpen && !this.#end.signal.aborted) return link;
+      link.destroy();
+      this.#demote(link);
+      return new UnreachableError([[link.endpoint.text, NO_STREAMS]]);
     } catch (error) {
-      throw new UnreachableError(endpoints.map((endpoint, at) => [endpoint.text, reasonOf(error, at)]));
+      return new UnreachableError(endpoints.map((endpoint, at) => [endpoint.text, reasonOf(error, at)]));
     }
+  }
+
+  #use(link: Link): void {
+    this.#drop(({ channel }) => !channel.isUsable);
+    this.#links = [...this.#links, link];
+    this.#endpoints = [link.endpoint, ...this.#endpoints.filter((one) => one !== link.endpoint)];
+    link.channel.onFreeStream = () => this.#queue.admit(1);
+    this.#queue.admit(link.channel.freeStreams);
+  }
+
+  /** The other connections to a silent server would take as long again to fail, one after another. */
+  #failed(channel: Channel): void {
+    const link = this.#links.find((one) => one.channel === channel);
+    if (link !== undefined && channel.isSilent) this.#dropAllLike(link);
+    else this.#drop((one) => one === link);
+  }
+
+  #dropAllLike({ endpoint, address }: Link): void {
+    this.#drop((link) => link.endpoint === endpoint && link.address === address);
+  }
+
+  /** Its address is tried last from now on. */
+  #demote({ endpoint, address }: Link): void {
+    this.#endpoints = [...this.#endpoints.filter((one) => one !== endpoint), endpoint];
+    this.#leftAddresses = [...this.#leftAddresses.filter((one) => one !== address), address];
   }
 
   #drop(isDropped: (link: Link) => boolean): void {
     const dropped = this.#links.filter(isDropped);
     for (const link of dropped) {
-      this.#endpoints = [...this.#endpoints.filter((one) => one !== link.endpoint), link.endpoint];
-      this.#leftAddresses = [...this.#leftAddresses.filter((one) => one !== link.address), link.address];
+      this.#demote(link);
       link.channel.retire();
     }
     this.#left = [...this.#left, ...dropped.map(({ channel }) => channel)].filter(({ isOver }) => !isOver);

@@ -1,10 +1,13 @@
 // One request with all its tries: which of them may follow another, and what is known when none does.
 import { RpcError } from "../api/errors/index.ts";
+import { onAbort } from "./abort.ts";
 import { IndeterminateError, leavesMember, meaningOf, rpcErrorOf, type UnreachableError } from "./errors.ts";
 import type { Link } from "./grpc/dial.ts";
 import type { Failure } from "./grpc/outcome.ts";
+import { PATIENCE_MS } from "./grpc/unanswered-calls.ts";
 import type { Outcome } from "./grpc/unary-call.ts";
 import type { PickFirst } from "./pick-first.ts";
+import { clearTimeout, performance, setImmediate, setTimeout } from "./real-time.ts";
 import { headersOf } from "./request-headers.ts";
 import { TIMER_MS_MAX, within } from "./within.ts";
 
@@ -15,6 +18,8 @@ export interface Request {
   readonly kind: "read" | "idempotent write" | "write";
   readonly requireLeader: boolean;
   readonly metadata?: Readonly<Record<string, string>> | undefined;
+  /** Goes first among the requests that wait for a connection. */
+  readonly isUrgent?: boolean | undefined;
   /** When to stop looking for a member, and when to stop waiting for an answer: times of performance.now. */
   readonly dialDeadlineMs: number;
   readonly deadlineMs: number;
@@ -26,8 +31,6 @@ export interface Request {
 
 /** A pause before the third try and each further one; doubled each time. */
 const PAUSE_MS = { first: 20, last: 500 };
-/** A member that leaves a request unanswered for so long is left, though it may answer pings. */
-const PATIENCE_MS = 500;
 /** A timer that comes so late says that the program stood still. */
 const STANDSTILL_MS = 100;
 /** What etcd's clients say. */
@@ -45,15 +48,20 @@ export async function send(members: PickFirst, request: Request): Promise<Uint8A
   let refusal: RpcError | undefined;
   for (let tries = 1; ; tries++) {
     throwIfOver(request, doubt);
-    const link = members.link ?? (await findMember(members, { ...request, dialDeadlineMs }, { doubt, refusal }));
+    let link = linkFor(members, request);
+    while (link === undefined) {
+      await waitForLink(members, { ...request, dialDeadlineMs }, { doubt, refusal });
+      throwIfOver(request, doubt);
+      link = linkFor(members, request);
+    }
     const sentMs = performance.now();
     const outcome = await attempt(link, request);
     if (outcome instanceof Uint8Array) return outcome;
+    const nowMs = performance.now();
+    if (showsBadMember(link, outcome, { sentMs, endedMs: nowMs })) members.leave(link);
     const meaning = isBusySignIn(request, outcome) ? "not-now" : meaningOf(outcome, link);
     if (meaning === "refused") throw Object.assign(rpcErrorOf(outcome), doubt && { cause: doubt });
 
-    const nowMs = performance.now();
-    if (leavesMember(outcome) || (outcome === LATE && nowMs - sentMs >= PATIENCE_MS)) members.leave(link);
     const error = cancellation(request) ?? rpcErrorOf(outcome);
     if (meaning === "not-now") refusal = error;
     if (meaning === "unknown" && kind !== "read") doubt = new IndeterminateError(error.code, error.message);
@@ -67,6 +75,26 @@ export async function send(members: PickFirst, request: Request): Promise<Uint8A
   }
 }
 
+/** Opens a stream at the member in use. `open` runs in the turn in which the connection has a free stream. */
+export async function openStream<T>(members: PickFirst, request: Request, open: (link: Link) => T): Promise<T> {
+  for (;;) {
+    throwIfOver(request, undefined);
+    const link = linkFor(members, request);
+    if (link !== undefined) return open(link);
+    await waitForLink(members, request, {});
+  }
+}
+
+/** Whether a failed try is reason to take another member. */
+function showsBadMember(
+  { channel }: Link,
+  failure: Failure,
+  times: { readonly sentMs: number; readonly endedMs: number },
+): boolean {
+  if (failure !== LATE && failure !== GIVEN_UP) return leavesMember(failure);
+  return channel.unanswered.add(times) || (failure === LATE && times.endedMs - times.sentMs >= PATIENCE_MS);
+}
+
 /** A member whose queue of sign-ins is full has room again when a burst has passed. */
 function isBusySignIn({ path }: Request, failure: Failure): boolean {
   return path === AUTHENTICATE && failure.type === "status" && failure.details === "etcdserver: too many requests";
@@ -78,29 +106,35 @@ interface Past {
   readonly refusal?: RpcError | undefined;
 }
 
+/** The connection for a request, valid until the next `await`: other calls may then take its last stream. A write can't be retried, so it takes no risk. */
+function linkFor({ link }: PickFirst, { kind }: Request): Link | undefined {
+  return kind === "write" && link?.channel.needsProof === true ? undefined : link;
+}
+
 /**
- * Waits until a call can be made. Rejects when the time for that is over: with what is known of the `past`, else with UnreachableError. If the program
- * stood still meanwhile, the time begins again: no member could be heard.
+ * Waits until `linkFor` has a connection. Rejects when the time for that is over: with what is known of the `past`, else with UnreachableError. If the
+ * program stood still meanwhile, the time begins again: no member could be heard.
  */
-export async function findMember(members: PickFirst, request: Request, past: Past = {}): Promise<Link> {
-  const { doubt, refusal } = past;
+async function waitForLink(members: PickFirst, request: Request, { doubt, refusal }: Past): Promise<void> {
+  const { deadlineMs, isUrgent = false } = request;
   const signals = [request.signal, request.closed];
   const patienceMs = request.dialDeadlineMs - performance.now();
   let timeMs = request.dialDeadlineMs;
   let unreachable: UnreachableError | undefined;
-  for (let tries = 1; ; tries++) {
+  for (let failures = 0; linkFor(members, request) === undefined; ) {
+    if (members.isConnected) timeMs = deadlineMs; // the cluster is there: patience is worth it
+    const unproved = members.link?.channel;
+    const place = unproved === undefined ? members.enqueue({ isUrgent }) : undefined;
+    const failure = await within(place?.turn ?? unproved?.prove().then(() => undefined), { timeMs, signals });
+    place?.leave();
     throwIfOver(request, doubt);
-    const { link } = members;
-    if (link !== undefined) return link;
-    const search = members.search().then(
-      () => undefined,
-      (error: UnreachableError) => error,
-    );
-    unreachable = (await within(search, { timeMs, signals })) ?? unreachable; // the last search may not end in time
+    unreachable = failure ?? unreachable; // the last search may not end in time
     const nowMs = performance.now();
-    if (nowMs - timeMs > STANDSTILL_MS) timeMs = Math.min(request.deadlineMs, nowMs + patienceMs);
-    if (members.link === undefined && nowMs >= timeMs) throw doubt ?? refusal ?? unreachable ?? members.notInTime();
-    if (members.link === undefined) await pause(tries + 1, { ...request, deadlineMs: timeMs }); // a longer one would look like a standstill
+    if (members.isConnected) timeMs = deadlineMs;
+    else if (nowMs - timeMs > STANDSTILL_MS) timeMs = Math.min(deadlineMs, nowMs + patienceMs);
+    if (nowMs >= timeMs) throw doubt ?? refusal ?? unreachable ?? members.notInTime();
+    if (failure !== undefined) await pause(++failures + 1, { ...request, deadlineMs: timeMs }); // a longer one would look like a standstill
+    throwIfOver(request, doubt);
   }
 }
 
@@ -111,7 +145,7 @@ function attempt({ channel, endpoint, isOnlyOne }: Link, request: Request): Prom
   return new Promise((resolve) => {
     const settle = (outcome: Outcome): void => {
       clearTimeout(timer);
-      signal?.removeEventListener("abort", giveUp);
+      stopListening?.();
       resolve(outcome);
     };
     const stream = channel.call(headers, message, { isMovable: kind !== "write", finished: settle });
@@ -119,8 +153,7 @@ function attempt({ channel, endpoint, isOnlyOne }: Link, request: Request): Prom
       stream.reset();
       settle(outcome);
     };
-    const giveUp = (): void => stop(GIVEN_UP);
-    signal?.addEventListener("abort", giveUp, { once: true });
+    const stopListening = signal && onAbort(signal, () => stop(GIVEN_UP));
     const waitMs = timeFor(deadlineMs - performance.now(), { isRepeatable: kind !== "write" && !isOnlyOne });
     // After a standstill of our own the sockets are read first, which happens between a timer and an immediate.
     const late = (): void => void setImmediate(() => stop(LATE));

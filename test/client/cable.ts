@@ -9,14 +9,23 @@ export class Cable implements AsyncDisposable {
   #isHeld = false;
   /** Connections that have been made so far. */
   connections = 0;
+  /** Further connections are closed at once. */
+  connectionsMax = Number.POSITIVE_INFINITY;
+  /** Where new connections go; changing it makes the cable a balancer. */
+  address: string;
+  /** Receives both ends of each new connection. */
+  tap: ((near: net.Socket, far: net.Socket) => void) | undefined;
 
   private constructor(address: string, secure: TlsOptions | undefined) {
-    const [host, port] = address.split(":");
+    this.address = address;
     const join = (near: net.Socket): void => {
+      if (this.connections >= this.connectionsMax) return void near.destroy();
+      const [host, port] = this.address.split(":");
       this.connections += 1;
       const far = net.connect({ host, port: Number(port) });
       const pair = [near, far] as const;
       this.#pairs.add(pair);
+      this.tap?.(near, far);
       for (const [from, to] of [pair, [far, near] as const]) {
         from.on("data", (bytes) => to.write(bytes));
         from.on("error", () => undefined);
@@ -58,6 +67,14 @@ export class Cable implements AsyncDisposable {
   /** Nothing passes on the connections that there are, as after a router has forgotten them; new ones work. */
   forget(): void {
     for (const socket of [...this.#pairs].flat()) socket.pause();
+  }
+
+  /** Discards the bytes of the existing connections. With `resets`, a connection is reset when the client next sends on it. */
+  swallow({ resets = false } = {}): void {
+    for (const [near, far] of this.#pairs) {
+      far.pause();
+      near.removeAllListeners("data").on("data", () => resets && near.resetAndDestroy());
+    }
   }
 
   release(): void {

@@ -1,9 +1,11 @@
 // A member that hangs stops no program that can use another one; and no other member is taken without a reason.
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { describe, test } from "node:test";
+import { KV } from "../../src/api/proto/index.ts";
 import { Client, IndeterminateError } from "../../src/client/index.ts";
 import { type MemoryMember, type ServedMember, serveMember } from "../api/memory-member.ts";
 import { Cable } from "./cable.ts";
+import { FakeMember } from "./fake-member.ts";
 
 interface Two extends AsyncDisposable {
   readonly cables: readonly [Cable, Cable];
@@ -46,6 +48,58 @@ test("the member in use hangs: reads go on elsewhere, and a write under way keep
   ways.cables[0].release();
   await write;
   assert.equal((await client.getKey("k"))?.text, "late");
+});
+
+/** Calls until one call succeeds. Fails after `failuresMax` others. */
+async function untilAnswered(call: () => Promise<unknown>, failuresMax: number): Promise<void> {
+  for (let failures = 0; ; failures++) {
+    try {
+      await call();
+      return;
+    } catch (error) {
+      if (failures >= failuresMax) throw error;
+    }
+  }
+}
+
+describe("a member is left although every call ends before its silence could be judged", { concurrency: true }, () => {
+  const calls: Readonly<Record<string, (client: Client) => Promise<unknown>>> = {
+    "reads with a signal": (client) => client.get("k", { signal: AbortSignal.timeout(200) }),
+    "writes with a signal": (client) => client.put("k", "v", { signal: AbortSignal.timeout(200) }),
+    "reads with a timeout": ({ connection }) =>
+      connection.unary(KV.method.range, { key: Buffer.from("k") }, { kind: "read", timeoutMs: 200 }),
+  };
+  for (const [name, call] of Object.entries(calls)) {
+    test(`${name}, at a member that hangs`, async () => {
+      await using served = await serveMember();
+      await using ways = await twoWays(served);
+      await using client = new Client({ endpoints: ways.endpoints });
+      await client.get("k");
+      ways.cables[0].hold();
+      await untilAnswered(() => call(client), 50);
+    });
+
+    test(`${name}, at a member that answers only pings`, async () => {
+      await using deaf = await FakeMember.start({ range: () => "silence", put: () => "silence" });
+      await using served = await serveMember();
+      await using client = new Client({ endpoints: [deaf.endpoint, served.address] });
+      await untilAnswered(() => call(client), 50);
+    });
+  }
+
+  test("a single call, after which the program is idle", { timeout: 30_000 }, async () => {
+    await using served = await serveMember();
+    await using ways = await twoWays(served);
+    const closed = Promise.withResolvers<void>();
+    ways.cables[0].tap = (near) => near.on("close", () => closed.resolve());
+    await using client = new Client({ endpoints: ways.endpoints });
+    await client.get("k");
+    ways.cables[0].swallow();
+    await assert.rejects(client.get("k", { signal: AbortSignal.timeout(10) }), { code: "cancelled" });
+    await closed.promise;
+    await client.put("k", "v");
+    assert.equal(ways.cables[1].connections, 1);
+  });
 });
 
 test("a watch at a member that hangs goes on at another one, and loses nothing", async () => {

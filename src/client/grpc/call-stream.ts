@@ -8,6 +8,7 @@ import {
   type ResponseListener,
   type StreamEnd,
 } from "../../http2/index.ts";
+import { setImmediate } from "../real-time.ts";
 import { StatusReader } from "./outcome.ts";
 
 /** How messages become bytes, and bytes messages. */
@@ -133,10 +134,15 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
     if (this.#isOver) return;
     this.#isOver = true;
     this.drained();
-    // A turn later, when whoever has just got the stream listens to it; before its end, which would look like success.
-    if (code !== OK) process.nextTick(() => this.emit("error", new StreamError(code, details)));
-    this.push(null);
+    if (code === OK) this.push(null);
+    else setImmediate(() => this.#failed(new StreamError(code, details))); // the caller may not listen to a new stream yet
     this.emit("status", { code, details });
     if (code === OK) this.end();
+  }
+
+  /** The error comes before the end, which would look like success. */
+  #failed(error: StreamError): void {
+    this.emit("error", error);
+    this.push(null);
   }
 }

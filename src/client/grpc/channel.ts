@@ -2,9 +2,12 @@
 // still answers.
 
 import type { Socket } from "node:net";
-import { TransientMap } from "../../base/index.ts";
+import { assert, TransientMap } from "../../base/index.ts";
 import { ClientConnection, type ClientStream, prefixOf, type ResponseListener } from "../../http2/index.ts";
-import { Liveness, type LivenessOptions } from "./liveness.ts";
+import { clearTimeout, performance, setImmediate, setTimeout } from "../real-time.ts";
+import { TIMER_MS_MAX } from "../within.ts";
+import { Liveness, type LivenessOptions, type Owed } from "./liveness.ts";
+import { UnansweredCalls } from "./unanswered-calls.ts";
 import { type Outcome, UnaryCall } from "./unary-call.ts";
 
 export interface ChannelOptions extends LivenessOptions {
@@ -23,21 +26,48 @@ export interface ChannelOptions extends LivenessOptions {
  */
 type Waiting = "call" | "movable call" | "stream";
 
+interface OpenStream {
+  readonly stream: ClientStream;
+  readonly waiting: Waiting;
+  /** When it was opened, by the wall clock. */
+  readonly openedAt: number;
+}
+
+/** A request whose answer is ignored. */
+export interface LastRequest {
+  readonly headers: Uint8Array;
+  readonly message: Uint8Array;
+}
+
+/** A round trip proves a connection alive for so long. Balancers forget idle connections later; etcd accepts no more frequent pings. */
+const PROOF_LASTS_MS = 5000;
 /** How long a connection that is to be closed may take for the answers to its last requests, and for what is still to be written. */
 const FAREWELL_MS = 500;
 
 export class Channel {
+  /** Called when a stream has ended, and another can be opened in its place. */
+  onFreeStream: (() => void) | undefined;
+  readonly unanswered = new UnansweredCalls();
   readonly #socket: Socket;
   readonly #options: ChannelOptions;
   readonly #connection: ClientConnection;
   readonly #liveness: Liveness;
-  readonly #waiting = new TransientMap<number, { readonly stream: ClientStream; readonly waiting: Waiting }>();
+  readonly #waiting = new TransientMap<number, OpenStream>();
   /** Calls among them. */
   #calls = 0;
   #timer: NodeJS.Timeout | undefined;
   #judgedAtMs = Number.POSITIVE_INFINITY;
   #isWritePlanned = false;
   #state: "open" | "retired" | "failed" = "open";
+  #isSilent = false;
+  /**
+   * When the last request or ping that got an answer was sent. The time of arrival would prove nothing: a process that was frozen reads old bytes
+   * when it resumes. By the wall clock, because `performance.now` stops while a machine sleeps.
+   */
+  #aliveAt = Date.now();
+  #pingedAt = 0;
+  /** Pending while writes wait for the acknowledgement of a ping. */
+  #proof: PromiseWithResolvers<void> | undefined;
 
   /** Takes a socket that is connected, or about to be, and destroys it in the end. */
   constructor(socket: Socket, options: ChannelOptions) {
@@ -67,9 +97,39 @@ export class Channel {
     return this.isUsable && this.#connection.canOpen;
   }
 
+  /** The number of calls that can be made now. */
+  get freeStreams(): number {
+    return this.isUsable ? this.#connection.freeStreams : 0;
+  }
+
   /** Whether calls can be made now, or when others have ended. */
   get isUsable(): boolean {
     return this.#state === "open" && !this.#connection.isEnding;
+  }
+
+  /** Whether the connection failed because its server stopped answering. */
+  get isSilent(): boolean {
+    return this.#isSilent;
+  }
+
+  /** Whether the connection may be dead, so that a write on it would end with an unknown outcome. */
+  get needsProof(): boolean {
+    return this.#liveness.isSuspected || Math.abs(Date.now() - this.#aliveAt) >= PROOF_LASTS_MS;
+  }
+
+  /** Resolves when the server has acknowledged a ping, or the connection is unusable. One that may not be pinged is retired. Only while `isUsable`. */
+  prove(): Promise<void> {
+    if (!this.#connection.isPingPending) {
+      if (!this.#liveness.takePing(performance.now(), this.#owed)) {
+        this.retire();
+        return Promise.resolve();
+      }
+      this.#ping();
+    }
+    this.#proof ??= Promise.withResolvers();
+    this.#socket.ref();
+    this.#expect("answers");
+    return this.#proof.promise;
   }
 
   /**
@@ -105,24 +165,29 @@ export class Channel {
   /** Makes no new calls, and closes the connection when those under way have ended. */
   retire(): void {
     if (this.#state === "open") this.#state = "retired";
+    this.#endProof();
     if (this.#waiting.size === 0) this.#closeSoon();
   }
 
-  /** Ends all calls as lost, sends last requests, and closes the connection when they are answered, or after FAREWELL_MS. */
-  finish(requests: readonly { readonly headers: Uint8Array; readonly message: Uint8Array }[]): void {
+  /**
+   * Ends all calls as lost, sends last requests, and closes the connection when they are answered, or after FAREWELL_MS. Returns the number
+   * of requests that the server's limit of streams allowed.
+   */
+  finish(requests: readonly LastRequest[]): number {
     for (const { stream } of this.#waiting.values()) stream.abandon();
-    if (this.canOpen) {
-      for (const { headers, message } of requests)
-        this.call(headers, message, { isMovable: false, finished: () => undefined });
-    }
+    const allowed = requests.slice(0, this.freeStreams);
+    for (const { headers, message } of allowed)
+      this.call(headers, message, { isMovable: false, finished: () => undefined });
     this.#destroyLate();
     this.retire();
+    return allowed.length;
   }
 
   /** Closes the connection; calls under way end as lost. */
   destroy(): void {
     this.#state = "failed";
     clearTimeout(this.#timer);
+    this.#endProof();
     this.#socket.destroy();
   }
 
@@ -141,26 +206,41 @@ export class Channel {
   }
 
   #open(headers: Uint8Array, listener: ResponseListener, waiting: Waiting): ClientStream {
+    assert(this.#connection.canOpen, "a stream is opened within the server's limit");
     const stream = this.#connection.open(headers, listener);
     if (this.#waiting.size === 0) this.#socket.ref();
-    if (this.#waiting.size === 0 || (waiting !== "stream" && this.#calls === 0)) this.#owed();
-    this.#waiting.set(stream.id, { stream, waiting });
-    if (waiting !== "stream") this.#calls++;
+    if (waiting !== "stream" && this.#calls++ === 0) this.#expect("answers");
+    else if (this.#waiting.size === 0) this.#expect("events");
+    this.#waiting.set(stream.id, { stream, waiting, openedAt: Date.now() });
     return stream;
   }
 
   #streamClosed(stream: ClientStream): void {
-    if (this.#waiting.delete(stream.id)?.waiting !== "stream") this.#calls--;
+    const closed = this.#waiting.delete(stream.id);
+    assert(closed !== undefined, "a stream is closed once");
+    if (closed.waiting !== "stream") {
+      this.#calls--;
+      if (stream.remoteEnded) this.#aliveAt = closed.openedAt;
+    }
+    if (this.canOpen) this.onFreeStream?.();
     if (this.#waiting.size > 0) return;
-    this.#socket.unref();
+    if (this.#proof === undefined) this.#socket.unref();
     if (!this.isUsable) this.retire();
   }
 
   #received(bytes: Uint8Array | undefined): void {
-    const before = this.#connection.responseFrames;
+    const { responseFrames, isPingPending: wasPingPending } = this.#connection;
     const isDone = this.#connection.receive(bytes);
     if (!isDone) setImmediate(() => this.#received(undefined));
-    this.#liveness.received(performance.now(), { isAnswer: this.#connection.responseFrames > before });
+    const nowMs = performance.now();
+    const { isPingPending } = this.#connection;
+    const isAnswer = this.#connection.responseFrames > responseFrames;
+    this.#liveness.received(nowMs, { isAnswer, isPingPending });
+    if (isAnswer) this.unanswered.answered(nowMs);
+    if (wasPingPending && !isPingPending) {
+      this.#aliveAt = this.#pingedAt;
+      this.#endProof();
+    }
     if (!this.#connection.isClosed) return;
     const { hasSettings } = this.#connection;
     this.#fail(new Error(hasSettings ? "the server ended the connection" : "the server does not speak HTTP/2"));
@@ -169,11 +249,11 @@ export class Channel {
 
   // ---- writing
 
-  /** After everything that this turn of the event loop still brings. */
+  /** After the callers that are ready to run, so that their requests share one write. */
   #planWrite(): void {
     if (this.#isWritePlanned) return;
     this.#isWritePlanned = true;
-    process.nextTick(() => this.#write());
+    void Promise.resolve().then(() => this.#write());
   }
 
   #write(): void {
@@ -187,27 +267,46 @@ export class Channel {
 
   // ---- whether the server lives
 
-  /** The server owes something that it did not owe before. */
-  #owed(): void {
+  /** What the server owes now. */
+  get #owed(): Owed {
+    if (this.#calls > 0 || this.#proof !== undefined) return "answers";
+    return this.#waiting.size > 0 ? "events" : "nothing";
+  }
+
+  #expect(owed: Owed): void {
     const nowMs = performance.now();
-    this.#liveness.began(nowMs);
-    if (this.#judgedAtMs > nowMs + this.#options.pingAfterMs) this.#judgeAfter(this.#options.pingAfterMs);
+    const dueInMs = this.#liveness.began(nowMs, owed);
+    if (this.#judgedAtMs > nowMs + dueInMs) this.#judgeAfter(dueInMs);
   }
 
   #judgeAfter(ms: number): void {
     clearTimeout(this.#timer);
     this.#judgedAtMs = performance.now() + ms;
+    if (ms > TIMER_MS_MAX) return;
     // After a standstill of our own the sockets are read first, which happens between a timer and an immediate.
     this.#timer = setTimeout(() => setImmediate(() => this.#judge()), ms).unref();
   }
 
   #judge(): void {
     this.#judgedAtMs = Number.POSITIVE_INFINITY;
-    if (this.#state === "failed" || this.#waiting.size === 0) return;
-    const { verdict, againMs } = this.#liveness.judge(performance.now(), this.#calls > 0 ? "answers" : "events");
-    if (verdict === "silent") return this.#fail(new Error("the server does not answer"));
-    if (verdict === "ping") this.#connection.ping();
+    if (this.#state === "failed") return;
+    const { verdict, againMs } = this.#liveness.judge(performance.now(), this.#owed);
+    this.#isSilent = verdict === "silent";
+    if (this.#isSilent) return this.#fail(new Error("the server does not answer"));
+    if (verdict === "ping") this.#ping();
     this.#judgeAfter(againMs);
+  }
+
+  #ping(): void {
+    this.#pingedAt = Date.now();
+    this.#connection.ping();
+  }
+
+  #endProof(): void {
+    if (this.#proof === undefined) return;
+    this.#proof.resolve();
+    this.#proof = undefined;
+    if (this.#waiting.size === 0) this.#socket.unref();
   }
 
   #fail(error: Error | undefined): void {
@@ -215,6 +314,7 @@ export class Channel {
     const wasOpen = this.#state === "open";
     this.#state = "failed";
     clearTimeout(this.#timer);
+    this.#endProof();
     if (wasOpen) this.#options.failed(error);
     for (const { stream, waiting } of this.#waiting.values()) if (waiting !== "call") stream.abandon();
   }

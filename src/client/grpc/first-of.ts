@@ -1,4 +1,5 @@
 // Tries side by side, each a little after the one before: the first that succeeds wins.
+import { clearTimeout, setTimeout } from "../real-time.ts";
 
 /** Something that must be destroyed when nobody wants it. */
 export interface Destroyable {

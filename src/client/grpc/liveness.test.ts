@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { Liveness } from "./liveness.ts";
+import { Prng } from "../../base/index.ts";
+import { Liveness, type Owed } from "./liveness.ts";
 
 const options = { pingAfterMs: 300, silentAfterMs: 500 };
 
@@ -29,4 +30,54 @@ test("watches may be silent: their server is pinged every 6 s, and gets more tim
   assert.equal(liveness.judge(6000, "events").verdict, "ping");
   assert.equal(liveness.judge(7999, "events").verdict, "fine");
   assert.equal(liveness.judge(8000, "events").verdict, "silent");
+});
+
+test("cancelled calls leave their debt: new calls don't postpone the ping or the verdict", () => {
+  const liveness = new Liveness(options, 0);
+  assert.equal(liveness.began(1000), 300);
+  assert.equal(liveness.began(1200), 100);
+  assert.equal(liveness.judge(1300, "nothing").verdict, "ping");
+  liveness.began(1700);
+  assert.equal(liveness.judge(1800, "nothing").verdict, "silent");
+});
+
+test("a server that owes nothing is not pinged", () => {
+  const liveness = new Liveness(options, 0);
+  liveness.began(1000);
+  liveness.received(1001, { isAnswer: true });
+  assert.deepEqual(liveness.judge(60_000, "nothing"), { verdict: "fine", againMs: Number.POSITIVE_INFINITY });
+});
+
+test("a ping that is still unacknowledged is not repeated, and its server gets the usual time", () => {
+  const liveness = new Liveness(options, 0);
+  assert.ok(liveness.takePing(1000, "nothing"));
+  liveness.received(1000, { isAnswer: false, isPingPending: true });
+  assert.deepEqual(liveness.judge(1300, "answers"), { verdict: "fine", againMs: 500 });
+  assert.equal(liveness.judge(1800, "answers").verdict, "silent");
+});
+
+test("no sequence of calls, cancellations and proofs sends a ping that gRPC's keepalive policy counts against a client", () => {
+  for (let seed = 1; seed <= 200; seed++) {
+    const random = new Prng(seed);
+    const liveness = new Liveness(options, 0);
+    const server = { hasAnswered: true, pingedMs: 0, pings: 0 };
+    let open: Owed = "nothing";
+    for (let nowMs = 0; nowMs < 300_000; nowMs += random.pick([1, 100, 400, 3000])) {
+      const event = random.pick(["call", "watch", "cancel", "answer", "prove", "judge", "judge"] as const);
+      if (event === "call" || event === "watch") {
+        open = event === "call" ? "answers" : "events";
+        liveness.began(nowMs, open);
+      } else if (event === "cancel") open = "nothing";
+      else if (event === "answer") {
+        server.hasAnswered = true;
+        liveness.received(nowMs, { isAnswer: true });
+      } else if (event === "prove" ? liveness.takePing(nowMs, open) : liveness.judge(nowMs, open).verdict === "ping") {
+        const pauseMs = open === "nothing" ? 7_200_000 : 5000;
+        assert.ok(server.hasAnswered || nowMs - server.pingedMs >= pauseMs, `seed ${seed}, at ${nowMs} ms`);
+        Object.assign(server, { hasAnswered: false, pingedMs: nowMs, pings: server.pings + 1 });
+        liveness.received(nowMs, { isAnswer: false });
+      }
+    }
+    assert.ok(server.pings > 10, `seed ${seed}`);
+  }
 });

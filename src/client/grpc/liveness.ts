@@ -1,11 +1,16 @@
-// Tells a server that hangs from one that is slow, without pings that a server would punish.
+// Distinguishes a server that hangs from one that is slow, without pings that a server would punish.
 //
-// A hung process keeps its connections open, so silence is all that shows it. When the server owes an answer and nothing has come for
-// `pingAfterMs`, it is pinged; if nothing at all comes within `silentAfterMs` after that, it is silent. etcd closes a connection that pings
-// too often, with all calls on it: so the next ping waits until an answer has come, or PING_PAUSE_MS have passed.
+// A hung process keeps its connections open, so only silence shows it. When the server owes an answer and nothing has arrived for
+// `pingAfterMs`, it is pinged. If nothing arrives within `silentAfterMs` after that, it is silent.
+//
+// The debt belongs to the connection, and only bytes from the server settle it. Example, with calls that are cancelled after 200 ms:
+//     0 ms  call 1 is sent        200 ms  it is cancelled, call 2 is sent        300 ms  ping        800 ms  silent
+//
+// etcd closes a connection that pings too often, with all calls on it. It accepts a ping after any answer. Without one, it accepts a ping
+// only while a stream is open, and PING_PAUSE_MS after the previous ping.
 
-/** What the server owes: answers to calls, or only the events of open watches, which may take for ever. */
-export type Owed = "answers" | "events";
+/** What the server owes: answers to calls, only the events of open watches, which may take forever, or nothing. */
+export type Owed = "answers" | "events" | "nothing";
 
 export interface LivenessOptions {
   /** An answer that takes longer is reason for a ping. */
@@ -16,7 +21,7 @@ export interface LivenessOptions {
 
 export interface Judgement {
   readonly verdict: "fine" | "ping" | "silent";
-  /** When to ask again. */
+  /** When to ask again. Infinity: after the next `began`. */
   readonly againMs: number;
 }
 
@@ -24,48 +29,87 @@ export interface Judgement {
 const PING_PAUSE_MS = 5000;
 /** A connection with nothing but watches is pinged this often. */
 const WATCH_PING_MS = 6000;
-/** With nobody waiting for an answer there is time to be sure. */
+/** While no call waits for an answer, there is time to be sure. */
 const WATCH_PATIENCE = 4;
+const URGENCY: Readonly<Record<Owed, number>> = { nothing: 0, events: 1, answers: 2 };
+const AT_REST: Judgement = { verdict: "fine", againMs: Number.POSITIVE_INFINITY };
 
 /** One connection's. Times are of one clock, which the caller reads. */
 export class Liveness {
   readonly #options: LivenessOptions;
-  /** When something came last, or when the server began to owe something. */
-  #heardMs: number;
-  /** When the ping was sent after which nothing has come. */
+  /** The most urgent thing that the server has owed since its last bytes, also to calls that were cancelled. */
+  #debt: Owed = "nothing";
+  /** When the last bytes arrived, or the debt grew. */
+  #quietSinceMs: number;
+  /** Since when the answer to a ping is the server's last chance. Any bytes clear it. */
+  #suspectedMs: number | undefined;
+  #isPingPending = false;
+  /** When the last ping was sent, unless an answer has arrived since. */
   #pingedMs: number | undefined;
-  #nextPingMs = 0;
 
   constructor(options: LivenessOptions, nowMs: number) {
     this.#options = options;
-    this.#heardMs = nowMs;
+    this.#quietSinceMs = nowMs;
   }
 
-  /** The server owes something, after it owed nothing. */
-  began(nowMs: number): void {
-    this.#heardMs = Math.max(this.#heardMs, nowMs);
-    this.#pingedMs = undefined;
+  /** Whether the server is overdue, and hasn't answered a ping yet. */
+  get isSuspected(): boolean {
+    return this.#suspectedMs !== undefined;
   }
 
-  /** Bytes have come; `isAnswer`: not only acknowledgements. */
-  received(nowMs: number, { isAnswer }: { readonly isAnswer: boolean }): void {
-    this.#heardMs = nowMs;
-    this.#pingedMs = undefined;
-    if (isAnswer) this.#nextPingMs = 0;
+  /** A request was sent. Returns the time until `judge` is due. */
+  began(nowMs: number, owed: Owed = "answers"): number {
+    if (URGENCY[owed] > URGENCY[this.#debt]) {
+      this.#debt = owed;
+      this.#quietSinceMs = nowMs;
+      this.#suspectedMs = undefined;
+    }
+    return Math.max(0, this.#overdueMs() - nowMs);
   }
 
-  judge(nowMs: number, owed: Owed): Judgement {
-    const { pingAfterMs, silentAfterMs } = this.#options;
-    if (this.#pingedMs !== undefined) {
-      const patienceMs = owed === "answers" ? silentAfterMs : silentAfterMs * WATCH_PATIENCE;
-      const leftMs = this.#pingedMs + patienceMs - nowMs;
+  /** Bytes have arrived. `isAnswer`: not only acknowledgements. `isPingPending`: a ping remains unacknowledged. */
+  received(
+    nowMs: number,
+    { isAnswer, isPingPending = false }: { readonly isAnswer: boolean; readonly isPingPending?: boolean },
+  ): void {
+    this.#debt = "nothing";
+    this.#quietSinceMs = nowMs;
+    this.#suspectedMs = undefined;
+    this.#isPingPending = isPingPending;
+    if (isAnswer) this.#pingedMs = undefined;
+  }
+
+  /** Counts a ping as sent, if the server accepts one now. `open`: what it owes to the open streams. */
+  takePing(nowMs: number, open: Owed): boolean {
+    if (nowMs < this.#nextPingMs(open)) return false;
+    this.#pingedMs = nowMs;
+    this.#isPingPending = true;
+    return true;
+  }
+
+  /** `open`: what the server owes to the open streams. */
+  judge(nowMs: number, open: Owed): Judgement {
+    if (URGENCY[open] > URGENCY[this.#debt]) this.#debt = open;
+    if (this.#debt === "nothing") return AT_REST;
+    const { silentAfterMs } = this.#options;
+    if (this.#suspectedMs !== undefined) {
+      const patienceMs = this.#debt === "answers" ? silentAfterMs : silentAfterMs * WATCH_PATIENCE;
+      const leftMs = this.#suspectedMs + patienceMs - nowMs;
       return leftMs <= 0 ? { verdict: "silent", againMs: 0 } : { verdict: "fine", againMs: leftMs };
     }
-    const dueMs = this.#heardMs + (owed === "answers" ? pingAfterMs : WATCH_PING_MS);
-    const leftMs = Math.max(dueMs, this.#nextPingMs) - nowMs;
+    const needsPing = !this.#isPingPending;
+    const leftMs = Math.max(this.#overdueMs(), needsPing ? this.#nextPingMs(open) : 0) - nowMs;
     if (leftMs > 0) return { verdict: "fine", againMs: leftMs };
-    this.#pingedMs = nowMs;
-    this.#nextPingMs = nowMs + PING_PAUSE_MS;
-    return { verdict: "ping", againMs: silentAfterMs };
+    this.#suspectedMs = nowMs;
+    return { verdict: needsPing && this.takePing(nowMs, open) ? "ping" : "fine", againMs: silentAfterMs };
+  }
+
+  #overdueMs(): number {
+    return this.#quietSinceMs + (this.#debt === "answers" ? this.#options.pingAfterMs : WATCH_PING_MS);
+  }
+
+  #nextPingMs(open: Owed): number {
+    if (this.#pingedMs === undefined) return 0;
+    return open === "nothing" ? Number.POSITIVE_INFINITY : this.#pingedMs + PING_PAUSE_MS;
   }
 }

@@ -1,0 +1,55 @@
+// Listening to abort signals that thousands of waiters share.
+//
+// Node keeps the listeners of a signal in a list, and walks it to add or remove one: 10,000 waiters cost 100 million steps. `AbortSignal.any`
+// walks all dependent signals whenever one of them is collected. So a signal gets a single listener here, and its waiters are kept in a set.
+
+/** The single listener of a signal, registered while it has waiters. */
+class Waiters extends Set<() => void> {
+  handleEvent(): void {
+    for (const waiter of this) waiter();
+  }
+}
+
+const waitersBySignal = new WeakMap<AbortSignal, Waiters>();
+
+/**
+ * Calls `listener` when `signal` is aborted; as with `addEventListener`, never if it is aborted already. Returns the function that removes the
+ * listener. Both take constant time. `listener` must not throw, and is registered at most once per signal.
+ */
+export function onAbort(signal: AbortSignal, listener: () => void): () => void {
+  const waiters = waitersBySignal.get(signal) ?? new Waiters();
+  if (waiters.size === 0) {
+    waitersBySignal.set(signal, waiters);
+    signal.addEventListener("abort", waiters);
+  }
+  waiters.add(listener);
+  return () => {
+    if (waiters.delete(listener) && waiters.size === 0) signal.removeEventListener("abort", waiters);
+  };
+}
+
+/** An AbortController that also aborts with any of its sources, and with that source's reason. Disposing of it aborts it. */
+export class LinkedAbort implements Disposable {
+  readonly #controller = new AbortController();
+  readonly #unlinks: readonly (() => void)[] = [];
+
+  constructor(signals: readonly (AbortSignal | undefined)[]) {
+    const sources = signals.filter((signal) => signal !== undefined);
+    const aborted = sources.find((source) => source.aborted);
+    if (aborted !== undefined) this.abort(aborted.reason);
+    else this.#unlinks = sources.map((source) => onAbort(source, () => this.abort(source.reason)));
+  }
+
+  get signal(): AbortSignal {
+    return this.#controller.signal;
+  }
+
+  abort(reason?: unknown): void {
+    for (const unlink of this.#unlinks) unlink();
+    this.#controller.abort(reason);
+  }
+
+  [Symbol.dispose](): void {
+    this.abort();
+  }
+}

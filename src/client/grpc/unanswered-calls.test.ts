@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { UnansweredCalls } from "./unanswered-calls.ts";
+
+/** The verdict after each call. A number is the time of an answer. */
+function verdicts(...events: readonly (number | readonly [sentMs: number, endedMs: number])[]): boolean[] {
+  const calls = new UnansweredCalls();
+  return events.flatMap((event) => {
+    if (typeof event !== "number") return [calls.add({ sentMs: event[0], endedMs: event[1] })];
+    calls.answered(event);
+    return [];
+  });
+}
+
+test("the waiting times of consecutive calls add up, and the pauses between them don't", () => {
+  assert.deepEqual(verdicts([0, 200], [5000, 5200], [9000, 9100]), [false, false, true]);
+});
+
+test("calls that wait side by side count once", () => {
+  assert.deepEqual(verdicts([0, 200], [0, 200], [0, 200], [200, 400], [200, 400]), Array(5).fill(false));
+});
+
+test("one slow batch of calls is not enough", () => {
+  assert.deepEqual(verdicts([0, 3000], [10, 3000], [3000, 3001]), [false, false, true]);
+});
+
+test("only the time since the last answer counts", () => {
+  assert.deepEqual(verdicts([0, 400], 900, [400, 1000], [1000, 1300]), [false, false, false]);
+});

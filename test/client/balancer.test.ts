@@ -1,0 +1,137 @@
+// The client's only endpoint is a TCP balancer, which chooses a member for each connection and forgets idle connections.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import type net from "node:net";
+import { type TestContext, test } from "node:test";
+import { status } from "@grpc/grpc-js";
+import { Client, IndeterminateError, RpcError } from "../../src/client/index.ts";
+import { serveMember } from "../api/memory-member.ts";
+import { Cable } from "./cable.ts";
+import { FakeMember } from "./fake-member.ts";
+
+const NO_LEADER = { code: status.UNAVAILABLE, details: "etcdserver: no leader" };
+/** The head of the client's PING frame. */
+const PING = Buffer.of(0, 0, 8, 6, 0, 0, 0, 0, 0);
+
+/** Returns a function that advances the wall clock, as a freeze of the process or a sleep of its machine does. */
+function freezer(t: TestContext): () => void {
+  const { now } = Date;
+  let frozenMs = 0;
+  t.mock.method(Date, "now", () => now() + frozenMs);
+  return () => {
+    frozenMs += 65_000;
+  };
+}
+
+const calls: Readonly<Record<string, (client: Client) => Promise<unknown>>> = {
+  put: (client) => client.put("k", "v"),
+  get: (client) => client.get("k"),
+  watch: (client) => client.watch("k").ready(),
+};
+
+for (const [name, call] of Object.entries(calls)) {
+  test(`a ${name} at a member without a leader is retried on a new connection`, async () => {
+    await using healthy = await serveMember();
+    await using leaderless = await FakeMember.start({
+      put: () => NO_LEADER,
+      range: () => NO_LEADER,
+      watch: (stream) => stream.fail(NO_LEADER.code, NO_LEADER.details),
+    });
+    await using balancer = await Cable.to(leaderless.endpoint);
+    balancer.tap = () => (balancer.address = healthy.address);
+    await using client = new Client({ endpoints: [balancer.endpoint] });
+    await call(client);
+    assert.equal(balancer.connections, 2);
+  });
+}
+
+test("while no member has a leader, many calls cause at most four connections per second", async () => {
+  await using leaderless = await FakeMember.start({ put: () => NO_LEADER });
+  await using balancer = await Cable.to(leaderless.endpoint);
+  await using client = new Client({ endpoints: [balancer.endpoint], requestTimeoutMs: 600 });
+  const beganMs = performance.now();
+  await Promise.allSettled(Array.from({ length: 20 }, () => client.put("k", "v")));
+  assert.ok(balancer.connections <= 2 + (performance.now() - beganMs) / 250, `${balancer.connections} connections`);
+});
+
+for (const resets of [true, false]) {
+  test(`the first writes after a freeze succeed, though the balancer ${resets ? "resets" : "ignores"} the old connection`, async (t) => {
+    const freeze = freezer(t);
+    await using served = await serveMember();
+    await using balancer = await Cable.to(served.address);
+    await using client = new Client({ endpoints: [balancer.endpoint] });
+    await client.put("k", "before");
+    freeze();
+    balancer.swallow({ resets });
+    await Promise.all([client.put("k", "after"), client.delete("other")]);
+    assert.deepEqual([(await client.getKey("k"))?.version, balancer.connections], [2, 2]);
+  });
+}
+
+test("an event that was sent before the freeze and read after it proves nothing", async (t) => {
+  const freeze = freezer(t);
+  await using served = await serveMember();
+  await using balancer = await Cable.to(served.address);
+  await using client = new Client({ endpoints: [balancer.endpoint] });
+  await using other = new Client({ endpoints: [served.address] });
+  const accepted = Promise.withResolvers<net.Socket>();
+  balancer.tap = (_near, far) => accepted.resolve(far);
+  await using watcher = client.watch("k");
+  await watcher.ready();
+  await Promise.all([other.put("k", "event"), once(await accepted.promise, "data").then(freeze)]);
+  await watcher[Symbol.asyncIterator]().next();
+  balancer.swallow({ resets: true });
+  await client.put("k", "after");
+});
+
+test("a quiet connection that is alive costs all writes one ping, and a busy one none", async (t) => {
+  const freeze = freezer(t);
+  await using served = await serveMember();
+  await using balancer = await Cable.to(served.address);
+  let pings = 0;
+  balancer.tap = (near) => near.on("data", (bytes: Buffer) => (pings += Number(bytes.includes(PING))));
+  await using client = new Client({ endpoints: [balancer.endpoint], dialKeepAliveTimeMs: 60_000 });
+  const putMany = () => Promise.all(Array.from({ length: 10 }, () => client.put("k", "v")));
+  await putMany();
+  await putMany();
+  assert.equal(pings, 0);
+  freeze();
+  await putMany();
+  await putMany();
+  assert.deepEqual([pings, balancer.connections], [1, 1]);
+});
+
+test("a quiet connection that etcd's policy forbids to ping is replaced", async (t) => {
+  const freeze = freezer(t);
+  const arrived = new AbortController();
+  const range = (): "silence" => {
+    arrived.abort();
+    return "silence";
+  };
+  await using member = await FakeMember.start({ range, put: () => ({ header: { revision: 2n } }) });
+  await using balancer = await Cable.to(member.endpoint);
+  const pinged = Promise.withResolvers<void>();
+  balancer.tap = (near) => near.on("data", (bytes: Buffer) => bytes.includes(PING) && pinged.resolve());
+  await using client = new Client({ endpoints: [balancer.endpoint], dialKeepAliveTimeMs: 20 });
+  await assert.rejects(client.get("k", { signal: arrived.signal }), { code: "cancelled" });
+  await pinged.promise; // no answer follows it, so a further ping would need an open stream
+  freeze();
+  await client.put("k", "v");
+  assert.equal(balancer.connections, 2);
+});
+
+test("a write that is cancelled or closed while it waits for the proof was not sent", async (t) => {
+  const freeze = freezer(t);
+  await using served = await serveMember();
+  await using balancer = await Cable.to(served.address);
+  const client = new Client({ endpoints: [balancer.endpoint] });
+  await client.get("k");
+  freeze();
+  balancer.hold();
+  const isUnsent = (error: unknown) =>
+    error instanceof RpcError && error.code === "cancelled" && !(error instanceof IndeterminateError);
+  const closed = assert.rejects(client.put("k", "v"), isUnsent);
+  await assert.rejects(client.put("k", "v", { signal: AbortSignal.timeout(10) }), isUnsent);
+  client.close();
+  await closed;
+});

@@ -1,0 +1,104 @@
+// RFC 9113, §5.1.2: a client opens no more streams than its server allows. nginx closes a connection that does, with all calls on it.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import http2 from "node:http2";
+import type net from "node:net";
+import { test } from "node:test";
+import { KV, Lease } from "../../src/api/proto/index.ts";
+import { Client } from "../../src/client/index.ts";
+import { FrameReader } from "../../src/http2/frame-reader.ts";
+import { FLAG, FRAME, type Frame } from "../../src/http2/frames.ts";
+import { serveMember } from "../api/memory-member.ts";
+import { portOf } from "../etcd/cluster/ports.ts";
+import { Cable } from "./cable.ts";
+
+const STREAMS_MAX = 10;
+
+/** A member with the limit, a client of it, and the maximum number of streams that were open on one connection between them. */
+async function limited() {
+  const served = await serveMember({ streamsMax: STREAMS_MAX });
+  const cable = await Cable.to(served.address);
+  const client = new Client({ endpoints: [cable.endpoint] });
+  const seen = { streamsMax: 0 };
+  cable.tap = (near, far) => {
+    const open = new Set<number>();
+    readFrames(near, "client", ({ type, stream }) => {
+      if (type === FRAME.headers) seen.streamsMax = Math.max(seen.streamsMax, open.add(stream).size);
+      if (type === FRAME.resetStream) open.delete(stream);
+    });
+    readFrames(far, "server", ({ type, flags, stream }) => {
+      if (type === FRAME.resetStream || (type === FRAME.headers && flags & FLAG.endStream)) open.delete(stream);
+    });
+  };
+  const dispose = async (): Promise<void> => {
+    client.close();
+    await cable[Symbol.asyncDispose]();
+    await served[Symbol.asyncDispose]();
+  };
+  return { served, cable, client, seen, [Symbol.asyncDispose]: dispose };
+}
+
+function readFrames(socket: net.Socket, peer: "client" | "server", take: (frame: Frame) => void): void {
+  const reader = new FrameReader({ peer });
+  socket.on("data", (bytes: Uint8Array) => {
+    reader.push(bytes);
+    for (let frame = reader.next(); frame !== undefined; frame = reader.next()) take(frame);
+  });
+}
+
+const times = <T>(count: number, make: (at: number) => T): T[] => Array.from({ length: count }, (_, at) => make(at));
+
+const loads: Readonly<Record<string, (client: Client, at: number) => Promise<unknown>>> = {
+  puts: (client, at) => client.put(`k${at}`, "v"),
+  watches: (client, at) => client.watch(`k${at}`).ready(),
+  "gets and watches": (client, at) => (at % 2 === 0 ? client.get("k") : client.watch("k").ready()),
+};
+
+for (const [name, call] of Object.entries(loads)) {
+  test(`${name} stay within the limit, on a new client and on a connected one`, async () => {
+    await using setup = await limited();
+    for (const _ of ["new", "connected"]) await Promise.all(times(95, (at) => call(setup.client, at)));
+    assert.equal(setup.seen.streamsMax, STREAMS_MAX);
+  });
+}
+
+test("when the server accepts no further connection, calls take turns on the one that there is", async () => {
+  await using setup = await limited();
+  setup.cable.connectionsMax = 1;
+  await Promise.all(times(500, (at) => setup.client.put(`k${at}`, "v")));
+  assert.equal(setup.seen.streamsMax, STREAMS_MAX);
+});
+
+test("a lease renewal overtakes the calls that wait for a stream", async () => {
+  await using setup = await limited();
+  const { client, cable, served } = setup;
+  cable.connectionsMax = 1;
+  const puts = times(100, (at) => client.put(`k${at}`, "v"));
+  await client.connection
+    .duplex(Lease.method.leaseKeepAlive, { requireLeader: true, owesAnswer: true })
+    .then(({ stream }) => stream.destroy());
+  assert.ok(served.member.watchable.store.revision <= STREAMS_MAX);
+  await Promise.all(puts);
+});
+
+test("the last requests of a closing client are spread over its connections, though all of them were full", async () => {
+  await using setup = await limited();
+  const { client, served, seen } = setup;
+  await Promise.all(times(2 * STREAMS_MAX, () => client.watch("k").ready()));
+  for (let at = 0; at < 15; at++) client.connection.atClose(KV.method.put, { key: Buffer.from(`k${at}`) });
+  await using other = new Client({ endpoints: [served.address] });
+  await using watcher = other.watch("k", { prefix: true, signal: AbortSignal.timeout(10_000) });
+  await watcher.ready();
+  client.close();
+  for await (const { events } of watcher) if (events.at(-1)?.kv.modRevision === 16) break;
+  assert.equal((await other.get("k", { prefix: true })).count, 15);
+  assert.equal(seen.streamsMax, STREAMS_MAX);
+});
+
+test("a server that allows no streams is named as the cause", async (t) => {
+  const server = http2.createServer({ settings: { maxConcurrentStreams: 0 } });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close());
+  await using client = new Client({ endpoints: [`127.0.0.1:${portOf(server)}`], dialTimeoutMs: 1000 });
+  await assert.rejects(client.put("k", "v"), { code: "unavailable", message: /the server accepts no calls/ });
+});
