@@ -9,6 +9,13 @@ export type ReplicationMode =
   /** To a bare majority first, in rotation; the others catch up with their next turn or heartbeat: fewest messages. */
   | "thrifty";
 
+/** What carries the messages. Safety depends on neither: messages may always be lost, duplicated and reordered. */
+export type TransportKind =
+  /** Messages are often lost. Entries without an answer are sent again after `resendTicks`. */
+  | "datagram"
+  /** Messages are seldom lost, but may queue for long. Entries are sent again only when a follower reports a gap (stream-transport.ts). */
+  | "stream";
+
 /** The settings of one node. Times in ticks of `tickMs`. */
 export interface RaftConfig {
   readonly id: NodeId;
@@ -26,6 +33,8 @@ export interface RaftConfig {
   /** An unanswered message is considered lost after this long. */
   readonly resendTicks: number;
   readonly replication: ReplicationMode;
+  /** Default: "datagram". "stream" requires eager replication. */
+  readonly transport?: TransportKind;
   /** Serve linearizable reads by leader lease, without a message. Correct only if clocks drift apart less than `clockDriftMax`. */
   readonly leaseReads: boolean;
   /** The bound on how much faster one clock may run than another, as a fraction (0.1 is 10 %). Shortens the lease. */
@@ -103,6 +112,7 @@ export function raftConfig(options: RaftOptions): RaftConfig {
   if (!["eager", "thrifty"].includes(config.replication)) {
     throw new RangeError(`replication is ${config.replication}; allowed is eager or thrifty`);
   }
+  requireTransport(config);
   requireRange("tickMs", config.tickMs, { from: 0.001, to: 1_000_000 });
   requireRange("clockDriftMax", config.clockDriftMax, { from: 0, to: 0.9 });
   requireWhole("electionTimeoutTicks", config.electionTimeoutTicks, { from: 2, to: 1_000_000 });
@@ -130,6 +140,16 @@ const countsFromOne = [
   "catchUpBytesMax",
   "snapshotBytesMax",
 ] as const;
+
+function requireTransport({ transport = "datagram", replication }: RaftConfig): void {
+  if (!["datagram", "stream"].includes(transport)) {
+    throw new RangeError(`transport is ${transport}; allowed is datagram or stream`);
+  }
+  // Thrifty replication turns to the next follower when it presumes entries lost.
+  if (transport === "stream" && replication === "thrifty") {
+    throw new RangeError("transport is stream; allowed with thrifty replication is datagram");
+  }
+}
 
 function requireWhole(name: string, value: number, { from, to }: { from: number; to: number }): void {
   const inside = Number.isInteger(value) && value >= from && value <= to;

@@ -8,6 +8,7 @@ export {
   type RaftOptions,
   type ReplicationMode,
   raftConfig,
+  type TransportKind,
 } from "./config.ts";
 export type { Entry, EntryPayload, HardState, LogIndex, NodeId, Snapshot, Term } from "./entry.ts";
 export type { ProposeResult, Refusal, RequestResult } from "./handlers/client-messages.ts";

@@ -55,6 +55,8 @@ export interface AppendEntries extends Envelope, LeadershipProof {
   readonly leaderCommit: LogIndex;
   /** False on a heartbeat whose answer would tell the leader nothing. Refusals are always answered. */
   readonly replyWanted: boolean;
+  /** For a stream transport: this message depends on no entries in flight, and should not queue behind them. The receiver ignores it. */
+  readonly mayOvertake?: true;
 }
 export interface AppendEntriesResponse extends Envelope, LeadershipProof {
   readonly type: "AppendEntriesResponse";

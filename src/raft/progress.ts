@@ -71,6 +71,10 @@ export interface Progress {
   responsive: boolean;
   /** Ticks since anything was sent; decides when a heartbeat is due. */
   ticksSinceSent: number;
+  /** With a stream transport: ticks since a message was sent that overtakes entries. */
+  ticksSinceOvertaking: number;
+  /** With a stream transport: the leader's clock when a refusal last moved nextIndex back. */
+  rewoundAt: number;
   /** Ticks since anything was heard in this term; decides whether the leader still has a quorum (CheckQuorum). */
   ticksSinceHeard: number;
   /** The latest `sentAt` that was returned: at that time of the leader's clock the follower had not yet voted against it. */
@@ -97,6 +101,8 @@ export function newProgress(nextIndex: LogIndex): Progress {
     misses: 0,
     responsive: true,
     ticksSinceSent: Number.POSITIVE_INFINITY,
+    ticksSinceOvertaking: 0,
+    rewoundAt: Number.NEGATIVE_INFINITY,
     ticksSinceHeard: 0,
     ackedSentAt: Number.NEGATIVE_INFINITY,
     sentRound: 0,
@@ -153,11 +159,16 @@ export function advanceMatch(progress: Progress, index: LogIndex, now: number): 
   return true;
 }
 
-/** No answer came in time: everything in flight is considered lost, and sent again. `patienceTicks`: how long that may be chance. */
-export function presumeLost(progress: Progress, patienceTicks: number): void {
+/** No answer came in time. Entries in flight are still awaited. `patienceTicks`: how long that may be chance. */
+export function noteMiss(progress: Progress, patienceTicks: number): void {
   progress.misses++;
   if (progress.misses > chanceMissesMax && progress.ticksSinceHeard >= patienceTicks) progress.responsive = false;
-  progress.awaitingTicks = undefined;
+  progress.awaitingTicks = progress.inflights.count > 0 ? 0 : undefined;
+}
+
+/** No answer came in time: everything in flight is considered lost, and sent again. */
+export function presumeLost(progress: Progress, patienceTicks: number): void {
   progress.inflights.clear();
+  noteMiss(progress, patienceTicks);
   if (progress.state === "replicate") progress.nextIndex = progress.matchIndex + 1;
 }

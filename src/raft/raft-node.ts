@@ -2,7 +2,7 @@
 import { assert } from "../base/index.ts";
 import { advanceCommit } from "./commit.ts";
 import { compact, snapshotAt } from "./compaction.ts";
-import type { InitialState, NodeOptions } from "./config.ts";
+import type { InitialState, NodeOptions, TransportKind } from "./config.ts";
 import { countOwnVoteIfDurable, protectsLeader, startElection } from "./election.ts";
 import type { Entry, HardState, LogIndex, NodeId, Snapshot, Term } from "./entry.ts";
 import {
@@ -307,6 +307,10 @@ export class RaftNode {
   /** Whether it leads with a lease, under which reads need no message. */
   get lease(): boolean {
     return hasLease(this.#raft);
+  }
+  /** What carries its messages; see RaftConfig. */
+  get transport(): TransportKind {
+    return this.#raft.config.transport ?? "datagram";
   }
   /** Ticks since the election timer was last reset. */
   get electionElapsedTicks(): number {

@@ -3,10 +3,12 @@ import { assert } from "../base/index.ts";
 import { entryBytes, type LogIndex, type NodeId } from "./entry.ts";
 import { linksAreLossy } from "./link-quality.ts";
 import { isVoter } from "./membership.ts";
+import type { AppendEntries } from "./messages.ts";
 import { becomeSnapshot, type Progress } from "./progress.ts";
 import { completeQuorum, isQuorum } from "./quorum.ts";
 import { type Raft, send } from "./raft.ts";
 import type { LeaderState } from "./state/leader-state.ts";
+import { isStream, isStreamBusy, sendOvertakingHeartbeat } from "./stream-transport.ts";
 
 /** Sends each follower what is due: new entries, a heartbeat, a read round, a commit index. Called before each Ready; idempotent. */
 export function replicate(raft: Raft): void {
@@ -40,7 +42,7 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
       })
     : [];
   const answered = replyWanted || entries.length > 0 || progress.state === "probe";
-  send(raft, {
+  const message: AppendEntries = {
     type: "AppendEntries",
     from: raft.node.id,
     to: id,
@@ -52,7 +54,10 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
     replyWanted: answered,
     sentAt: raft.now,
     round: leader.round,
-  });
+  };
+  const mayOvertake = isStream(config) && entries.length === 0 && progress.inflights.count === 0;
+  send(raft, mayOvertake ? { ...message, mayOvertake } : message);
+  if (mayOvertake) progress.ticksSinceOvertaking = 0;
   assert(prevLogTerm <= voting.currentTerm, "no entry is newer than the leader's term");
   progress.sentCommit = stateMachine.commitIndex;
   if (progress.state === "replicate" && entries.length > 0) {
@@ -127,15 +132,24 @@ function sendWhatFits(raft: Raft, id: NodeId): void {
   } while (progress.nextIndex <= raft.stateMachine.log.lastIndex && !progress.inflights.isFull(raft.config));
 }
 
-/** A probe has entries, too, because its guess is often right. An unresponsive follower receives none: they would pile up. */
+/**
+ * A probe has entries, too, because its guess is often right; but not on a stream, where each repetition would queue them again. An unresponsive
+ * follower receives none: they would pile up.
+ */
 function mayCarryEntries(raft: Raft, progress: Progress): boolean {
+  if (isStream(raft.config) && progress.state === "probe") return false;
   return progress.responsive && !progress.inflights.isFull(raft.config);
 }
 
 /** §5.2: heartbeats prevent elections during idle periods, so a follower that was just sent anything needs none. */
 function sendHeartbeats(raft: Raft, leader: LeaderState): void {
   const due: NodeId[] = [];
-  for (const [id, progress] of leader.progress) if (isHeartbeatDue(raft, progress)) due.push(id);
+  for (const [id, progress] of leader.progress) {
+    if (isHeartbeatDue(raft, progress)) due.push(id);
+    if (isStreamBusy(raft, progress) && progress.ticksSinceOvertaking >= raft.config.heartbeatTicks) {
+      sendOvertakingHeartbeat(raft, id);
+    }
+  }
   if (due.length === 0) return;
   const asked = raft.config.replication === "eager" ? due : answersNeeded(raft, leader, due);
   for (const id of due) sendAppend(raft, id, { replyWanted: asked === due || asked.includes(id) });
@@ -194,7 +208,11 @@ function spreadReadRound(raft: Raft, leader: LeaderState): void {
   }
   const chosen =
     raft.config.replication === "eager" ? voters : completeQuorum(membership, covered, byTurn(raft, voters));
-  for (const id of chosen) sendAppend(raft, id, { replyWanted: true });
+  for (const id of chosen) {
+    const progress = leader.progress.get(id);
+    if (progress !== undefined && isStreamBusy(raft, progress)) sendOvertakingHeartbeat(raft, id);
+    else sendAppend(raft, id, { replyWanted: true });
+  }
 }
 
 /** §7: the entries that this follower needs have been compacted. One chunk is in flight at a time. */

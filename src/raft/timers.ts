@@ -3,11 +3,12 @@ import type { RaftConfig } from "./config.ts";
 import { askForVotes, protectsLeader, startElection } from "./election.ts";
 import type { NodeId } from "./entry.ts";
 import { noteUnanswered } from "./link-quality.ts";
-import { type Progress, presumeLost } from "./progress.ts";
+import { noteMiss, type Progress, presumeLost } from "./progress.ts";
 import { isQuorum } from "./quorum.ts";
 import { isPromotable, type Raft, resetElectionTimer } from "./raft.ts";
 import { becomeFollower } from "./roles.ts";
 import type { LeaderState } from "./state/leader-state.ts";
+import { isStream } from "./stream-transport.ts";
 
 /** One tick of the node's own timer. Heartbeats and resends leave with the next Ready. */
 export function handleTick(raft: Raft): void {
@@ -49,10 +50,13 @@ function tickLeader(raft: Raft): void {
 function tickProgress(leader: LeaderState, progress: Progress, config: RaftConfig): void {
   progress.ticksSinceSent++;
   progress.ticksSinceHeard++;
+  if (isStream(config)) progress.ticksSinceOvertaking++;
   if (progress.awaitingTicks === undefined) return;
   progress.awaitingTicks++;
   if (progress.awaitingTicks < config.resendTicks) return;
-  presumeLost(progress, config.electionTimeoutTicks / 2);
+  const patienceTicks = config.electionTimeoutTicks / 2;
+  if (isStream(config)) noteMiss(progress, patienceTicks);
+  else presumeLost(progress, patienceTicks);
   noteUnanswered(leader, progress);
 }
 

@@ -10,6 +10,7 @@ import type { AppendEntries, AppendEntriesResponse, InstallSnapshot } from "../m
 import { advanceMatch, becomeProbe, becomeReplicate, heardFrom, type Progress } from "../progress.ts";
 import { appendToLog, type Raft, sendAfterPersist } from "../raft.ts";
 import { releaseReads } from "../read-index.ts";
+import { isStream } from "../stream-transport.ts";
 import { sendTimeoutNowIfCaughtUp } from "../transfer.ts";
 
 type Answer = Pick<AppendEntriesResponse, "success" | "matchIndex" | "conflictIndex" | "conflictTerm">;
@@ -129,6 +130,9 @@ function retryEarlier(raft: Raft, progress: Progress, message: AppendEntriesResp
   // Either way, the answer that is still expected may come.
   if (progress.state === "snapshot" || refusedIndex <= progress.matchIndex) return;
   if (progress.state === "probe" && progress.fault === undefined && refusedIndex !== progress.nextIndex - 1) return;
+  // Every message behind a gap is refused, and on a slow stream those refusals arrive long after the gap was handled.
+  if (message.sentAt < progress.rewoundAt) return;
+  if (isStream(raft.config)) progress.rewoundAt = raft.now;
   const { log } = raft.stateMachine;
   const agreement = log.lastPossibleAgreement({ index: Math.min(index, refusedIndex - 1), term });
   progress.fault = undefined;
