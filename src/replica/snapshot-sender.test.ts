@@ -4,6 +4,13 @@ import { membershipOf, type RaftNode } from "../raft/index.ts";
 import { Outbox } from "./effects.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
 
+const NEEDS_SNAPSHOT = {
+  ...({ type: "InstallSnapshot", from: "a", to: "b", term: 1, sentAt: 0, round: 0 } as const),
+  ...{ lastIncludedIndex: 9, lastIncludedTerm: 1, membership: membershipOf(["a", "b"]) },
+  ...{ offset: 0, totalBytes: 1, chunk: Uint8Array.of(1) },
+};
+const RECEIVING = { type: "StoreChunkResponse", from: "b", to: "a", term: 1, state: "receiving" } as const;
+
 function* threeChunks(): Generator<Uint8Array, void, undefined> {
   for (const byte of [1, 2, 3]) yield Uint8Array.of(byte);
 }
@@ -13,19 +20,8 @@ test("a follower that has lost its beginning of a store gets the store anew", ()
   const node = { role: "leader", term: 1 } as RaftNode;
   const openStore = () => ({ appliedIndex: 9, chunks: threeChunks() });
   const sender = new SnapshotSender("a", { node, outbox, openStore }, { chunksInFlightMax: 1 });
-  const snapshot = { lastIncludedIndex: 9, lastIncludedTerm: 1, membership: membershipOf(["a", "b"]) };
-  const place = { type: "InstallSnapshot", from: "a", to: "b", term: 1, round: 0, offset: 0, totalBytes: 1 } as const;
-  const needsSnapshot = () => void sender.pass({ ...place, ...snapshot, sentAt: 0, chunk: Uint8Array.of(1) });
-  const answer = (stream: number, nextSequence: number) =>
-    sender.receive({
-      type: "StoreChunkResponse",
-      from: "b",
-      to: "a",
-      term: 1,
-      stream,
-      nextSequence,
-      state: "receiving",
-    });
+  const needsSnapshot = () => void sender.pass(NEEDS_SNAPSHOT);
+  const answer = (stream: number, nextSequence: number) => sender.receive({ ...RECEIVING, stream, nextSequence });
   const streams = () => outbox.take().messages.flatMap((sent) => (sent.type === "StoreChunk" ? sent.stream : []));
 
   needsSnapshot();
@@ -38,4 +34,43 @@ test("a follower that has lost its beginning of a store gets the store anew", ()
   streams();
   needsSnapshot();
   assert.deepEqual(streams(), [2]);
+});
+
+/** A sender on a stream transport that has sent chunks 0 and 1. `sent`: the chunks since the last call, with "?" for a question. */
+function onStream() {
+  const outbox = new Outbox();
+  const node = { role: "leader", term: 1, transport: "stream" } as RaftNode;
+  const openStore = () => ({ appliedIndex: 9, chunks: threeChunks() });
+  const sender = new SnapshotSender("a", { node, outbox, openStore }, { chunksInFlightMax: 2 });
+  sender.pass(NEEDS_SNAPSHOT);
+  outbox.take();
+  return {
+    answer: (nextSequence: number) => sender.receive({ ...RECEIVING, stream: 1, nextSequence }),
+    wait(ticks: number): void {
+      for (let tick = 0; tick < ticks; tick++) sender.tick();
+    },
+    sent: () =>
+      outbox
+        .take()
+        .messages.flatMap((sent) => (sent.type === "StoreChunk" ? [sent.chunk.length > 0 ? sent.sequence : "?"] : [])),
+  };
+}
+
+test("chunks that a slow stream still holds are not sent again", () => {
+  const { answer, wait, sent } = onStream();
+  wait(10);
+  assert.deepEqual(sent(), ["?", "?"]);
+  // Both chunks arrive, then both questions. Chunk 2 is in flight by then.
+  for (const nextSequence of [1, 2, 2, 2]) answer(nextSequence);
+  assert.deepEqual(sent(), [2]);
+});
+
+test("chunks that a stream has lost are sent again, once", () => {
+  const { answer, wait, sent } = onStream();
+  answer(1);
+  wait(10);
+  assert.deepEqual(sent(), [2, "?", "?"]);
+  answer(1);
+  answer(1);
+  assert.deepEqual(sent(), [1, 2]);
 });

@@ -1,12 +1,15 @@
 // The leader's side of a snapshot: streams the store to followers that need compacted entries. Raft's InstallSnapshot, which holds only a
 // ticket, is sent when the follower has the whole store.
+//
+// On a stream transport, silence is no sign of a loss: the connection may still hold the chunks. So the leader sends a question behind them,
+// and repeats them only if its answer shows that some are missing.
 import type { LogIndex, NodeId, RaftNode, Term } from "../raft/index.ts";
 import type { Outbox } from "./effects.ts";
 import type { PeerMessage, StoreChunkResponse } from "./peer-message.ts";
 
 type InstallSnapshot = Extract<PeerMessage, { type: "InstallSnapshot" }>;
 
-/** Chunks are sent again after so many ticks without an answer, and the stream is closed after so many. */
+/** The leader retries after so many ticks without an answer, and closes the stream after so many. */
 const RESEND_TICKS = 5;
 const GIVE_UP_TICKS = 100;
 const NO_BYTES = new Uint8Array(0);
@@ -23,6 +26,8 @@ interface Stream extends StoreStream {
   /** Sent and not acknowledged, from `acknowledged` on. */
   underway: { readonly chunk: Uint8Array; readonly isLast: boolean }[];
   acknowledged: number;
+  /** On a stream transport, for each unanswered question: the number of chunks that were sent before it. */
+  questions: number[];
   /** Read ahead, to know whether the chunk before it is the last one. */
   next: Uint8Array | undefined;
   isDurable: boolean;
@@ -73,6 +78,8 @@ export class SnapshotSender {
       stream.underway.splice(0, arrived);
       stream.acknowledged = nextSequence;
     }
+    // On a stream, only a question or a chunk behind a gap is answered without progress.
+    if (arrived === 0 && nextSequence < (stream.questions.shift() ?? 0)) this.#resend(from, stream);
     // A follower that began anew with a late copy of the first chunk wants chunks that are gone: then the stream has to end.
     if (arrived >= 0) stream.silentTicks = 0;
     if (state === "durable" && !stream.isDurable) {
@@ -93,7 +100,7 @@ export class SnapshotSender {
       stream.silentTicks++;
       if (this.#node.role !== "leader" || stream.term !== this.#node.term) this.#close(follower);
       else if (stream.silentTicks >= GIVE_UP_TICKS) this.#close(follower);
-      else if (stream.silentTicks % RESEND_TICKS === 0) this.#resend(follower, stream);
+      else if (stream.silentTicks % RESEND_TICKS === 0) this.#retry(follower, stream);
     }
   }
 
@@ -109,6 +116,7 @@ export class SnapshotSender {
       term: this.#node.term,
       underway: [],
       acknowledged: 0,
+      questions: [],
       next: undefined,
       isDurable: false,
       held: undefined,
@@ -129,10 +137,21 @@ export class SnapshotSender {
     }
   }
 
+  #retry(to: NodeId, stream: Stream): void {
+    if (stream.underway.length === 0) {
+      // Every chunk has arrived: this asks whether the store is durable.
+      if (!stream.isDurable) this.#ask(to, stream);
+    } else if (this.#node.transport === "stream") {
+      stream.questions.push(stream.acknowledged + stream.underway.length);
+      this.#ask(to, stream);
+    } else {
+      this.#resend(to, stream);
+    }
+  }
+
   #resend(to: NodeId, stream: Stream): void {
-    // When every chunk has arrived, this asks whether the store is durable.
+    stream.questions = [];
     for (const at of stream.underway.keys()) this.#send(to, stream, at);
-    if (stream.underway.length === 0 && !stream.isDurable) this.#ask(to, stream);
   }
 
   #send(to: NodeId, stream: Stream, at: number): void {
