@@ -1,6 +1,7 @@
 // The changes of a key, or of a range, that the cluster still knows.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { WatchCreateRequestSchema } from "../api/proto/index.ts";
+import { LinkedAbort } from "./abort.ts";
 import type { Connection } from "./connection.ts";
 import { CompactedError } from "./errors.ts";
 import { type Bytes, type KeySelection, keyRange } from "./key-value.ts";
@@ -25,8 +26,8 @@ export async function* history(
 ): AsyncGenerator<WatchedChange, void, undefined> {
   const { revision: now } = (await range(connection, rangeRequest(key, { ...selection, countOnly: true }), { signal }))
     .header;
-  const end = new AbortController();
-  const over = signal === undefined ? end.signal : AbortSignal.any([end.signal, signal]);
+  const end = new LinkedAbort([signal]);
+  const over = end.signal;
   try {
     for (let from = 1; from <= now; ) {
       const request = { ...keyRange(key, selection), startRevision: BigInt(from), prevKv: true, progressNotify: true };

@@ -1,5 +1,6 @@
 // Calls that concern one member: the one whose endpoint is in use. Give a client a single endpoint to choose it.
 import { Maintenance, type SnapshotResponse } from "../api/proto/index.ts";
+import { onAbort } from "./abort.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
@@ -90,15 +91,14 @@ export class MaintenanceCalls {
 
   async *#snapshotOnce(signal: AbortSignal | undefined): AsyncGenerator<SnapshotResponse, void, undefined> {
     const stream = await this.#connection.answers(Maintenance.method.snapshot, {}, { signal });
-    const cancel = (): void => stream.cancel();
     stream.on("error", () => {}); // told by the iteration
-    signal?.addEventListener("abort", cancel, { once: true });
+    const stopListening = signal && onAbort(signal, () => stream.cancel());
     try {
       for await (const response of stream as AsyncIterable<SnapshotResponse>) yield response;
     } catch (error) {
       throw error instanceof StreamError ? rpcErrorOf(error) : error;
     } finally {
-      signal?.removeEventListener("abort", cancel);
+      stopListening?.();
       stream.cancel();
     }
   }

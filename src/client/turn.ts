@@ -2,6 +2,7 @@
 // was created first has the turn. Programs in any language that use it can stand in one queue.
 import { RpcError } from "../api/errors/index.ts";
 import { assert } from "../base/index.ts";
+import { LinkedAbort } from "./abort.ts";
 import type { Connection } from "./connection.ts";
 import { CompactedError, isOutage } from "./errors.ts";
 import { type Bytes, bytesOf, type Header, type KeyValue } from "./key-value.ts";
@@ -60,7 +61,8 @@ async function contend(
   { name, value, lease, signal }: Contender,
   { isPatient }: { readonly isPatient: boolean },
 ): Promise<Turn | undefined> {
-  const over = signal === undefined ? lease.lost : AbortSignal.any([lease.lost, signal]);
+  using end = new LinkedAbort([lease.lost, signal]);
+  const over = end.signal;
   const keep = lease.revokeAtClose();
   let turn: Turn | undefined;
   try {

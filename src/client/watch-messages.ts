@@ -1,5 +1,4 @@
 // A watch that outlives its connections: the stream of a watcher's messages, begun again after each loss where it had come to.
-import { setTimeout as sleep } from "node:timers/promises";
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../api/errors/index.ts";
 import {
@@ -9,11 +8,13 @@ import {
   WatchRequestSchema,
   type WatchResponse,
 } from "../api/proto/index.ts";
+import { LinkedAbort, onAbort } from "./abort.ts";
 import type { Connection } from "./connection.ts";
 import { CompactedError, leavesMember, rpcErrorOf, UnreachableError } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { ProgressRequests, requireTrueProgress } from "./progress.ts";
 import { WatchedHistory } from "./watched-history.ts";
+import { within } from "./within.ts";
 
 export interface WatchMessagesOptions {
   /** Ends the watch, without an error, as the end of the connection does. */
@@ -46,7 +47,8 @@ export async function* watchMessages(
   request: MessageInitShape<typeof WatchCreateRequestSchema>,
   { signal: given, lost, resumed, ...options }: WatchMessagesOptions,
 ): AsyncGenerator<WatchResponse, void, undefined> {
-  const signal = AbortSignal.any([given, connection.ended]);
+  using end = new LinkedAbort([given, connection.ended]);
+  const { signal } = end;
   const position = new WatchPosition(request.startRevision ?? 0n);
   const history = new WatchedHistory();
   const patientUntilMs = performance.now() + connection.requestTimeoutMs;
@@ -79,7 +81,8 @@ export async function* watchMessages(
       isLost = true;
       lost?.(reason);
     }
-    await sleep(Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** losses), undefined, { signal }).catch(() => {});
+    const pauseMs = Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** losses);
+    await within(undefined, { timeMs: performance.now() + pauseMs, signals: [signal] });
   }
 }
 
@@ -104,7 +107,7 @@ async function* oneStream(
     stream.cancel();
   };
   stream.on("error", () => {}); // told by the iteration; a stream that we cancel has nobody to tell
-  signal.addEventListener("abort", cancel, { once: true });
+  const stopListening = onAbort(signal, cancel);
   if (signal.aborted) cancel(); // while the stream was being opened
   try {
     if (needsProgress) requireTrueProgress(await connection.versionOf(endpoint));
@@ -120,7 +123,7 @@ async function* oneStream(
     if (leavesMember({ type: "status", ...error })) connection.moveOn(endpoint);
     throw rpcErrorOf(error);
   } finally {
-    signal.removeEventListener("abort", cancel);
+    stopListening();
     cancel();
   }
 }

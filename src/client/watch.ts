@@ -8,6 +8,7 @@ import {
   type WatchCreateRequestSchema,
   type WatchResponse,
 } from "../api/proto/index.ts";
+import { LinkedAbort } from "./abort.ts";
 import type { Connection } from "./connection.ts";
 import { type Bytes, type Header, headerOf, type KeySelection, KeyValue, keyRange } from "./key-value.ts";
 import { watchMessages } from "./watch-messages.ts";
@@ -46,15 +47,15 @@ export interface WatchedChange {
 export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   readonly #messages: AsyncGenerator<WatchResponse, void, undefined>;
   readonly #created: Promise<IteratorResult<WatchResponse, void>>;
-  readonly #end = new AbortController();
+  readonly #end: LinkedAbort;
 
   constructor(connection: Connection, key: Bytes, options: WatchOptions) {
-    const signal =
-      options.signal === undefined ? this.#end.signal : AbortSignal.any([this.#end.signal, options.signal]);
+    this.#end = new LinkedAbort([options.signal, connection.ended]);
+    const { signal } = this.#end;
     const requireLeader = options.requireLeader ?? true;
     this.#messages = watchMessages(connection, createRequest(key, options), { signal, requireLeader });
     this.#created = this.#messages.next();
-    this.#created.catch(() => {}); // whoever awaits ready() or iterates is told
+    this.#created.catch(() => this.close()); // ready() and the iteration report the error
   }
 
   /** Resolves when a member has begun to watch: changes made from now on will be delivered. Rejects when the watch ends before. */

@@ -1,4 +1,5 @@
 // Waiting that ends in time, whatever becomes of what is waited for.
+import { onAbort } from "./abort.ts";
 
 /** A timer's longest time; Node's timers take more for one millisecond. */
 export const TIMER_MS_MAX = 2 ** 31 - 1;
@@ -14,13 +15,13 @@ export function within<T>(
   return new Promise((resolve, reject) => {
     const end = (settle: () => void): void => {
       clearTimeout(timer);
-      for (const signal of signals) signal?.removeEventListener("abort", over);
+      for (const stopListening of listeners) stopListening?.();
       settle();
     };
     const over = (): void => end(() => resolve(undefined));
     const leftMs = Math.ceil(timeMs - performance.now()) + 1; // timers may take one millisecond too few
     const timer = leftMs > TIMER_MS_MAX ? undefined : setTimeout(over, Math.max(0, leftMs));
-    for (const signal of signals) signal?.addEventListener("abort", over, { once: true });
+    const listeners = signals.map((signal) => signal && onAbort(signal, over));
     promise?.then(
       (value) => end(() => resolve(value)),
       (error: unknown) => end(() => reject(error)),
