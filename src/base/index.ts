@@ -5,6 +5,7 @@ export { ByteWriter } from "./byte-writer.ts";
 export { concatBytes, isSameBytes, setUint64, uint64, viewOf } from "./bytes.ts";
 export type { Alarm, AlarmType, ClusterMember, MemberAttributes, MemberId } from "./cluster.ts";
 export { crc32c } from "./crc32c.ts";
+export { Heap } from "./heap.ts";
 export { escapeHtml } from "./html.ts";
 export { printable, printableLines } from "./printable.ts";
 export { Prng } from "./prng.ts";
