@@ -6,6 +6,7 @@ import type { CallOptions, Connection } from "./connection.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { Expiry } from "./expiry.ts";
 import { StreamError } from "./grpc/call-stream.ts";
+import { pacersOf } from "./pacer.ts";
 import { TIMER_MS_MAX, within } from "./within.ts";
 
 export interface LeaseTime {
@@ -90,32 +91,31 @@ async function* keptAlive(
   for (;;) {
     await within(undefined, { timeMs: Math.min(nextMs, expiresMs), signals });
     if (signals.some(({ aborted }) => aborted)) return;
-    const sentMs = performance.now();
-    const renewal = renewOnce(
-      connection,
-      id,
-      Math.min(connection.requestTimeoutMs, Math.max(500, ttlMs * RENEWAL_SHARE)),
-    );
-    const response = await within(renewal, { timeMs: expiresMs, signals });
-    if (response !== undefined) {
-      ttlMs = Number(response.TTL) * 1000;
-      expiresMs = sentMs + ttlMs;
-      yield { response, askedMs: sentMs };
+    const timeoutMs = Math.min(connection.requestTimeoutMs, Math.max(500, ttlMs * RENEWAL_SHARE));
+    const renewal = await renewOnce(connection, id, { timeoutMs, expiresMs, signals });
+    if (renewal !== undefined) {
+      ttlMs = Number(renewal.response.TTL) * 1000;
+      expiresMs = renewal.askedMs + ttlMs;
+      yield renewal;
     } else if (performance.now() >= expiresMs) {
       throw new RpcError("not-found", "the lease expired before it was renewed");
     }
-    nextMs = response === undefined ? performance.now() + PAUSE_MS : sentMs + ttlMs * RENEWAL_SHARE;
+    nextMs = renewal === undefined ? performance.now() + PAUSE_MS : renewal.askedMs + ttlMs * RENEWAL_SHARE;
   }
 }
 
-/** Undefined: not this time; worth another try. */
+/** One try, after those of leases that expire sooner. Undefined: it failed, the lease has expired, or a signal was aborted. */
 async function renewOnce(
   connection: Connection,
   id: bigint,
-  timeoutMs: number,
-): Promise<LeaseKeepAliveResponse | undefined> {
+  { timeoutMs, expiresMs, signals }: { timeoutMs: number; expiresMs: number; signals: readonly AbortSignal[] },
+): Promise<Renewal | undefined> {
+  using slot = await pacersOf(connection).renewals.acquire({ deadlineMs: expiresMs, signals });
+  if (slot === undefined || signals.some(({ aborted }) => aborted)) return undefined;
+  const askedMs = performance.now();
   try {
-    return await renewLease(connection, id, { timeoutMs });
+    const response = await within(renewLease(connection, id, { timeoutMs }), { timeMs: expiresMs, signals });
+    return response && { response, askedMs };
   } catch (error) {
     connection.refusesToken(error); // the next try signs in anew
     if (error instanceof RpcError && error.code !== "not-found") return undefined;

@@ -12,6 +12,7 @@ import { LinkedAbort, onAbort } from "./abort.ts";
 import type { Connection } from "./connection.ts";
 import { CompactedError, leavesMember, rpcErrorOf, UnreachableError } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
+import { pacersOf } from "./pacer.ts";
 import { ProgressRequests, requireTrueProgress } from "./progress.ts";
 import { WatchedHistory } from "./watched-history.ts";
 import { within } from "./within.ts";
@@ -56,7 +57,12 @@ export async function* watchMessages(
   for (let losses = 0; !signal.aborted; losses += 1) {
     let reason = "the member closed the connection";
     try {
+      // A new watcher that gets no slot in its time tries without one, and so learns why the others fail.
+      const deadlineMs = position.isCreated ? Number.POSITIVE_INFINITY : patientUntilMs;
+      using slot = await pacersOf(connection).watches.acquire({ deadlineMs, signals: [signal] });
+      if (signal.aborted) return;
       for await (const response of oneStream(connection, position.continued(request), { ...options, signal })) {
+        slot?.[Symbol.dispose]();
         const isFirst = !position.isCreated;
         const { created, header } = response;
         if (created && !isFirst && header)

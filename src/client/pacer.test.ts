@@ -1,0 +1,48 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { Pacer } from "./pacer.ts";
+import { TIMER_MS_MAX } from "./within.ts";
+
+const FOREVER = { deadlineMs: Number.POSITIVE_INFINITY, signals: [] };
+
+/** A pacer whose only slot is taken, and the function that frees it. */
+async function fullPacer(slotMsMax = TIMER_MS_MAX) {
+  const pacer = new Pacer({ inFlightMax: 1, slotMsMax });
+  const slot = await pacer.acquire(FOREVER);
+  return { pacer, free: () => slot?.[Symbol.dispose]() };
+}
+
+test("a free slot goes to the earliest deadline, and among equal ones to the first arrival", async () => {
+  const { pacer, free } = await fullPacer();
+  const order: string[] = [];
+  const waiters = Object.entries({ c: Infinity, d: Infinity, b: 9e8, e: Infinity, a: 2e8 });
+  const done = waiters.map(async ([name, deadlineMs]) => {
+    using _slot = await pacer.acquire({ deadlineMs, signals: [] });
+    order.push(name);
+  });
+  await nextTurn();
+  assert.equal(order.length, 0);
+  free();
+  await Promise.all(done);
+  assert.deepEqual(order, ["a", "b", "c", "d", "e"]);
+});
+
+test("a waiter that gives up takes no slot, and a slot is freed only once", async () => {
+  const { pacer, free } = await fullPacer();
+  const controller = new AbortController();
+  const aborted = pacer.acquire({ ...FOREVER, signals: [controller.signal] });
+  const late = pacer.acquire({ deadlineMs: 0, signals: [] });
+  const [second, third] = [pacer.acquire(FOREVER), pacer.acquire(FOREVER)];
+  controller.abort();
+  assert.deepEqual(await Promise.all([aborted, late]), [undefined, undefined]);
+  free();
+  free();
+  assert.equal(await Promise.race([third, nextTurn("queued")]), "queued");
+  for (const slot of [second, third]) (await slot)?.[Symbol.dispose]();
+});
+
+test("requests that are never answered don't block the others", async () => {
+  const { pacer } = await fullPacer(1);
+  assert.notEqual(await pacer.acquire(FOREVER), undefined);
+});

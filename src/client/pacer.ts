@@ -1,0 +1,105 @@
+// Limits the lease renewals and the watch creations that a client has in flight.
+//
+// Problem: when a member dies, 10,000 watchers resume at once. Opening their streams stalls the event loop for seconds, and the member serves
+// them in order. A renewal that falls due meanwhile waits behind all of them, and the program loses its lock. Leases that were granted together
+// are renewed together, with the same effect on a lease with a shorter TTL.
+//
+// Idea: only a few hundred requests of each kind are unanswered at a time. The others wait here, the earliest deadline first. Each kind has its
+// own pacer, so a renewal never waits for a watcher's slot.
+import { Heap } from "../base/index.ts";
+import type { Connection } from "./connection.ts";
+import { within } from "./within.ts";
+
+export interface PacerLimits {
+  readonly inFlightMax: number;
+  /** A request that is unanswered for this long frees its slot: it must not block requests that another member would answer. */
+  readonly slotMsMax: number;
+}
+
+/** Enough requests to keep a member busy, and few enough to send within tens of milliseconds. */
+export const LIMITS: PacerLimits = { inFlightMax: 256, slotMsMax: 1000 };
+
+/** The permission to send one request. Dispose of it when the answer arrives; doing so again has no effect. */
+export type Slot = Disposable;
+
+interface Waiter {
+  readonly deadlineMs: number;
+  /** Orders waiters with equal deadlines. */
+  readonly arrival: number;
+  /** Undefined once the waiter has given up. */
+  admit: ((slot: Slot) => void) | undefined;
+}
+
+export class Pacer {
+  readonly #limits: PacerLimits;
+  #inFlight = 0;
+  #arrivals = 0;
+  /** Invariant: empty unless all slots are taken. */
+  readonly #waiters = new Heap<Waiter>(isMoreUrgent);
+
+  constructor(limits: PacerLimits) {
+    this.#limits = limits;
+  }
+
+  /** Waits for a slot. Undefined: `deadlineMs` (of performance.now) has passed or a signal was aborted first. */
+  async acquire({
+    deadlineMs,
+    signals,
+  }: {
+    readonly deadlineMs: number;
+    readonly signals: readonly AbortSignal[];
+  }): Promise<Slot | undefined> {
+    if (this.#inFlight < this.#limits.inFlightMax) return this.#occupy();
+    const waiter: Waiter = { deadlineMs, arrival: this.#arrivals++, admit: undefined };
+    const admitted = new Promise<Slot>((resolve) => {
+      waiter.admit = resolve;
+    });
+    this.#waiters.push(waiter);
+    await within(admitted, { timeMs: deadlineMs, signals });
+    if (waiter.admit === undefined) return await admitted; // also if the wait ended in the same turn: the slot must not leak
+    waiter.admit = undefined;
+    return undefined;
+  }
+
+  #occupy(): Slot {
+    this.#inFlight++;
+    let isHeld = true;
+    const release = (): void => {
+      if (!isHeld) return;
+      isHeld = false;
+      clearTimeout(timer);
+      this.#inFlight--;
+      this.#admitNext();
+    };
+    const timer = setTimeout(release, this.#limits.slotMsMax);
+    return { [Symbol.dispose]: release };
+  }
+
+  #admitNext(): void {
+    for (let waiter = this.#waiters.pop(); waiter !== undefined; waiter = this.#waiters.pop()) {
+      const { admit } = waiter;
+      if (admit === undefined) continue;
+      waiter.admit = undefined;
+      admit(this.#occupy());
+      return;
+    }
+  }
+}
+
+function isMoreUrgent(one: Waiter, other: Waiter): boolean {
+  return one.deadlineMs === other.deadlineMs ? one.arrival < other.arrival : one.deadlineMs < other.deadlineMs;
+}
+
+interface Pacers {
+  readonly renewals: Pacer;
+  readonly watches: Pacer;
+}
+
+const pacersByConnection = new WeakMap<Connection, Pacers>();
+
+/** The pacers that all leases and watchers of a connection share. */
+export function pacersOf(connection: Connection): Pacers {
+  const pacers = pacersByConnection.get(connection) ?? { renewals: new Pacer(LIMITS), watches: new Pacer(LIMITS) };
+  pacersByConnection.set(connection, pacers);
+  return pacers;
+}

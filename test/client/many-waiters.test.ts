@@ -1,0 +1,116 @@
+// Thousands of watchers, leases and calls of one client. The tests count listeners and requests; they measure no time.
+import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
+import { type TestContext, test } from "node:test";
+import { Client, KeptLease } from "../../src/client/index.ts";
+import { LIMITS } from "../../src/client/pacer.ts";
+import { serveMember } from "../api/memory-member.ts";
+import { Cable } from "./cable.ts";
+
+const MANY = 5 * LIMITS.inFlightMax;
+/** The member runs in this process: a busy machine must not make it look silent. */
+const PATIENT = { dialTimeoutMs: 120_000, requestTimeoutMs: 120_000, dialKeepAliveTimeoutMs: 120_000 };
+
+const times = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, at) => make(at));
+
+/** Returns the length of the longest list that Node has kept for one of `signals` from now on: of listeners, or of dependent signals. */
+function longestList(t: TestContext, signals: readonly AbortSignal[]): () => number {
+  let listeners = 0;
+  for (const signal of signals) {
+    const add = signal.addEventListener.bind(signal);
+    t.mock.method(signal, "addEventListener", (...args: Parameters<typeof add>) => {
+      add(...args);
+      listeners = Math.max(listeners, getEventListeners(signal, "abort").length);
+    });
+  }
+  const any = t.mock.method(AbortSignal, "any");
+  const dependents = (signal: AbortSignal): number =>
+    any.mock.calls.filter(({ arguments: [sources] }) => sources.includes(signal)).length;
+  return () => Math.max(listeners, ...signals.map(dependents));
+}
+
+/** A lease whose renewal is due. */
+function dueLease(client: Client, { id, ttlSeconds }: { readonly id: bigint; readonly ttlSeconds: number }): KeptLease {
+  return new KeptLease(client.connection, { id, ttlSeconds, askedMs: performance.now() - ttlSeconds * 400 });
+}
+
+test("waiters of every kind share one listener on the program's signal, and one on the client's", async (t) => {
+  await using served = await serveMember();
+  await using cable = await Cable.to(served.address);
+  await using client = new Client({ endpoints: [cable.endpoint], ...PATIENT });
+  const { signal } = new AbortController();
+  const longest = longestList(t, [signal, client.connection.ended]);
+  const watchers = times(20, () => client.watch("k", { signal }));
+  await Promise.all(watchers.map((watcher) => watcher.ready()));
+  cable.cut();
+  await client.get("k");
+  const kinds: readonly (() => Promise<unknown>)[] = [
+    () => client.put("k", "v", { signal }),
+    () => client.update("n", (kv) => `${kv?.text}.`, { signal }),
+    () => client.transaction(async (tx) => tx.put("t", `${await tx.getText("t")}.`), { signal }),
+    () => client.lease(600, { signal }),
+    () => client.lock("lock", { signal }).then((lock) => lock.release({ signal })),
+    () => client.campaign("election", "v", { signal }).then((leadership) => leadership.resign({ signal })),
+    () => Array.fromAsync(client.history("k", { signal })),
+    () => Array.fromAsync(client.maintenance.snapshot({ signal })),
+  ];
+  for (const kind of kinds) await Promise.all(times(4, kind));
+  for (const watcher of watchers) for await (const _ of watcher) break;
+  assert.equal(longest(), 1);
+  assert.equal(getEventListeners(signal, "abort").length, 0, "nothing stays on the program's signal");
+});
+
+test("one signal ends all watchers, also those that wait to be created", async () => {
+  await using served = await serveMember();
+  await using client = new Client({ endpoints: [served.address], ...PATIENT });
+  const end = new AbortController();
+  const watchers = times(MANY, () => client.watch("k", { signal: end.signal }));
+  await watchers[0]?.ready();
+  end.abort();
+  assert.deepEqual((await Promise.all(watchers.map((watcher) => Array.fromAsync(watcher)))).flat(), []);
+  await client.watch("k").ready();
+});
+
+test("a renewal overtakes watchers that resume, and each of them gets its event", async (t) => {
+  await using served = await serveMember();
+  await using cable = await Cable.to(served.address);
+  await using client = new Client({ endpoints: [cable.endpoint], ...PATIENT });
+  const granted = await client.grantLease(600);
+  const watchers = times(MANY, () => client.watch("k"));
+  await Promise.all(watchers.map((watcher) => watcher.ready()));
+
+  // The renewal falls due when the first watcher has resumed.
+  const { watchable, leases } = served.member;
+  const streams = t.mock.method(watchable, "openStream");
+  const open = watchable.openStream.bind(watchable);
+  streams.mock.mockImplementationOnce((...args) => {
+    dueLease(client, granted);
+    return open(...args);
+  });
+  const resumedBefore = Promise.withResolvers<number>();
+  t.mock.method(leases, "keepAlive", async () => {
+    resumedBefore.resolve(streams.mock.callCount());
+    return granted.ttlSeconds;
+  });
+  cable.cut();
+  assert.ok((await resumedBefore.promise) < MANY, "the renewal waited for all watchers");
+  await client.put("k", "v");
+  const changes = await Promise.all(watchers.map((watcher) => watcher[Symbol.asyncIterator]().next()));
+  assert.deepEqual(new Set(changes.map(({ value }) => value?.events[0]?.kv.text)), new Set(["v"]));
+});
+
+test("of many leases that are due, the one that expires first overtakes the others", async (t) => {
+  await using served = await serveMember();
+  await using client = new Client({ endpoints: [served.address], ...PATIENT });
+  const renewed: bigint[] = [];
+  const all = Promise.withResolvers<void>();
+  t.mock.method(served.member.leases, "keepAlive", async (id: bigint) => {
+    if (renewed.length === 0) dueLease(client, { id: -1n, ttlSeconds: 300 });
+    if (renewed.push(id) > MANY) all.resolve();
+    return 600;
+  });
+  times(MANY, (index) => dueLease(client, { id: BigInt(index + 1), ttlSeconds: 600 }));
+  await all.promise;
+  assert.equal(new Set(renewed).size, MANY + 1);
+  assert.ok(renewed.indexOf(-1n) < MANY, "it was renewed last");
+});
