@@ -1,5 +1,6 @@
 // What can become of a call: an answer, a refusal, or no knowledge at all.
 import { RPC_CODES, type RpcCode, RpcError } from "../api/errors/index.ts";
+import { etcdCodeOf } from "./etcd-codes.ts";
 import type { Failure } from "./grpc/outcome.ts";
 
 /**
@@ -61,6 +62,8 @@ const LEARNER = "etcdserver: rpc not supported for learner";
 const NOT_NOW = ["etcdserver: no leader", "etcdserver: not capable", LEARNER];
 /** Said by members that have lost touch with the others, or are about to exit; etcd may add ", possibly due to connection lost". */
 const LOST_TOUCH = ["etcdserver: request timed out", "etcdserver: server stopped"];
+/** etcd sends these with the code UNKNOWN, also after it has proposed the request. */
+const UNDECIDED = ["etcdserver: request timed out", "etcdserver: request cancelled"];
 
 const CODE_BY_STATUS = new Map<number, RpcCode>(
   Object.entries(RPC_CODES).map(([code, number]) => [number, code as RpcCode]),
@@ -75,17 +78,24 @@ export function isOutage(error: unknown): boolean {
 /** A failure as the API's error; codes that etcd never uses become "unknown". */
 export function rpcErrorOf(failure: Failure | { readonly code: number; readonly details: string }): RpcError {
   if ("reason" in failure) return new RpcError("unavailable", failure.reason);
-  return new RpcError(CODE_BY_STATUS.get(failure.code) ?? "unknown", failure.details);
+  return new RpcError(CODE_BY_STATUS.get(statusOf(failure)) ?? "unknown", failure.details);
+}
+
+/** The status code that the member sent, also if etcd's gRPC proxy has replaced it. */
+function statusOf({ code, details }: { readonly code: number; readonly details: string }): number {
+  return code === unknown ? RPC_CODES[etcdCodeOf(details) ?? "unknown"] : code;
 }
 
 /** When in doubt, "unknown". `isOnlyOne`: the client knows no other member to ask. */
 export function meaningOf(failure: Failure, { isOnlyOne }: { readonly isOnlyOne: boolean }): FailureMeaning {
   if (failure.type !== "status") return failure.type === "unsent" ? "unsent" : "unknown";
-  const { code, details } = failure;
+  const { details } = failure;
+  const code = statusOf(failure);
   // It remains a learner until someone promotes it: not worth waiting for.
   if (isOnlyOne && details === LEARNER) return "refused";
   if (NOT_NOW.includes(details)) return "not-now"; // whatever the code: etcd 3.6 has another one for learners
   if (code === unavailable) return details === "etcdserver: unhealthy cluster" ? "refused" : "unknown";
+  if (UNDECIDED.some((text) => details.startsWith(text))) return "unknown";
   if (code === unknown) return /^(etcdserver|election): /.test(details) ? "refused" : "unknown";
   return [cancelled, deadlineExceeded, internal, ABORTED].some((one) => one === code) ? "unknown" : "refused";
 }

@@ -1,6 +1,6 @@
 // A watch that outlives its connections: the stream of a watcher's messages, begun again after each loss where it had come to.
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
-import { RpcError } from "../api/errors/index.ts";
+import { type RpcCode, RpcError } from "../api/errors/index.ts";
 import {
   type Event,
   Watch,
@@ -11,6 +11,7 @@ import {
 import { LinkedAbort, onAbort } from "./abort.ts";
 import type { Connection } from "./connection.ts";
 import { CompactedError, leavesMember, rpcErrorOf, UnreachableError } from "./errors.ts";
+import { etcdCodeOf } from "./etcd-codes.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { pacersOf } from "./pacer.ts";
 import { ProgressRequests, requireTrueProgress } from "./progress.ts";
@@ -33,7 +34,13 @@ export interface WatchMessagesOptions {
 }
 
 /** A stream that breaks with one of these would break again. */
-const FINAL_CODES: readonly string[] = ["invalid-argument", "permission-denied", "unauthenticated", "unimplemented"];
+const FINAL_CODES: readonly string[] = ["invalid-argument", "out-of-range", "permission-denied", "unauthenticated", "unimplemented"];
+/** Codes as the reason of a cancelled watch spells them. */
+const CODE_BY_NAME = new Map<string, RpcCode>([
+  ["PermissionDenied", "permission-denied"],
+  ["Unauthenticated", "unauthenticated"],
+  ["Unavailable", "unavailable"],
+]);
 const PAUSE_MS = { first: 50, last: 2000 };
 const PROGRESS_EVERY_MS = 10_000;
 
@@ -78,7 +85,7 @@ export async function* watchMessages(
     } catch (error) {
       if (signal.aborted) return;
       if (!(error instanceof RpcError)) throw error;
-      if (isRefusal(error) && !connection.refusesToken(error)) throw error;
+      if (FINAL_CODES.includes(error.code) && !connection.refusesToken(error)) throw error;
       const isPatient = performance.now() < patientUntilMs && !(error instanceof UnreachableError);
       if (!position.isCreated && !isPatient) throw error;
       reason = error.message;
@@ -90,10 +97,6 @@ export async function* watchMessages(
     const pauseMs = Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** losses);
     await within(undefined, { timeMs: performance.now() + pauseMs, signals: [signal] });
   }
-}
-
-function isRefusal(error: RpcError): boolean {
-  return error instanceof CompactedError || FINAL_CODES.includes(error.code);
 }
 
 /** The messages of one stream, until it ends or breaks. */
@@ -183,8 +186,7 @@ class WatchPosition {
 function cancellation(response: WatchResponse): RpcError {
   if (response.compactRevision > 0n) return new CompactedError(Number(response.compactRevision));
   const reason = response.cancelReason === "" ? "etcdserver: watch canceled" : response.cancelReason;
-  const [, code, text] = /^rpc error: code = (\w+) desc = (.*)$/.exec(reason) ?? [];
-  if (code === "PermissionDenied") return new RpcError("permission-denied", text ?? reason);
-  if (code === "Unauthenticated") return new RpcError("unauthenticated", text ?? reason);
-  return new RpcError("invalid-argument", text ?? reason);
+  // A member names the code. etcd's gRPC proxy gives only the text of the errors that it knows.
+  const [, name = "", text = reason] = /^rpc error: code = (\w+) desc = (.*)$/.exec(reason) ?? [];
+  return new RpcError(CODE_BY_NAME.get(name) ?? etcdCodeOf(text) ?? "invalid-argument", text);
 }
