@@ -1,13 +1,13 @@
 // Leases, and keeping one alive.
 import { create } from "@bufbuild/protobuf";
-import { RpcError } from "../api/errors/index.ts";
+import { type RpcCode, RpcError } from "../api/errors/index.ts";
 import { LeaseKeepAliveRequestSchema, type LeaseKeepAliveResponse, Lease as LeaseService } from "../api/proto/index.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { Expiry } from "./expiry.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { pacersOf } from "./pacer.ts";
-import { TIMER_MS_MAX, within } from "./within.ts";
+import { expectAnswer, within } from "./within.ts";
 
 export interface LeaseTime {
   /** Seconds left; -1: there is no such lease. */
@@ -28,6 +28,8 @@ export interface RenewedLease {
 /** A lease is renewed when this part of its time has passed. */
 const RENEWAL_SHARE = 1 / 3;
 const PAUSE_MS = 100;
+/** Every member would answer a renewal so. */
+const REFUSALS: readonly RpcCode[] = ["not-found", "permission-denied", "unauthenticated"];
 const ALREADY_EXISTS = "etcdserver: lease already exists";
 
 /**
@@ -42,7 +44,7 @@ export async function renewLease(
     requireLeader: true,
     owesAnswer: true,
   });
-  const timer = setTimeout(() => stream.cancel(), Math.min(timeoutMs, TIMER_MS_MAX));
+  const answered = expectAnswer(timeoutMs, () => stream.cancel());
   try {
     stream.write(create(LeaseKeepAliveRequestSchema, { ID: id }));
     const response = await new Promise<LeaseKeepAliveResponse>((resolve, reject) => {
@@ -53,10 +55,10 @@ export async function renewLease(
     if (response.TTL <= 0n) throw new RpcError("not-found", "etcdserver: requested lease not found");
     return response;
   } catch (error) {
-    if (!(error instanceof RpcError) || error.code !== "not-found") connection.moveOn(endpoint);
+    if (!(error instanceof RpcError) || !REFUSALS.includes(error.code)) connection.moveOn(endpoint);
     throw error;
   } finally {
-    clearTimeout(timer);
+    answered();
     stream.cancel();
   }
 }

@@ -29,3 +29,16 @@ export function within<T>(
     if (signals.some((signal) => signal?.aborted === true)) over();
   });
 }
+
+/**
+ * Calls `late` if an answer takes longer than `timeoutMs`; returns the function to call when it arrives. After an event-loop stall the answer may
+ * be in the socket already. So the sockets are read first, which happens between a timer and an immediate.
+ */
+export function expectAnswer(timeoutMs: number, late: () => void): () => void {
+  let isAnswered = false;
+  const timer = setTimeout(() => setImmediate(() => isAnswered || late()), Math.min(timeoutMs, TIMER_MS_MAX));
+  return () => {
+    isAnswered = true;
+    clearTimeout(timer);
+  };
+}
