@@ -51,7 +51,11 @@ const TEXTS: readonly (readonly [code: RpcCode, texts: readonly string[]])[] = [
   ],
   [
     "out-of-range",
-    ["mvcc: required revision has been compacted", "mvcc: required revision is a future revision", "too large lease TTL"],
+    [
+      "mvcc: required revision has been compacted",
+      "mvcc: required revision is a future revision",
+      "too large lease TTL",
+    ],
   ],
   [
     "unavailable",

@@ -133,6 +133,13 @@ export function keyRange(key: Bytes, { prefix, fromKey, rangeEnd }: KeySelection
   return { key: begin, rangeEnd: prefix === true ? endOfPrefix(begin) : OPEN_END };
 }
 
+/** Whether `range` includes the key. */
+export function isInRange(key: Uint8Array, range: KeyRange): boolean {
+  const order = Buffer.compare(key, range.key);
+  if (range.rangeEnd.length === 0) return order === 0;
+  return order >= 0 && (Buffer.compare(range.rangeEnd, OPEN_END) === 0 || Buffer.compare(key, range.rangeEnd) < 0);
+}
+
 /** The first key after all that begin with `prefix`: its last byte that is not 0xff raised by one; "\0" if there is none. */
 function endOfPrefix(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte !== 0xff);

@@ -15,11 +15,17 @@ export function tellsTrueProgress(version: string): boolean {
   return minor > 5 || patch >= (minor === 4 ? 25 : 8);
 }
 
+/** A watcher needs answers to progress requests, and its server gives none that can be trusted. */
+export class NoProgressError extends RpcError {
+  /** `server`: a name for it, such as "etcd 3.4.23". */
+  constructor(server: string) {
+    super("unimplemented", `${server} doesn't tell when a history is complete`);
+  }
+}
+
 /** Throws if a member of this version can't be asked. One that didn't tell its version will be asked for it again. */
 export function requireTrueProgress(version: string | undefined): void {
-  if (version === undefined || tellsTrueProgress(version)) return;
-  const message = `etcd ${version} doesn't tell when a history is complete; 3.4.25, 3.5.8 and later versions do`;
-  throw new RpcError("unimplemented", message);
+  if (version !== undefined && !tellsTrueProgress(version)) throw new NoProgressError(`etcd ${version}`);
 }
 
 /** Asks through one stream, as long as nothing is heard on it. */

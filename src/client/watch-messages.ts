@@ -14,9 +14,9 @@ import { CompactedError, leavesMember, rpcErrorOf, UnreachableError } from "./er
 import { etcdCodeOf } from "./etcd-codes.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { pacersOf } from "./pacer.ts";
-import { ProgressRequests, requireTrueProgress } from "./progress.ts";
+import { NoProgressError, ProgressRequests, requireTrueProgress } from "./progress.ts";
 import { WatchedHistory } from "./watched-history.ts";
-import { within } from "./within.ts";
+import { expectAnswer, within } from "./within.ts";
 
 export interface WatchMessagesOptions {
   /** Ends the watch, without an error, as the end of the connection does. */
@@ -25,7 +25,7 @@ export interface WatchMessagesOptions {
   readonly requireLeader: boolean;
   /** How often a quiet watch asks how far it has come; 10 s. */
   readonly progressEveryMs?: number;
-  /** Refuse members that can't be asked so. */
+  /** Throw NoProgressError at a server that can't be asked. */
   readonly needsProgress?: boolean;
   /** The watch has no connection, and is looking for one. */
   readonly lost?: (reason: string) => void;
@@ -34,7 +34,13 @@ export interface WatchMessagesOptions {
 }
 
 /** A stream that breaks with one of these would break again. */
-const FINAL_CODES: readonly string[] = ["invalid-argument", "out-of-range", "permission-denied", "unauthenticated", "unimplemented"];
+const FINAL_CODES: readonly string[] = [
+  "invalid-argument",
+  "out-of-range",
+  "permission-denied",
+  "unauthenticated",
+  "unimplemented",
+];
 /** Codes as the reason of a cancelled watch spells them. */
 const CODE_BY_NAME = new Map<string, RpcCode>([
   ["PermissionDenied", "permission-denied"],
@@ -43,6 +49,11 @@ const CODE_BY_NAME = new Map<string, RpcCode>([
 ]);
 const PAUSE_MS = { first: 50, last: 2000 };
 const PROGRESS_EVERY_MS = 10_000;
+/**
+ * Identifies etcd's gRPC proxy, which logs an error for each progress request and answers none. A member gives a watcher the id that the client
+ * chooses; the proxy numbers the watchers of a stream from 0.
+ */
+const WATCH_ID = 1n;
 
 /**
  * Yields the message that says the watcher is created (once), then its events: every revision whole, none twice, none left out, whatever
@@ -110,20 +121,33 @@ async function* oneStream(
     if (stream.writable) stream.write(create(WatchRequestSchema, { requestUnion }));
   };
   const ask = (): void => send({ case: "progressRequest", value: {} });
-  const progress = new ProgressRequests(connection, endpoint, { everyMs: progressEveryMs, ask });
+  let progress: ProgressRequests | undefined;
+  // etcd's gRPC proxy stays silent when the member behind it refuses the watcher, or can't be reached.
+  const answered = expectAnswer(connection.requestTimeoutMs, () => {
+    stream.destroy(new RpcError("deadline-exceeded", `${endpoint.endpoint.text} didn't create the watcher in time`));
+  });
   const cancel = (): void => {
-    progress.close(); // here, too: nobody may ever ask for the next message
+    answered();
+    progress?.close(); // here, too: nobody may ever ask for the next message
     stream.cancel();
   };
   stream.on("error", () => {}); // told by the iteration; a stream that we cancel has nobody to tell
   const stopListening = onAbort(signal, cancel);
   if (signal.aborted) cancel(); // while the stream was being opened
   try {
-    if (needsProgress) requireTrueProgress(await connection.versionOf(endpoint));
-    send({ case: "createRequest", value: request });
+    send({ case: "createRequest", value: { ...request, watchId: WATCH_ID } });
     // A stream is read no faster than its messages are taken: what a slow program has not taken waits at the server.
     for await (const response of stream as AsyncIterable<WatchResponse>) {
-      progress.heard();
+      if (response.created && !response.canceled) {
+        answered();
+        const isProxy = response.watchId !== WATCH_ID;
+        if (needsProgress && isProxy) throw new NoProgressError("the gRPC proxy");
+        if (needsProgress) requireTrueProgress(await connection.versionOf(endpoint));
+        if (!isProxy && !signal.aborted)
+          progress ??= new ProgressRequests(connection, endpoint, { everyMs: progressEveryMs, ask });
+      }
+      progress?.heard();
+      if (response.watchId === WATCH_ID) response.watchId = request.watchId ?? 0n;
       yield response;
     }
     connection.moveOn(endpoint); // members end streams when they are about to exit
@@ -168,7 +192,7 @@ class WatchPosition {
       return response;
     }
     if (response.fragment) {
-      this.#fragments.push(...response.events);
+      for (const event of response.events) this.#fragments.push(event); // too many for the arguments of one call
       return undefined;
     }
     const events = [...this.#fragments, ...response.events].filter(

@@ -8,6 +8,12 @@ import { KV, type ResponseHeader } from "../api/proto/index.ts";
 import type { Connection } from "./connection.ts";
 import { RestoredError } from "./errors.ts";
 
+/**
+ * In a header that no member wrote. etcd's gRPC proxy makes one up when it adds a watcher to a watch that it shares; its revision is the one that the
+ * watcher asked for, which may not exist yet.
+ */
+const NO_CLUSTER = 0n;
+
 export class WatchedHistory {
   #clusterId: bigint | undefined;
   /** The newest revision that a member has named. */
@@ -15,12 +21,14 @@ export class WatchedHistory {
 
   /** Notes the header of a message of the watch. */
   note({ clusterId, revision }: ResponseHeader): void {
+    if (clusterId === NO_CLUSTER) return;
     this.#clusterId ??= clusterId;
     if (revision > this.#seen) this.#seen = revision;
   }
 
   /** A member has begun to watch `key` where another one stopped. Throws RestoredError if its revisions are not those that were seen. */
   async requireSame(connection: Connection, key: Uint8Array, { clusterId, revision }: ResponseHeader): Promise<void> {
+    if (clusterId === NO_CLUSTER) return;
     const seen = this.#seen;
     if (this.#clusterId !== undefined && clusterId !== this.#clusterId) throw new RestoredError({ revision, seen });
     if (revision >= seen) return;

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { status } from "@grpc/grpc-js";
 import { Client } from "../../src/client/index.ts";
+import { collect } from "../collect.ts";
 import { FakeMember } from "./fake-member.ts";
 
 const withoutCode = (text: string) => ({ code: status.UNKNOWN, details: `etcdserver: ${text}` });
@@ -43,4 +44,44 @@ test("a watch that the proxy cancels during an outage is retried", async () => {
   });
   await using client = new Client({ endpoints: [proxy.endpoint] });
   await assert.rejects(client.watch("k").ready(), { code: "permission-denied" });
+});
+
+test("a header that the proxy makes up for a shared watch isn't taken for a restored cluster", async () => {
+  // Revision 12 is the one that the watcher asks for; the cluster is at 11.
+  const created = [{ clusterId: 7n, revision: 11n }, { revision: 12n }, { clusterId: 7n, revision: 11n }];
+  await using proxy = await FakeMember.start({
+    range: () => ({ header: { clusterId: 7n, revision: 11n } }),
+    watch: (stream) => {
+      stream.send({ created: true, header: created.shift() ?? {} });
+      if (created.length > 0) stream.end();
+      else stream.send({ header: { clusterId: 7n, revision: 12n }, events: [{ kv: { modRevision: 12n } }] });
+    },
+  });
+  await using client = new Client({ endpoints: [proxy.endpoint] });
+  assert.equal((await client.watch("k")[Symbol.asyncIterator]().next()).value?.header.revision, 12);
+});
+
+for (const [revisions, message] of [
+  [[2n, 3n, 5n], /^the gRPC proxy doesn't tell .* revision 4 is missing; connect directly/],
+  [[2n, 3n], /^the gRPC proxy doesn't tell .* revision 5 didn't arrive in time; connect directly/],
+] as const) {
+  test(`a history up to revision 5 fails if the proxy delivers only ${revisions}`, async () => {
+    const header = { clusterId: 7n, revision: 5n };
+    await using proxy = await FakeMember.start({
+      range: () => ({ header }),
+      watch: (stream) => {
+        stream.send({ created: true, header });
+        stream.send({ header, events: revisions.map((modRevision) => ({ kv: { modRevision } })) });
+      },
+    });
+    await using client = new Client({ endpoints: [proxy.endpoint], requestTimeoutMs: 1000 });
+    await assert.rejects(collect(client.history("k")), { code: "unimplemented", message });
+  });
+}
+
+test("a watcher that the proxy never creates fails in the time of a request", async () => {
+  await using proxy = await FakeMember.start({});
+  await using client = new Client({ endpoints: [proxy.endpoint], requestTimeoutMs: 1000 });
+  const message = `${proxy.endpoint} didn't create the watcher in time`;
+  await assert.rejects(client.watch("k").ready(), { code: "deadline-exceeded", message });
 });

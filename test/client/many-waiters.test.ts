@@ -5,6 +5,7 @@ import { type TestContext, test } from "node:test";
 import { Client, KeptLease } from "../../src/client/index.ts";
 import { LIMITS } from "../../src/client/pacer.ts";
 import { serveMember } from "../api/memory-member.ts";
+import { collect } from "../collect.ts";
 import { Cable } from "./cable.ts";
 
 const MANY = 5 * LIMITS.inFlightMax;
@@ -42,6 +43,9 @@ test("waiters of every kind share one listener on the program's signal, and one 
   const longest = longestList(t, [signal, client.connection.ended]);
   const watchers = times(20, () => client.watch("k", { signal }));
   await Promise.all(watchers.map((watcher) => watcher.ready()));
+  const changed = watchers.map(async (watcher) => {
+    for await (const _ of watcher) break;
+  });
   cable.cut();
   await client.get("k");
   const kinds: readonly (() => Promise<unknown>)[] = [
@@ -51,11 +55,11 @@ test("waiters of every kind share one listener on the program's signal, and one 
     () => client.lease(600, { signal }),
     () => client.lock("lock", { signal }).then((lock) => lock.release({ signal })),
     () => client.campaign("election", "v", { signal }).then((leadership) => leadership.resign({ signal })),
-    () => Array.fromAsync(client.history("k", { signal })),
-    () => Array.fromAsync(client.maintenance.snapshot({ signal })),
+    () => collect(client.history("k", { signal })),
+    () => collect(client.maintenance.snapshot({ signal })),
   ];
   for (const kind of kinds) await Promise.all(times(4, kind));
-  for (const watcher of watchers) for await (const _ of watcher) break;
+  await Promise.all(changed);
   assert.equal(longest(), 1);
   assert.equal(getEventListeners(signal, "abort").length, 0, "nothing stays on the program's signal");
 });
@@ -67,7 +71,7 @@ test("one signal ends all watchers, also those that wait to be created", async (
   const watchers = times(MANY, () => client.watch("k", { signal: end.signal }));
   await watchers[0]?.ready();
   end.abort();
-  assert.deepEqual((await Promise.all(watchers.map((watcher) => Array.fromAsync(watcher)))).flat(), []);
+  assert.deepEqual((await Promise.all(watchers.map((watcher) => collect(watcher)))).flat(), []);
   await client.watch("k").ready();
 });
 
@@ -78,6 +82,7 @@ test("a renewal overtakes watchers that resume, and each of them gets its event"
   const granted = await client.grantLease(600);
   const watchers = times(MANY, () => client.watch("k"));
   await Promise.all(watchers.map((watcher) => watcher.ready()));
+  const changes = Promise.all(watchers.map((watcher) => watcher[Symbol.asyncIterator]().next()));
 
   // The renewal falls due when the first watcher has resumed.
   const { watchable, leases } = served.member;
@@ -95,8 +100,7 @@ test("a renewal overtakes watchers that resume, and each of them gets its event"
   cable.cut();
   assert.ok((await resumedBefore.promise) < MANY, "the renewal waited for all watchers");
   await client.put("k", "v");
-  const changes = await Promise.all(watchers.map((watcher) => watcher[Symbol.asyncIterator]().next()));
-  assert.deepEqual(new Set(changes.map(({ value }) => value?.events[0]?.kv.text)), new Set(["v"]));
+  assert.deepEqual(new Set((await changes).map(({ value }) => value?.events[0]?.kv.text)), new Set(["v"]));
 });
 
 test("of many leases that are due, the one that expires first overtakes the others", async (t) => {

@@ -4,7 +4,7 @@ import path from "node:path";
 import { describe, test } from "node:test";
 import { ETCD_35 } from "./programs.ts";
 
-const FILES = ["differential", "etcd-directory", "clients-snapshot", "history"];
+const FILES = ["differential", "etcd-directory", "clients-snapshot", "history", "grpc-proxy"];
 
 if (existsSync(ETCD_35)) {
   process.env["PATH"] = [ETCD_35, process.env["PATH"]].join(path.delimiter);

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
 import { tellsTrueProgress } from "../../src/client/progress.ts";
+import { collect } from "../collect.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import { etcdVersion, skipWithout } from "./programs.ts";
 
@@ -14,6 +15,8 @@ test("the history of a key in etcd ends, or is refused", { skip: skipWithout("et
     await anyone.put("a", "1");
     await anyone.delete("a");
     await anyone.put("b", "1"); // so that the history of "a" doesn't end with the newest revision
+    const types = (await collect(anyone.history("a"))).flatMap(({ events }) => events.map(({ type }) => type));
+    assert.deepEqual(types, ["put", "delete"], "a user who may read all keys gets it from every version");
     for (const user of ["root", "ann"]) await anyone.auth.addUser(user, { password: user });
     await anyone.auth.grantRole("root", "root");
     await anyone.auth.addRole("reader");
