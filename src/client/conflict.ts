@@ -2,6 +2,7 @@
 // 20 workers needed nine tries for each change.
 import { RpcError } from "../api/errors/index.ts";
 import type { Connection } from "./connection.ts";
+import { performance } from "./real-time.ts";
 import { within } from "./within.ts";
 
 /** The longest pause, ms. */

@@ -12,6 +12,7 @@ import { type Bytes, isInRange, type KeyRange, type KeySelection, keyRange } fro
 import { rangeRequest } from "./kv.ts";
 import { range } from "./kv-calls/index.ts";
 import { NoProgressError } from "./progress.ts";
+import { performance } from "./real-time.ts";
 import { changeOf, type WatchedChange } from "./watch.ts";
 import { watchMessages } from "./watch-messages.ts";
 import { within } from "./within.ts";

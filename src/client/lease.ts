@@ -7,6 +7,7 @@ import { rpcErrorOf } from "./errors.ts";
 import { Expiry } from "./expiry.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { pacersOf } from "./pacer.ts";
+import { performance } from "./real-time.ts";
 import { expectAnswer, within } from "./within.ts";
 
 export interface LeaseTime {

@@ -8,6 +8,7 @@
 // own pacer, so a renewal never waits for a watcher's slot.
 import { Heap } from "../base/index.ts";
 import type { Connection } from "./connection.ts";
+import { clearTimeout, setTimeout } from "./real-time.ts";
 import { within } from "./within.ts";
 
 export interface PacerLimits {

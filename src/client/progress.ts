@@ -3,6 +3,7 @@
 import { RpcError } from "../api/errors/index.ts";
 import type { Connection } from "./connection.ts";
 import type { Link } from "./grpc/dial.ts";
+import { clearInterval, setInterval } from "./real-time.ts";
 
 /**
  * Whether the answer to such a question never comes before the events that it says were sent. etcd mended that in 3.4.25 and 3.5.8

@@ -6,6 +6,7 @@ import type { Connection } from "./connection.ts";
 import { type Bytes, bytesOf, type KeyValue, textOf } from "./key-value.ts";
 import { rangeRequest } from "./kv.ts";
 import { commitTxn, range } from "./kv-calls/index.ts";
+import { performance } from "./real-time.ts";
 import { type Comparison, compare, type Operation, op, txnRequest } from "./txn.ts";
 
 /** What a function given to `client.transaction` works with. */

@@ -4,6 +4,7 @@ import type { Connection } from "./connection.ts";
 import { type Bytes, bytesOf, KeyValue } from "./key-value.ts";
 import { rangeRequest } from "./kv.ts";
 import { commitTxn, range } from "./kv-calls/index.ts";
+import { performance } from "./real-time.ts";
 import { compare, op, txnRequest } from "./txn.ts";
 
 /** The new value, from what the key is now; undefined: leave it as it is. */

@@ -15,6 +15,7 @@ import { etcdCodeOf } from "./etcd-codes.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { pacersOf } from "./pacer.ts";
 import { NoProgressError, ProgressRequests, requireTrueProgress } from "./progress.ts";
+import { performance } from "./real-time.ts";
 import { WatchedHistory } from "./watched-history.ts";
 import { expectAnswer, within } from "./within.ts";
 

@@ -1,5 +1,6 @@
 // Waiting that ends in time, whatever becomes of what is waited for.
 import { onAbort } from "./abort.ts";
+import { clearTimeout, performance, setImmediate, setTimeout } from "./real-time.ts";
 
 /** A timer's longest time; Node's timers take more for one millisecond. */
 export const TIMER_MS_MAX = 2 ** 31 - 1;
