@@ -78,9 +78,12 @@ test("while a cluster moves to a secret, or to another one, all members connect"
 
 test("what was recorded contains no secret, and proves nothing later", async (t) => {
   const [a, b] = [await start(t, "a", strict(FIRST)), await start(t, "b", strict(FIRST))];
-  const [sent, received]: [Buffer[], Buffer[]] = [[], []];
+  const calls: Buffer[][] = [];
+  const received: Buffer[] = [];
   const recorder = net.createServer((socket) => {
     const onward = net.connect(b.port, LOCALHOST);
+    const sent: Buffer[] = [];
+    calls.push(sent);
     socket.on("data", (bytes) => sent.push(bytes)).pipe(onward);
     onward.on("data", (bytes) => received.push(bytes)).pipe(socket);
     for (const end of [socket, onward]) end.on("error", () => undefined);
@@ -94,10 +97,10 @@ test("what was recorded contains no secret, and proves nothing later", async (t)
   a.transport.setPeers(new Map([["b", [`http://${LOCALHOST}:${address.port}`]]]));
   while (a.log.length === 0) await sleep(5);
   assert.match(a.log[0] ?? "", CONNECTED);
-  for (const bytes of [sent, received]) assert.ok(!Buffer.concat(bytes).includes(FIRST));
+  for (const bytes of [...calls, received]) assert.ok(!Buffer.concat(bytes).includes(FIRST));
 
   const thief = net.connect(b.port, LOCALHOST).resume();
-  for (const bytes of sent) thief.write(bytes);
+  for (const bytes of calls[0] ?? []) thief.write(bytes);
   await once(thief, "close");
   assert.match(b.log[0] ?? "", /another secret than those of this cluster/);
 });

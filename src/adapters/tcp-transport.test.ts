@@ -8,10 +8,19 @@ import path from "node:path";
 import test, { type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Prng } from "../base/index.ts";
+import type { AppendEntries } from "../raft/index.ts";
 import { NEWEST_VERSION, type PeerMessage, type StoreChunk } from "../replica/index.ts";
 import { ClusterSecret } from "./peers/cluster-secret.ts";
 import { bodyOf, FrameReader, frameOf } from "./peers/frames.ts";
-import { type Opening, PREAMBLE, readChallenge, writeHello, writeHelloAnswer, writeProof } from "./peers/hello.ts";
+import {
+  type Opening,
+  PING,
+  PREAMBLE,
+  readChallenge,
+  writeHello,
+  writeHelloAnswer,
+  writeProof,
+} from "./peers/hello.ts";
 import { encodeMessage } from "./peers/message-codec.ts";
 import { type PeerSockets, TCP_SOCKETS } from "./peers/sockets.ts";
 import { TcpTransport, type TransportOptions } from "./tcp-transport.ts";
@@ -52,7 +61,7 @@ async function until(what: string, condition: () => boolean): Promise<void> {
   }
 }
 
-function heartbeat(from: string, to: string, round: number, bytes = 0): PeerMessage {
+function heartbeat(from: string, to: string, round: number, bytes = 0): AppendEntries {
   const entries =
     bytes === 0 ? [] : [{ index: 1, term: 1, type: "command" as const, command: new Uint8Array(bytes).fill(7) }];
   const place = { prevLogIndex: 0, prevLogTerm: 0, leaderCommit: 0 };
@@ -138,7 +147,7 @@ test("a network that resets all connections again and again is no death; a peer 
   a.transport.setPeers(new Map([["b", [b.url]]]));
   b.transport.setPeers(new Map([["a", [a.url]]]));
   const areConnectedSince = (time: number): boolean =>
-    accepted.length >= 2 && [a.transport.activeSince("b"), b.transport.activeSince("a")].every((at = 0) => at > time);
+    accepted.length >= 4 && [a.transport.activeSince("b"), b.transport.activeSince("a")].every((at = 0) => at > time);
   for (let [flaps, resetAt] = [0, 0]; ; flaps++) {
     await until("both are connected again", () => areConnectedSince(resetAt));
     if (flaps === 8) break;
@@ -175,7 +184,7 @@ test("what cannot be sent is dropped and counted; a peer that comes back is foun
   await connected(a, "b");
   first.transport.close();
   await until("the loss is noticed", () => a.transport.activeSince("b") === undefined);
-  a.transport.send([heartbeat("a", "b", 1)]);
+  a.transport.send([VOTE]);
   assert.ok((a.transport.statistics().get("b")?.droppedMessages ?? 0) >= 1);
   assert.match(a.log.join("\n"), /lost the connection to peer b: /);
   const again = await start(t, "b", { listen: [{ host: LOCALHOST, port }] });
@@ -237,17 +246,137 @@ test("a peer that is starting is tried again, without a word in the logs", async
   assert.deepEqual([a.log.length, b.log.length], [1, 0], a.log.join());
 });
 
-test("pieces of a store have a connection of their own, and what does not fit is dropped", async (t) => {
+test("what doesn't fit into the queue is dropped and counted", async (t) => {
   const [a, b] = [await start(t, "a"), await start(t, "b")];
   a.transport.setPeers(new Map([["b", [b.url]]]));
   await connected(a, "b");
-  a.transport.send(Array.from({ length: 40 }, (_, sequence) => chunk("a", "b", sequence)));
-  a.transport.send([heartbeat("a", "b", 1)]);
-  await until("the chunks arrive", () => b.received.filter(({ type }) => type === "StoreChunk").length === 40);
-  assert.equal(b.received[0]?.type, "AppendEntries", "the heartbeat did not wait behind the chunks");
-  a.transport.send(Array.from({ length: 400 }, (_, sequence) => chunk("a", "b", sequence)));
+  const piece = chunk("a", "b", 0);
+  a.transport.send(Array.from({ length: 1100 }, () => piece));
   const dropped = a.transport.statistics().get("b")?.droppedMessages ?? 0;
-  assert.ok(dropped > 0 && dropped < 400, String(dropped));
+  assert.ok(dropped > 0 && dropped < 100, String(dropped));
+});
+
+/** A proxy in front of a member. Each direction of a connection passes at most 64 KiB per 2 ms. Returns its URL. */
+async function narrowLinkTo(t: TestContext, { url }: Member): Promise<string> {
+  const proxy = net.createServer((socket) => {
+    const onward = net.connect(Number(new URL(url).port), LOCALHOST);
+    for (const [from, to] of [[socket, onward] as const, [onward, socket] as const]) {
+      from.on("error", () => undefined).on("close", () => to.destroy());
+      from.on("data", (bytes) => {
+        to.write(bytes);
+        from.pause();
+        setTimeout(() => from.resume(), 2);
+      });
+      t.after(() => from.destroy());
+    }
+  });
+  t.after(() => proxy.close());
+  await once(proxy.listen(0, LOCALHOST), "listening");
+  return `http://${LOCALHOST}:${(proxy.address() as net.AddressInfo).port}`;
+}
+
+/** Waits until both lanes from a to b carry messages, and forgets those messages. */
+async function bothLanes(a: Member, b: Member): Promise<void> {
+  for (const message of [VOTE, heartbeat("a", "b", 0)]) {
+    const sent = (): number => a.transport.statistics().get("b")?.sentMessages ?? 0;
+    const before = sent();
+    await until("a lane is open", () => {
+      if (sent() === before) a.transport.send([message]);
+      return sent() > before && b.received.length === sent();
+    });
+  }
+  b.received.length = 0;
+}
+
+const VOTE = { type: "RequestVoteResponse", from: "a", to: "b", term: 1, voteGranted: true } as const;
+const NOWHERE = `http://${LOCALHOST}:1`;
+
+for (const isCallable of [true, false]) {
+  const peer = isCallable ? "a peer" : "a peer that can't be called";
+  test(`on a full link to ${peer}, heartbeats and votes overtake, and no connection is given up`, async (t) => {
+    const [a, b] = [await start(t, "a", { pingIntervalMs: 20 }), await start(t, "b", { pingIntervalMs: 20 })];
+    a.transport.setPeers(new Map([["b", [isCallable ? await narrowLinkTo(t, b) : NOWHERE]]]));
+    if (!isCallable) b.transport.setPeers(new Map([["a", [await narrowLinkTo(t, a)]]]));
+    await bothLanes(a, b);
+    const forwarded = { from: "a", to: "b", term: 1, incarnation: 1, batch: 1, proposals: [] };
+    // More than the kernel's buffers hold, and many ping intervals long.
+    const bulk = [heartbeat("a", "b", 1, 16_000_000), chunk("a", "b", 0), heartbeat("a", "b", 2)];
+    a.transport.send([...bulk, { type: "ProposalsForwarded", ...forwarded }]);
+    a.transport.send([{ ...heartbeat("a", "b", 3), mayOvertake: true }, VOTE]);
+    const hangUps = () => [...a.log, ...b.log].filter((line) => /^(lost|closed) the connection/.test(line));
+    await until("everything arrives", () => b.received.length === 6 || hangUps().length > 0);
+    assert.deepEqual(hangUps(), []);
+    assert.deepEqual(
+      b.received.map((message) => (message.type === "AppendEntries" ? message.round : message.type)),
+      [3, "RequestVoteResponse", 1, "StoreChunk", 2, "ProposalsForwarded"],
+    );
+  });
+}
+
+test("entries that began on the peer's connection stay in order when the peer can be called again", async (t) => {
+  const [a, b] = [await start(t, "a"), await start(t, "b")];
+  a.transport.setPeers(new Map([["b", [NOWHERE]]]));
+  b.transport.setPeers(new Map([["a", [await narrowLinkTo(t, a)]]]));
+  await bothLanes(a, b);
+  a.transport.send([heartbeat("a", "b", 0, 4_000_000)]);
+  a.transport.setPeers(new Map([["b", [b.url]]]));
+  let last = 0;
+  await until("the entry arrives", () => {
+    a.transport.send([heartbeat("a", "b", ++last)]);
+    return b.received.length > 0;
+  });
+  assert.equal(b.received[0]?.type === "AppendEntries" && b.received[0].round, 0);
+});
+
+/** Calls `member` as "b" on the urgent lane, as a program of `version` would. */
+function callAs(t: TestContext, { url }: Member, version: number): net.Socket {
+  const socket = net.connect(Number(new URL(url).port), LOCALHOST).on("error", () => undefined);
+  t.after(() => socket.destroy());
+  socket.write(Buffer.concat([PREAMBLE, helloFrame(undefined, version)]));
+  return socket;
+}
+
+test("a peer of version 3 that can't be called gets entries over its only connection", async (t) => {
+  const a = await start(t, "a", { clusterId: 1n });
+  a.transport.setPeers(new Map([["b", [NOWHERE]]]));
+  const reader = new FrameReader();
+  const bodies: Uint8Array[] = [];
+  callAs(t, a, 3).on("data", (bytes) => bodies.push(...reader.push(bytes)));
+  await until("it is accepted", () => bodies.length === 1);
+  const entry = heartbeat("a", "b", 1, 100);
+  a.transport.send([entry]);
+  await until("the entry arrives", () => bodies.length === 2);
+  assert.deepEqual(Buffer.from(bodies[1] ?? []), bodyOf(frameOf((writer) => encodeMessage(writer, entry))));
+});
+
+test("a caller that pings without reading is disconnected", async (t) => {
+  const a = await start(t, "a", { clusterId: 1n });
+  const socket = callAs(t, a, NEWEST_VERSION);
+  const ping = frameOf((writer) => {
+    writer.uint8(PING);
+    writer.float64(0);
+  });
+  await until("it is disconnected", () => {
+    socket.write(Buffer.concat(Array(10_000).fill(ping)));
+    return a.log.length > 0;
+  });
+  assert.equal(a.log[0], "closed the connection from peer b: it doesn't read the answers to its pings");
+});
+
+test("entries of a peer that has died are discarded: they would make it look alive", async (t) => {
+  const died: string[] = [];
+  const [a, b] = [await start(t, "a"), await start(t, "b", { onDied: (peer) => died.push(peer) })];
+  a.transport.setPeers(new Map([["b", [await narrowLinkTo(t, b)]]]));
+  await bothLanes(a, b);
+  b.transport.setPeers(new Map([["a", [a.url]]]));
+  await connected(b, "a");
+  a.transport.send(Array.from({ length: 200 }, (_, round) => heartbeat("a", "b", round, 60_000)));
+  await until("entries are arriving", () => b.received.length > 0);
+  a.transport.close();
+  await until("the death is noticed", () => died.length > 0);
+  const before = b.received.length;
+  await sleep(20);
+  assert.equal(b.received.length, before);
 });
 
 test("the round trip is measured; a peer that falls silent is given up", async (t) => {
@@ -319,16 +448,20 @@ test(`hostile bytes close their connection and nothing else (KEELSON_SEED=${seed
   for (const message of a.received) assert.equal(message.type, "AppendEntries", "only what was recorded can arrive");
   const before = a.received.length;
   await connected(b, "a");
-  b.transport.send([heartbeat("b", "a", 1)]);
-  await until("a true message arrives", () => a.received.length > before);
+  await until("a true message arrives", () => {
+    b.transport.send([heartbeat("b", "a", 1)]);
+    return a.received.length > before;
+  });
 });
 
 /** What a member sends first to the peer `to`: preamble, hello, and after the answer a message. */
 async function recordCall(t: TestContext, to: string): Promise<Buffer> {
   const real = await start(t, to);
   const caller = await start(t, "b");
-  const said: Buffer[] = [];
+  const calls: Buffer[][] = [];
   const proxy = net.createServer((socket) => {
+    const said: Buffer[] = [];
+    calls.push(said);
     const onward = net.connect(Number(new URL(real.url).port), LOCALHOST);
     socket.on("data", (bytes) => {
       said.push(bytes);
@@ -349,7 +482,7 @@ async function recordCall(t: TestContext, to: string): Promise<Buffer> {
   await connected(caller, to);
   caller.transport.send([heartbeat("b", to, 1, 500)]);
   await until("the message was recorded", () => real.received.length === 1);
-  return Buffer.concat(said);
+  return calls.map((said) => Buffer.concat(said)).reduce((one, other) => (one.length > other.length ? one : other));
 }
 
 test(`with a secret, only the right proof gets a message accepted (KEELSON_SEED=${seed})`, async (t) => {
@@ -413,8 +546,8 @@ async function challenged({ url }: Member, random: Prng) {
   return { socket, closed, parts: [bodyOf(hello), challenge.random, new Uint8Array(0)], theirs: challenge.proof };
 }
 
-function helloFrame(opening: Opening | undefined): Buffer {
-  const versions = { versionMin: 1, versionMax: NEWEST_VERSION };
+function helloFrame(opening: Opening | undefined, versionMax = NEWEST_VERSION): Buffer {
+  const versions = { versionMin: 1, versionMax };
   return frameOf((writer) =>
     writeHello(writer, { clusterId: 1n, from: "b", to: "a", lane: "urgent", ...versions, opening }),
   );
@@ -460,6 +593,7 @@ test("a member that can call its peers, but cannot be called, gets everything ov
   a.transport.setPeers(new Map([["b", [`http://${LOCALHOST}:1`]]]));
   hidden.transport.setPeers(new Map([["a", [a.url]]]));
   await until("both can send", () => [a, hidden].every((member, at) => member.transport.activeSince("ba"[at] ?? "")));
+  await bothLanes(a, hidden);
   a.transport.send([heartbeat("a", "b", 1, 100_000), chunk("a", "b", 1)]);
   hidden.transport.send([heartbeat("b", "a", 2)]);
   await until("both hear each other", () => hidden.received.length === 2 && a.received.length === 1);

@@ -6,16 +6,17 @@ import type { ClusterSecret } from "./peers/cluster-secret.ts";
 import { CommitNews } from "./peers/commit-news.ts";
 import { DeathWatch } from "./peers/death-watch.ts";
 import { FrameBudget } from "./peers/frame-budget.ts";
-import { BOTH_WAYS_VERSION, type Refusal, tooOld } from "./peers/hello.ts";
-import { IncomingConnections, type PeerConnection } from "./peers/incoming-connections.ts";
+import { LANES, type LaneName, type Refusal, tooOld } from "./peers/hello.ts";
+import { IncomingConnections } from "./peers/incoming-connections.ts";
 import { decodeMessage } from "./peers/message-codec.ts";
 import { OutgoingLane, PING_INTERVAL_MS, SILENT_PINGS_MAX } from "./peers/outgoing-lane.ts";
-import { ReturnPath } from "./peers/return-path.ts";
+import { lanesReturningOn, ReturnPath } from "./peers/return-path.ts";
 import { type Address, addressOf, type PeerSockets, TCP_SOCKETS } from "./peers/sockets.ts";
 import { type PeerStatistics, StatisticsByPeer } from "./peers/statistics.ts";
 
-const URGENT_QUEUE_BYTES_MAX = 64 * 1024 * 1024;
-const BULK_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
+/** Well above the bytes that Raft keeps in flight to a follower. */
+const BULK_QUEUE_BYTES_MAX = 64 * 1024 * 1024;
+const URGENT_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 /** Questions of a follower whose answers need the news of a commit. */
 const WAITED_FOR: ReadonlySet<PeerMessage["type"]> = new Set(["ProposalsForwarded", "ReadIndexRequest"]);
 
@@ -66,7 +67,7 @@ export class TcpTransport {
   readonly #budget = new FrameBudget((text) => this.#options.log("warn", text));
   readonly #incoming: IncomingConnections;
   /** Connections from peers, for answers to those that can't be called. */
-  readonly #returnPaths = new Map<NodeId, ReturnPath>();
+  readonly #returnPaths = new Map<NodeId, Partial<Record<LaneName, ReturnPath | undefined>>>();
   readonly #deathWatches = new Map<NodeId, DeathWatch>();
   /** Members that don't support it are refused. */
   #clusterVersion = 1;
@@ -132,7 +133,7 @@ export class TcpTransport {
     this.#incoming.closeRefused();
   }
 
-  /** Sends each message to its peer; those to one peer in one write. Messages that can't be sent now are dropped. */
+  /** Sends each message to its peer; those of one peer and lane in one write. Messages that can't be sent now are dropped. */
   send(messages: readonly PeerMessage[]): void {
     const now = performance.now();
     const lanes = new Set<OutgoingLane>();
@@ -142,9 +143,11 @@ export class TcpTransport {
         this.#statistics.of(message.to).droppedMessages++;
         continue;
       }
-      const lane = message.type === "StoreChunk" ? peer.bulk : peer.urgent;
-      for (const due of lane === peer.urgent ? peer.news.pass(message, now) : [message]) lane.add(due);
-      lanes.add(lane);
+      for (const due of peer.news.pass(message, now)) {
+        const lane = peer[laneOf(due)];
+        lane.add(due);
+        lanes.add(lane);
+      }
     }
     for (const lane of lanes) lane.flush();
   }
@@ -189,6 +192,7 @@ export class TcpTransport {
       secret,
       log,
       pingIntervalMs,
+      logged: new Set<string>(),
       statistics: this.#statistics.of(to),
       onRoundTrip: (seconds: number) => onRoundTrip?.(to, seconds),
       onVersion: (version: number) => onVersion?.(to, version),
@@ -204,33 +208,40 @@ export class TcpTransport {
       onVersion: (version: number) => {
         deathWatch.reached();
         common.onVersion(version);
+        peer.bulk.wake();
       },
       onEnded: () => deathWatch.ended(),
       onRefused: () => deathWatch.refused(),
     } as const;
     const bulk = { ...common, lane: "bulk", queueBytesMax: BULK_QUEUE_BYTES_MAX } as const;
-    const peer = {
+    const peer: Peer = {
       urgent: new OutgoingLane(urgent, addresses, this.#clusterVersion),
       bulk: new OutgoingLane(bulk, addresses, this.#clusterVersion),
       news: new CommitNews((message) => {
-        peer.urgent.add(message);
-        peer.urgent.flush();
+        const lane = peer[laneOf(message)];
+        lane.add(message);
+        lane.flush();
       }),
     };
-    this.#setReturnPath(peer, this.#returnPaths.get(to));
+    for (const lane of LANES) peer[lane].setReturnPath(this.#returnPaths.get(to)?.[lane]);
     return peer;
   }
 
   #deathWatchOf(peer: NodeId): DeathWatch {
-    const present = this.#deathWatches.get(peer) ?? new DeathWatch(() => this.#options.onDied?.(peer));
+    const present = this.#deathWatches.get(peer) ?? new DeathWatch(() => this.#died(peer));
     this.#deathWatches.set(peer, present);
     return present;
   }
 
-  /** Chunks of a store use the urgent connection, too, because the peer keeps it open. */
-  #setReturnPath(peer: Peer | undefined, path: ReturnPath | undefined): void {
-    peer?.urgent.setReturnPath(path);
-    peer?.bulk.setReturnPath(path);
+  /** The dead peer's kernel may still be sending entries. They would make it look alive, and delay the election. */
+  #died(peer: NodeId): void {
+    this.#peers.get(peer)?.bulk.reset();
+    this.#options.onDied?.(peer);
+  }
+
+  #setReturnPath(peer: NodeId, lane: LaneName, path: ReturnPath | undefined): void {
+    this.#returnPaths.set(peer, { ...this.#returnPaths.get(peer), [lane]: path });
+    this.#peers.get(peer)?.[lane].setReturnPath(path);
   }
 
   /** Returns what is wrong with a message. */
@@ -253,8 +264,6 @@ export class TcpTransport {
       pingIntervalMs = PING_INTERVAL_MS,
     } = this.#options;
     const options = this.#options;
-    const isReturnPath = ({ lane, version }: PeerConnection): boolean =>
-      lane === "urgent" && version >= BOTH_WAYS_VERSION;
     return new IncomingConnections({
       get clusterId() {
         return options.clusterId;
@@ -268,24 +277,25 @@ export class TcpTransport {
       budget: this.#budget,
       onHttp,
       statistics: this.#statistics,
+      pingIntervalMs,
       onConnected: (connection) => {
-        const { from, lane, socket, version } = connection;
-        const peer = this.#peers.get(from);
+        const { from, lane, version } = connection;
         if (lane === "urgent") this.#deathWatchOf(from).connected();
-        if (isReturnPath(connection)) {
-          const path = new ReturnPath(socket, SILENT_PINGS_MAX * pingIntervalMs);
-          this.#returnPaths.set(from, path);
-          this.#setReturnPath(peer, path);
-        }
+        for (const served of lanesReturningOn(connection))
+          this.#setReturnPath(from, served, new ReturnPath(connection, SILENT_PINGS_MAX * pingIntervalMs));
         this.#options.onVersion?.(from, version);
-        peer?.urgent.wake(); // it can probably be called now
+        for (const own of LANES) this.#peers.get(from)?.[own].wake(); // it can probably be called now
       },
       onLost: (connection) => {
         if (connection.lane === "urgent") this.#deathWatchOf(connection.from).disconnected();
-        if (!isReturnPath(connection)) return;
-        this.#returnPaths.delete(connection.from);
-        this.#setReturnPath(this.#peers.get(connection.from), undefined);
+        for (const served of lanesReturningOn(connection)) this.#setReturnPath(connection.from, served, undefined);
       },
     });
   }
+}
+
+/** An append without entries also takes the bulk lane, unless Raft marks it: it must not arrive before the entries that it refers to. */
+function laneOf(message: PeerMessage): LaneName {
+  if (message.type === "AppendEntries") return message.mayOvertake === true ? "urgent" : "bulk";
+  return message.type === "StoreChunk" || message.type === "ProposalsForwarded" ? "bulk" : "urgent";
 }

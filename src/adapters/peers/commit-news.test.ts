@@ -104,3 +104,11 @@ test("only the first news after entries goes without a reply, so that a follower
     [true, false, true, true],
   );
 });
+
+test("a heartbeat that overtakes entries doesn't replace the news about them", (t) => {
+  const { news } = inLoop(t);
+  const waiting = append({ commit: 4 });
+  assert.deepEqual(news.pass(waiting, 4.5), []);
+  const heartbeat = { ...waiting, prevLogIndex: 3, mayOvertake: true } as const;
+  assert.deepEqual(news.pass(heartbeat, 5), [{ ...waiting, replyWanted: false }, heartbeat]);
+});

@@ -45,7 +45,7 @@ export class CommitNews {
 
   /** Returns what is to be sent now that this message is ready: it, what waited before it, or nothing. `now`: ms. */
   pass(message: PeerMessage, now: number): readonly PeerMessage[] {
-    const isAppend = message.type === "AppendEntries";
+    const isAppend = message.type === "AppendEntries" && !this.#overtakesEntries(message);
     if (isAppend && this.#isNews(message)) return this.#passNews(message, now);
     const held = this.#take();
     if (!isAppend) return held === undefined ? [message] : [held, message];
@@ -65,6 +65,12 @@ export class CommitNews {
     this.#followed = 0;
     const late = this.#take();
     if (late !== undefined) this.#send(late);
+  }
+
+  /** A heartbeat that refers to an earlier entry than the last append did. It commits less than the news, so it can't replace it. */
+  #overtakesEntries({ mayOvertake, term, prevLogIndex }: AppendEntries): boolean {
+    const last = this.#last;
+    return mayOvertake === true && term === last?.term && prevLogIndex < last.prevLogIndex + last.entries.length;
   }
 
   /**

@@ -3,7 +3,8 @@
 import { crc32 } from "node:zlib";
 import { ByteWriter, viewOf } from "../../base/index.ts";
 
-const HEAD_BYTES = 8;
+/** The length and the checksum. */
+export const HEAD_BYTES = 8;
 const SMALL_FRAME_BYTES = 256;
 const BLOCK_BYTES = 64 * 1024;
 /** Far above what a request may have (etcd: 1.5 MiB) and what Raft puts into one message. */

@@ -12,10 +12,13 @@ export const PROTOCOL_VERSION = { min: 1, max: NEWEST_VERSION } as const;
 /** From this version on the called member sends on the connection as well. */
 export const BOTH_WAYS_VERSION = 2;
 
-/** "urgent" carries everything but the pieces of a store, which have a connection of their own: nothing waits behind them. */
+/** From this version on a member keeps its bulk connection open, and the called member may send on it. */
+export const OPEN_BULK_VERSION = 4;
+
+/** "bulk" carries what may be large: entries, proposals and chunks of a store. "urgent" carries the rest, which so never queues behind them. */
 export type LaneName = "urgent" | "bulk";
 
-const LANES = ["urgent", "bulk"] as const satisfies readonly LaneName[];
+export const LANES = ["urgent", "bulk"] as const satisfies readonly LaneName[];
 
 /** Kinds of frames besides messages, which have 1 to 127. */
 const HELLO = 240;

@@ -30,8 +30,8 @@ const SILENCE_MS_MAX = 15_000;
 const HELLO_BYTES_MAX = 4096;
 /** The log shows this much of the id that a refused caller claims. */
 const ID_CHARACTERS_MAX = 40;
-/** Bytes of unread pongs at which a connection is closed. */
-const UNREAD_BYTES_MAX = 64 * 1024;
+/** A caller that leaves so many pongs unread is disconnected. */
+const UNSENT_PONGS_MAX = 4096;
 
 const NO_SECRET = refused("members of this cluster share a secret: set --peer-secret-file");
 const OTHER_SECRET = refused("its --peer-secret-file has another secret than those of this cluster");
@@ -42,6 +42,7 @@ export interface IncomingOptions {
   /** As it is now; undefined: the cluster has none. */
   readonly secret: () => ClusterSecret | undefined;
   readonly statistics: StatisticsByPeer;
+  readonly pingIntervalMs: number;
   readonly log: (level: "info" | "warn", text: string) => void;
   /** This member isn't ready yet: no peer is accepted. */
   readonly isStarting: () => boolean;
@@ -108,6 +109,10 @@ class IncomingConnection {
   #candidate: { readonly hello: Hello; readonly proof: CalledProof } | undefined;
   /** Of an accepted peer. */
   #hello: Hello | undefined;
+  /** The last pong: the caller's clock in it, and when it was written. */
+  #lastPong: { readonly sentMs: number; readonly writtenMs: number } | undefined;
+  /** Counted apart from the messages that this member may send on the same connection. */
+  #unsentPongs = 0;
 
   constructor(socket: net.Socket, options: IncomingOptions) {
     this.#socket = socket;
@@ -130,6 +135,7 @@ class IncomingConnection {
     }
     this.#options.budget.hold(this.#socket, this.#reader.unfinishedBytes);
     if (this.#reader.wrong !== undefined) this.#hangUp(this.#reader.wrong);
+    else if (this.#hello?.lane === "bulk") this.#repeatPong();
   }
 
   #receiveHello(body: Uint8Array): void {
@@ -170,22 +176,33 @@ class IncomingConnection {
   }
 
   #receiveFrame(body: Uint8Array, { from }: Hello): void {
-    if (body[0] === PING) return this.#pong(body);
+    if (body[0] === PING) return this.#receivePing(body);
     const problem = this.#options.onFrame(from, body);
     if (problem !== undefined) this.#hangUp(problem);
   }
 
-  #pong(body: Uint8Array): void {
+  #receivePing(body: Uint8Array): void {
     const reader = new ByteReader(body.subarray(1), "uint32");
     const sentMs = reader.finite();
-    if (reader.wrong !== undefined || this.#socket.writableLength > UNREAD_BYTES_MAX)
-      return this.#hangUp("a ping is wrong");
-    this.#socket.write(
-      frameOf((bytes) => {
-        bytes.uint8(PONG);
-        bytes.float64(sentMs);
-      }),
-    );
+    if (reader.wrong !== undefined) return this.#hangUp("a ping is wrong");
+    this.#pong(sentMs);
+  }
+
+  /** The caller's pings may queue behind its entries for a long time. While those arrive, it must not take this member for silent. */
+  #repeatPong(): void {
+    const last = this.#lastPong;
+    if (last !== undefined && performance.now() - last.writtenMs > this.#options.pingIntervalMs)
+      this.#pong(last.sentMs);
+  }
+
+  #pong(sentMs: number): void {
+    if (++this.#unsentPongs > UNSENT_PONGS_MAX) return this.#hangUp("it doesn't read the answers to its pings");
+    this.#lastPong = { sentMs, writtenMs: performance.now() };
+    const frame = frameOf((bytes) => {
+      bytes.uint8(PONG);
+      bytes.float64(sentMs);
+    });
+    this.#socket.write(frame, () => this.#unsentPongs--);
   }
 
   #hangUp(wrong: string): void {

@@ -5,7 +5,7 @@ import type { NodeId } from "../../raft/index.ts";
 import type { PeerMessage } from "../../replica/index.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
 import type { FrameBudget } from "./frame-budget.ts";
-import { bodyOf, FrameReader, frameOf } from "./frames.ts";
+import { bodyOf, FrameReader, frameOf, HEAD_BYTES } from "./frames.ts";
 import {
   BOTH_WAYS_VERSION,
   type Challenge,
@@ -34,10 +34,8 @@ const STEADY_MS = 2000;
 /** The timeout for connecting, including the answer to the hello. */
 const CONNECT_MS_MAX = 3000;
 export const PING_INTERVAL_MS = 1000;
-/** The connection is closed after so many pings without an answer, and without any byte sent. */
+/** The connection is closed after so many pings during which no byte was received or sent. */
 export const SILENT_PINGS_MAX = 5;
-/** The lane for chunks of a store is closed when it is idle for this long. */
-const BULK_IDLE_MS = 30_000;
 /** The timeout for sending what was written before `close`. */
 const LAST_BYTES_MS = 500;
 
@@ -57,6 +55,8 @@ export interface LaneOptions extends SendQueueOptions {
   readonly secret: () => ClusterSecret | undefined;
   readonly sockets: PeerSockets;
   readonly pingIntervalMs: number;
+  /** The lines logged about this peer since a connection last became steady. Its lanes share them, so that none is logged twice. */
+  readonly logged: Set<string>;
   readonly onRoundTrip: (seconds: number) => void;
   /** The peer has accepted; both sides speak `version`. */
   readonly onVersion: (version: number) => void;
@@ -71,7 +71,7 @@ export interface LaneOptions extends SendQueueOptions {
   readonly onRemoved: () => void;
 }
 
-type State = "idle" | "waiting" | "connecting" | "ready" | "closed";
+type State = "waiting" | "connecting" | "ready" | "closed";
 
 export class OutgoingLane {
   readonly #options: LaneOptions;
@@ -81,9 +81,11 @@ export class OutgoingLane {
   #called: Address | undefined;
   #reached: Address | undefined;
   #attempt = 0;
-  #state: State = "idle";
+  #state: State = "waiting";
   #socket: net.Socket | undefined;
   #returnPath: ReturnPath | undefined;
+  /** The connection that the last messages were written to. */
+  #lastWay: net.Socket | undefined;
   #retry: NodeJS.Timeout | undefined;
   #watch: NodeJS.Timeout | undefined;
   #backoffMs = FIRST_BACKOFF_MS;
@@ -92,21 +94,19 @@ export class OutgoingLane {
   #readySince: number | undefined;
   #silentPings = 0;
   #flushedBytes = 0;
-  #lastSendMs = 0;
-  #readyMs = 0;
-  /** Problems logged since the connection was last steady; none is logged twice. */
-  readonly #told = new Set<string>();
+  /** Set while the connection is ready but not steady yet. */
+  #settling: NodeJS.Timeout | undefined;
   /** The version agreed on with the peer, and the cluster's minimum. */
   #version = 0;
   #clusterVersion: number;
 
-  /** The urgent lane connects immediately and stays connected; the other one connects when there is something to send. */
+  /** Connects immediately, and stays connected. */
   constructor(options: LaneOptions, addresses: readonly Address[], clusterVersion: number) {
     this.#options = options;
     this.#queue = new SendQueue(options);
     this.#addresses = addresses;
     this.#clusterVersion = clusterVersion;
-    if (options.lane === "urgent") this.#connect();
+    this.#connect();
   }
 
   /** Since when (performance.now()) the peer has responded; undefined: it doesn't respond. */
@@ -144,7 +144,6 @@ export class OutgoingLane {
 
   /** Queues a message for `flush`; drops it if there is no connection, or no room. */
   add(message: PeerMessage): void {
-    if (this.#state === "idle" && this.#options.lane === "bulk") this.#connect();
     const socket = this.#way();
     if (socket !== undefined || this.#state === "connecting") this.#queue.add(message, socket?.writableLength ?? 0);
     else this.#options.statistics.droppedMessages++;
@@ -154,8 +153,14 @@ export class OutgoingLane {
   flush(): void {
     const socket = this.#way();
     if (this.#queue.isEmpty || socket === undefined) return;
-    this.#lastSendMs = performance.now();
+    this.#lastWay = socket;
     this.#queue.writeTo(socket);
+  }
+
+  /** Discards the established connections with whatever they still hold, in both directions. */
+  reset(): void {
+    if (this.#state === "ready") this.#socket?.destroy();
+    this.#returnPath?.socket.destroy();
   }
 
   /** Closes everything. What was written before is still sent, within a short time. */
@@ -171,8 +176,11 @@ export class OutgoingLane {
     setTimeout(() => socket?.destroy(), LAST_BYTES_MS).unref();
   }
 
+  /** Entries stay on the peer's connection once they have begun there: on another one they would overtake, be refused, and be sent again. */
   #way(): net.Socket | undefined {
-    return this.#state === "ready" ? this.#socket : this.#returnPath?.socket;
+    const path = this.#returnPath;
+    const stays = path?.lane === "bulk" && path.socket === this.#lastWay && path.activeSince !== undefined;
+    return this.#state === "ready" && !stays ? this.#socket : path?.socket;
   }
 
   #connect(): void {
@@ -187,6 +195,8 @@ export class OutgoingLane {
     this.#socket = socket;
     let problem: string | undefined = "it closed the connection";
     socket.on("data", (chunk) => {
+      // Any byte proves that the peer is alive: its pongs may queue behind its messages.
+      if (this.#socket === socket) this.#silentPings = 0;
       for (const body of reader.push(chunk)) {
         if (this.#socket !== socket) return; // given up: an answer may come all the same
         if (this.#state === "ready") this.#receive(socket, body);
@@ -260,9 +270,7 @@ export class OutgoingLane {
     this.#state = "ready";
     this.#reached = this.#called;
     this.#readySince = performance.now();
-    this.#readyMs = performance.now();
-    this.#silentPings = 0;
-    this.#lastSendMs = performance.now();
+    this.#settling = setTimeout(() => this.#settled(), STEADY_MS);
     this.#options.onVersion(this.#version);
     if (lane === "urgent") this.#tell("info", `connected to peer ${to} at ${otherEnd(socket)} (${ETCD_CONNECTED})`);
     this.#watch = setInterval(() => this.#ping(socket), this.#options.pingIntervalMs);
@@ -270,8 +278,13 @@ export class OutgoingLane {
     this.flush();
   }
 
+  #settled(): void {
+    this.#settling = undefined;
+    this.#backoffMs = FIRST_BACKOFF_MS;
+    this.#options.logged.clear();
+  }
+
   #ping(socket: net.Socket): void {
-    if (this.#options.lane === "bulk" && performance.now() - this.#lastSendMs > BULK_IDLE_MS) return this.#rest();
     const flushedBytes = socket.bytesWritten - socket.writableLength;
     // Counts pings, not seconds: after a suspension of this process, every peer would seem silent.
     this.#silentPings = flushedBytes > this.#flushedBytes && socket.writableLength > 0 ? 0 : this.#silentPings + 1;
@@ -287,6 +300,7 @@ export class OutgoingLane {
 
   #receive(socket: net.Socket, body: Uint8Array): void {
     if (body[0] === PONG || this.#version < BOTH_WAYS_VERSION) return this.#receivePong(socket, body);
+    this.#options.statistics.receivedBytes += HEAD_BYTES + body.length;
     const problem = this.#options.onFrame(body);
     if (problem !== undefined) socket.destroy(new Error(problem));
   }
@@ -297,15 +311,7 @@ export class OutgoingLane {
     const ms = performance.now() - sentMs;
     if (kind !== PONG || reader.wrong !== undefined || ms < 0)
       return void socket.destroy(new Error("it sends what is no answer"));
-    this.#silentPings = 0;
     if (this.#options.lane === "urgent") this.#options.onRoundTrip(ms / 1000);
-  }
-
-  #rest(): void {
-    const socket = this.#socket;
-    this.#drop();
-    this.#state = "idle";
-    socket?.end();
   }
 
   /** `problem`: undefined if it should pass by itself. */
@@ -313,11 +319,7 @@ export class OutgoingLane {
     const { to, statistics } = this.#options;
     const wasReady = this.#state === "ready";
     // If connections break immediately, again and again, the cause is lasting: for example, two processes with one member's id.
-    const wasSteady = wasReady && performance.now() - this.#readyMs > STEADY_MS;
-    if (wasSteady) {
-      this.#backoffMs = FIRST_BACKOFF_MS;
-      this.#told.clear();
-    }
+    const wasSteady = wasReady && this.#settling === undefined;
     this.#drop();
     if (wasReady) this.#options.onEnded?.();
     statistics.sendFailures++;
@@ -329,6 +331,7 @@ export class OutgoingLane {
 
   #drop(): void {
     clearInterval(this.#watch);
+    clearTimeout(this.#settling);
     this.#socket = undefined;
     this.#readySince = undefined;
     this.#flushedBytes = 0;
@@ -336,9 +339,10 @@ export class OutgoingLane {
   }
 
   #tell(level: "info" | "warn", text: string): void {
-    if (this.#told.has(text)) return;
-    this.#told.add(text);
-    this.#options.log(level, text);
+    const { logged, log } = this.#options;
+    if (logged.has(text)) return;
+    logged.add(text);
+    log(level, text);
   }
 
   #waitAndRetry(): void {

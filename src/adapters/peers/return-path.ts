@@ -1,15 +1,26 @@
 // A connection that a peer has made, on which this member can send as well.
 import type net from "node:net";
+import { BOTH_WAYS_VERSION, LANES, type LaneName, OPEN_BULK_VERSION } from "./hello.ts";
+import type { PeerConnection } from "./incoming-connections.ts";
+
+/** The lanes whose messages may return on a peer's connection. Older versions keep only their urgent connection open, so it serves both. */
+export function lanesReturningOn({ lane, version }: PeerConnection): readonly LaneName[] {
+  if (version >= OPEN_BULK_VERSION) return [lane];
+  return version >= BOTH_WAYS_VERSION && lane === "urgent" ? LANES : [];
+}
 
 export class ReturnPath {
   readonly socket: net.Socket;
+  /** The lane that the peer made it for. */
+  readonly lane: LaneName;
   readonly #silenceMsMax: number;
   #sinceMs = performance.now();
   #heardMs = this.#sinceMs;
 
   /** The peer pings; after `silenceMsMax` without anything from it, it counts as gone. */
-  constructor(socket: net.Socket, silenceMsMax: number) {
+  constructor({ socket, lane }: PeerConnection, silenceMsMax: number) {
     this.socket = socket;
+    this.lane = lane;
     this.#silenceMsMax = silenceMsMax;
     socket.on("data", () => {
       if (this.activeSince === undefined) this.#sinceMs = performance.now();
