@@ -99,6 +99,7 @@ export function replicaOptions(config: ServerConfig, memberId: bigint): Construc
       seed: randomBytes(8).toString("hex"),
       tickMs,
       heartbeatTicks: 1,
+      transport: "stream",
       electionTimeoutTicks: Math.ceil(electionTimeoutMs / tickMs),
       commandBytesMax,
     },
