@@ -106,6 +106,7 @@ test("a renewal overtakes watchers that resume, and each of them gets its event"
 test("of many leases that are due, the one that expires first overtakes the others", async (t) => {
   await using served = await serveMember();
   await using client = new Client({ endpoints: [served.address], ...PATIENT });
+  await client.get("k"); // connected, so that no renewal waits for that
   const renewed: bigint[] = [];
   const all = Promise.withResolvers<void>();
   t.mock.method(served.member.leases, "keepAlive", async (id: bigint) => {
