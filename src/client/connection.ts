@@ -62,6 +62,11 @@ export interface CallOptions {
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
 
+/** The part of a link that a program passes back. Programs' types must not depend on the rest of a channel. */
+interface StreamLink extends Omit<Link, "channel"> {
+  readonly channel: Pick<Channel, "call" | "canOpen">;
+}
+
 const DIAL_TIMEOUT_MS = 2000;
 const REQUEST_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_TIME_MS = 300;
@@ -77,7 +82,7 @@ export class Connection {
   readonly #signIn: SignIn | undefined;
   readonly #end = new AbortController();
   readonly #farewells = new Set<Farewell>();
-  readonly #versions = new WeakMap<Channel, Promise<string | undefined>>();
+  readonly #versions = new WeakMap<StreamLink["channel"], Promise<string | undefined>>();
 
   /** Throws EndpointError for an endpoint that cannot be one, TlsOptionsError for certificates that cannot be used. Connects with the first call. */
   constructor({ tls, ...options }: ConnectionOptions) {
@@ -181,7 +186,7 @@ export class Connection {
   }
 
   /** The version of etcd whose contract the member at the other end keeps; undefined: it did not say. Asked until a connection's member has said it. */
-  versionOf(link: Link): Promise<string | undefined> {
+  versionOf(link: StreamLink): Promise<string | undefined> {
     const known = this.#versions.get(link.channel);
     if (known !== undefined) return known;
     const version = this.#askVersion(link).catch(() => undefined); // it cannot be read
@@ -190,7 +195,7 @@ export class Connection {
     return version;
   }
 
-  async #askVersion({ channel, endpoint }: Link): Promise<string | undefined> {
+  async #askVersion({ channel, endpoint }: StreamLink): Promise<string | undefined> {
     const { status } = Maintenance.method;
     const metadata = await this.#signIn?.metadata(undefined);
     const headers = headersOf({ path: pathOf(status), endpoint, requireLeader: false, metadata });
@@ -205,7 +210,7 @@ export class Connection {
   }
 
   /** Leaves a member that failed, unless that has been done. */
-  moveOn(endpoint: Link): void {
+  moveOn(endpoint: StreamLink): void {
     this.#members.leave(endpoint);
   }
 

@@ -46,7 +46,8 @@ export class PickFirst {
   #left: readonly Channel[] = [];
   readonly #queue = new CallQueue();
   #isSearching = false;
-  /** When a member was last left. */
+  /** When a connection was last made, and when a member was last left. */
+  #connectedMs = Number.NEGATIVE_INFINITY;
   #leftMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: PickFirstOptions) {
@@ -59,9 +60,9 @@ export class PickFirst {
     return this.#links.find(({ channel }) => channel.canOpen);
   }
 
-  /** Whether a member is in use, though its connections may have no free stream. */
-  get isConnected(): boolean {
-    return this.#links.some(({ channel }) => channel.isUsable);
+  /** Whether a member is in use, or a connection was made since `timeMs`. It may have no free stream. */
+  wasReachedSince(timeMs: number): boolean {
+    return this.#isConnected || this.#connectedMs >= timeMs;
   }
 
   /** Queues a call that found no `link`. Connections are added while calls are queued. */
@@ -75,9 +76,10 @@ export class PickFirst {
    * Takes another member for new calls, unless that has been done. Calls in flight continue. A single address may be a balancer's, so the client
    * reconnects to it, but not for every call that fails.
    */
-  leave(link: Link): void {
+  leave({ channel }: { readonly channel: object }): void {
+    const link = this.#links.find((one) => one.channel === channel);
     const nowMs = performance.now();
-    if (!this.#links.includes(link) || (link.isOnlyOne && nowMs < this.#leftMs + REDIAL_PAUSE_MS)) return;
+    if (link === undefined || (link.isOnlyOne && nowMs < this.#leftMs + REDIAL_PAUSE_MS)) return;
     this.#leftMs = nowMs;
     this.#dropAllLike(link);
   }
@@ -101,13 +103,17 @@ export class PickFirst {
     this.#end.abort();
   }
 
+  get #isConnected(): boolean {
+    return this.#links.some(({ channel }) => channel.isUsable);
+  }
+
   async #search(): Promise<void> {
     const { signal } = this.#end;
     this.#isSearching = true;
     while (!this.#queue.isEmpty && !signal.aborted) {
       const found = await this.#dial();
       if (!(found instanceof UnreachableError)) this.#use(found);
-      else if (!this.isConnected) this.#queue.fail(found);
+      else if (!this.#isConnected) this.#queue.fail(found);
       // The server may limit connections as well. Meanwhile the queue moves as streams end.
       else await within(undefined, { timeMs: performance.now() + REDIAL_PAUSE_MS, signals: [signal] });
     }
@@ -139,6 +145,7 @@ export class PickFirst {
   }
 
   #use(link: Link): void {
+    this.#connectedMs = performance.now();
     this.#drop(({ channel }) => !channel.isUsable);
     this.#links = [...this.#links, link];
     this.#endpoints = [link.endpoint, ...this.#endpoints.filter((one) => one !== link.endpoint)];

@@ -118,11 +118,12 @@ function linkFor({ link }: PickFirst, { kind }: Request): Link | undefined {
 async function waitForLink(members: PickFirst, request: Request, { doubt, refusal }: Past): Promise<void> {
   const { deadlineMs, isUrgent = false } = request;
   const signals = [request.signal, request.closed];
-  const patienceMs = request.dialDeadlineMs - performance.now();
-  let timeMs = request.dialDeadlineMs;
+  const beganMs = performance.now();
+  const patienceMs = request.dialDeadlineMs - beganMs;
+  // The dial timeout is for a cluster that can't be reached, not for one that is busy.
+  let timeMs = members.wasReachedSince(beganMs) ? deadlineMs : request.dialDeadlineMs;
   let unreachable: UnreachableError | undefined;
   for (let failures = 0; linkFor(members, request) === undefined; ) {
-    if (members.isConnected) timeMs = deadlineMs; // the cluster is there: patience is worth it
     const unproved = members.link?.channel;
     const place = unproved === undefined ? members.enqueue({ isUrgent }) : undefined;
     const failure = await within(place?.turn ?? unproved?.prove().then(() => undefined), { timeMs, signals });
@@ -130,7 +131,7 @@ async function waitForLink(members: PickFirst, request: Request, { doubt, refusa
     throwIfOver(request, doubt);
     unreachable = failure ?? unreachable; // the last search may not end in time
     const nowMs = performance.now();
-    if (members.isConnected) timeMs = deadlineMs;
+    if (members.wasReachedSince(beganMs)) timeMs = deadlineMs;
     else if (nowMs - timeMs > STANDSTILL_MS) timeMs = Math.min(deadlineMs, nowMs + patienceMs);
     if (nowMs >= timeMs) throw doubt ?? refusal ?? unreachable ?? members.notInTime();
     if (failure !== undefined) await pause(++failures + 1, { ...request, deadlineMs: timeMs }); // a longer one would look like a standstill

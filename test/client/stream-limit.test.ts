@@ -4,6 +4,7 @@ import { once } from "node:events";
 import http2 from "node:http2";
 import type net from "node:net";
 import { test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
 import { KV, Lease } from "../../src/api/proto/index.ts";
 import { Client } from "../../src/client/index.ts";
 import { FrameReader } from "../../src/http2/frame-reader.ts";
@@ -15,10 +16,10 @@ import { Cable } from "./cable.ts";
 const STREAMS_MAX = 10;
 
 /** A member with the limit, a client of it, and the maximum number of streams that were open on one connection between them. */
-async function limited() {
+async function limited({ dialTimeoutMs = 10_000 } = {}) {
   const served = await serveMember({ streamsMax: STREAMS_MAX });
   const cable = await Cable.to(served.address);
-  const client = new Client({ endpoints: [cable.endpoint] });
+  const client = new Client({ endpoints: [cable.endpoint], dialTimeoutMs });
   const seen = { streamsMax: 0 };
   cable.tap = (near, far) => {
     const open = new Set<number>();
@@ -67,6 +68,18 @@ test("when the server accepts no further connection, calls take turns on the one
   setup.cable.connectionsMax = 1;
   await Promise.all(times(500, (at) => setup.client.put(`k${at}`, "v")));
   assert.equal(setup.seen.streamsMax, STREAMS_MAX);
+});
+
+test("queued calls outlast the dial timeout if a member was reached meanwhile, and then lost", async () => {
+  const dialTimeoutMs = 1000;
+  await using setup = await limited({ dialTimeoutMs });
+  const { client, cable } = setup;
+  cable.connectionsMax = 1;
+  const gets = times(100, () => client.get("k"));
+  await Promise.race(gets);
+  cable.cut();
+  const reopened = delay(dialTimeoutMs + 100).then(() => (cable.connectionsMax = Number.POSITIVE_INFINITY));
+  await Promise.all([...gets, reopened]);
 });
 
 test("a lease renewal overtakes the calls that wait for a stream", async () => {
