@@ -1,0 +1,48 @@
+// A program under fake timers, as Jest installs them before it loads a test: the clocks stand still, and no global timer ever fires.
+// `workerData` has the endpoints. A failure ends the thread with its error.
+import assert from "node:assert/strict";
+import { workerData } from "node:worker_threads";
+
+const never = () => ({ ref: never, unref: never });
+const nothing = (): void => undefined;
+Object.assign(globalThis, {
+  setTimeout: never,
+  setInterval: never,
+  setImmediate: never,
+  queueMicrotask: never,
+  clearTimeout: nothing,
+  clearInterval: nothing,
+  performance: { now: () => 0 },
+  process: Object.create(process, { nextTick: { value: never } }), // Node's own modules keep the real one
+});
+Date.now = () => 0;
+
+const { Client, IndeterminateError } = await import("../../src/client/index.ts");
+const { healthy, faulty }: { readonly healthy: string; readonly faulty: string } = workerData;
+
+{
+  await using client = new Client({ endpoints: [healthy] });
+  // More frames arrive at once than one turn of the event loop handles.
+  await Promise.all(Array.from({ length: 600 }, (_, at) => client.put(`many/${at}`, "v")));
+  assert.equal((await client.get("many/", { prefix: true })).count, 600);
+
+  await using watcher = client.watch("counter");
+  await watcher.ready();
+  await Promise.all([1, 2, 3, 4].map(() => client.update("counter", (kv) => String(Number(kv?.text ?? 0) + 1))));
+  for await (const { events } of watcher) if (events.at(-1)?.kv.text === "4") break;
+
+  const lock = await client.lock("lock");
+  const next = client.lock("lock");
+  await lock.release();
+  await (await next).release();
+}
+{
+  await using client = new Client({ endpoints: [faulty] });
+  await client.get("retried after pauses");
+  await assert.rejects(client.watch("refused").ready(), { code: "permission-denied" });
+  const unanswered = client.connection.request("/etcdserverpb.KV/Put", new Uint8Array(0), {
+    kind: "write",
+    timeoutMs: 50,
+  });
+  await assert.rejects(unanswered, IndeterminateError);
+}
