@@ -25,7 +25,7 @@ export async function requireCaughtUp(member: Member, call: Call): Promise<void>
   if (isCancelled) throw new RpcError("cancelled", "context canceled");
   if (!member.isCatchingUp) return;
   if (wantsLeader(call) && member.leader === 0n) throw new RpcError(...NO_LEADER);
-  throw call.metadata("user-agent") === "keelson" ? new RpcError(...NOT_CAPABLE) : new RpcError(...LEARNER);
+  throw isFromKeelson(call) ? new RpcError(...NOT_CAPABLE) : new RpcError(...LEARNER);
 }
 
 /** Adds etcd's checks to the methods: whether a learner serves them, and whether there is a leader if the client demands one. */
@@ -33,25 +33,23 @@ export function admitted(
   methods: readonly BoundMethod[],
   { member, ...options }: { readonly member: Member } & ApiOptions,
 ): readonly BoundMethod[] {
-  const streams = new StreamsWithLeader(member, options);
-  const firstLeader = new FirstLeader(member, options);
+  const demand = new LeaderDemand(member, options);
   const check = (call: Call, { isServedByLearner }: { readonly isServedByLearner: boolean }): void => {
     if (!isServedByLearner && member.isLearner) throw new RpcError(...LEARNER);
     if (wantsLeader(call) && member.leader === 0n) throw new RpcError(...NO_LEADER);
   };
   return methods.map((method) =>
-    method.service === "grpc.health.v1.Health" ? method : guarded(method, { check, streams, firstLeader }),
+    method.service === "grpc.health.v1.Health" ? method : guarded(method, { check, demand }),
   );
 }
 
 interface Guard {
   /** Throws RpcError. */
   readonly check: (call: Call, options: { readonly isServedByLearner: boolean }) => void;
-  readonly streams: StreamsWithLeader;
-  readonly firstLeader: FirstLeader;
+  readonly demand: LeaderDemand;
 }
 
-function guarded(method: BoundMethod, { check, streams, firstLeader }: Guard): BoundMethod {
+function guarded(method: BoundMethod, { check, demand }: Guard): BoundMethod {
   switch (method.kind) {
     case "unary": {
       const handle: typeof method.handle = (request, call) => {
@@ -59,7 +57,7 @@ function guarded(method: BoundMethod, { check, streams, firstLeader }: Guard): B
           check(call, { isServedByLearner: isServedByLearner(method, request) });
           return method.handle(request, call);
         };
-        return firstLeader.found(call)?.then(begin) ?? begin();
+        return demand.beforeUnary(call)?.then(begin) ?? begin();
       };
       return { ...method, handle };
     }
@@ -67,9 +65,9 @@ function guarded(method: BoundMethod, { check, streams, firstLeader }: Guard): B
       const handle: typeof method.handle = (request, responses, call) => {
         const begin = () => {
           check(call, { isServedByLearner: method.name === "Snapshot" });
-          return streams.run(call, (watched) => method.handle(request, responses, watched));
+          return demand.run(call, (watched) => method.handle(request, responses, watched));
         };
-        return firstLeader.found(call)?.then(begin) ?? begin();
+        return demand.beforeStream(call)?.then(begin) ?? begin();
       };
       return { ...method, handle };
     }
@@ -77,9 +75,9 @@ function guarded(method: BoundMethod, { check, streams, firstLeader }: Guard): B
       const handle: typeof method.handle = (requests, responses, call) => {
         const begin = () => {
           check(call, { isServedByLearner: false });
-          return streams.run(call, (watched) => method.handle(requests, responses, watched));
+          return demand.run(call, (watched) => method.handle(requests, responses, watched));
         };
-        return firstLeader.found(call)?.then(begin) ?? begin();
+        return demand.beforeStream(call)?.then(begin) ?? begin();
       };
       return { ...method, handle };
     }
@@ -94,47 +92,45 @@ function wantsLeader(call: Call): boolean {
   return call.metadata(CLIENT_LIKES_A_LEADER) === "true";
 }
 
-/**
- * A member that starts lets the calls that demand a leader wait until it has found one, so that the watches of Kubernetes survive its restart. (etcd
- * answers nobody until then.)
- */
-class FirstLeader {
-  #found: Promise<void> | undefined;
-
-  constructor(member: Member, { streamsWithoutLeaderMs }: Pick<ApiOptions, "streamsWithoutLeaderMs">) {
-    if (member.leader !== 0n) return;
-    this.#found = new Promise((resolve) => {
-      const begin = (): void => {
-        clearTimeout(timer);
-        stopListening();
-        this.#found = undefined;
-        resolve();
-      };
-      const timer = setTimeout(begin, streamsWithoutLeaderMs).unref();
-      const stopListening = member.onLeaderChange(begin);
-    });
-  }
-
-  /** Undefined: the call needn't wait. */
-  found(call: Call): Promise<void> | undefined {
-    return wantsLeader(call) ? this.#found : undefined;
-  }
+function isFromKeelson(call: Call): boolean {
+  return call.metadata("user-agent") === "keelson";
 }
 
-/** Ends the streams of clients that demand a leader when there has been none for a while. */
-class StreamsWithLeader {
+/**
+ * The calls that demand a leader, while the member has none.
+ *
+ * etcd's Go client gives up a watch or a lease for good when its stream is refused with "no leader". If leader 1 crashes, the client moves its
+ * streams to member 2 within milliseconds. In etcd, 2 still trusts the dead leader then, and accepts them. Here, 2 has noticed the crash already.
+ * So new streams wait for the election, and open ones continue. Both are refused once there has been no leader for `streamsWithoutLeaderMs`.
+ *
+ * Unary calls, and the streams of Keelson's client, are refused immediately: that is how a client leaves a member that is cut off. They wait only
+ * for a member's first leader, since etcd answers no call until then.
+ */
+class LeaderDemand {
+  readonly #waitMs: number;
+  /** Each function ends an open stream. */
   readonly #open = new Set<() => void>();
+  /** Defined from the loss of the leader until there is a new one, or until the wait is over. */
+  #election: Election | undefined;
 
   constructor(member: Member, { streamsWithoutLeaderMs }: Pick<ApiOptions, "streamsWithoutLeaderMs">) {
-    let timer: NodeJS.Timeout | undefined;
+    this.#waitMs = streamsWithoutLeaderMs;
+    if (member.leader === 0n) this.#beginWait({ isFirst: true });
     member.onLeaderChange((leader) => {
-      clearTimeout(timer);
-      if (leader !== 0n) return;
-      timer = setTimeout(() => {
-        for (const end of [...this.#open]) end();
-      }, streamsWithoutLeaderMs);
-      timer.unref();
+      this.#endWait();
+      if (leader === 0n) this.#beginWait({ isFirst: false });
     });
+  }
+
+  /** Resolves when the call may be checked. Undefined: it needn't wait. */
+  beforeUnary(call: Call): Promise<void> | undefined {
+    return this.#election?.isFirst === true && wantsLeader(call) ? this.#election.over.promise : undefined;
+  }
+
+  /** The same for a stream. */
+  beforeStream(call: Call): Promise<void> | undefined {
+    if (isFromKeelson(call)) return this.beforeUnary(call);
+    return wantsLeader(call) ? this.#election?.over.promise : undefined;
   }
 
   /** Runs a handler. If its stream must end, the handler sees a cancelled call, and the client the reason. */
@@ -164,4 +160,25 @@ class StreamsWithLeader {
         .finally(() => this.#open.delete(end));
     });
   }
+
+  #beginWait({ isFirst }: Pick<Election, "isFirst">): void {
+    const giveUp = (): void => {
+      this.#endWait();
+      for (const end of [...this.#open]) end();
+    };
+    this.#election = { isFirst, over: Promise.withResolvers(), timer: setTimeout(giveUp, this.#waitMs).unref() };
+  }
+
+  #endWait(): void {
+    clearTimeout(this.#election?.timer);
+    this.#election?.over.resolve();
+    this.#election = undefined;
+  }
+}
+
+interface Election {
+  /** The member has had no leader since it started. */
+  readonly isFirst: boolean;
+  readonly over: PromiseWithResolvers<void>;
+  readonly timer: NodeJS.Timeout;
 }

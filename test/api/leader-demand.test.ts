@@ -1,0 +1,55 @@
+// Calls with the header `hasleader` that arrive during an election.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { KV, Lease, Watch } from "../../src/api/proto/index.ts";
+import { Client } from "../../src/client/index.ts";
+import { failureOf, TestClient } from "./grpc-client.ts";
+import { MemoryMember, serveMember } from "./memory-member.ts";
+import { bytes } from "./text.ts";
+
+const WITH_LEADER = { metadata: { hasleader: "true" } };
+const NO_LEADER = { code: 14, details: "etcdserver: no leader" };
+const LONG_WAIT = { streamsWithoutLeaderMs: 3_600_000 };
+const key = bytes("a");
+
+function openWatch(client: TestClient) {
+  const stream = client.stream(Watch, "watch", WITH_LEADER);
+  stream.send({ requestUnion: { case: "createRequest", value: { key } } });
+  return stream;
+}
+
+test("during an election, new watches and keep-alive streams wait, and unary calls are refused", async () => {
+  await using served = await serveMember({ limits: LONG_WAIT });
+  using client = new TestClient(served.address);
+  const { ID } = await client.call(Lease, "leaseGrant", { TTL: 60n });
+  for (const nextLeader of [7n, 8n]) {
+    served.member.setLeader(0n);
+    const watch = openWatch(client);
+    const keepAlive = client.stream(Lease, "leaseKeepAlive", WITH_LEADER);
+    keepAlive.send({ ID });
+    // The streams have arrived when this call, on the same connection, is answered.
+    assert.deepEqual(await failureOf(client.call(KV, "range", { key }, WITH_LEADER)), NO_LEADER);
+    served.member.setLeader(nextLeader);
+    assert.equal((await watch.next()).created, true);
+    assert.equal((await keepAlive.next()).TTL, 60n);
+  }
+});
+
+test("when no leader is elected in time, waiting streams are refused, and so are later ones", async () => {
+  await using served = await serveMember({ limits: { streamsWithoutLeaderMs: 100 } });
+  using client = new TestClient(served.address);
+  await client.call(KV, "range", { key });
+  served.member.setLeader(0n);
+  await assert.rejects(openWatch(client).next(), NO_LEADER);
+  await assert.rejects(openWatch(client).next(), NO_LEADER);
+});
+
+test("a watch of Keelson's client leaves a member without a leader immediately", async () => {
+  await using cutOff = await serveMember({ limits: LONG_WAIT });
+  await using healthy = await serveMember({ member: new MemoryMember() });
+  cutOff.member.setLeader(0n);
+  await using client = new Client({ endpoints: [cutOff.address, healthy.address] });
+  await using watcher = client.watch("a");
+  await watcher.ready();
+  assert.equal(healthy.member.watchable.figures().watchers, 1);
+});
