@@ -8,24 +8,45 @@ const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
 const CLIENT_LIKES_A_LEADER = "hasleader";
 
 /**
- * The only refusal after which etcd's clients send a write to another member. The code is that of 3.5; 3.6 answers FAILED_PRECONDITION, and
+ * The only refusal of etcd after which its clients send a write to another member. The code is that of 3.5; 3.6 answers FAILED_PRECONDITION, and
  * they give up.
  */
 const LEARNER = ["unavailable", "etcdserver: rpc not supported for learner"] as const;
 /** For Keelson's client, which takes the learner's refusal as final if it has one endpoint. Every release of it retries after this one. */
 const NOT_CAPABLE = ["unavailable", "etcdserver: not capable"] as const;
+/** etcd's Go client takes this text for its balancer's own, and retries even a write. Unlike the learner's refusal, that includes version 3.4. */
+const NO_CONNECTION = ["unavailable", "there is no connection available"] as const;
 
 /** Resolves when the member has caught up for the first time. Rejects with RpcError if that takes long: the call was not carried out. */
 export async function requireCaughtUp(member: Member, call: Call): Promise<void> {
+  await uncancelled(call, member.awaitCatchUp());
+  if (!member.isCatchingUp) return;
+  if (wantsLeader(call) && member.leader === 0n) throw new RpcError(...NO_LEADER);
+  throw isFromKeelson(call) ? new RpcError(...NOT_CAPABLE) : new RpcError(...LEARNER);
+}
+
+/** Resolves after `wait`, or rejects with RpcError if the client has given up meanwhile. */
+export async function uncancelled(call: Call, wait: Promise<void>): Promise<void> {
   let isCancelled = false;
   call.onCancel(() => {
     isCancelled = true;
   });
-  await member.awaitCatchUp();
+  await wait;
   if (isCancelled) throw new RpcError("cancelled", "context canceled");
-  if (!member.isCatchingUp) return;
-  if (wantsLeader(call) && member.leader === 0n) throw new RpcError(...NO_LEADER);
-  throw isFromKeelson(call) ? new RpcError(...NOT_CAPABLE) : new RpcError(...LEARNER);
+}
+
+/**
+ * The refusal of a member that is starting. It includes the reason, unless that would keep the client from retrying: Keelson's client and etcd's
+ * Go client send a write to another member only after an exact text. Keelson's client leaves the member after any text that begins with its own.
+ */
+export function startupRefusal(
+  call: Call,
+  { reason, isRead }: { readonly reason: string; readonly isRead: boolean },
+): RpcError {
+  const [code, notCapable] = NOT_CAPABLE;
+  if (isFromKeelson(call)) return new RpcError(code, isRead ? `${notCapable}: ${reason}` : notCapable);
+  const isFromGoClient = call.metadata("client-api-version") !== undefined;
+  return isFromGoClient && !isRead ? new RpcError(...NO_CONNECTION) : new RpcError(code, `etcdserver: ${reason}`);
 }
 
 /** Adds etcd's checks to the methods: whether a learner serves them, and whether there is a leader if the client demands one. */

@@ -14,6 +14,8 @@ import { Http2Connection, type Http2Options } from "./http2-connection.ts";
 import { JsonGateway } from "./json-gateway.ts";
 import type { Member } from "./member.ts";
 import { type ApiOptions, apiOptions, OVERHEAD_BYTES } from "./options.ts";
+import type { BoundMethod } from "./service.ts";
+import { Startup } from "./startup.ts";
 import { isForWebSocket, WebSocketGateway } from "./web-socket.ts";
 
 /** Events about clients, for the metrics and the log. */
@@ -25,7 +27,8 @@ export interface ClientObserver extends ConnectionObserver {
 }
 
 export interface ApiServerOptions {
-  readonly member: Member;
+  /** Undefined: the member is still starting, and calls wait for `serve` or `refuse`. */
+  readonly member?: Member;
   readonly limits?: Partial<ApiOptions>;
   /** Handles paths outside the gateway: /health, /version, /metrics, … Default: 404. */
   readonly serveHttp?: (request: HttpRequest, response: HttpResponse) => unknown;
@@ -54,12 +57,16 @@ export class ApiServer {
   readonly #sockets = new Set<net.Socket>();
   readonly #connections = new Set<Http2Connection>();
   readonly #greetingMsMax: number;
+  readonly #startup = new Startup();
+  readonly #methodsOf: (member: Member) => ReadonlyMap<string, BoundMethod>;
 
   constructor({ member, limits, serveHttp = notFound, admitHttp, observer, ...transport }: ApiServerOptions) {
     const options = apiOptions(limits);
     const { streamsMax, jsonCallsMax, accessed, certificateUser, greetingMsMax = GREETING_MS_MAX } = transport;
     this.#greetingMsMax = greetingMsMax;
-    const methods = createApi(member, options, accessed);
+    this.#methodsOf = (started) => createApi(started, options, accessed);
+    if (member !== undefined) this.serve(member);
+    const { methods } = this.#startup;
     const messageBytesMax = options.requestBytesMax + OVERHEAD_BYTES;
     const gateway = new JsonGateway(methods, { messageBytesMax, callsMax: jsonCallsMax, observer });
     const webSockets = new WebSocketGateway(gateway, { messageBytesMax });
@@ -95,6 +102,16 @@ export class ApiServer {
         serve: overHttp1((request, response) => webSockets.serve(request, response)),
       },
     });
+  }
+
+  /** Serves the calls from a member that has finished starting, also on connections that are open already. */
+  serve(member: Member): void {
+    this.#startup.finish(this.#methodsOf(member));
+  }
+
+  /** Refuses calls with this reason until `serve`, so that clients go to another member during a long start. */
+  refuse(reason: string): void {
+    this.#startup.refuse(reason);
   }
 
   /** Resolves with the address that it listens on; port 0 chooses a free one. Rejects if the port can't be opened. */

@@ -1,11 +1,22 @@
 // All methods of the API, without their handlers.
-import type { DescMethod } from "@bufbuild/protobuf";
+import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import { Auth, Cluster, Election, Health, KV, Lease, Lock, Maintenance, Tokens, Watch } from "./proto/index.ts";
 import type { BoundMethod } from "./service.ts";
 
 export type Method = Pick<BoundMethod, "path" | "service" | "name" | "kind">;
 
-const SERVICES = [KV, Watch, Lease, Cluster, Maintenance, Auth, Lock, Election, Health, Tokens];
+export const SERVICES: readonly DescService[] = [
+  KV,
+  Watch,
+  Lease,
+  Cluster,
+  Maintenance,
+  Auth,
+  Lock,
+  Election,
+  Health,
+  Tokens,
+];
 
 export const METHODS: readonly Method[] = SERVICES.flatMap(({ typeName, methods }) =>
   methods.map((method) => ({

@@ -143,8 +143,8 @@ export function bind<Service extends DescService>(
   });
 }
 
-// The only place that trusts types: `Handlers` has checked that each handler fits its method.
-function boundMethod(
+/** The only place that trusts types: `handle` must fit the method, which `Handlers` checks for a service. */
+export function boundMethod(
   method: DescMethod,
   { handle, isRepeatable }: { readonly handle: unknown; readonly isRepeatable: boolean },
 ): BoundMethod {

@@ -1,6 +1,7 @@
 // What a member serves on its client ports and on --listen-metrics-urls.
 import {
   type AccessEvent,
+  type ApiOptions,
   ApiServer,
   type ClientObserver,
   createHttpServer,
@@ -12,7 +13,8 @@ import {
 } from "../api/index.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
-import { admit, type EndpointOptions, serveEndpoint } from "./http/endpoints.ts";
+import { admit, type EndpointOptions, sendNotYet, serveEndpoint } from "./http/endpoints.ts";
+import type { StartingMember } from "./http/health.ts";
 import type { Listeners, RefusalReport } from "./listeners.ts";
 import type { Logger } from "./log.ts";
 import type { ReplicatedMember } from "./member/replicated-member.ts";
@@ -23,6 +25,8 @@ import type { Activity } from "./ui/activity.ts";
 import type { ClusterView } from "./ui/cluster-view.ts";
 import type { Recorder } from "./ui/recorder.ts";
 import { serveUi } from "./ui/serve-ui.ts";
+
+const STARTING = "the member is starting";
 
 /** The ports for clients, and those of --listen-metrics-urls. */
 export interface ClientPorts {
@@ -36,6 +40,11 @@ interface ApiParts {
   readonly metrics: MemberMetrics;
   readonly log: Logger;
   readonly accessed: ((event: AccessEvent) => void) | undefined;
+}
+
+/** A member that has finished starting. */
+interface ServedMember {
+  readonly member: ReplicatedMember;
   /** For the cluster page. */
   readonly activity: Activity;
   readonly recorder: Recorder;
@@ -50,64 +59,102 @@ export async function requireUsableJwt({ jwt }: Pick<ServerConfig, "jwt">): Prom
   });
 }
 
-/** The services on the client port, and the endpoints on it and on --listen-metrics-urls. */
-export function startApi(parts: ApiParts, member: ReplicatedMember): ApiServer {
-  const { config, ports, metrics, log } = parts;
-  const { cors, jsonGateway, ui } = config;
-  const { clientIdentity } = config.security;
-  const rules = { cors, hosts: config.hostWhitelist, ownHosts: ownHosts(config), jsonGateway, ui };
-  const endpoints: EndpointOptions = {
-    member,
-    metrics: () => metrics.text(),
-    countCheck: (check) => metrics.countCheck(check),
-    countHealth: (isWell) => (isWell ? metrics.healthSuccess : metrics.healthFailures).inc(),
-    ui: undefined,
-  };
-  const { jwt, tokenTtlMs: ttlMs } = config;
-  const tokens = { jwt, tokenExpiry: ttlMs === undefined ? undefined : new TokenExpiry({ ttlMs }) };
-  const requireSignIn = ({ headers }: HttpRequest) => requireUser(headers, { member, ...tokens });
-  const page: EndpointOptions["ui"] = (url, request, response) =>
-    serveUi({ view: parts.view, requireUser: requireSignIn }, url, { request, response });
-  const rpcs = countRpcs(metrics.registry, { extensive: config.extensiveMetrics });
-  const serveHttp = (request: HttpRequest, response: HttpResponse): Promise<void> =>
-    serveEndpoint(endpoints, request, response);
-  const admitHttp = (request: HttpRequest, response: HttpResponse): boolean => admit(rules, request, response);
-  const closed = reportClosed(log);
-  const api = new ApiServer({
-    member,
-    limits: {
-      requestBytesMax: config.requestBytesMax,
-      txnOperationsMax: config.txnOperationsMax,
-      progressNotifyMs: config.watchProgressIntervalMs,
-      leaseTtlSecondsMin: Math.ceil((1.5 * config.electionTimeoutMs) / 1000),
-      streamsWithoutLeaderMs: 3 * config.electionTimeoutMs,
-      bcryptCost: config.bcryptCost,
-      ...tokens,
-    },
-    accessed: parts.accessed,
-    certificateUser: (socket) => clientIdentity && certificateUser(socket, clientIdentity),
-    serveHttp: (request, response) =>
-      serveEndpoint({ ...endpoints, ui: ui === "off" ? undefined : page }, request, response),
-    admitHttp,
-    observer: {
-      ...rpcs,
-      handled: (method, status, ms) => {
-        rpcs.handled(method, status, ms);
-        if (status === 0) parts.activity.handled(method, ms);
-        parts.recorder.called(method, status, ms);
+/**
+ * The services on the client ports, and the endpoints on them and on --listen-metrics-urls. It exists before its member does, so that probes are
+ * answered during the start. Connections to the client ports wait for `acceptClients` or `serve`.
+ */
+export class ClientApi {
+  readonly #parts: ApiParts;
+  readonly #server: ApiServer;
+  readonly #tokens: Pick<ApiOptions, "jwt" | "tokenExpiry">;
+  #starting: StartingMember = { startupReason: STARTING };
+  #served: ServedMember | undefined;
+
+  constructor(parts: ApiParts) {
+    const { config, ports, metrics, log } = parts;
+    const { cors, jsonGateway, ui, jwt, tokenTtlMs: ttlMs } = config;
+    const { clientIdentity } = config.security;
+    this.#parts = parts;
+    this.#tokens = { jwt, tokenExpiry: ttlMs === undefined ? undefined : new TokenExpiry({ ttlMs }) };
+    const rules = { cors, hosts: config.hostWhitelist, ownHosts: ownHosts(config), jsonGateway, ui };
+    const admitHttp = (request: HttpRequest, response: HttpResponse): boolean => admit(rules, request, response);
+    const page: EndpointOptions["ui"] = ui === "off" ? undefined : (...exchange) => this.#servePage(...exchange);
+    const rpcs = countRpcs(metrics.registry, { extensive: config.extensiveMetrics });
+    const closed = reportClosed(log);
+    this.#server = new ApiServer({
+      limits: {
+        requestBytesMax: config.requestBytesMax,
+        txnOperationsMax: config.txnOperationsMax,
+        progressNotifyMs: config.watchProgressIntervalMs,
+        leaseTtlSecondsMin: Math.ceil((1.5 * config.electionTimeoutMs) / 1000),
+        streamsWithoutLeaderMs: 3 * config.electionTimeoutMs,
+        bcryptCost: config.bcryptCost,
+        ...this.#tokens,
       },
-      ...closed,
-    },
-    streamsMax: config.concurrentStreamsMax,
-    jsonCallsMax: config.jsonCallsMax,
-  });
-  const onlyEndpoints = createHttpServer(
-    (request, response) => (admitHttp(request, response) ? serveHttp(request, response) : undefined),
-    closed,
-  );
-  ports.metrics.accept((socket) => onlyEndpoints.emit("connection", socket), reportRefusals(METRICS_FULL, parts));
-  ports.clients.accept((socket) => api.accept(socket), reportRefusals(CLIENTS_FULL, parts));
-  return api;
+      accessed: parts.accessed,
+      certificateUser: (socket) => clientIdentity && certificateUser(socket, clientIdentity),
+      serveHttp: (request, response) => serveEndpoint(this.#endpoints(page), request, response),
+      admitHttp,
+      observer: {
+        ...rpcs,
+        handled: (method, status, ms) => {
+          rpcs.handled(method, status, ms);
+          if (status === 0) this.#served?.activity.handled(method, ms);
+          this.#served?.recorder.called(method, status, ms);
+        },
+        ...closed,
+      },
+      streamsMax: config.concurrentStreamsMax,
+      jsonCallsMax: config.jsonCallsMax,
+    });
+    const onlyEndpoints = createHttpServer(
+      (request, response) =>
+        admitHttp(request, response) ? serveEndpoint(this.#endpoints(undefined), request, response) : undefined,
+      closed,
+    );
+    ports.metrics.accept((socket) => onlyEndpoints.emit("connection", socket), reportRefusals(METRICS_FULL, parts));
+  }
+
+  /** Answers on the client ports. Until `serve`, probes are answered and calls wait. */
+  acceptClients(): void {
+    const parts = this.#parts;
+    parts.ports.clients.accept((socket) => this.#server.accept(socket), reportRefusals(CLIENTS_FULL, parts));
+  }
+
+  /** Sets the step of the start that the probes report. If it `isLong`, calls are refused with it instead of waiting. */
+  reportStep(step: string, { isLong }: { readonly isLong: boolean }): void {
+    this.#starting = { startupReason: `${STARTING}: ${step}` };
+    if (isLong) this.#server.refuse(this.#starting.startupReason);
+  }
+
+  serve(served: ServedMember): void {
+    this.#served = served;
+    this.#server.serve(served.member);
+    this.acceptClients();
+  }
+
+  /** See ApiServer.close. */
+  close(options: { readonly graceMs: number }): Promise<void> {
+    return this.#server.close(options);
+  }
+
+  #endpoints(ui: EndpointOptions["ui"]): EndpointOptions {
+    const { metrics } = this.#parts;
+    return {
+      member: this.#served?.member ?? this.#starting,
+      metrics: () => metrics.text(),
+      countCheck: (check) => metrics.countCheck(check),
+      countHealth: (isWell) => (isWell ? metrics.healthSuccess : metrics.healthFailures).inc(),
+      ui,
+    };
+  }
+
+  async #servePage(url: URL, request: HttpRequest, response: HttpResponse): Promise<void> {
+    if (this.#served === undefined) return sendNotYet(response, this.#starting);
+    const { member, view } = this.#served;
+    const requireSignIn = ({ headers }: HttpRequest) => requireUser(headers, { member, ...this.#tokens });
+    await serveUi({ view, requireUser: requireSignIn }, url, { request, response });
+  }
 }
 
 /** Logs the connections that this member closes. */

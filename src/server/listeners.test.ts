@@ -34,16 +34,14 @@ test("connections beyond what the open files allow are closed and reported, and 
   listeners.close();
 });
 
-test("clients of a member that waits are sent to another one until it accepts them", async () => {
+test("connections wait until the member accepts them", async () => {
   const endpoint = { url: "http://127.0.0.1:0", host: "127.0.0.1", port: 0 };
   const listeners = await Listeners.open([endpoint], "listen-client-urls");
   const [port = 0] = listeners.ports;
   const early = net.connect(port, "127.0.0.1").resume();
   await once(early, "connect");
-  listeners.refuse();
-  await once(early, "close");
   listeners.accept((socket) => socket.write("hello"));
-  await once(net.connect(port, "127.0.0.1"), "data");
+  await once(early, "data");
   listeners.close();
 });
 

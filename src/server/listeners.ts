@@ -102,11 +102,6 @@ export class Listeners {
     for (const socket of this.#waiting.splice(0)) accept(socket);
   }
 
-  /** Closes connections until `accept` is called. For a long start, so that clients try another member. */
-  refuse(): void {
-    this.accept((socket) => socket.destroy());
-  }
-
   /** Accepts no new connections. */
   stop(): void {
     for (const server of this.#servers) server.close();

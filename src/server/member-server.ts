@@ -1,5 +1,6 @@
 // Starts a member from its parts, ports, files, replica, peers and API, and stops them in order.
 
+import { existsSync } from "node:fs";
 import type { AccessEvent } from "../api/index.ts";
 import { RESTORED, type Replica, type StateHash } from "../replica/index.ts";
 import {
@@ -17,7 +18,7 @@ import {
   type PeerAccess,
   writeIdentity,
 } from "./bootstrap/index.ts";
-import { type ClientPorts, requireUsableJwt, startApi } from "./client-api.ts";
+import { ClientApi, type ClientPorts, requireUsableJwt } from "./client-api.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { type DataFiles, openDataFiles } from "./data-files.ts";
 import { idText } from "./ids.ts";
@@ -98,11 +99,16 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
     parts.defer(() => security.close());
     const ask = askBy(security.peers);
     const ports = await openPorts(config, security, parts);
+    const metrics = createMetrics(options);
+    measureSecurity(metrics.registry, security);
+    const api = new ClientApi({ config, ports, metrics, log, accessed: options.accessed });
     const layout = dataLayout(config);
+    // Reading existing data blocks the event loop. A client that had been greeted before would wait for that, instead of using another member.
+    if (!existsSync(layout.identity)) api.acceptClients();
     const lock = await lockData(layout);
     parts.defer(() => lock.release());
-    const onWaiting = (): void => ports.clients.refuse();
-    await takeOverEtcd(config, { layout, ask, log, onWaiting });
+    const onCopying = (): void => api.reportStep("opening the data of an etcd member", { isLong: true });
+    await takeOverEtcd(config, { layout, ask, log, onWaiting: onCopying });
     const { identity: expected, start } = await bootstrap(config, { ask });
     if (start !== "restart") for (const warning of firstStartWarnings(config)) log.warn(warning);
     const { promise: ended, resolve: end } = Promise.withResolvers<End>();
@@ -114,11 +120,10 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
     const peers = await Peers.listen(config, { identity: expected, isFirstStart, access: security.peers, ask, log });
     parts.defer(() => peers.close());
     const identity = isFirstStart
-      ? await awaitBeginning(config, { log, onWaiting }, { ask: askMemberBy(ask) })
+      ? await awaitBeginning(config, { log, onWaiting: (...step) => api.reportStep(...step) }, { ask: askMemberBy(ask) })
       : expected;
     if (start !== "restart") writeIdentity(layout.identity, identity);
-    const metrics = createMetrics({ memberId: identity.memberId, ...options });
-    measureSecurity(metrics.registry, security);
+    api.reportStep("opening its data", { isLong: false });
     const reading = beginReading(layout);
     if (reading.wasCut) log.warn({ store: layout.store }, CUT_READING);
     const files = await openDataFiles(
@@ -144,7 +149,7 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
       peers,
       ports,
       log,
-      accessed: options.accessed,
+      api,
       metrics,
       news,
       fail,
@@ -198,7 +203,7 @@ interface RunParts {
   readonly peers: Peers;
   readonly ports: ClientPorts;
   readonly log: Logger;
-  readonly accessed: StartOptions["accessed"];
+  readonly api: ClientApi;
   readonly metrics: MemberMetrics;
   readonly news: ServerNews;
   readonly fail: (error: unknown) => void;
@@ -213,7 +218,7 @@ interface RunParts {
 }
 
 function run(parts: RunParts): Running {
-  const { config, identity, files, peers, ports, log, metrics, access, firstCatchUp } = parts;
+  const { config, identity, files, peers, ports, api, log, metrics, access, firstCatchUp } = parts;
   const { replica, disk, engines } = files;
   const logAlarms = alarmLog(replica, config, log);
   const activity = new Activity();
@@ -263,7 +268,7 @@ function run(parts: RunParts): Running {
   );
   metrics.readFrom(() => figuresOf({ member, replica, peers }));
   const view = new ClusterView({ config, member, replica, activity, recorder, access, version: parts.version });
-  const api = startApi({ ...parts, activity, recorder, view }, member);
+  api.serve({ member, activity, recorder, view });
   peers.connect(identity, {
     received: (message) => {
       recorder.received(message);

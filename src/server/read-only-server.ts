@@ -1,6 +1,6 @@
 // Serves the data of a member whose disk is full. It can't write its log, so it takes no part in its cluster.
 import { dataLayout, lockData, readIdentity } from "./bootstrap/index.ts";
-import { startApi } from "./client-api.ts";
+import { ClientApi } from "./client-api.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { idText } from "./ids.ts";
@@ -49,14 +49,15 @@ export async function startReadOnly(config: ServerConfig, options: StartOptions)
       { handle: () => undefined },
       { ...config, readOnly: { isAlone } },
     );
-    const metrics = createMetrics({ memberId: identity.memberId, ...options });
+    const metrics = createMetrics(options);
     measureSecurity(metrics.registry, security);
     metrics.readFrom(() => figuresOf({ member, replica, peers: NO_PEERS }));
     const activity = new Activity();
     const recorder = new Recorder();
     const { version } = options;
     const view = new ClusterView({ config, member, replica, activity, recorder, access: security.peers, version });
-    const api = startApi({ config, ports, metrics, log, accessed: options.accessed, activity, recorder, view }, member);
+    const api = new ClientApi({ config, ports, metrics, log, accessed: options.accessed });
+    api.serve({ member, activity, recorder, view });
     log.error(
       { dataDir: config.dataDir, revision: replica.watchable.store.revision },
       "the disk is full: this member only serves reads. Free at least 64 MiB, then restart it",

@@ -18,7 +18,7 @@ const CURES_OF_ERRORS: ReadonlyMap<string, string> = new Map([
   ["member not found", "`member list` shows the IDs"],
   ["no leader", "a majority of the members must be running; `endpoint status` shows which ones answer"],
   ["rpc not supported for learner", "give a voting member in --endpoints; `member list` shows them"],
-  ["not capable", "the member is still catching up with its cluster: wait, or give another one in --endpoints"],
+  ["not capable", "the member is starting or catching up (/readyz says why): wait, or give another one in --endpoints"],
   ["request is too large", "split the value, or raise --max-request-bytes of the members"],
   ["mvcc: database space exceeded", "delete keys, then run `compact`, `defrag` and `alarm disarm`"],
 ]);

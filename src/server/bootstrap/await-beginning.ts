@@ -16,8 +16,8 @@ const TELL_AGAIN_MS = 60_000;
 
 export interface BeginningOptions {
   readonly log: Logger;
-  /** Called once, if the wait is longer than that of members that start together. */
-  readonly onWaiting: () => void;
+  /** Called with what the member waits for. `isLong`: it has waited longer than members that start together. */
+  readonly onWaiting: (step: string, wait: { readonly isLong: boolean }) => void;
 }
 
 /**
@@ -37,6 +37,7 @@ export async function awaitBeginning(
   const decided = Promise.withResolvers<Exclude<Verdict, object>>();
   let isDecided = false;
   const teller = new Teller(options);
+  options.onWaiting(stepOf(others, foreign), { isLong: false });
   const follow = async (other: FirstMember): Promise<void> => {
     while (!isDecided) {
       const answer = await ask(other);
@@ -73,6 +74,12 @@ export function askMemberBy(ask: AskPeers): (member: FirstMember) => Promise<Rem
   };
 }
 
+/** For probes and clients, which have not signed in: names, but no addresses. */
+function stepOf(awaited: readonly FirstMember[], foreign: ReadonlyMap<bigint, bigint>): string {
+  const names = awaited.map(({ id, name }) => (foreign.has(id) ? `${name} (of another cluster)` : name));
+  return `its data directory is empty, and it waits for ${names.join(", ")} of --initial-cluster`;
+}
+
 /** Logs which members are awaited, whenever that changes, and every minute. */
 class Teller {
   readonly #options: BeginningOptions;
@@ -86,14 +93,15 @@ class Teller {
   /** `foreign`: the cluster of each member that belongs to another one. */
   waits(members: readonly FirstMember[], foreign: ReadonlyMap<bigint, bigint>): void {
     const nowMs = performance.now();
-    if (nowMs - this.#sinceMs < QUIET_MS) return;
+    const isLong = nowMs - this.#sinceMs >= QUIET_MS;
+    this.#options.onWaiting(stepOf(members, foreign), { isLong });
+    if (!isLong) return;
     const describe = ({ id, name, peerUrls }: FirstMember): string => {
       const clusterId = foreign.get(id);
       return `${name}=${peerUrls.join()}${clusterId === undefined ? "" : ` (of cluster ${idText(clusterId)})`}`;
     };
     const names = members.map(describe).join(",");
     if (this.#told?.names === names && nowMs - this.#told.atMs < TELL_AGAIN_MS) return;
-    if (this.#told === undefined) this.#options.onWaiting();
     this.#told = { names, atMs: nowMs };
     this.#options.log.warn(
       { waitsFor: names },

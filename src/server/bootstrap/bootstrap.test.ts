@@ -78,7 +78,7 @@ test("a backup is not restored for a member that its cluster knows already", () 
 test("a first member without data joins those that were restored from a backup", async () => {
   const backup = "ab".repeat(32);
   const origin = { clusterId: clusterIdOf(ids, backup), backup, memberId: ids[1], isBlank: true };
-  const options = { log: pino({ enabled: false }), onWaiting: assert.fail };
+  const options = { log: pino({ enabled: false }), onWaiting: () => undefined };
   const begin = (own: { clientUrls: string[] }) =>
     awaitBeginning(config("unused"), options, { ask: () => Promise.resolve({ ...clusterWith(own), ...origin }) });
   const identity = await begin({ clientUrls: [] });

@@ -2,7 +2,16 @@
 import { CLUSTER_VERSION, ETCD_VERSION, gatewayPathOf, type HttpRequest, type HttpResponse } from "../../api/index.ts";
 import { type BrowserRules, judge } from "./browser-guard.ts";
 import { debugVars, type ShownMember } from "./debug-vars.ts";
-import { type CheckedMember, type CheckReport, type HttpAnswer, health, PROBE_PATHS, probe } from "./health.ts";
+import {
+  type CheckedMember,
+  type CheckReport,
+  type HttpAnswer,
+  health,
+  isStarting,
+  PROBE_PATHS,
+  probe,
+  type StartingMember,
+} from "./health.ts";
 
 /** All paths that are served here, except those below /ui. */
 export const ENDPOINT_PATHS: readonly string[] = ["/health", "/version", "/metrics", "/debug/vars", ...PROBE_PATHS];
@@ -13,7 +22,7 @@ export interface AccessRules extends BrowserRules {
 }
 
 export interface EndpointOptions {
-  readonly member: CheckedMember & ShownMember;
+  readonly member: (CheckedMember & ShownMember) | StartingMember;
   readonly metrics: () => Promise<{ readonly type: string; readonly body: string }>;
   readonly countHealth: (isWell: boolean) => void;
   readonly countCheck: CheckReport;
@@ -67,9 +76,12 @@ async function answer(
     const { type, body } = await options.metrics();
     response.writeHead(200, { "content-type": type }).end(body);
   } else if (pathname === "/version") {
+    // Scripts poll this path to learn that a member has started.
+    if (isStarting(options.member)) return sendNotYet(response, options.member);
     const body = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: CLUSTER_VERSION });
     send(response, { status: 200, type: "application/json", body });
   } else if (pathname === "/debug/vars") {
+    if (isStarting(options.member)) return sendNotYet(response, options.member);
     const body = `${JSON.stringify(debugVars(options.member), undefined, 2)}\n`;
     send(response, { status: 200, type: "application/json", body });
   } else if (pathname === "/health") {
@@ -82,6 +94,11 @@ async function answer(
       (await probe(options.member, { path: pathname, query: searchParams, report: options.countCheck })) ?? NOT_FOUND,
     );
   }
+}
+
+/** Answers a request that needs a running member. */
+export function sendNotYet(response: HttpResponse, { startupReason }: StartingMember): void {
+  send(response, { status: 503, type: "text/plain; charset=utf-8", body: `${startupReason}\n` });
 }
 
 function send(response: HttpResponse, { status, type, body }: HttpAnswer): void {

@@ -7,6 +7,16 @@ export type CheckedMember = Pick<Member, "leader" | "isLearner" | "isCatchingUp"
   readonly alarms: Pick<Member["alarms"], "list">;
 };
 
+/** A member that is still starting: alive, but not ready. */
+export interface StartingMember {
+  /** One line: "the member is starting: …". */
+  readonly startupReason: string;
+}
+
+export function isStarting(member: object): member is StartingMember {
+  return "startupReason" in member;
+}
+
 /** An answer to an HTTP request. */
 export interface HttpAnswer {
   readonly status: number;
@@ -17,7 +27,7 @@ export interface HttpAnswer {
 const ALARM_NAMES: Readonly<Record<AlarmType, string>> = { nospace: "NOSPACE", corrupt: "CORRUPT" };
 
 /** GET /health: `exclude=NOSPACE` ignores an alarm, `serializable=true` checks only this member, not the cluster. */
-export async function health(member: CheckedMember, query: URLSearchParams): Promise<HttpAnswer> {
+export async function health(member: CheckedMember | StartingMember, query: URLSearchParams): Promise<HttpAnswer> {
   const reason = await illness(member, query);
   const body = JSON.stringify({ health: reason === undefined ? "true" : "false", reason: reason ?? "" });
   return reason === undefined
@@ -25,11 +35,13 @@ export async function health(member: CheckedMember, query: URLSearchParams): Pro
     : { status: 503, type: "text/plain; charset=utf-8", body: `${body}\n` };
 }
 
-async function illness(member: CheckedMember, query: URLSearchParams): Promise<string | undefined> {
+async function illness(member: CheckedMember | StartingMember, query: URLSearchParams): Promise<string | undefined> {
+  const isOnlyAlive = query.get("serializable") === "true"; // the liveness probe of etcd before /livez
+  if (isStarting(member)) return isOnlyAlive ? undefined : member.startupReason;
   const excluded = query.getAll("exclude");
   const alarm = member.alarms.list().find(({ type }) => !excluded.includes(ALARM_NAMES[type]));
   if (alarm !== undefined) return `ALARM ${ALARM_NAMES[alarm.type]}`;
-  if (query.get("serializable") === "true") return undefined;
+  if (isOnlyAlive) return undefined;
   if (member.leader === 0n) return "RAFT NO LEADER";
   const failure = await failureOf(readLinearizably(member));
   return failure === undefined ? undefined : `RANGE ERROR:${failure}`;
@@ -65,7 +77,7 @@ export type CheckReport = (check: { readonly type: string; readonly name: string
 
 /** GET /livez, /readyz and the paths of their checks. `verbose` lists the checks, `exclude=CHECK` leaves one out. Undefined: no such path. */
 export async function probe(
-  member: CheckedMember,
+  member: CheckedMember | StartingMember,
   { path, query, report }: { readonly path: string; readonly query: URLSearchParams; readonly report?: CheckReport },
 ): Promise<HttpAnswer | undefined> {
   const [, root = "", only] = /^(\/livez|\/readyz)(?:\/([a-z_]+))?$/.exec(path) ?? [];
@@ -77,7 +89,7 @@ export async function probe(
   const results = await Promise.all(
     asked
       .filter((name) => !excluded.includes(name))
-      .map(async (name) => ({ name, failure: await (CHECKS[name] as Check)(member) })),
+      .map(async (name) => ({ name, failure: await check(member, { root, name }) })),
   );
   for (const { name, failure } of results) report?.({ type: root.slice(1), name, isWell: failure === undefined });
   const lines = results.map(({ name, failure }) =>
@@ -86,6 +98,15 @@ export async function probe(
   const type = "text/plain; charset=utf-8";
   if (results.some(({ failure }) => failure !== undefined)) return { status: 503, type, body: `${lines.join("\n")}\n` };
   return { status: 200, type, body: query.has("verbose") ? `${[...lines, "ok"].join("\n")}\n` : "ok\n" };
+}
+
+function check(
+  member: CheckedMember | StartingMember,
+  { root, name }: { readonly root: string; readonly name: CheckName },
+): ReturnType<Check> {
+  if (!isStarting(member)) return (CHECKS[name] as Check)(member);
+  const isRead = name === "serializable_read" || name === "linearizable_read";
+  return root === "/readyz" && isRead ? member.startupReason : undefined;
 }
 
 /** Rejects if a client's linearizable read would. */

@@ -7,16 +7,14 @@ import { type MemberFigures, MemberMetrics } from "./member-metrics.ts";
 
 /** The metrics of a member that is about to start; `version` is this program's. */
 export function createMetrics({
-  memberId,
   version,
   droppedLogLines,
 }: {
-  readonly memberId: bigint;
   readonly version: string;
   readonly droppedLogLines: () => number;
 }): MemberMetrics {
   const versions = { server: ETCD_VERSION, cluster: CLUSTER_VERSION, keelson: version };
-  return new MemberMetrics({ memberId, versions, droppedLogLines });
+  return new MemberMetrics({ versions, droppedLogLines });
 }
 
 interface Measured {

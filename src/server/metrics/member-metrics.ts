@@ -46,12 +46,6 @@ type Reading = readonly [name: string, kind: Kind, help: string, read: (figures:
 
 const READINGS: readonly Reading[] = [
   [
-    "etcd_server_has_leader",
-    "gauge",
-    "1 if the member knows a leader, otherwise 0.",
-    ({ leader }) => Number(leader !== 0n),
-  ],
-  [
     "etcd_server_is_leader",
     "gauge",
     "1 if this member is the leader, otherwise 0.",
@@ -196,6 +190,8 @@ export class MemberMetrics {
   readonly registry = new Registry();
   /** The text that is being written. */
   #text: Promise<MetricsText> | undefined;
+  /** Undefined while the member starts. */
+  #figures: (() => MemberFigures) | undefined;
   readonly walSync = new FrequentHistogram(this.registry, {
     name: "etcd_disk_wal_fsync_duration_seconds",
     help: "Time to write and sync the write-ahead log.",
@@ -241,8 +237,14 @@ export class MemberMetrics {
     "Heartbeats sent late by more than one interval: the process got no CPU time.",
   );
 
-  constructor({ memberId, versions, droppedLogLines }: MetricsOptions) {
-    this.#label("etcd_server_id", "server_id", idText(memberId));
+  constructor({ versions, droppedLogLines }: MetricsOptions) {
+    // Also while the member starts, so that one that waits for its peers raises an alert.
+    const hasLeader: Gauge = new Gauge({
+      name: "etcd_server_has_leader",
+      help: "1 if the member knows a leader, otherwise 0.",
+      registers: [this.registry],
+      collect: () => hasLeader.set(Number((this.#figures?.().leader ?? 0n) !== 0n)),
+    });
     this.#label("etcd_server_version", "server_version", versions.server);
     this.#label("etcd_cluster_version", "cluster_version", versions.cluster);
     this.#label("keelson_version", "version", versions.keelson);
@@ -254,8 +256,10 @@ export class MemberMetrics {
     collectDefaultMetrics({ register: this.registry });
   }
 
-  /** Adds these figures to the metrics. */
+  /** Adds the figures of the member, once it has started. */
   readFrom(figures: () => MemberFigures): void {
+    this.#figures = figures;
+    this.#label("etcd_server_id", "server_id", idText(figures().memberId));
     for (const reading of READINGS) this.#read(reading, figures);
     for (const reading of PEER_READINGS) this.#readPeers(reading, figures);
     for (const reading of LABELLED_READINGS) this.#readLabels(reading, figures);
@@ -329,7 +333,6 @@ export class MemberMetrics {
 }
 
 interface MetricsOptions {
-  readonly memberId: bigint;
   readonly droppedLogLines: () => number;
   readonly versions: { readonly server: string; readonly cluster: string; readonly keelson: string };
 }
