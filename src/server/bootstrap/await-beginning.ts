@@ -33,6 +33,7 @@ export async function awaitBeginning(
   const others = firstMembersOf(config).filter(({ id }) => id !== identity.memberId);
   if (others.length === 0) return identity;
   const answers = new Map<bigint, RemoteMember | undefined>();
+  /** The cluster of each member that belongs to another one. Silence doesn't clear an entry: that member may only be restarting. */
   const foreign = new Map<bigint, bigint>();
   const decided = Promise.withResolvers<Exclude<Verdict, object>>();
   let isDecided = false;
@@ -43,10 +44,13 @@ export async function awaitBeginning(
       const answer = await ask(other);
       const isOurs = answer?.clusterId === firstIdentity(config, answer?.backup).clusterId;
       answers.set(other.id, isOurs ? answer : undefined);
-      if (answer === undefined || isOurs) foreign.delete(other.id);
-      else foreign.set(other.id, answer.clusterId);
+      if (isOurs) foreign.delete(other.id);
+      else if (answer !== undefined) foreign.set(other.id, answer.clusterId);
       // Until each has been asked once, a quick answer could hide the decisive one.
-      const verdict = answers.size === others.length ? verdictOn(identity.memberId, others, answers) : undefined;
+      const verdict =
+        answers.size === others.length
+          ? verdictOn(identity.memberId, others, { answers, hasForeign: foreign.size > 0 })
+          : undefined;
       isDecided ||= typeof verdict === "string";
       if (typeof verdict === "string") decided.resolve(verdict);
       else if (verdict !== undefined) teller.waits(verdict.waitsFor, foreign);
@@ -107,7 +111,7 @@ class Teller {
       { waitsFor: names },
       foreign.size === 0
         ? "the data directory is empty: waiting for other members of --initial-cluster to say whether the cluster is new"
-        : "members of --initial-cluster belong to another cluster. To join it, run keelson member add, then start with --initial-cluster-state=existing",
+        : "members of --initial-cluster belong to another cluster. To join it, run keelson member add, then start with --initial-cluster-state=existing. To begin a new cluster, restart them with empty data directories and the same --initial-cluster and token, or stop them and restart this member",
     );
   }
 }

@@ -101,6 +101,25 @@ test("a first member without data reports that the others belong to another clus
   await begun;
 });
 
+test("a blank majority waits for a member of another cluster, even if that falls silent, until it is blank too", async () => {
+  const three = config("unused", `--initial-cluster=a=${A},b=${B},c=http://127.0.0.1:1003`);
+  const blank = (memberId: bigint): RemoteMember => ({
+    clusterId: firstIdentity(three).clusterId,
+    memberId,
+    isBlank: true,
+    members: [],
+  });
+  const answersOfC = [{ clusterId: 0xabcn, isBlank: false, members: [] }, undefined, undefined];
+  const steps: string[] = [];
+  await awaitBeginning(
+    three,
+    { log: pino({ enabled: false }), onWaiting: (step) => steps.push(step) },
+    { ask: async ({ id, name }) => (name === "c" && answersOfC.length > 0 ? answersOfC.shift() : blank(id)) },
+  );
+  assert.equal(answersOfC.length, 0);
+  assert.match(steps.at(-1) ?? "", /waits for c \(of another cluster\) of --initial-cluster$/);
+});
+
 test("a member that joins takes its ids from the cluster", () =>
   inDirectory(async (directory) => {
     const joining = config(directory, "--initial-cluster-state=existing");

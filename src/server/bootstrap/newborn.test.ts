@@ -32,7 +32,7 @@ function answerOf({ id, isOld, state }: Process, cluster: readonly Process[]): R
 function verdict(self: Process, cluster: readonly Process[]): ReturnType<typeof verdictOn> {
   const others = cluster.filter((member) => member !== self);
   const answers = new Map(others.map((member) => [member.id, answerOf(member, cluster)]));
-  return verdictOn(self.id, others.map(firstMember), answers);
+  return verdictOn(self.id, others.map(firstMember), { answers });
 }
 
 /** Lets every member ask until nothing changes; a majority that has begun elects a leader, and publishes. */
@@ -88,10 +88,10 @@ test("a member that lost its past never begins while a member that knows of it a
 });
 
 /** The verdict of member 1 of three, when member 2 answers this and member 3 nothing. */
-function verdictAfter(answer: Partial<RemoteMember>): ReturnType<typeof verdictOn> {
+function verdictAfter(answer: Partial<RemoteMember>, { hasForeign = false } = {}): ReturnType<typeof verdictOn> {
   const others = [2n, 3n].map((id) => ({ id, name: `m${id}`, peerUrls: [] }));
   const whole = { clusterId: CLUSTER, memberId: 2n, isBlank: false, members: [], ...answer };
-  return verdictOn(1n, others, new Map([[2n, whole]]));
+  return verdictOn(1n, others, { answers: new Map([[2n, whole]]), hasForeign });
 }
 
 const member = (id: bigint, ...clientUrls: string[]) => ({ id, name: "", peerUrls: [], clientUrls, isLearner: false });
@@ -112,4 +112,12 @@ test("a member that replaced a first one, at its address, knows whose id has a p
 test("an answer of the member itself, behind the address of another one, counts for nothing", () => {
   assert.equal(verdictAfter({ isBlank: true }), "begin");
   assert.notEqual(verdictAfter({ isBlank: true, memberId: 1n }), "begin");
+});
+
+test("beside a member of another cluster no new cluster begins, but an existing or a restored one is joined", () => {
+  const beside = (answer: Partial<RemoteMember>) => verdictAfter(answer, { hasForeign: true });
+  assert.deepEqual(beside({ isBlank: true }), { waitsFor: [{ id: 3n, name: "m3", peerUrls: [] }] });
+  assert.equal(beside({ isBlank: true, backup: "ab".repeat(32) }), "begin");
+  assert.equal(beside({ members: [member(1n), member(2n, "http://b")] }), "begin");
+  assert.equal(beside({ members: [member(1n, "http://a"), member(2n, "http://b")] }), "published");
 });

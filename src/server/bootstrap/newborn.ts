@@ -5,6 +5,9 @@
 //
 // Idea: 1 neither votes nor acknowledges until the answers of the others decide. This file is a function of those answers; awaitBeginning
 // collects them.
+//
+// A blank majority isn't enough if a listed member belongs to another cluster. Say 1 runs alone and has data, and 2 and 3 are started with all
+// three in --initial-cluster, in the hope of joining it. They would form a second cluster, and clients would see two sets of data.
 import type { RemoteMember } from "./remote-cluster.ts";
 
 /** A first member of the cluster, according to the flags of the member that asks. */
@@ -28,20 +31,26 @@ type Testimony =
 /** "begin": as a member of a new cluster, or as a late one. `waitsFor`: the members whose answers may still decide. */
 export type Verdict = "begin" | "published" | "removed" | { readonly waitsFor: readonly FirstMember[] };
 
-/**
- * Judges `memberId` by the latest answers of the other first members, by member id; undefined: no answer, or one from another cluster. A member is
- * published when the cluster knows its name and client URLs, which happens in its first seconds.
- */
+interface Answers {
+  /** The latest answers of the other first members, by member id; undefined: no answer, or one from another cluster. */
+  readonly answers: ReadonlyMap<bigint, RemoteMember | undefined>;
+  /** One of them belongs to another cluster. */
+  readonly hasForeign?: boolean;
+}
+
+/** Judges `memberId`. A member is published when the cluster knows its name and client URLs, which happens in its first seconds. */
 export function verdictOn(
   memberId: bigint,
   others: readonly FirstMember[],
-  answers: ReadonlyMap<bigint, RemoteMember | undefined>,
+  { answers, hasForeign = false }: Answers,
 ): Verdict {
   const testimonies = others.map((other) => testimonyOf(answers.get(other.id), { memberId, witness: other }));
   for (const certain of ["published", "removed"] as const) if (testimonies.includes(certain)) return certain;
   if (testimonies.includes("never-published")) return "begin";
   const blank = 1 + testimonies.filter((testimony) => testimony === "blank").length;
-  if (blank > (others.length + 1) / 2) return "begin";
+  // After a restore the cluster exists already, and a member of the old one may still be running.
+  const isRestored = [...answers.values()].some((answer) => answer?.backup !== undefined);
+  if (blank > (others.length + 1) / 2 && (isRestored || !hasForeign)) return "begin";
   return { waitsFor: others.filter((_, at) => testimonies[at] === "nothing") };
 }
 
