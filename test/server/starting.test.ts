@@ -1,7 +1,9 @@
 // What a member answers before it has started, and how it exits if it can't.
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import path from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
@@ -38,12 +40,12 @@ test("a member that waits for its peers is alive and not ready, says why, and cl
   }
   await waitForLine(member.logFile, /waiting for other members/);
   for (const url of [member.clientUrl, metricsUrl]) {
-    for (const route of ["/readyz", "/health", "/debug/vars"])
+    for (const route of ["/readyz", "/health", "/version", "/debug/vars"])
       assert.match(await get(url + route), new RegExp(`^503 .*${reason}`, "s"));
     assert.match(await get(`${url}/health?serializable=true`), /^200 /);
     assert.match(await get(`${url}/metrics`), /^etcd_server_has_leader 0$/m);
   }
-  // etcd's Go client spreads its calls over the endpoints, and retries a write only after one particular refusal.
+  // etcd's Go client spreads its calls over the endpoints, and retries a write only after particular refusals.
   const endpoints = `--endpoints=${member.clientUrl},${other.endpoints}`;
   const etcdctl = (...words: string[]) => promisify(execFile)("etcdctl", [endpoints, ...words]);
   await Promise.all(Array.from({ length: 8 }, (_, at) => etcdctl("put", `k${at}`, "v")));
@@ -51,4 +53,16 @@ test("a member that waits for its peers is alive and not ready, says why, and cl
   await member.ready();
   assert.equal(await get(`${metricsUrl}/readyz`), "200 ok\n");
   assert.match(await get(`${metricsUrl}/metrics`), /^etcd_server_id\{server_id="[0-9a-f]+"\} 1$/m);
+});
+
+test("a member that was forked with an IPC channel exits if it can't start", { timeout: 60_000 }, async (t) => {
+  const program = path.resolve(import.meta.dirname, "../../bin/keelson");
+  const words = [
+    "serve",
+    `--data-dir=${path.join(program, "below-a-file")}`,
+    "--listen-client-urls=http://127.0.0.1:0",
+  ];
+  const child = spawn(program, words, { stdio: ["ignore", "ignore", "ignore", "ipc"] });
+  t.after(() => child.kill("SIGKILL"));
+  assert.deepEqual(await once(child, "exit"), [2, null]);
 });

@@ -36,5 +36,6 @@ export function ownerGone(): Promise<void> {
   return new Promise((resolve) => {
     if (process.connected) process.once("disconnect", () => resolve());
     else if (process.env[OWNED] !== undefined) resolve();
+    process.channel?.unref(); // the listener would keep the process alive after a failed start
   });
 }
