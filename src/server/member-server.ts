@@ -2,7 +2,9 @@
 
 import { existsSync } from "node:fs";
 import type { AccessEvent } from "../api/index.ts";
+import { isSystemError } from "../base/index.ts";
 import { RESTORED, type Replica, type StateHash } from "../replica/index.ts";
+import { StorageError } from "../wal/index.ts";
 import {
   type AskPeers,
   askBy,
@@ -112,15 +114,26 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
     const { identity: expected, start } = await bootstrap(config, { ask });
     if (start !== "restart") for (const warning of firstStartWarnings(config)) log.warn(warning);
     const { promise: ended, resolve: end } = Promise.withResolvers<End>();
+    const failed = Promise.withResolvers<void>();
+    let isRemoved = false;
     const fail = (error: unknown): void => {
-      log.fatal({ error: error instanceof Error ? error.message : String(error) }, "fatal error, shutting down");
+      const details = { error: error instanceof Error ? error.message : String(error) };
+      // Tools such as kubeadm delete the data directory as soon as `member remove` has returned.
+      if (isRemoved && (error instanceof StorageError || isSystemError(error)))
+        log.info(details, "cannot write the data of the removed member; the cluster doesn't need it");
+      else log.fatal(details, "fatal error, shutting down");
+      failed.resolve();
       end("failed");
     };
     const isFirstStart = start === "first";
     const peers = await Peers.listen(config, { identity: expected, isFirstStart, access: security.peers, ask, log });
     parts.defer(() => peers.close());
     const identity = isFirstStart
-      ? await awaitBeginning(config, { log, onWaiting: (...step) => api.reportStep(...step) }, { ask: askMemberBy(ask) })
+      ? await awaitBeginning(
+          config,
+          { log, onWaiting: (...step) => api.reportStep(...step) },
+          { ask: askMemberBy(ask) },
+        )
       : expected;
     if (start !== "restart") writeIdentity(layout.identity, identity);
     api.reportStep("opening its data", { isLong: false });
@@ -135,6 +148,7 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
     parts.defer(() => files.engines.close());
     logStart(log, { config, identity, isRestart: start === "restart", files });
     const leave = once(() => {
+      isRemoved = true;
       log.warn("the member has been permanently removed from the cluster; shutting down");
       end("removed");
     });
@@ -156,15 +170,16 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
       firstCatchUp: identity.catchingUp && new FirstCatchUp(config),
       caughtUp: () => markCaughtUp(layout.identity),
       removed: once(() => {
-        markRemoved(layout.identity);
         leave();
+        markRemoved(layout.identity);
       }),
       disowned: leave,
     });
     news.started(idText(identity.memberId), ports.clients.ports);
     let stopping: Promise<void> | undefined;
     const stop = (): Promise<void> => {
-      stopping ??= running.stop().then(() => parts.disposeAsync());
+      // A store that has failed never finishes closing.
+      stopping ??= running.stop().then(() => Promise.race([parts.disposeAsync(), failed.promise]));
       return stopping;
     };
     const endedAndStopped = ended.then(async (why) => {

@@ -1,11 +1,13 @@
 // SIGTERM ends a member in every phase, whatever its peers do.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync, symlinkSync } from "node:fs";
 import net from "node:net";
+import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { frameOf } from "../../src/adapters/peers/frames.ts";
 import { PREAMBLE, writeHelloAnswer } from "../../src/adapters/peers/hello.ts";
+import { Client } from "../../src/client/index.ts";
 import { Cluster } from "../etcd/cluster/cluster.ts";
 import { portOf } from "../etcd/cluster/ports.ts";
 import { runKeelson } from "./run-serve.ts";
@@ -83,4 +85,20 @@ test("a member that waits for its peers before it has begun ends at once, and st
   member.flags = alone;
   member.start();
   await member.ready();
+});
+
+test("a removed member stops cleanly while its data directory is being deleted", async (t) => {
+  const cluster = await Cluster.start({ product: "keelson", size: 2, flags: ["--strict-reconfig-check=false"] });
+  t.after(() => cluster.stop());
+  const member = cluster.member(1);
+  await using client = new Client({ endpoints: [cluster.member(0).clientUrl] });
+  const id = (await client.cluster.members()).find(({ name }) => name === member.name)?.id;
+  assert.ok(id !== undefined);
+  const inData = (name: string): string => path.join(cluster.directory, member.name, "member", name);
+  for (const name of ["wal", "store"]) rmSync(inData(name), { recursive: true });
+  symlinkSync(inData("wal/gone"), inData("identity.json.new")); // the rest vanishes just when it records its removal
+  await client.cluster.remove(id);
+  assert.equal(await member.ended(), 0);
+  await waitForLine(member.logFile, /ENOENT/);
+  assert.doesNotMatch(readFileSync(member.logFile, "utf8"), /"level":"(fatal|error)"/);
 });
