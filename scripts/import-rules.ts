@@ -7,6 +7,7 @@ import { cruise, type IConfiguration, type ICruiseResult } from "dependency-crui
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   input: [],
+  dns: [],
   pki: ["base"],
   certificates: ["pki"],
   mvcc: ["base"],
@@ -17,11 +18,11 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   wal: ["base", "raft"],
   auth: ["base", "mvcc"],
   replica: ["base", "raft", "mvcc", "wal", "auth"],
-  adapters: ["base", "raft", "mvcc", "wal", "replica"],
+  adapters: ["base", "dns", "raft", "mvcc", "wal", "replica"],
   http2: ["base"],
   api: ["base", "mvcc", "auth", "http2"],
-  client: ["base", "pki", "http2", "api"],
-  server: ["base", "input", "pki", "certificates", "raft", "mvcc", "wal", "auth", "replica", "adapters", "api"],
+  client: ["base", "dns", "pki", "http2", "api"],
+  server: ["base", "input", "dns", "pki", "certificates", "raft", "mvcc", "wal", "auth", "replica", "adapters", "api"],
   course: ["base", "input", "raft", "checker", "trace", "explain"],
   simulator: ["base", "raft", "mvcc", "wal", "auth", "replica", "checker", "trace"],
   cli: [
@@ -42,7 +43,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The folders whose files may import `node:*`. */
-const MAY_USE_NODE = ["input", "pki", "certificates", "adapters", "api", "client", "server", "course", "cli"];
+const MAY_USE_NODE = ["input", "dns", "pki", "certificates", "adapters", "api", "client", "server", "course", "cli"];
 
 /** Packages whose code is bundled (scripts/bundle/main.mjs): users do not install them. The others for development are tools. */
 const BUNDLED = [

@@ -10,6 +10,6 @@ export { NodeDisk } from "./node-disk.ts";
 export { ClusterSecret, freshBytes, SECRET_CHARS_MIN } from "./peers/cluster-secret.ts";
 export type { Refusal } from "./peers/hello.ts";
 export { dismissCaller } from "./peers/incoming-connection.ts";
-export { type Address, addressOf, ListenError, type PeerSockets, TCP_SOCKETS } from "./peers/sockets.ts";
+export { type Address, addressOf, ListenError, type PeerSockets, TCP_OPTIONS, TCP_SOCKETS } from "./peers/sockets.ts";
 export type { PeerStatistics } from "./peers/statistics.ts";
 export { TcpTransport, type TransportOptions } from "./tcp-transport.ts";

@@ -1,21 +1,16 @@
 // Members that share a wildcard certificate, and find each other in /etc/hosts. They run in namespaces with their own hosts file and no network.
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
 import { issueCa, issueLeaf } from "../pki/issuer.ts";
+import { runInNamespaces, withoutNamespaces as skip } from "./namespaces.ts";
 
 const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");
-const UNSHARE = ["--map-root-user", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
-const PREPARE = "ip link set lo up";
-
-const skip =
-  spawnSync("unshare", [...UNSHARE, "sh", "-c", PREPARE]).status !== 0 && "needs Linux's user namespaces, and ip";
 
 /** $1 is the program, $2 the host of both members. The members end with the namespace. */
-const SCRIPT = `${PREPARE} && mount --bind hosts /etc/hosts || exit
+const SCRIPT = `mount --bind hosts /etc/hosts || exit
 for n in 1 2; do
   "$1" serve --name m$n --data-dir m$n --initial-cluster "m1=https://$2:12380,m2=https://$2:22380" \\
     --listen-peer-urls https://127.0.0.1:$n"2380" --initial-advertise-peer-urls "https://$2:$n"2380 \\
@@ -41,8 +36,7 @@ for (const [wildcard, host, hostsFile] of [
       "m.key": key,
     }))
       writeFileSync(path.join(cwd, file), text);
-    const options = { cwd, encoding: "utf8", timeout: 120_000, killSignal: "SIGKILL" } as const;
-    const { stdout, stderr } = spawnSync("unshare", [...UNSHARE, "sh", "-c", SCRIPT, "sh", PROGRAM, host], options);
+    const { stdout, stderr } = runInNamespaces(SCRIPT, { args: [PROGRAM, host], cwd });
     assert.equal(stdout, "OK\n", stderr);
     assert.doesNotMatch(stderr, /etcd would refuse/);
   });

@@ -1,8 +1,11 @@
 // How connections between members are made. Plain TCP here; src/server/tls has an object of the same form for TLS.
 import net from "node:net";
+import { withLookup } from "../../dns/index.ts";
 
 /** Far more than the peers of a cluster need. */
 const CONNECTIONS_MAX = 256;
+/** Of every connection between members. */
+export const TCP_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 5000 };
 
 export interface Address {
   readonly host: string;
@@ -30,11 +33,11 @@ export const TCP_SOCKETS: PeerSockets = {
   connect({ host, port, isSecure, socketFile }, ready) {
     if (isSecure === true) return new net.Socket().destroy(new Error("TLS is not configured"));
     if (socketFile !== undefined) return net.connect({ path: socketFile }, ready);
-    return net.connect({ host, port, noDelay: true, keepAlive: true, keepAliveInitialDelay: 5000 }, ready);
+    return withLookup((lookup) => net.connect({ host, port, lookup, ...TCP_OPTIONS }, ready));
   },
   listen: ({ host, port, socketFile }, accepted) =>
     new Promise((resolve, reject) => {
-      const server = net.createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: 5000 }, accepted);
+      const server = net.createServer(TCP_OPTIONS, accepted);
       server.maxConnections = CONNECTIONS_MAX;
       // Once it listens, an error concerns only the connection that it couldn't accept, and is ignored.
       server.on("error", (error) => {

@@ -1,7 +1,7 @@
 // Finds a member that speaks: connections to all addresses of all endpoints are tried side by side.
-import { lookup } from "node:dns/promises";
 import net, { type Socket } from "node:net";
 import { assert } from "../../base/index.ts";
+import { RESOLVER } from "../../dns/index.ts";
 import type { Endpoint } from "../endpoint.ts";
 import { connectionProblem } from "../tls/connection-problem.ts";
 import type { TlsConnector } from "../tls/tls-connector.ts";
@@ -39,8 +39,7 @@ export interface DialOptions extends LivenessOptions {
 export function dial(endpoints: readonly Endpoint[], options: DialOptions): Promise<Link> {
   const { staggerMs, lastAddresses } = options;
   const tries = endpoints.map((endpoint) => async (signal: AbortSignal) => {
-    const found = await lookup(endpoint.host, { all: true });
-    const addresses = found.map(({ address }) => address);
+    const addresses = [...(await RESOLVER.addressesOf(endpoint.host, signal))];
     addresses.sort((one, other) => lastAddresses.indexOf(one) - lastAddresses.indexOf(other));
     const links = addresses.map((address) => async (over: AbortSignal) => {
       const channel = await introduced(endpoint, address, { ...options, signal: over });

@@ -1,6 +1,6 @@
 // Whether peer URLs lead to the same addresses: http://[0:0:0:0:0:0:0:1]:2380 is http://[::1]:2380, and a name stands for its addresses.
 // https:// is another place: a member that is called without TLS there refuses the caller.
-import { lookup } from "node:dns/promises";
+import { RESOLVER } from "../../dns/index.ts";
 
 type Resolve = (host: string) => Promise<readonly string[]>;
 
@@ -37,7 +37,6 @@ function placesOf(urls: readonly string[], resolve: Resolve): Promise<readonly (
   );
 }
 
-async function addressesOf(host: string): Promise<readonly string[]> {
-  const found = await lookup(host, { all: true }).catch(() => []);
-  return found.map(({ address }) => address);
+function addressesOf(host: string): Promise<readonly string[]> {
+  return RESOLVER.addressesOf(host).catch(() => []);
 }

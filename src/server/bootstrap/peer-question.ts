@@ -114,6 +114,7 @@ function send(options: http.RequestOptions): Promise<Answer> {
 
 /** Errors of the network name a system call or a timeout, and are expected: the other member may not run yet. */
 function isAboutTls(error: Error): boolean {
+  if (error instanceof AggregateError) return false; // no address of a name could be reached
   const { code } = error as NodeJS.ErrnoException;
   return !("syscall" in error) && code !== "ECONNRESET" && code !== "ABORT_ERR";
 }

@@ -4,14 +4,11 @@ import { test } from "node:test";
 import { callerProblem, type Resolver } from "./caller-address.ts";
 
 const RESOLVER: Resolver = {
-  reverseLookups: [
-    (address) => Promise.resolve(address === "10.0.0.7" ? ["pod-7.Members.example."] : []),
-    (address) =>
-      address === "10.0.0.7"
-        ? new Promise(() => undefined)
-        : Promise.resolve(address === "10.0.0.8" ? ["db-8.db"] : []),
-  ],
-  addressesOf: (name) => Promise.resolve(name === "db-1" ? ["10.0.0.1", "fd00::1"] : []),
+  namesOf: (address) => Promise.resolve(address === "10.0.0.7" ? ["pod-7", "pod-7.Members.example."] : []),
+  addressesOf: (name) => {
+    if (name === "silent") return new Promise(() => undefined);
+    return name === "db-1" ? Promise.resolve(["10.0.0.1", "fd00::1"]) : Promise.reject(new Error("no such host"));
+  },
 };
 
 async function isAccepted(all: readonly string[], address: string): Promise<boolean> {
@@ -24,8 +21,8 @@ test("a caller's address must be in its certificate, or belong to a name in it",
   assert.ok(await isAccepted(["10.0.0.1"], "::ffff:10.0.0.1"), "on an IPv6 socket");
   assert.ok(await isAccepted(["fe80::1"], "FE80:0::1%eth0"));
   assert.ok(await isAccepted(["db-1"], "10.0.0.1"), "the name leads there");
-  assert.ok(await isAccepted(["*.members.example"], "10.0.0.7"), "one lookup finds a name while the other hangs");
-  assert.ok(await isAccepted(["*.db"], "10.0.0.8"), "only the other lookup finds a name");
+  assert.ok(await isAccepted(["*.members.example"], "10.0.0.7"), "any name of the address counts");
+  assert.ok(await isAccepted(["silent", "unknown", "db-1"], "10.0.0.1"), "other lookups hang or fail");
   assert.ok(await isAccepted([], "10.0.0.9"), "a certificate without names");
   assert.ok(!(await isAccepted(["10.0.0.1"], "10.0.0.2")));
   assert.ok(!(await isAccepted(["db-1"], "10.0.0.2")));

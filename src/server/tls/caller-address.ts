@@ -1,27 +1,13 @@
 // Checks that a peer calls from an address that its certificate names, as etcd does: a stolen certificate is useless on another machine.
-import { lookup, lookupService, reverse } from "node:dns/promises";
+import { setMaxListeners } from "node:events";
 import { printable } from "../../base/index.ts";
+import { RESOLVER } from "../../dns/index.ts";
 import { canonicalAddress, type Hosts } from "../../pki/index.ts";
 
-/** Each lookup returns an empty list if it finds nothing. */
-export interface Resolver {
-  /** The ways to find the names of an address. */
-  readonly reverseLookups: readonly ((address: string) => Promise<readonly string[]>)[];
-  readonly addressesOf: (name: string) => Promise<readonly string[]>;
-}
-
-const SYSTEM_RESOLVER: Resolver = {
-  // Go returns all names. Of a line in /etc/hosts, `lookupService` returns only the first name, and `reverse` only the others.
-  reverseLookups: [
-    (address) =>
-      lookupService(address, 0).then(
-        ({ hostname }) => [hostname],
-        () => [],
-      ),
-    (address) => reverse(address).catch(() => []),
-  ],
-  addressesOf: async (name) => (await lookup(name, { all: true }).catch(() => [])).map(({ address }) => address),
-};
+/** A lookup that rejects has found nothing. */
+export type Resolver = Readonly<
+  Record<"addressesOf" | "namesOf", (subject: string, signal: AbortSignal) => Promise<readonly string[]>>
+>;
 
 /**
  * What is wrong with a caller at `remoteAddress`; undefined: nothing. A certificate without host names and addresses is valid everywhere. In this
@@ -30,22 +16,26 @@ const SYSTEM_RESOLVER: Resolver = {
 export async function callerProblem(
   hosts: Hosts,
   remoteAddress: string,
-  { reverseLookups, addressesOf }: Resolver = SYSTEM_RESOLVER,
+  resolver: Resolver = RESOLVER,
 ): Promise<string | undefined> {
   const address = canonicalAddress(remoteAddress);
   const { addresses } = hosts;
   const names = hosts.names.map((name) => name.toLowerCase());
   if ((addresses.length === 0 && names.length === 0) || addresses.includes(address)) return undefined;
   const suffixes = names.filter((name) => name.startsWith("*.")).map((name) => name.slice(1));
-  const isNamed = async (namesOf: Resolver["reverseLookups"][number]): Promise<boolean> =>
-    (await namesOf(address))
+  const decided = new AbortController();
+  const isNamed = async (): Promise<boolean> =>
+    (await resolver.namesOf(address, decided.signal))
       .map((name) => name.toLowerCase().replace(/\.$/, ""))
       .some((name) => names.includes(name) || suffixes.some((suffix) => name.endsWith(suffix)));
   const leadsHere = async (name: string): Promise<boolean> =>
-    !name.startsWith("*.") && (await addressesOf(name)).map(canonicalAddress).includes(address);
+    !name.startsWith("*.") &&
+    (await resolver.addressesOf(name, decided.signal)).map(canonicalAddress).includes(address);
+  setMaxListeners(0, decided.signal); // one for each name
   // All at once: a name server that doesn't know one of them may take seconds to say so, and the caller doesn't wait for long.
-  if (names.length > 0 && (await isAnyTrue([...names.map(leadsHere), ...reverseLookups.map(isNamed)])))
-    return undefined;
+  const isAccepted = names.length > 0 && (await isAnyTrue([...names.map(leadsHere), isNamed()]));
+  decided.abort();
+  if (isAccepted) return undefined;
   return `the certificate is for ${printable([...addresses, ...names].join(", "))}, not for the caller's address; --peer-skip-client-san-verification accepts it`;
 }
 

@@ -1,8 +1,9 @@
 // TLS for the connections of one side, in both directions: handshakes, checks, and certificates that change meanwhile.
 import net from "node:net";
 import tls, { type TLSSocket } from "node:tls";
-import { TCP_SOCKETS } from "../../adapters/index.ts";
+import { TCP_OPTIONS } from "../../adapters/index.ts";
 import { assert } from "../../base/index.ts";
+import { withLookup } from "../../dns/index.ts";
 import { hostsIn, opensslErrorOn, presentedOn } from "../../pki/index.ts";
 import { callerProblem } from "./caller-address.ts";
 import type { Decision, Identity } from "./certificate-policy.ts";
@@ -87,12 +88,17 @@ export class SecureSockets {
 
   /** Starts a connection; `ready` is called when bytes can be sent. Fails like a socket: "error", then "close". */
   connect({ host, port }: { readonly host: string; readonly port: number }, ready: () => void): TLSSocket {
-    const socket = TCP_SOCKETS.connect({ host, port }, () => undefined);
     const { calling: secureContext, checksCalled } = this.#context;
     // The policy takes the place of Node's checks. It runs in the same turn as they would, before anything is sent.
     const unchecked = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
     const servername = net.isIP(host) === 0 ? host : ""; // RFC 6066: names only
-    const secured = tls.connect({ ...unchecked, secureContext, host, servername, socket }, () => {
+    // TLS must own the TCP socket. Around a given one, Node crashes when it goes on to a name's second address.
+    const secured = withLookup((lookup) =>
+      tls.connect({ ...unchecked, secureContext, host, port, servername, lookup }),
+    );
+    const { noDelay, keepAlive, keepAliveInitialDelay } = TCP_OPTIONS; // tls.connect ignores them
+    secured.once("connect", () => secured.setNoDelay(noDelay).setKeepAlive(keepAlive, keepAliveInitialDelay));
+    secured.once("secureConnect", () => {
       const decision = this.#decide(secured, { opensslError: opensslErrorOn(secured), host });
       if (decision.type === "accepted" || !checksCalled) ready();
       else secured.destroy(new Error(decision.reason));

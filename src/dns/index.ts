@@ -1,0 +1,2 @@
+// Resolves host names for members and clients.
+export { RESOLVER, withLookup } from "./resolver.ts";

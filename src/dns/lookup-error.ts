@@ -1,0 +1,24 @@
+// The error of a failed lookup, with the codes of Node's own.
+
+const REASONS = {
+  "not-found": ["ENOTFOUND", "no such host"],
+  failed: ["EAI_AGAIN", "the name servers refused or failed the query"],
+  silent: ["EAI_AGAIN", "the name servers did not answer"],
+} as const;
+
+export type LookupProblem = keyof typeof REASONS;
+
+export class LookupError extends Error {
+  override readonly name = "LookupError";
+  readonly problem: LookupProblem;
+  readonly code: string;
+  /** Marks it as an error of the system, and not of the program. */
+  readonly syscall = "lookup";
+
+  constructor(host: string, problem: LookupProblem) {
+    const [code, reason] = REASONS[problem];
+    super(`cannot resolve ${host}: ${reason} (${code})`);
+    this.problem = problem;
+    this.code = code;
+  }
+}
