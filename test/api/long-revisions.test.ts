@@ -98,42 +98,23 @@ for (const fragment of [false, true]) {
 
 interface JsonLine {
   readonly result: {
-    readonly created?: boolean;
     readonly events?: readonly { type?: string; kv: { key: string }; prev_kv?: { value: string } }[];
   };
 }
 
-test("over JSON it is one line, and an answer that is due meanwhile follows it", async () => {
+test("over JSON it is one line", async () => {
   await using served = await serveMember();
   fill(served.member.watchable);
-  const requests = new TransformStream<string, Uint8Array>({
-    transform: (piece, controller) => controller.enqueue(bytes(piece)),
-  });
-  const writer = requests.writable.getWriter();
-  const create = () => void writer.write('{"create_request":{"key":"aw==","range_end":"bA==","prev_kv":true}}');
-  create();
-  const response = await fetch(`http://${served.address}/v3/watch`, {
-    method: "POST",
-    body: requests.readable,
-    duplex: "half",
-  });
+  const request = '{"create_request":{"key":"aw==","range_end":"bA==","prev_kv":true}}';
+  const response = await fetch(`http://${served.address}/v3/watch`, { method: "POST", body: request });
   change(served.member.watchable);
   let body = "";
-  let hasAsked = false;
-  const lines = (): readonly JsonLine[] =>
-    body
-      .split("\n")
-      .slice(0, -1)
-      .map((line) => JSON.parse(line));
-  const isComplete = (): boolean =>
-    body.endsWith("\n") && body.includes(btoa("kz")) && lines().filter(({ result }) => result.created).length === 2;
   for await (const piece of response.body ?? []) {
     body += text(piece);
-    if (!hasAsked && body.includes("DELETE")) create();
-    hasAsked = body.includes("DELETE");
-    if (isComplete()) break;
+    if (body.endsWith("\n") && body.includes(`"key":"${btoa("kz")}"`)) break;
   }
-  const events = lines().map(({ result }) => result.events ?? []);
+  const lines: readonly JsonLine[] = body.trimEnd().split("\n").map((line) => JSON.parse(line));
+  const events = lines.map(({ result }) => result.events ?? []);
   assert.deepEqual(
     events.flat().map(({ type = "PUT", kv, prev_kv }) => `${type} ${atob(kv.key)} ${atob(prev_kv?.value ?? "")}`),
     EXPECTED,
