@@ -60,7 +60,11 @@ test("on a stream, an answer waits for the large one that is being written", asy
   assert.ok(write.callCount() <= 2 && !call.hasRoom);
   call.send(create(RangeResponseSchema, { more: true }));
   await call.room();
-  const lines = write.calls.map(({ arguments: [piece] }) => piece).join("").trimEnd().split("\n");
+  const lines = write.calls
+    .map(({ arguments: [piece] }) => piece)
+    .join("")
+    .trimEnd()
+    .split("\n");
   const [large, small] = lines.map((line) => JSON.parse(line).result);
   assert.deepEqual([large.kvs.length, small], [10, { more: true }]);
 });

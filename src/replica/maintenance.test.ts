@@ -53,3 +53,27 @@ test("the engine gets no large commit when many keys are deleted and compacted",
   assert.equal(watchable.store.isCompacting, false);
   assert.ok(engine.largest <= ROWS_MAX, `${engine.largest} rows at once`);
 });
+
+for (const isDiskStalled of [false, true]) {
+  test(`a long deletion with ample memory ${isDiskStalled ? "doesn't wait for a stalled disk" : "writes its rows ahead"}`, () => {
+    const engine = new MemoryEngine();
+    const store = new Store(engine);
+    const keys = 35_000;
+    for (let at = 0; at < keys; at++)
+      store.apply({ type: "put", request: { key: Buffer.from(`k${at}`), value: Buffer.of() } });
+    store.commit(1);
+    const limits = { commitRows: 5000, commitIntervalMs: 1000, compactedRecords: 1000, syncedEvents: 500 };
+    const maintenance = new Maintenance(new WatchableStore(store), limits, 0);
+    const deletion = store.applying({
+      type: "delete-range",
+      request: { key: Buffer.from("k"), rangeEnd: Buffer.from("l") },
+    });
+    let [turns, peak] = [0, 0];
+    while (maintenance.relieve({ isShortOfMemory: false }) || deletion.next().done !== true) {
+      assert.ok(++turns < 100, "the deletion makes progress");
+      peak = Math.max(peak, store.pendingWrites);
+      if (!isDiskStalled) engine.flush();
+    }
+    assert.equal(peak < 21_000, !isDiskStalled, `${peak} rows waited for a commit`);
+  });
+}

@@ -5,7 +5,9 @@ import type { ReplicaLimits } from "./options.ts";
 
 /** Uncommitted rows are held in memory, and twice while they are being written. */
 const UNCOMMITTED_BYTES_MAX = 16 * 1024 * 1024;
-/** While more commits than this wait for the disk, a long command that is short of memory waits, too. */
+/** A command writes further rows ahead: a million would take 600 MB of the heap, and lengthen the pauses of the garbage collector. */
+const LONG_COMMAND_ROWS = 20_000;
+/** While more commits than this wait for the disk, a command writes no rows ahead. */
 const COMMITS_WAITING_MAX = 8;
 
 type MaintenanceLimits = Pick<ReplicaLimits, "commitRows" | "commitIntervalMs" | "compactedRecords" | "syncedEvents">;
@@ -70,11 +72,16 @@ export class Maintenance {
     this.#committedBytes = this.#watchable.store.sizeBytes;
   }
 
-  /** Frees memory between two steps of a long command, by writing some of its rows ahead. False: there are too few; the command may continue. */
-  relieve(): boolean {
+  /**
+   * Frees memory between two steps of a long command, by writing some of its rows ahead. True: that was this turn's work. The command waits
+   * for the disk only if it `isShortOfMemory`.
+   */
+  relieve({ isShortOfMemory }: { readonly isShortOfMemory: boolean }): boolean {
     const { store } = this.#watchable;
-    if (store.pendingWrites < this.#portionRows) return false;
-    return store.unflushedCommits > COMMITS_WAITING_MAX || store.commitAhead(this.#portionRows);
+    const rowsMax = isShortOfMemory ? this.#portionRows : LONG_COMMAND_ROWS;
+    if (!store.isApplying || store.pendingWrites < rowsMax) return false;
+    if (store.unflushedCommits > COMMITS_WAITING_MAX) return isShortOfMemory;
+    return store.commitAhead(this.#portionRows);
   }
 
   get #portionRows(): number {

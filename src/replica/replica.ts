@@ -325,9 +325,8 @@ export class Replica {
   }
 
   #proceed(): void {
-    const isShort = this.watchable.store.isApplying && this.#writes.space.hasTooManyRows;
-    if (isShort && this.#maintenance.relieve()) return;
-    this.#applier.proceed();
+    const isShortOfMemory = this.#writes.space.hasTooManyRows;
+    if (!this.#maintenance.relieve({ isShortOfMemory })) this.#applier.proceed();
   }
 
   /** Calls `listener` when `maintain` has work although no event has happened. It may be called during an event, and must only take note. */

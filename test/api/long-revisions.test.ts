@@ -113,7 +113,10 @@ test("over JSON it is one line", async () => {
     body += text(piece);
     if (body.endsWith("\n") && body.includes(`"key":"${btoa("kz")}"`)) break;
   }
-  const lines: readonly JsonLine[] = body.trimEnd().split("\n").map((line) => JSON.parse(line));
+  const lines: readonly JsonLine[] = body
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line));
   const events = lines.map(({ result }) => result.events ?? []);
   assert.deepEqual(
     events.flat().map(({ type = "PUT", kv, prev_kv }) => `${type} ${atob(kv.key)} ${atob(prev_kv?.value ?? "")}`),
