@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { type TestContext, test } from "node:test";
-import { Client, KeptLease } from "../../src/client/index.ts";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { Client, KeptLease, watchMessages } from "../../src/client/index.ts";
 import { LIMITS } from "../../src/client/pacer.ts";
 import { serveMember } from "../api/memory-member.ts";
 import { collect } from "../collect.ts";
@@ -118,4 +119,19 @@ test("of many leases that are due, the one that expires first overtakes the othe
   await all.promise;
   assert.equal(new Set(renewed).size, MANY + 1);
   assert.ok(renewed.indexOf(-1n) < MANY, "it was renewed last");
+});
+
+test("the watchers of a lost connection notice the loss over several turns of the event loop", async () => {
+  await using served = await serveMember();
+  await using cable = await Cable.to(served.address);
+  await using client = new Client({ endpoints: [cable.endpoint], ...PATIENT });
+  let losses = 0;
+  const options = { signal: client.connection.ended, requireLeader: true, lost: () => losses++ };
+  const watches = times(MANY, () => watchMessages(client.connection, { key: Buffer.from("k") }, options));
+  await Promise.all(watches.map((messages) => messages.next()));
+  for (const messages of watches) void messages.next();
+  cable.cut();
+  while (losses === 0) await nextTurn();
+  assert.ok(losses < MANY, "all in one turn");
+  while (losses < MANY) await nextTurn();
 });

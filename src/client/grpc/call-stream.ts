@@ -8,8 +8,8 @@ import {
   type ResponseListener,
   type StreamEnd,
 } from "../../http2/index.ts";
-import { setImmediate } from "../real-time.ts";
 import { StatusReader } from "./outcome.ts";
+import { runSoon } from "./spread.ts";
 
 /** How messages become bytes, and bytes messages. */
 export interface StreamCodec<Request, Response> {
@@ -135,7 +135,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
     this.#isOver = true;
     this.drained();
     if (code === OK) this.push(null);
-    else setImmediate(() => this.#failed(new StreamError(code, details))); // the caller may not listen to a new stream yet
+    else runSoon(() => this.#failed(new StreamError(code, details))); // the caller may not listen to a new stream yet
     this.emit("status", { code, details });
     if (code === OK) this.end();
   }
