@@ -7,6 +7,8 @@ const HOW: Readonly<Record<string, string>> = {
   etcd: "apt-get install etcd-server",
   etcdctl: "apt-get install etcd-client",
   curl: "apt-get install curl",
+  haproxy: "apt-get install haproxy",
+  nginx: "apt-get install nginx",
   patroni: "apt-get install patroni",
   patronictl: "apt-get install patroni",
   python3: "apt-get install python3-etcd3",
