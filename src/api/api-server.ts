@@ -6,7 +6,7 @@ import { TLSSocket } from "node:tls";
 import { PREFACE } from "../http2/index.ts";
 import type { AccessEvent } from "./access-log.ts";
 import { createApi } from "./api.ts";
-import { ClientMemory, type MemoryAccount, type MemoryReport } from "./client-memory.ts";
+import { ClientMemory, type MemoryAccount, type MemoryLimits, type MemoryReport } from "./client-memory.ts";
 import type { ConnectionObserver } from "./connection-observer.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 import { createHttpServer } from "./http-server.ts";
@@ -39,6 +39,8 @@ export interface ApiServerOptions {
   readonly accessed?: ((event: AccessEvent) => void) | undefined;
   /** The user that the certificate of a gRPC client stands for. */
   readonly certificateUser?: (socket: net.Socket) => string | undefined;
+  /** For unread answers, and again for unfinished requests. */
+  readonly clientMemory?: MemoryLimits;
   /** Open calls per connection. Default: 10,000. */
   readonly streamsMax?: number;
   /** Open calls of all clients of the JSON gateway together; further ones wait. Default: no limit. */
@@ -81,8 +83,8 @@ export class ApiServer {
       ...(streamsMax !== undefined && { streamsMax }),
       headersMsMax: greetingMsMax,
       memory: {
-        unread: new ClientMemory({}, observer?.closedUnread),
-        unfinished: new ClientMemory({}, observer?.closedUnfinished),
+        unread: new ClientMemory(transport.clientMemory, observer?.closedUnread),
+        unfinished: new ClientMemory(transport.clientMemory, observer?.closedUnfinished),
       },
       observer,
       certificateUser,

@@ -18,6 +18,7 @@ import type { StartingMember } from "./http/health.ts";
 import type { Listeners, RefusalReport } from "./listeners.ts";
 import type { Logger } from "./log.ts";
 import type { ReplicatedMember } from "./member/replicated-member.ts";
+import { memoryBudget } from "./memory-limit.ts";
 import type { MemberMetrics } from "./metrics/member-metrics.ts";
 import { countRpcs } from "./metrics/rpc-metrics.ts";
 import { certificateUser } from "./tls/index.ts";
@@ -81,7 +82,9 @@ export class ClientApi {
     const page: EndpointOptions["ui"] = ui === "off" ? undefined : (...exchange) => this.#servePage(...exchange);
     const rpcs = countRpcs(metrics.registry, { extensive: config.extensiveMetrics });
     const closed = reportClosed(log);
+    const sharedBytes = Math.max(memoryBudget().bufferBytes, 2 * config.requestBytesMax);
     this.#server = new ApiServer({
+      clientMemory: { sharedBytes, bytesMax: 2 * sharedBytes },
       limits: {
         requestBytesMax: config.requestBytesMax,
         txnOperationsMax: config.txnOperationsMax,

@@ -5,6 +5,7 @@ import { isDiskFull } from "./disk-full.ts";
 import { writeLastLinesAtExit } from "./last-lines.ts";
 import { type Logger, openLog } from "./log.ts";
 import { type ServerNews, startMember } from "./member-server.ts";
+import { fitToLimits } from "./memory-limit.ts";
 import { startReadOnly } from "./read-only-server.ts";
 import { startError } from "./start-error.ts";
 import { configureV8 } from "./v8-settings.ts";
@@ -25,12 +26,13 @@ export interface RunOptions {
  * keeps the member from starting. SIGTERM and SIGINT shut it down cleanly; a second one exits immediately.
  */
 export async function runServer(
-  config: ServerConfig,
+  configured: ServerConfig,
   { warnings, version, news, ownerGone }: RunOptions,
 ): Promise<number> {
+  const { config, warnings: ofLimits } = fitToLimits(configured);
   const memberLog = openLog(config);
   const log = memberLog.logger;
-  for (const warning of warnings) log.warn(warning);
+  for (const warning of [...warnings, ...ofLimits]) log.warn(warning);
   writeLastLinesAtExit(memberLog);
   exitAfterBug(config, log);
   const told = Promise.race([firstSignal(log), ownerGone]).then(() => "stop" as const);

@@ -301,7 +301,7 @@ export class ReplicatedMember implements Member {
 
   async #flush(): Promise<void> {
     // `flush` would do the rest of a long command, or of its commit, in one turn.
-    const isBusy = ({ store }: WatchableStore): boolean => store.isApplying || store.isCommitting;
+    const isBusy = ({ store }: WatchableStore): boolean => store.isApplying || store.isCommitting || store.isReplaced;
     while (isBusy(this.watchable) && !this.#stopped) await nextTurn();
     this.#loop.handle((now) => this.#replica.flush(now));
   }
