@@ -147,7 +147,7 @@ export class Cluster {
       ...defaultSettings,
       nodes: NODES,
       voters: NODES.slice(0, voters),
-      raft: { tickMs: 100, electionTimeoutTicks: raft.electionTimeoutTicks ?? 10 },
+      raft: { tickMs: 100, electionTimeoutTicks: raft.electionTimeoutTicks ?? 10, transport: "stream" as const },
       clocks: Object.fromEntries(NODES.map((id, at) => [id, { offsetMs: 100_000 * at, speed: 1 }])),
       network: { ...network, delayMs: 1 },
       process: { ...process, syncMs: 2 },
