@@ -31,7 +31,7 @@ export interface Wanted {
 /** Draws the settings of a seed. */
 export function drawSettings(seed: string, { system, voters }: Wanted = {}): Settings {
   const prng = new Prng(`${seed}/settings`);
-  const drawn = system === "members" ? drawMembers(prng) : drawCore(prng);
+  const drawn = system === "members" ? withStreams(new Prng(`${seed}/lanes`), drawMembers(prng)) : drawCore(prng);
   const settings = withDeathNotices(new Prng(`${seed}/deaths`), drawn);
   return voters === undefined ? settings : resized(settings, voters);
 }
@@ -41,6 +41,13 @@ function withDeathNotices(prng: Prng, settings: Settings): Settings {
   if (!prng.chance(settings.raft.leaseReads === true ? 0.1 : 0.3)) return settings;
   const deathNotice = logUniform(prng, { from: ELECTION_MS, to: 20 * ELECTION_MS });
   return { ...settings, rates: { ...settings.rates, deathNotice } };
+}
+
+/** Members that expect streams, as the server's do, on links of limited bandwidth. The network keeps all its faults: safety relies on no stream. */
+function withStreams(prng: Prng, settings: Settings): Settings {
+  if (!prng.chance(0.4)) return settings;
+  const network = { ...settings.network, bytesPerMs: prng.pick([30, 100]) };
+  return { ...settings, raft: { ...settings.raft, transport: "stream" }, network };
 }
 
 function resized(settings: Settings, voters: number): Settings {

@@ -25,6 +25,9 @@ const LATE_ARRIVALS = 2;
 /** After such a time nothing may disturb the leader. */
 const SETTLED_AFTER = 4;
 const CALM = 5;
+/** With limited bandwidth: the election timeouts that a large value needs on a link, and the most that may be sent for it, as a factor. */
+const LARGE_WRITE_TAKES = 3;
+const LARGE_WRITE_SENT_MAX = 1.2;
 
 /** No other operation touches it. */
 const PROBE_KEY = 65_535;
@@ -61,6 +64,7 @@ export function proveLife(world: World, outsiders: Outsiders | undefined): Recov
   const convergedAfterMs = world.queue.now - healedAt;
   world.run(SETTLED_AFTER * unit);
   staysCalm(world, "R19 no election without need", "nothing had happened");
+  writeLargeValue(world, core);
   cutOffOneFollower(world, core, cut);
   world.sweepIsDue();
   return { probeAfterMs, convergedAfterMs };
@@ -102,6 +106,24 @@ function staysCalm(world: World, rule: string, event: string): void {
   world.run(CALM * electionMs(world.settings));
   const after = world.leader?.running?.node.term;
   if (after === undefined || after !== term) broken(rule, `term ${term} became ${after} although ${event}`, world);
+}
+
+/** R21: an entry that needs several election timeouts on a link deposes no leader, and is sent to each follower once. */
+function writeLargeValue(world: World, core: readonly Machine[]): void {
+  const { bandwidth, leader, settings } = world;
+  if (bandwidth === undefined || leader === undefined) return;
+  const bytes = Math.ceil(LARGE_WRITE_TAKES * electionMs(settings) * bandwidth.bytesPerMs);
+  const links = core.map(({ id }) => ({ from: leader.id, to: id }));
+  const before = links.map((link) => bandwidth.entryBytes(link));
+  const client = world.clients.find(({ isIdle }) => isIdle);
+  if (client?.invoke({ kind: "put", key: PROBE_KEY, value: "x".repeat(bytes) }, leader.number) !== true) return;
+  world.operations++;
+  staysCalm(world, "R21 a full link deposes no leader", `a value of ${bytes} bytes had only filled the links`);
+  for (const [at, link] of links.entries()) {
+    const sent = bandwidth.entryBytes(link) - (before[at] ?? 0);
+    if (sent <= LARGE_WRITE_SENT_MAX * bytes) continue;
+    broken("R21 entries are sent once", `${link.to} was sent ${sent} bytes for a value of ${bytes}`, world);
+  }
 }
 
 /** R20: a follower that cannot reach the leader, but all others, deposes nobody, for they hear the leader. */

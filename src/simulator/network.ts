@@ -71,14 +71,14 @@ export class Network<Message extends { readonly type: string }> {
     this.#cloggedUntil = new Float64Array(links);
   }
 
-  /** The number that the next message will have. */
-  get nextId(): number {
-    return this.#ids + 1;
+  /** Numbers a message that is about to be sent. */
+  newId(): number {
+    return ++this.#ids;
   }
 
-  send(message: Message, { from, to, life = 1 }: { from: number; to: number; life?: number }): void {
+  send(message: Message, { from, to, life = 1, id = this.newId() }: Pick<Sent, "from" | "to"> & Partial<Sent>): void {
     const link = from * this.#names.length + to;
-    const sent: Sent = { from, to, life, id: ++this.#ids };
+    const sent: Sent = { from, to, life, id };
     const n = (this.#sent[link] ?? 0) + 1;
     this.#sent[link] = n;
     const arrivals = this.#onceForClients(sent, this.#choices.arrivals(link, n, message.type));

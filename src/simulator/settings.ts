@@ -28,6 +28,8 @@ export type HeldType = (typeof heldTypesOfMembers)[number];
 export interface NetworkSettings {
   /** What a message takes that nothing happens to. */
   readonly delayMs: number;
+  /** The bandwidth of each link between replicas; absent: unlimited. Delays and faults apply once a message has been sent at this rate. */
+  readonly bytesPerMs?: number;
   readonly loss: number;
   readonly duplication: number;
   /** This share of the second copies comes up to `heldMaxMs` after the message was sent. */

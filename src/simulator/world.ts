@@ -3,6 +3,7 @@ import { type Entry, type LogIndex, type Membership, membershipOf, type Ready, t
 import type { PeerMessage } from "../replica/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
 import type { Batch } from "../wal/index.ts";
+import { Bandwidth } from "./bandwidth.ts";
 import type { Choices, EndpointNames } from "./choices.ts";
 import { Client, type ClientPort, type Outcome, type Pending } from "./clients/client.ts";
 import type { ClientRequest, ClientResponse } from "./clients/client-messages.ts";
@@ -60,6 +61,8 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
   readonly choices: Choices;
   readonly journal: Journal;
   readonly network: Network<Carried>;
+  /** Undefined: it is unlimited. */
+  readonly bandwidth: Bandwidth | undefined;
   readonly watch: RaftWatch;
   readonly system: System;
   readonly machines: readonly Machine[];
@@ -77,6 +80,8 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
     const { queue, choices, coverage, sessions } = this;
     const membership = membershipOf(settings.voters);
     this.network = new Network({ names, replicas: settings.nodes.length, queue, choices, coverage, observer: this });
+    const { bytesPerMs } = settings.network;
+    this.bandwidth = bytesPerMs === undefined ? undefined : new Bandwidth(queue, bytesPerMs);
     this.watch = new RaftWatch({ nodes: settings.nodes, membership, coverage, listener: this });
     this.#history = new History({ queue, coverage, sessions, ghost: this.watch.ghost });
     this.clients = Array.from({ length: settings.clients.count }, (_, number) => {
@@ -256,10 +261,12 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
   }
 
   #transmit(message: Carried, { from, to, life = 1 }: { from: number; to: number; life?: number }): void {
-    const sent: Sent = { from, to, life, id: this.network.nextId };
+    const sent: Sent = { from, to, life, id: this.network.newId() };
     this.journal.note(NOTED.sent, from, to, message.type.length);
     if (this.isTraced) this.journal.tell(() => trace.sent(this.journal.at, { sent, message, names: this.names }));
-    this.network.send(message, sent);
+    const isOfClient = message.type === "ClientRequest" || message.type === "ClientResponse";
+    if (this.bandwidth === undefined || isOfClient) this.network.send(message, sent);
+    else this.bandwidth.send(message, () => this.network.send(message, sent));
   }
 
   // ---- RaftWatchListener

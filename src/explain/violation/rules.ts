@@ -229,6 +229,16 @@ const RULES: readonly (readonly [string, RuleWords])[] = [
       paper: "Raft §6",
     },
   ],
+  [
+    "R21",
+    {
+      name: "a full link costs only time",
+      did: "let a large entry hold up its heartbeats, or sent it again",
+      harm: "Large writes fail on a slow link.",
+      toChange: "Let heartbeats overtake entries, and send entries again only after a loss.",
+      paper: "Raft §5.6",
+    },
+  ],
   ["M1", MEMBERS],
   ["M2", MEMBERS],
   [

@@ -80,11 +80,14 @@ export const USERS: readonly AuthChange[] = [
   { type: "enable", tokenKey: new Uint8Array(0) },
 ];
 
+/** A trace shows only the size of a larger value. */
+const SHOWN_BYTES_MAX = 1000;
+
 /** A command in words, for traces. */
 export function textOf(command: MemberCommand): string {
   switch (command.type) {
     case "put":
-      return `put ${decodeText(command.request.key)}=${decodeText(command.request.value)}`;
+      return `put ${decodeText(command.request.key)}=${valueText(command.request.value)}`;
     case "delete-range":
       return `delete ${decodeText(command.request.key)}`;
     case "txn":
@@ -103,6 +106,10 @@ export function textOf(command: MemberCommand): string {
     default:
       return command.type;
   }
+}
+
+function valueText(value: Uint8Array): string {
+  return value.length > SHOWN_BYTES_MAX ? `(${value.length} bytes)` : decodeText(value);
 }
 
 function opText(op: RequestOp): string {

@@ -114,6 +114,7 @@ const raft = z.strictObject({
   heartbeatTicks: count.optional(),
   resendTicks: count.optional(),
   replication: z.enum(["eager", "thrifty"]).optional(),
+  transport: z.enum(["datagram", "stream"]).optional(),
   leaseReads: z.boolean().optional(),
   clockDriftMax: z.number().optional(),
   entriesPerMessageMax: count.optional(),
@@ -173,7 +174,7 @@ const settings = z.strictObject({
   clocks: z
     .record(z.string(), z.strictObject({ offsetMs: z.number(), speed: z.number().min(0.01).max(100) }))
     .optional(),
-  network: z.strictObject({ delayMs: ms.optional() }).optional(),
+  network: z.strictObject({ delayMs: ms.optional(), bytesPerMs: whole(1, 10_000).optional() }).optional(),
   process: z
     .strictObject({
       gatherMs: ms.optional(),

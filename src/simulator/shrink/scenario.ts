@@ -91,14 +91,14 @@ export const defaultDatabase: DatabaseSettings = {
 /** The same run with what only draws use at its default. */
 function withoutDraws(settings: Settings): Settings {
   const { network, process, clients, rates, operationsMin } = defaultSettings;
-  const { delayMs } = settings.network;
+  const { delayMs, bytesPerMs } = settings.network;
   const { gatherMs, syncMs, applyMs, pipelineMax, stateSurvives, snapshotEvery, keepEntries } = settings.process;
   const { count, attemptMs, giveUpMs } = settings.clients;
   const { database } = settings;
   return {
     ...settings,
     ...(database && { database: { ...database, misreading: defaultDatabase.misreading } }),
-    network: { ...network, delayMs },
+    network: { ...network, delayMs, ...(bytesPerMs !== undefined && { bytesPerMs }) },
     process: { ...process, gatherMs, syncMs, applyMs, pipelineMax, stateSurvives, snapshotEvery, keepEntries },
     clients: { ...clients, count, attemptMs, giveUpMs },
     rates,
