@@ -32,7 +32,17 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
 };
 
 /** Programs from the system's packages. The quick tier runs without them. */
-export const SYSTEM_PROGRAMS = ["chromium", "curl", "etcd", "etcdctl", "openssl", "patroni", "python3"];
+export const SYSTEM_PROGRAMS = [
+  "chromium",
+  "curl",
+  "etcd",
+  "etcdctl",
+  "haproxy",
+  "nginx",
+  "openssl",
+  "patroni",
+  "python3",
+];
 
 /** The test files below `root`, as relative paths in the order in which they start. Throws if a pattern matches none. */
 export function testFilesByTier(root: string): Record<Tier, string[]> {
