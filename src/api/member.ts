@@ -29,7 +29,7 @@ export interface Member {
   readonly isLearner: boolean;
   /** The newest version that every member supports. */
   readonly clusterVersion: number;
-  /** True until a member that joined has caught up for the first time. Meanwhile its users may be those of any moment in the past. */
+  /** True until the member has replayed its log and, if it joined, caught up for the first time. Meanwhile its users may be those of any moment in the past. */
   readonly isCatchingUp: boolean;
   /** Resolves when `isCatchingUp` is false, or when that takes too long for a call to wait. */
   awaitCatchUp(): Promise<void>;

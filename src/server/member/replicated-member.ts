@@ -26,6 +26,7 @@ import {
 } from "./errors.ts";
 import type { FirstCatchUp } from "./first-catch-up.ts";
 import { LeaderWatch } from "./leader-watch.ts";
+import { LogReplay } from "./log-replay.ts";
 import type { ReplicaLoop } from "./replica-loop.ts";
 import { Waiters } from "./waiters.ts";
 
@@ -82,6 +83,7 @@ export class ReplicatedMember implements Member {
   readonly #engine: EngineMaintenance;
   readonly #connections: Connections;
   readonly #firstCatchUp: MemberParts["firstCatchUp"];
+  readonly #replay: LogReplay;
   readonly #proposals: Waiters<MemberCommandResult>;
   readonly #reads: Waiters<void>;
   /** The batch that accepts reads, and the promise that they share. */
@@ -106,6 +108,7 @@ export class ReplicatedMember implements Member {
     this.#loop = loop;
     this.#settings = settings;
     this.requestTimeoutMs = REQUEST_TIMEOUT_MS + 2 * settings.electionTimeoutMs;
+    this.#replay = new LogReplay(parts.replica, { timeoutMs: this.requestTimeoutMs });
     this.#proposals = new Waiters(this.requestTimeoutMs);
     this.#reads = new Waiters(this.requestTimeoutMs);
     this.#leaseRequests = new Waiters(this.requestTimeoutMs);
@@ -154,10 +157,11 @@ export class ReplicatedMember implements Member {
   }
 
   get isCatchingUp(): boolean {
-    return this.#firstCatchUp?.isDone === false;
+    return !this.#replay.isDone || this.#firstCatchUp?.isDone === false;
   }
 
   async awaitCatchUp(): Promise<void> {
+    await this.#replay.awaited;
     await this.#firstCatchUp?.awaited;
   }
 
