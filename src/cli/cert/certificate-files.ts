@@ -59,6 +59,8 @@ export function keepCredentials(credentials: Credentials, files: CredentialFiles
   } catch (error) {
     if (!(error instanceof CertificateError)) throw error;
     const renewal = `\`${programName()} cert renew ${files.certFile}\``;
-    throw new ConfigError(`${error.message}; renew it with ${renewal}, or move both files away`);
+    throw new ConfigError(
+      `${error.message}; to keep the key, renew it with ${renewal}; for a new key, as after a revocation, move both files away`,
+    );
   }
 }

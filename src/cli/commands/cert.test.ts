@@ -168,7 +168,10 @@ test("an intermediate CA renews a certificate with its chain, and revokes one wi
 });
 
 for (const [words, message] of [
-  [["ca"], /^keelson: certs\/ca\.key exists already; renew it with `\S+ cert renew certs\/ca\.crt`, or move both/],
+  [
+    ["ca"],
+    /^keelson: certs\/ca\.key exists already; to keep the key, renew it with `\S+ cert renew certs\/ca\.crt`; for a new key, .* move both/,
+  ],
   [["client", "m1"], /^keelson: certs\/m1\.key exists already/],
   [["member", "m2", "--host", "0.0.0.0"], /No one connects to 0\.0\.0\.0/],
   [["member", "m2", "--host", "a b"], /Allowed: host names, IP addresses or URLs/],
