@@ -36,7 +36,9 @@ export async function openDataFiles(
   { engineFailed, engineCommitted }: EngineListener,
 ): Promise<DataFiles> {
   const { clusterId, memberId, firstMembers } = identity;
-  const disk = new NodeDisk(layout.wal);
+  // A file left open after a failure would keep the process alive, and on Node 26 its garbage collection is a fatal error.
+  await using untilOpened = new AsyncDisposableStack();
+  const disk = untilOpened.adopt(new NodeDisk(layout.wal), (opened) => opened.close());
   const nonce = randomBytes(4).readUInt32LE();
   const { wal, recovered, repairs } = Wal.open(disk, { identity: { clusterId, memberId }, nonce });
   if (recovered.created && identity.logCreated)
@@ -54,16 +56,16 @@ export async function openDataFiles(
     onFailure: engineFailed,
     onCommit: engineCommitted,
   });
+  untilOpened.defer(() => engines.close());
   try {
     const replica = new Replica(
       replicaOptions(config, memberId),
       { wal, recovered: past, firstMembers, engines, capacityBytes: memoryBudget().capacityBytes },
       monotonicMs(),
     );
+    untilOpened.move();
     return { disk, engines, replica, recovered, isForced };
   } catch (error) {
-    await engines.close(); // open files would keep the process, which has to end
-    await disk.close();
     if (error instanceof StoreTooLargeError)
       throw new ServerConfigError(`--data-dir ${config.dataDir}: ${explainTooLarge(error)}`);
     throw error;
