@@ -44,7 +44,8 @@ export class RunningProgram {
     { input, env = {}, user }: Omit<ProgramOptions, "timeoutMs"> = {},
   ) {
     this.#name = [program, ...words].join(" ");
-    const child = spawn(program, words, { env: { ...process.env, ...env }, ...user });
+    // Another user may have no access to the clone.
+    const child = spawn(program, words, { env: { ...process.env, ...env }, ...(user && { ...user, cwd: "/" }) });
     child.stdout.setEncoding("utf8").on("data", (text: string) => {
       this.#stdout += text;
       this.#wake();
