@@ -7,7 +7,8 @@ import type { Cluster, Host } from "./cluster.ts";
 import { bytes, followerOf, leaderOf, put, requireSameStores, resultOf, started } from "./scenario.ts";
 
 const KEYS = 1200;
-const KEY_BYTES = 1000;
+/** The keys must weigh several times as much as the code that V8 compiles during a test. */
+const KEY_BYTES = 4000;
 /** KEYS fill 96 % of what a store may use. */
 const memoryBytesMax = Math.ceil((KEYS * (KEY_BYTES + 158)) / 0.6 / 0.96);
 /** A follower that was away receives the leader's store. */
