@@ -81,7 +81,7 @@ export interface Machine {
 export class Network implements AsyncDisposable {
   readonly #directory = mkdtempSync(path.join(tmpdir(), "keelson-manual-"));
   readonly #processes: Process[] = [];
-  readonly #hub = this.#hold(NEW_NETWORK, "ip link add name hub up type bridge");
+  #hub: Promise<string> | undefined; // created with the first machine: a promise that is never awaited would reject unhandled
   readonly #killAll = (): Promise<unknown> => Promise.all(this.#processes.map((started) => started.stop("SIGKILL")));
 
   constructor() {
@@ -89,6 +89,7 @@ export class Network implements AsyncDisposable {
   }
 
   async addMachine(address: string): Promise<Machine> {
+    this.#hub ??= this.#hold(NEW_NETWORK, "ip link add name hub up type bridge");
     const hub = await this.#hub;
     const inHub = ["nsenter", "--preserve-credentials", "--target", hub, "--user", "--net"];
     const cable = `cable${address.split(".").at(-1)}`;
