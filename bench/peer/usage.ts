@@ -11,13 +11,22 @@ export function cpuSeconds(pids: readonly (number | undefined)[]): number {
 
 /** Memory that a process holds, bytes. */
 export function residentBytes(pid: number): number {
-  const kilobytes = /^VmRSS:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
-  return Number(kilobytes) * 1024;
+  return statusBytes(pid, "VmRSS");
+}
+
+/** The resident memory that is not a mapped file, and that the kernel therefore can't reclaim, bytes. */
+export function anonymousBytes(pid: number): number {
+  return statusBytes(pid, "RssAnon");
 }
 
 /** What the files below a directory take on the disk, bytes. */
 export function bytesOnDisk(directory: string): number {
   return Number(execFileSync("du", ["-sk", directory], { encoding: "utf8" }).split("\t")[0]) * 1024;
+}
+
+function statusBytes(pid: number, field: string): number {
+  const kilobytes = new RegExp(`^${field}:\\s+(\\d+) kB`, "m").exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
+  return Number(kilobytes) * 1024;
 }
 
 function ticksOf(pid: number): number {
