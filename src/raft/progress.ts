@@ -75,6 +75,8 @@ export interface Progress {
   ticksSinceOvertaking: number;
   /** With a stream transport: the leader's clock when a refusal last moved nextIndex back. */
   rewoundAt: number;
+  /** With a stream transport: the leader's clock when entries were first lost since matchIndex grew; undefined: none were. */
+  firstGapAt: number | undefined;
   /** Ticks since anything was heard in this term; decides whether the leader still has a quorum (CheckQuorum). */
   ticksSinceHeard: number;
   /** The latest `sentAt` that was returned: at that time of the leader's clock the follower had not yet voted against it. */
@@ -103,6 +105,7 @@ export function newProgress(nextIndex: LogIndex): Progress {
     ticksSinceSent: Number.POSITIVE_INFINITY,
     ticksSinceOvertaking: 0,
     rewoundAt: Number.NEGATIVE_INFINITY,
+    firstGapAt: undefined,
     ticksSinceHeard: 0,
     ackedSentAt: Number.NEGATIVE_INFINITY,
     sentRound: 0,
@@ -156,6 +159,7 @@ export function advanceMatch(progress: Progress, index: LogIndex, now: number): 
   progress.matchIndex = index;
   progress.matchedAt = now;
   progress.nextIndex = Math.max(progress.nextIndex, index + 1);
+  progress.firstGapAt = undefined;
   return true;
 }
 

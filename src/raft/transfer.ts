@@ -1,4 +1,5 @@
 // Leadership transfer on the leader's side (dissertation §3.10): bring the target up to date, then ask it to start an election.
+import { assert } from "../base/index.ts";
 import type { NodeId } from "./entry.ts";
 import { isVoter } from "./membership.ts";
 import { type Raft, send } from "./raft.ts";
@@ -13,7 +14,7 @@ export function startTransfer(raft: Raft, target: NodeId): void {
 
 /** Sends TimeoutNow once the target's log equals the leader's. Repeated every heartbeat interval, because it may be lost. */
 export function sendTimeoutNowIfCaughtUp(raft: Raft): void {
-  const { leader, config, stateMachine, node, voting } = raft;
+  const { leader, config, stateMachine } = raft;
   const transfer = leader?.transfer;
   if (leader === undefined || transfer === undefined) return;
   if (!isVoter(stateMachine.memberships.current, transfer.target)) {
@@ -25,6 +26,13 @@ export function sendTimeoutNowIfCaughtUp(raft: Raft): void {
   const caughtUp = leader.progress.get(transfer.target)?.matchIndex === stateMachine.log.lastIndex;
   if (sentLately || !caughtUp) return;
   transfer.ticksSinceTimeoutNow = 0;
+  sendTimeoutNow(raft, transfer.target);
+}
+
+/** Asks a follower to start an election. The voters won't protect this leader against it, so the lease is void for the rest of the term. */
+export function sendTimeoutNow(raft: Raft, to: NodeId): void {
+  const { leader, node, voting } = raft;
+  assert(leader !== undefined, "only the leader hands over");
   leader.leaseForfeited = true;
-  send(raft, { type: "TimeoutNow", from: node.id, to: transfer.target, term: voting.currentTerm });
+  send(raft, { type: "TimeoutNow", from: node.id, to, term: voting.currentTerm });
 }

@@ -10,7 +10,8 @@ import type { AppendEntries, AppendEntriesResponse, InstallSnapshot } from "../m
 import { advanceMatch, becomeProbe, becomeReplicate, heardFrom, type Progress } from "../progress.ts";
 import { appendToLog, type Raft, sendAfterPersist } from "../raft.ts";
 import { releaseReads } from "../read-index.ts";
-import { isStream } from "../stream-transport.ts";
+import { noteGap } from "../stalled-streams.ts";
+import { isStream, isStreamBusy } from "../stream-transport.ts";
 import { sendTimeoutNowIfCaughtUp } from "../transfer.ts";
 
 type Answer = Pick<AppendEntriesResponse, "success" | "matchIndex" | "conflictIndex" | "conflictTerm">;
@@ -133,6 +134,7 @@ function retryEarlier(raft: Raft, progress: Progress, message: AppendEntriesResp
   // Every message behind a gap is refused, and on a slow stream those refusals arrive long after the gap was handled.
   if (message.sentAt < progress.rewoundAt) return;
   if (isStream(raft.config)) progress.rewoundAt = raft.now;
+  if (isStreamBusy(raft, progress)) noteGap(raft, progress);
   const { log } = raft.stateMachine;
   const agreement = log.lastPossibleAgreement({ index: Math.min(index, refusedIndex - 1), term });
   progress.fault = undefined;
