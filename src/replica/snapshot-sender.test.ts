@@ -37,15 +37,16 @@ test("a follower that has lost its beginning of a store gets the store anew", ()
 });
 
 /** A sender on a stream transport that has sent chunks 0 and 1. `sent`: the chunks since the last call, with "?" for a question. */
-function onStream() {
+function onStream({ isHeard = true } = {}) {
   const outbox = new Outbox();
-  const node = { role: "leader", term: 1, transport: "stream" } as RaftNode;
+  const node = { role: "leader", term: 1, transport: "stream", hasJustHeardFrom: (_) => isHeard } as RaftNode;
   const openStore = () => ({ appliedIndex: 9, chunks: threeChunks() });
   const sender = new SnapshotSender("a", { node, outbox, openStore }, { chunksInFlightMax: 2 });
   sender.pass(NEEDS_SNAPSHOT);
   outbox.take();
   return {
     answer: (nextSequence: number) => sender.receive({ ...RECEIVING, stream: 1, nextSequence }),
+    needsSnapshot: () => void sender.pass(NEEDS_SNAPSHOT),
     wait(ticks: number): void {
       for (let tick = 0; tick < ticks; tick++) sender.tick();
     },
@@ -73,4 +74,33 @@ test("chunks that a stream has lost are sent again, once", () => {
   answer(1);
   answer(1);
   assert.deepEqual(sent(), [1, 2]);
+});
+
+test("late answers to chunks behind a gap cause no second repetition", () => {
+  const { answer, wait, sent } = onStream();
+  // Chunk 0 is lost. The answers to chunk 1 and to the first question are five ticks apart.
+  for (let answers = 0; answers < 2; answers++) {
+    wait(5);
+    answer(0);
+  }
+  assert.deepEqual(sent(), ["?", 0, 1, "?"]);
+  // The repetition is lost, too.
+  wait(5);
+  answer(0);
+  assert.deepEqual(sent(), ["?", 0, 1]);
+});
+
+test("the store is not begun again while its chunks may be queued for a follower that answers heartbeats", () => {
+  const beginsAgain = ({ wait, sent, needsSnapshot }: ReturnType<typeof onStream>, ticks: number): boolean => {
+    wait(ticks);
+    needsSnapshot();
+    return sent().includes(0);
+  };
+  assert.equal(beginsAgain(onStream(), 5000), false);
+  assert.equal(beginsAgain(onStream(), 7000), true);
+  assert.equal(beginsAgain(onStream({ isHeard: false }), 100), true);
+  const astray = onStream();
+  astray.answer(2);
+  astray.answer(1);
+  assert.equal(beginsAgain(astray, 100), true);
 });

@@ -2,7 +2,8 @@
 // ticket, is sent when the follower has the whole store.
 //
 // On a stream transport, silence is no sign of a loss: the connection may still hold the chunks. So the leader sends a question behind them,
-// and repeats them only if its answer shows that some are missing.
+// and repeats them only if its answer shows that some are missing. It also waits much longer for a follower that answers heartbeats: a chunk
+// may hold a large value, or queue behind entries, and starting again would only lengthen the queue.
 import type { LogIndex, NodeId, RaftNode, Term } from "../raft/index.ts";
 import type { Outbox } from "./effects.ts";
 import type { PeerMessage, StoreChunkResponse } from "./peer-message.ts";
@@ -12,6 +13,8 @@ type InstallSnapshot = Extract<PeerMessage, { type: "InstallSnapshot" }>;
 /** The leader retries after so many ticks without an answer, and closes the stream after so many. */
 const RESEND_TICKS = 5;
 const GIVE_UP_TICKS = 100;
+/** The same for chunks that may still be queued. An open stream keeps the engine from reusing pages, so it must end some time. */
+const QUEUED_TICKS_MAX = 6000;
 const NO_BYTES = new Uint8Array(0);
 
 /** The store as a stream, and the index that it has applied. */
@@ -28,12 +31,19 @@ interface Stream extends StoreStream {
   acknowledged: number;
   /** On a stream transport, for each unanswered question: the number of chunks that were sent before it. */
   questions: number[];
+  /** On a stream transport: at most so many answers to messages from before the last repetition may still come. They show a gap that is handled. */
+  staleAnswers: number;
   /** Read ahead, to know whether the chunk before it is the last one. */
   next: Uint8Array | undefined;
   isDurable: boolean;
   /** Raft's message, until the follower has the store. */
   held: InstallSnapshot | undefined;
+  /** Ticks since the last answer that fits this stream. */
   silentTicks: number;
+  /** `silentTicks` when the chunks last may have been queued for a follower that is alive. */
+  queuedTicks: number;
+  /** The last answer asked for chunks that are gone. */
+  isAstray: boolean;
 }
 
 export class SnapshotSender {
@@ -77,11 +87,16 @@ export class SnapshotSender {
     if (arrived > 0) {
       stream.underway.splice(0, arrived);
       stream.acknowledged = nextSequence;
+      stream.staleAnswers = 0;
     }
     // On a stream, only a question or a chunk behind a gap is answered without progress.
-    if (arrived === 0 && nextSequence < (stream.questions.shift() ?? 0)) this.#resend(from, stream);
+    if (arrived === 0) this.#resendAfterGap(from, stream);
     // A follower that began anew with a late copy of the first chunk wants chunks that are gone: then the stream has to end.
-    if (arrived >= 0) stream.silentTicks = 0;
+    stream.isAstray = arrived < 0;
+    if (!stream.isAstray) {
+      stream.silentTicks = 0;
+      stream.queuedTicks = 0;
+    }
     if (state === "durable" && !stream.isDurable) {
       stream.isDurable = true;
       if (stream.held !== undefined) this.#outbox.messages.push(stream.held);
@@ -98,10 +113,16 @@ export class SnapshotSender {
   tick(): void {
     for (const [follower, stream] of this.#streams) {
       stream.silentTicks++;
+      if (this.#mayBeQueued(follower, stream)) stream.queuedTicks = stream.silentTicks;
       if (this.#node.role !== "leader" || stream.term !== this.#node.term) this.#close(follower);
-      else if (stream.silentTicks >= GIVE_UP_TICKS) this.#close(follower);
+      else if (stream.silentTicks - stream.queuedTicks >= GIVE_UP_TICKS) this.#close(follower);
       else if (stream.silentTicks % RESEND_TICKS === 0) this.#retry(follower, stream);
     }
+  }
+
+  #mayBeQueued(follower: NodeId, { underway, isAstray, silentTicks }: Stream): boolean {
+    if (this.#node.transport !== "stream" || underway.length === 0 || isAstray) return false;
+    return silentTicks < QUEUED_TICKS_MAX && this.#node.hasJustHeardFrom(follower);
   }
 
   #streamFor({ to, lastIncludedIndex }: InstallSnapshot): Stream {
@@ -117,10 +138,13 @@ export class SnapshotSender {
       underway: [],
       acknowledged: 0,
       questions: [],
+      staleAnswers: 0,
       next: undefined,
       isDurable: false,
       held: undefined,
       silentTicks: 0,
+      queuedTicks: 0,
+      isAstray: false,
     };
     stream.next = nextOf(chunks);
     this.#streams.set(to, stream);
@@ -149,8 +173,18 @@ export class SnapshotSender {
     }
   }
 
+  #resendAfterGap(to: NodeId, stream: Stream): void {
+    if (stream.staleAnswers > 0) {
+      stream.staleAnswers--;
+    } else if (stream.acknowledged < (stream.questions.shift() ?? 0)) {
+      // The first chunk is lost. The others, and the questions, may still be answered.
+      stream.staleAnswers = stream.underway.length - 1 + stream.questions.length;
+      stream.questions = [];
+      this.#resend(to, stream);
+    }
+  }
+
   #resend(to: NodeId, stream: Stream): void {
-    stream.questions = [];
     for (const at of stream.underway.keys()) this.#send(to, stream, at);
   }
 
