@@ -43,10 +43,14 @@ function withDeathNotices(prng: Prng, settings: Settings): Settings {
   return { ...settings, rates: { ...settings.rates, deathNotice } };
 }
 
-/** Members that expect streams, as the server's do, on links of limited bandwidth. The network keeps all its faults: safety relies on no stream. */
+/**
+ * Nine in ten clusters expect streams, as the server does; four of them have links of limited bandwidth. The tenth repeats entries after a
+ * timeout, as earlier releases do. The network keeps all its faults: safety relies on no stream.
+ */
 function withStreams(prng: Prng, settings: Settings): Settings {
-  if (!prng.chance(0.4)) return settings;
-  const network = { ...settings.network, bytesPerMs: prng.pick([30, 100]) };
+  const isNarrow = prng.chance(0.4);
+  if (!isNarrow && prng.chance(1 / 6)) return settings;
+  const network = isNarrow ? { ...settings.network, bytesPerMs: prng.pick([30, 100]) } : settings.network;
   return { ...settings, raft: { ...settings.raft, transport: "stream" }, network };
 }
 

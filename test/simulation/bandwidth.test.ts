@@ -38,6 +38,12 @@ test("a full link deposes a leader that treats its streams as datagrams, and no 
   assert.equal(ruleBrokenBy("stream"), undefined);
 });
 
+test("most seeds of members run the server's transport", () => {
+  const seeds = Array.from({ length: 500 }, (_, at) => drawSettings(`${at + 1}`, { system: "members" }));
+  const share = seeds.filter(({ raft }) => raft.transport === "stream").length / seeds.length;
+  assert.ok(share > 0.85 && share < 0.95, `${share} of the seeds have streams`);
+});
+
 test("a seed with limited bandwidth replays from its scenario file", () => {
   const [seed = ""] = NARROW_SEEDS;
   const report = simulateSeed(seed, { system: "members", record: true });
