@@ -10,15 +10,18 @@ const HEADER_BYTES = 12;
 const CODES = { ok: 0, servfail: 2, nxdomain: 3 };
 
 export class NameServer extends EventEmitter<{ query: [string] }> implements Disposable {
+  /** Decides when the response to a query such as "A m1.test" is sent. */
+  pace = (_query: string, send: () => void): void => send();
   readonly #socket = createSocket("udp4");
 
   static async listen(zone: Zone, { port = 0 } = {}): Promise<NameServer> {
     const server = new NameServer();
     server.#socket.on("message", (query, from) => {
       const question = questionOf(query);
-      server.emit("query", `${question.type} ${question.name}`);
+      const text = `${question.type} ${question.name}`;
+      server.emit("query", text);
       const response = responseTo(query, question, zone);
-      if (response !== undefined) server.#socket.send(response, from.port, from.address);
+      if (response !== undefined) server.pace(text, () => server.#socket.send(response, from.port, from.address));
     });
     await once(server.#socket.bind(port, "127.0.0.1"), "listening");
     return server;

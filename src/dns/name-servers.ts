@@ -1,11 +1,19 @@
 // Queries to the name servers of resolv.conf. They run on the event loop (c-ares), and each lookup is cancelled on its own.
+//
+// No single timeout fits: c-ares discards a response that arrives after it, but a lost packet or a silent first server must not cost seconds. So a
+// lookup queries once with a long timeout. If it isn't done after half a second, it also runs beside that with short timeouts and retries.
 import { Resolver } from "node:dns/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { LookupProblem } from "./lookup-error.ts";
 
-/** The timeout doubles with each round over the servers. The first is short, so that a second server is asked before a caller gives up. */
-const RETRIES = { timeout: 500, tries: 4 };
-/** How long the other address family may take once one has addresses (RFC 8305 §3). Some name servers never answer for IPv6. */
+/** The default timeout of resolv.conf(5). */
+const ONCE = { timeout: 5000, tries: 1 };
+const RETRIES_AFTER_MS = 500;
+const RETRIES = { timeout: 500, maxTimeout: 1000, tries: 5 };
+/** How long the query for IPv6 may take once that for IPv4 has settled the lookup (RFC 8305 §3). Some name servers never answer it. */
 const RESOLUTION_DELAY_MS = 300;
+/** The same if the missing family may be the only one that works. */
+const NEEDED_FAMILY_DELAY_MS = 1500;
 const NOT_FOUND: readonly unknown[] = ["ENOTFOUND", "ENODATA", "EBADNAME"];
 
 /** What a source has found, or why it has found nothing. */
@@ -18,12 +26,16 @@ export interface QueryOptions {
   readonly signal: AbortSignal | undefined;
 }
 
+/** Returns the resolver for the next name; undefined: the lookup has ended. */
+type NextResolver = () => Resolver | undefined;
+
 /** The addresses of the first of these names that has any. Silence ends the search, because a later name may be another host. */
 export function queryAddresses(names: readonly string[], options: QueryOptions): Promise<Finding> {
-  return withResolver(options, async (resolver) => {
+  return hedged(options, async (nextResolver) => {
     let problem: LookupProblem = "not-found";
     for (const name of names) {
-      const finding = options.signal?.aborted === true ? "silent" : await queryBothFamilies(resolver, name);
+      const resolver = nextResolver();
+      const finding = resolver === undefined ? "silent" : await queryBothFamilies(resolver, name);
       if (finding === "failed") problem = finding;
       else if (finding !== "not-found") return finding;
     }
@@ -32,45 +44,75 @@ export function queryAddresses(names: readonly string[], options: QueryOptions):
 }
 
 export function queryNames(address: string, options: QueryOptions): Promise<Finding> {
-  return withResolver(options, (resolver) => resolver.reverse(address).catch(problemOf));
+  return hedged(options, async (nextResolver) => (await nextResolver()?.reverse(address).catch(problemOf)) ?? "silent");
 }
 
-/** A new resolver reads resolv.conf again, and has no cached answers. */
-async function withResolver(
+/** Runs a lookup in both ways. The first that gets a response decides. */
+async function hedged(
   { servers, signal }: QueryOptions,
-  query: (resolver: Resolver) => Promise<Finding>,
+  lookUp: (nextResolver: NextResolver) => Promise<Finding>,
 ): Promise<Finding> {
-  const resolver = new Resolver(RETRIES);
-  if (servers !== undefined) resolver.setServers(servers);
-  const cancel = (): void => resolver.cancel();
-  signal?.addEventListener("abort", cancel);
+  const ended = new AbortController();
+  const resolvers: Resolver[] = [];
+  const end = (): void => {
+    ended.abort();
+    for (const resolver of resolvers) resolver.cancel();
+  };
+  // A new resolver reads resolv.conf again, and has no cached answers.
+  const create = (timeouts: typeof ONCE): Resolver | undefined => {
+    if (ended.signal.aborted || signal?.aborted === true) return undefined;
+    const resolver = new Resolver(timeouts);
+    if (servers !== undefined) resolver.setServers(servers);
+    resolvers.push(resolver);
+    return resolver;
+  };
+  signal?.addEventListener("abort", end);
+  // One resolver for each name: c-ares shortens its timeout after a few quick responses.
+  const once = lookUp(() => create(ONCE));
+  const retried = sleep(RETRIES_AFTER_MS, undefined, { signal: ended.signal }).then(
+    () => {
+      // One resolver for all names: it remembers a silent server.
+      const resolver = create(RETRIES);
+      return lookUp(() => (ended.signal.aborted ? undefined : resolver));
+    },
+    () => "silent" as const,
+  );
   try {
-    return await query(resolver);
+    return await Promise.race([
+      once.then((finding) => (finding === "silent" ? retried : finding)),
+      retried.then((finding) => (finding === "silent" ? once : finding)),
+    ]);
   } finally {
-    signal?.removeEventListener("abort", cancel);
+    signal?.removeEventListener("abort", end);
+    end();
   }
 }
 
 async function queryBothFamilies(resolver: Resolver, name: string): Promise<Finding> {
-  let timer: NodeJS.Timeout | undefined;
-  const limitOther = (): void => {
-    timer ??= setTimeout(() => resolver.cancel(), RESOLUTION_DELAY_MS);
-  };
-  const found = (addresses: readonly string[]): Finding => {
-    if (addresses.length === 0) return "not-found"; // an alias without addresses of this family
-    limitOther();
-    return addresses;
-  };
-  const findings = await Promise.all([
-    resolver.resolve4(name).then(found, (error: NodeJS.ErrnoException) => {
-      if (error.code === "ENOTFOUND") limitOther(); // the name doesn't exist, in any family
-      return problemOf(error);
-    }),
-    resolver.resolve6(name).then(found, problemOf),
-  ]);
-  clearTimeout(timer);
-  const addresses = findings.filter((finding) => typeof finding !== "string").flat();
-  return addresses.length > 0 ? addresses : findings[0];
+  const timers: NodeJS.Timeout[] = [];
+  const limitOther = (ms: number): void => void timers.push(setTimeout(() => resolver.cancel(), ms));
+  let isMissing = false;
+  const ipv4 = resolver.resolve4(name).then(findingOf, (error: NodeJS.ErrnoException) => {
+    isMissing = error.code === "ENOTFOUND"; // in any family
+    return problemOf(error);
+  });
+  const ipv6 = resolver.resolve6(name).then(findingOf, problemOf);
+  void ipv4.then((four) => limitOther(isMissing || isFound(four) ? RESOLUTION_DELAY_MS : NEEDED_FAMILY_DELAY_MS));
+  void ipv6.then((six) => isFound(six) && limitOther(NEEDED_FAMILY_DELAY_MS));
+  const [four, six] = await Promise.all([ipv4, ipv6]);
+  for (const timer of timers) clearTimeout(timer);
+  const addresses = [four, six].filter(isFound).flat();
+  if (addresses.length > 0) return addresses;
+  return four === "not-found" && !isMissing && six !== "not-found" ? "failed" : four;
+}
+
+function isFound(finding: Finding): finding is readonly string[] {
+  return typeof finding !== "string";
+}
+
+/** An alias may have no addresses of a family. */
+function findingOf(addresses: readonly string[]): Finding {
+  return addresses.length === 0 ? "not-found" : addresses;
 }
 
 function problemOf({ code }: NodeJS.ErrnoException): LookupProblem {

@@ -45,12 +45,13 @@ test("the search domains are tried in order, past those that lack the name or fa
     "A m_1": [ipv4(9)],
     "AAAA six.a.test": [IPV6_LOOPBACK],
     "A broken.b.test": "servfail",
+    "AAAA broken-six.b.test": "servfail",
     "PTR 3.0.0.127.in-addr.arpa": [nameRecord("one.test"), nameRecord("two.test")],
   };
   const { resolver } = await resolverFor(t, [zone], { "resolv.conf": "search a.test b.test c.test" });
   assert.deepEqual(await resolver.addressesOf("m_1"), ["127.0.0.3", "127.0.0.4", "::1"]);
   assert.deepEqual(await resolver.addressesOf("six"), ["::1"]);
-  await assert.rejects(resolver.addressesOf("broken"), { code: "EAI_AGAIN" });
+  for (const name of ["broken", "broken-six"]) await assert.rejects(resolver.addressesOf(name), { code: "EAI_AGAIN" });
   assert.deepEqual((await resolver.namesOf("127.0.0.3")).toSorted(), ["one.test", "two.test"]);
 });
 
@@ -69,6 +70,31 @@ test("a name is found although the first server is silent, and the second never 
   const silent: Zone = { "A m.test": "silent", "AAAA m.test": "silent" };
   const { resolver } = await resolverFor(t, [silent, { ...silent, "A m.test": [ipv4(2)] }]);
   assert.deepEqual(await resolver.addressesOf("m.test"), ["127.0.0.2"]);
+});
+
+test("the response of a slow name server counts, also after the query was repeated", async (t) => {
+  const { resolver, servers } = await resolverFor(t, [{ "A m.test": [ipv4(2)] }]);
+  const firstResponses = new Map<string, () => void>();
+  for (const server of servers) {
+    server.pace = (query, send) => {
+      firstResponses.get(query)?.();
+      firstResponses.set(query, firstResponses.has(query) ? () => undefined : send);
+    };
+  }
+  assert.deepEqual(await resolver.addressesOf("m.test"), ["127.0.0.2"]);
+});
+
+test("addresses of IPv4 are awaited longer than those of IPv6, which may have no route", async (t) => {
+  const zone: Zone = { "A m.test": [ipv4(2)], "AAAA m.test": [IPV6_LOOPBACK], "A other.test": [ipv4(3)] };
+  const { resolver, servers } = await resolverFor(t, [zone]);
+  const held: (() => void)[] = [];
+  for (const server of servers) server.pace = (query, send) => void (query === "A m.test" ? held.push(send) : send());
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const lookup = resolver.addressesOf("m.test");
+  await resolver.addressesOf("other.test"); // by now the response for IPv6 has arrived
+  t.mock.timers.tick(400);
+  for (const send of held) send();
+  assert.deepEqual(await lookup, ["127.0.0.2", "::1"]);
 });
 
 test("on a system without these files, the C library resolves", async () => {

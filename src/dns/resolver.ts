@@ -5,7 +5,7 @@
 //
 // So, like Go's resolver, this one reads the hosts file and the search domains itself, and queries the name servers from the event loop. It leaves
 // a lookup to the C library only where that knows more: outside Linux, and for further sources in nsswitch.conf.
-import { isIP, type LookupFunction, type Socket } from "node:net";
+import { isIP, type LookupFunction, type Socket, type TcpNetConnectOpts } from "node:net";
 import { hostname } from "node:os";
 import { LibcLookups } from "./libc.ts";
 import { LookupError, type LookupProblem } from "./lookup-error.ts";
@@ -100,10 +100,18 @@ export class HostResolver {
 /** The resolver of this machine. */
 export const RESOLVER = new HostResolver({ directory: process.platform === "linux" ? "/etc" : undefined });
 
-/** Calls `connect` with the option `lookup` for net.connect or tls.connect. The lookup is cancelled when the socket closes. */
-export function withLookup<Connecting extends Socket>(connect: (lookup: LookupFunction) => Connecting): Connecting {
+/**
+ * Node abandons an address when it goes on to the next, by default after 250 ms. Over a longer round trip only the last address could be reached,
+ * and that is often one of IPv6 without a route.
+ */
+const ADDRESS_MS_MAX = 750;
+
+type LookupOptions = Pick<TcpNetConnectOpts, "lookup" | "autoSelectFamilyAttemptTimeout">;
+
+/** Calls `connect` with options for net.connect or tls.connect. The lookup is cancelled when the socket closes. */
+export function withLookup<Connecting extends Socket>(connect: (options: LookupOptions) => Connecting): Connecting {
   const closed = new AbortController();
-  const socket = connect((host, { all }, done) => {
+  const lookup: LookupFunction = (host, { all }, done) => {
     RESOLVER.addressesOf(host, closed.signal).then(
       (addresses) => {
         const found = addresses.map((address) => ({ address, family: isIP(address) }));
@@ -112,6 +120,6 @@ export function withLookup<Connecting extends Socket>(connect: (lookup: LookupFu
       },
       (error: Error) => done(error, []),
     );
-  });
-  return socket.once("close", () => closed.abort());
+  };
+  return connect({ lookup, autoSelectFamilyAttemptTimeout: ADDRESS_MS_MAX }).once("close", () => closed.abort());
 }

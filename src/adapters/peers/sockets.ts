@@ -33,7 +33,7 @@ export const TCP_SOCKETS: PeerSockets = {
   connect({ host, port, isSecure, socketFile }, ready) {
     if (isSecure === true) return new net.Socket().destroy(new Error("TLS is not configured"));
     if (socketFile !== undefined) return net.connect({ path: socketFile }, ready);
-    return withLookup((lookup) => net.connect({ host, port, lookup, ...TCP_OPTIONS }, ready));
+    return withLookup((lookup) => net.connect({ host, port, ...lookup, ...TCP_OPTIONS }, ready));
   },
   listen: ({ host, port, socketFile }, accepted) =>
     new Promise((resolve, reject) => {

@@ -94,7 +94,7 @@ export class SecureSockets {
     const servername = net.isIP(host) === 0 ? host : ""; // RFC 6066: names only
     // TLS must own the TCP socket. Around a given one, Node crashes when it goes on to a name's second address.
     const secured = withLookup((lookup) =>
-      tls.connect({ ...unchecked, secureContext, host, port, servername, lookup }),
+      tls.connect({ ...unchecked, secureContext, host, port, servername, ...lookup }),
     );
     const { noDelay, keepAlive, keepAliveInitialDelay } = TCP_OPTIONS; // tls.connect ignores them
     secured.once("connect", () => secured.setNoDelay(noDelay).setKeepAlive(keepAlive, keepAliveInitialDelay));
