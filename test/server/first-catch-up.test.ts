@@ -68,7 +68,7 @@ test("an initial member that starts late answers no read from the history that i
 
 test("a learner refuses calls until its first catch-up, also after a restart, and then needs no majority", async (t) => {
   const addRoot = () => post(cluster.member(0), "auth/user/add", { name: "root", password: "1" });
-  while ((await addRoot()).includes("older version")) await delay(50); // until the late member has reported its version
+  while ((await addRoot()).includes("not all members are known")) await delay(50); // until the late member has reported its version
   await client.auth.grantRole("root", "root");
   await client.auth.enable();
   const token = JSON.parse(await post(cluster.member(0), "auth/authenticate", { name: "root", password: "1" })).token;

@@ -19,7 +19,7 @@ async function withRoot(t: TestContext, { size, flags = [] }: { size: number; fl
   t.after(() => client.close());
   t.after(() => cluster.stop());
   const addRoot = () => post(cluster.member(0), "auth/user/add", { name: "root", password: "1" });
-  while ((await addRoot()).includes("older version")) await delay(50); // until all members have reported their versions
+  while ((await addRoot()).includes("not all members are known")) await delay(50); // until all members have reported their versions
   await client.auth.grantRole("root", "root");
   await client.auth.enable();
   const { token } = JSON.parse(await post(cluster.member(0), "auth/authenticate", { name: "root", password: "1" }));

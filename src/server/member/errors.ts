@@ -59,7 +59,7 @@ const REFUSALS: Readonly<Record<Refusal, readonly [code: RpcCode, text: string]>
   removed: ["unavailable", "etcdserver: no leader"],
   "unsupported-by-members": [
     "failed-precondition",
-    "etcdserver: some members run an older version that does not support this request; upgrade them first",
+    "etcdserver: not all members are known to support this request; start those that have not connected to the leader, and upgrade those of an older version",
   ],
 };
 
