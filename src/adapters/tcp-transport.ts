@@ -9,8 +9,9 @@ import { FrameBudget } from "./peers/frame-budget.ts";
 import { LANES, type LaneName, type Refusal, tooOld } from "./peers/hello.ts";
 import { IncomingConnections } from "./peers/incoming-connections.ts";
 import { decodeMessage } from "./peers/message-codec.ts";
-import { OutgoingLane, PING_INTERVAL_MS, SILENT_PINGS_MAX } from "./peers/outgoing-lane.ts";
+import { OutgoingLane } from "./peers/outgoing-lane.ts";
 import { lanesReturningOn, ReturnPath } from "./peers/return-path.ts";
+import { PING_INTERVAL_MS, SILENT_PINGS_MAX } from "./peers/silence-watch.ts";
 import { type Address, addressOf, type PeerSockets, TCP_SOCKETS } from "./peers/sockets.ts";
 import { type PeerStatistics, StatisticsByPeer } from "./peers/statistics.ts";
 
@@ -144,7 +145,7 @@ export class TcpTransport {
         continue;
       }
       for (const due of peer.news.pass(message, now)) {
-        const lane = peer[laneOf(due)];
+        const lane = laneOf(peer, due);
         lane.add(due);
         lanes.add(lane);
       }
@@ -218,7 +219,7 @@ export class TcpTransport {
       urgent: new OutgoingLane(urgent, addresses, this.#clusterVersion),
       bulk: new OutgoingLane(bulk, addresses, this.#clusterVersion),
       news: new CommitNews((message) => {
-        const lane = peer[laneOf(message)];
+        const lane = laneOf(peer, message);
         lane.add(message);
         lane.flush();
       }),
@@ -294,8 +295,12 @@ export class TcpTransport {
   }
 }
 
-/** An append without entries also takes the bulk lane, unless Raft marks it: it must not arrive before the entries that it refers to. */
-function laneOf(message: PeerMessage): LaneName {
-  if (message.type === "AppendEntries") return message.mayOvertake === true ? "urgent" : "bulk";
-  return message.type === "StoreChunk" || message.type === "ProposalsForwarded" ? "bulk" : "urgent";
+/**
+ * An append without entries also takes the bulk lane, unless Raft marks it: it must not arrive before the entries that it refers to. While that lane
+ * is down they are lost, and the follower's refusal is how the leader learns of it.
+ */
+function laneOf({ urgent, bulk }: Peer, message: PeerMessage): OutgoingLane {
+  if (message.type !== "AppendEntries")
+    return message.type === "StoreChunk" || message.type === "ProposalsForwarded" ? bulk : urgent;
+  return message.entries.length === 0 && (message.mayOvertake === true || bulk.isDown) ? urgent : bulk;
 }

@@ -25,8 +25,8 @@ import type { StatisticsByPeer } from "./statistics.ts";
 
 /** The first bytes and the hello must arrive within this time. */
 const HELLO_MS_MAX = 5000;
-/** A peer pings every second: one that is silent for this long is gone. */
-const SILENCE_MS_MAX = 15_000;
+/** A peer that is silent for so many ping intervals is gone. */
+const SILENT_INTERVALS_MAX = 15;
 const HELLO_BYTES_MAX = 4096;
 /** The log shows this much of the id that a refused caller claims. */
 const ID_CHARACTERS_MAX = 40;
@@ -113,6 +113,7 @@ class IncomingConnection {
   #lastPong: { readonly sentMs: number; readonly writtenMs: number } | undefined;
   /** Counted apart from the messages that this member may send on the same connection. */
   #unsentPongs = 0;
+  #silentIntervals = 0;
 
   constructor(socket: net.Socket, options: IncomingOptions) {
     this.#socket = socket;
@@ -125,6 +126,7 @@ class IncomingConnection {
 
   receive(chunk: Buffer): void {
     if (this.#socket.destroyed) return;
+    this.#silentIntervals = 0;
     if (this.#hello !== undefined) this.#options.statistics.of(this.#hello.from).receivedBytes += chunk.length;
     for (const body of this.#reader.push(chunk)) {
       if (this.#hello !== undefined) this.#receiveFrame(body, this.#hello);
@@ -169,10 +171,18 @@ class IncomingConnection {
       return;
     }
     this.#socket.write(bytes);
-    this.#socket.setTimeout(SILENCE_MS_MAX, () => this.#socket.destroy());
+    this.#closeWhenSilent();
     this.#hello = hello;
     this.#reader.allow(FRAME_BYTES_MAX);
     this.#options.onHello(hello, this.#socket, answer.version);
+  }
+
+  /** Not the socket's own timeout: that counts writes as activity, and this member may send on a dead connection until TCP gives up. */
+  #closeWhenSilent(): void {
+    const timer = setInterval(() => {
+      if (++this.#silentIntervals > SILENT_INTERVALS_MAX) this.#socket.destroy();
+    }, this.#options.pingIntervalMs).unref();
+    this.#socket.once("close", () => clearInterval(timer));
   }
 
   #receiveFrame(body: Uint8Array, { from }: Hello): void {

@@ -4,6 +4,7 @@ import { ByteReader } from "../../base/index.ts";
 import type { NodeId } from "../../raft/index.ts";
 import type { PeerMessage } from "../../replica/index.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
+import { isRefused, limitConnecting, problemOf } from "./connecting.ts";
 import type { FrameBudget } from "./frame-budget.ts";
 import { bodyOf, FrameReader, frameOf, HEAD_BYTES } from "./frames.ts";
 import {
@@ -24,6 +25,7 @@ import {
 import { CallerProof } from "./proofs.ts";
 import type { ReturnPath } from "./return-path.ts";
 import { SendQueue, type SendQueueOptions } from "./send-queue.ts";
+import { SilenceWatch } from "./silence-watch.ts";
 import { type Address, otherEnd, type PeerSockets } from "./sockets.ts";
 
 const FIRST_BACKOFF_MS = 50;
@@ -31,11 +33,6 @@ const FIRST_BACKOFF_MS = 50;
 const BACKOFF_MS_MAX = 250;
 /** A connection that lasts this long counts as steady. */
 const STEADY_MS = 2000;
-/** The timeout for connecting, including the answer to the hello. */
-const CONNECT_MS_MAX = 3000;
-export const PING_INTERVAL_MS = 1000;
-/** The connection is closed after so many pings during which no byte was received or sent. */
-export const SILENT_PINGS_MAX = 5;
 /** The timeout for sending what was written before `close`. */
 const LAST_BYTES_MS = 500;
 
@@ -43,6 +40,10 @@ const LAST_BYTES_MS = 500;
 const ETCD_CONNECTED = "established TCP streaming connection with remote peer";
 const NO_PROOF = "it doesn't prove that it knows the secret of this cluster: set --peer-secret-file there";
 const OTHER_SECRET = "its --peer-secret-file has another secret than the one of this member";
+const SILENCE: Readonly<Record<LaneName, string>> = {
+  urgent: "it stopped answering",
+  bulk: "it stopped answering on the connection for entries; if only that one fails again and again, check the MTU of the path",
+};
 
 /** The peer is starting, or is checking who this member is: it will accept a later attempt. */
 const PASSING = new Error("refused for the moment");
@@ -92,8 +93,8 @@ export class OutgoingLane {
   /** What was said on a connection that the peer has not accepted yet. */
   #greeting: { readonly hello: Uint8Array; readonly proof: CallerProof | undefined } | undefined;
   #readySince: number | undefined;
-  #silentPings = 0;
-  #flushedBytes = 0;
+  /** Set while the connection is ready. */
+  #silence: SilenceWatch | undefined;
   /** Set while the connection is ready but not steady yet. */
   #settling: NodeJS.Timeout | undefined;
   /** The version agreed on with the peer, and the cluster's minimum. */
@@ -112,6 +113,11 @@ export class OutgoingLane {
   /** Since when (performance.now()) the peer has responded; undefined: it doesn't respond. */
   get readySince(): number | undefined {
     return this.#readySince ?? this.#returnPath?.activeSince;
+  }
+
+  /** Whether messages are dropped: there is no connection, and none is being made at the moment. */
+  get isDown(): boolean {
+    return this.#way() === undefined && this.#state !== "connecting";
   }
 
   /** The peer has a new address. */
@@ -144,9 +150,8 @@ export class OutgoingLane {
 
   /** Queues a message for `flush`; drops it if there is no connection, or no room. */
   add(message: PeerMessage): void {
-    const socket = this.#way();
-    if (socket !== undefined || this.#state === "connecting") this.#queue.add(message, socket?.writableLength ?? 0);
-    else this.#options.statistics.droppedMessages++;
+    if (this.isDown) this.#options.statistics.droppedMessages++;
+    else this.#queue.add(message, this.#way()?.writableLength ?? 0);
   }
 
   /** Sends the queue in one write. While the connection is being made, the queue waits. */
@@ -191,26 +196,24 @@ export class OutgoingLane {
     this.#state = "connecting";
     const reader = new FrameReader();
     const socket = this.#options.sockets.connect(address, () => this.#sayHello(socket));
-    const late = setTimeout(() => socket.destroy(new Error("no answer in time")), CONNECT_MS_MAX);
+    const liftLimit = limitConnecting(socket, address);
     this.#socket = socket;
     let problem: string | undefined = "it closed the connection";
     socket.on("data", (chunk) => {
-      // Any byte proves that the peer is alive: its pongs may queue behind its messages.
-      if (this.#socket === socket) this.#silentPings = 0;
+      if (this.#socket === socket) this.#silence?.heard();
       for (const body of reader.push(chunk)) {
         if (this.#socket !== socket) return; // given up: an answer may come all the same
         if (this.#state === "ready") this.#receive(socket, body);
-        else this.#receiveAnswer(socket, body, late);
+        else this.#receiveAnswer(socket, body, liftLimit);
       }
       this.#options.budget.hold(socket, reader.unfinishedBytes);
       if (reader.wrong !== undefined) socket.destroy(new Error(reader.wrong));
     });
     socket.on("error", (error) => {
-      problem = error === PASSING ? undefined : textOf(error);
+      problem = error === PASSING ? undefined : problemOf(error);
       if (address === this.#reached && isRefused(error)) this.#options.onRefused?.();
     });
     socket.on("close", () => {
-      clearTimeout(late);
       if (this.#socket === socket) this.#lost(problem);
     });
   }
@@ -233,7 +236,7 @@ export class OutgoingLane {
     socket.write(Buffer.concat([PREAMBLE, frame]));
   }
 
-  #receiveAnswer(socket: net.Socket, body: Uint8Array, late: NodeJS.Timeout): void {
+  #receiveAnswer(socket: net.Socket, body: Uint8Array, liftLimit: () => void): void {
     const challenge = readChallenge(body);
     if (challenge !== undefined) return this.#prove(socket, challenge);
     const answer = readHelloAnswer(body);
@@ -244,7 +247,7 @@ export class OutgoingLane {
       if (answer.reason === "removed" && !isDoubtful) this.#options.onRemoved();
       return void socket.destroy(answer.reason === "passing" ? PASSING : new Error(`it refuses: ${answer.refusal}`));
     }
-    clearTimeout(late);
+    liftLimit();
     this.#version = answer.version;
     if (this.#requireVersion()) this.#ready(socket);
   }
@@ -273,8 +276,10 @@ export class OutgoingLane {
     this.#settling = setTimeout(() => this.#settled(), STEADY_MS);
     this.#options.onVersion(this.#version);
     if (lane === "urgent") this.#tell("info", `connected to peer ${to} at ${otherEnd(socket)} (${ETCD_CONNECTED})`);
-    this.#watch = setInterval(() => this.#ping(socket), this.#options.pingIntervalMs);
-    this.#ping(socket);
+    const silence = new SilenceWatch(this.#version);
+    this.#silence = silence;
+    this.#watch = setInterval(() => this.#ping(socket, silence), this.#options.pingIntervalMs);
+    this.#ping(socket, silence);
     this.flush();
   }
 
@@ -284,12 +289,9 @@ export class OutgoingLane {
     this.#options.logged.clear();
   }
 
-  #ping(socket: net.Socket): void {
-    const flushedBytes = socket.bytesWritten - socket.writableLength;
-    // Counts pings, not seconds: after a suspension of this process, every peer would seem silent.
-    this.#silentPings = flushedBytes > this.#flushedBytes && socket.writableLength > 0 ? 0 : this.#silentPings + 1;
-    this.#flushedBytes = flushedBytes;
-    if (this.#silentPings > SILENT_PINGS_MAX) return void socket.destroy(new Error("it stopped answering"));
+  #ping(socket: net.Socket, silence: SilenceWatch): void {
+    silence.pinged(socket.bytesWritten);
+    if (silence.isDead) return void socket.destroy(new Error(SILENCE[this.#options.lane]));
     socket.write(
       frameOf((bytes) => {
         bytes.uint8(PING);
@@ -311,6 +313,7 @@ export class OutgoingLane {
     const ms = performance.now() - sentMs;
     if (kind !== PONG || reader.wrong !== undefined || ms < 0)
       return void socket.destroy(new Error("it sends what is no answer"));
+    this.#silence?.answered();
     if (this.#options.lane === "urgent") this.#options.onRoundTrip(ms / 1000);
   }
 
@@ -334,7 +337,7 @@ export class OutgoingLane {
     clearTimeout(this.#settling);
     this.#socket = undefined;
     this.#readySince = undefined;
-    this.#flushedBytes = 0;
+    this.#silence = undefined;
     this.#queue.drop();
   }
 
@@ -351,15 +354,4 @@ export class OutgoingLane {
     this.#retry = setTimeout(() => this.#connect(), this.#backoffMs * jitter);
     this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MS_MAX);
   }
-}
-
-/** A host name can have several addresses, which are tried one after the other. */
-function isRefused(error: Error): boolean {
-  if (error instanceof AggregateError) return error.errors.every(isRefused);
-  return "code" in error && error.code === "ECONNREFUSED";
-}
-
-/** OpenSSL's messages have numbers and the names of source files around the reason. */
-function textOf(error: Error): string {
-  return "reason" in error && typeof error.reason === "string" ? error.reason : error.message;
 }

@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import net from "node:net";
+import { type TestContext, test } from "node:test";
+import { isRefused, limitConnecting, problemOf } from "./connecting.ts";
+
+/** A socket that is connecting to `host`, under a mocked clock. */
+function connecting(t: TestContext, host: string): net.Socket {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const socket = new net.Socket().on("error", () => undefined);
+  limitConnecting(socket, { host, port: 2380 });
+  return socket;
+}
+
+test("a slow lookup doesn't use up the time for connecting", (t) => {
+  const socket = connecting(t, "m.test");
+  t.mock.timers.tick(9000);
+  socket.emit("lookup");
+  t.mock.timers.tick(2999);
+  assert.equal(socket.destroyed, false);
+  t.mock.timers.tick(1);
+  assert.equal(socket.errored?.message, "no answer in time");
+});
+
+test("a lookup that never ends is blamed, not the peer", (t) => {
+  const socket = connecting(t, "m.test");
+  t.mock.timers.tick(10_000);
+  assert.equal(socket.errored?.message, "cannot resolve m.test: no answer in time");
+});
+
+test("the error for a name with several addresses gives the reason of each", async () => {
+  const addresses = ["127.0.0.1", "127.0.0.2"].map((address) => ({ address, family: 4 }));
+  const lookup: net.LookupFunction = (_host, _options, done) => done(null, addresses);
+  const [error] = await once(net.connect({ host: "m.test", port: 1, lookup }), "error");
+  assert.equal(problemOf(error), "connect ECONNREFUSED 127.0.0.1:1; connect ECONNREFUSED 127.0.0.2:1");
+  assert.equal(isRefused(error), true);
+});

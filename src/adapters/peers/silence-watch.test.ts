@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { SilenceWatch } from "./silence-watch.ts";
+
+/** The number of the ping that finds the connection dead. `written`: the bytes before each ping. */
+function pingsUntilDead(watch: SilenceWatch, written: (ping: number) => number): number {
+  let pings = 0;
+  while (!watch.isDead) watch.pinged(written(++pings));
+  return pings;
+}
+
+test("a silent connection is dead at the sixth ping, however much is written to it", () => {
+  const [idle, busy] = [() => 0, (ping: number) => ping * 1_000_000];
+  assert.equal(pingsUntilDead(new SilenceWatch(4), idle), 6);
+  assert.equal(pingsUntilDead(new SilenceWatch(4), busy), 6);
+  assert.equal(pingsUntilDead(new SilenceWatch(3), idle), 6);
+});
+
+test("an older peer gets time for the bytes before a ping, up to a limit, until it has answered", () => {
+  const [entry, window] = [() => 1_400_000, () => 16_000_000];
+  assert.equal(pingsUntilDead(new SilenceWatch(3), entry), 48);
+  assert.equal(pingsUntilDead(new SilenceWatch(3), window), 66);
+  const watch = new SilenceWatch(3);
+  watch.pinged(entry());
+  watch.heard();
+  watch.answered();
+  assert.equal(pingsUntilDead(watch, entry), 6);
+});

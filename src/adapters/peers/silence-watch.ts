@@ -1,0 +1,48 @@
+// Decides when a connection that this member opened is dead: it counts the pings during which nothing was received.
+//
+// It counts pings, not seconds: after a suspension of this process, every peer would seem silent. Bytes that the kernel accepts prove nothing.
+//
+// On a slow link a ping queues behind entries. A peer of version 4 repeats its last pong while they arrive. An older one is silent meanwhile, so
+// it gets more time for a ping behind many bytes. Otherwise a large entry would be cut off on every connection.
+import { OPEN_BULK_VERSION } from "./hello.ts";
+
+export const PING_INTERVAL_MS = 1000;
+/** The connection is dead after so many pings during which no byte was received. */
+export const SILENT_PINGS_MAX = 5;
+/** An older peer gets one more ping for so many bytes (256 kbit/s), up to the maximum. */
+const BYTES_PER_PING = 32 * 1024;
+const EXTRA_PINGS_MAX = 60;
+
+export class SilenceWatch {
+  /** For an older peer, the bytes between each unanswered ping and the one before it. */
+  readonly #bytesAhead: number[] | undefined;
+  #bytesWritten = 0;
+  #silentPings = 0;
+
+  /** `version`: the one agreed on with the peer. */
+  constructor(version: number) {
+    this.#bytesAhead = version < OPEN_BULK_VERSION ? [] : undefined;
+  }
+
+  get isDead(): boolean {
+    const extraPings = Math.min(Math.floor((this.#bytesAhead?.[0] ?? 0) / BYTES_PER_PING), EXTRA_PINGS_MAX);
+    return this.#silentPings > SILENT_PINGS_MAX + extraPings;
+  }
+
+  /** A ping is due. `bytesWritten`: all that was written to the connection before it. */
+  pinged(bytesWritten: number): void {
+    this.#silentPings++;
+    this.#bytesAhead?.push(bytesWritten - this.#bytesWritten);
+    this.#bytesWritten = bytesWritten;
+  }
+
+  /** Any byte proves that the peer is alive: its pongs may queue behind its messages. */
+  heard(): void {
+    this.#silentPings = 0;
+  }
+
+  /** A pong has arrived. */
+  answered(): void {
+    this.#bytesAhead?.shift();
+  }
+}
