@@ -5,6 +5,8 @@ import { RpcError } from "./rpc-error.ts";
 import type { BoundMethod, Call } from "./service.ts";
 
 const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
+/** etcd's Go client gives up a stream only after the exact text above. After this one it opens the stream again, at its next endpoint. */
+const NO_LEADER_YET = ["unavailable", "etcdserver: no leader since this member started"] as const;
 const CLIENT_LIKES_A_LEADER = "hasleader";
 
 /**
@@ -21,8 +23,9 @@ const NO_CONNECTION = ["unavailable", "there is no connection available"] as con
 export async function requireCaughtUp(member: Member, call: Call): Promise<void> {
   await uncancelled(call, member.awaitCatchUp());
   if (!member.isCatchingUp) return;
-  if (wantsLeader(call) && member.leader === 0n) throw new RpcError(...NO_LEADER);
-  throw isFromKeelson(call) ? new RpcError(...NOT_CAPABLE) : new RpcError(...LEARNER);
+  // Also during an election: after "no leader", etcd's Go client would give up a watch that another member can serve.
+  if (!isFromKeelson(call)) throw new RpcError(...LEARNER);
+  throw wantsLeader(call) && member.leader === 0n ? new RpcError(...NO_LEADER) : new RpcError(...NOT_CAPABLE);
 }
 
 /** Resolves after `wait`, or rejects with RpcError if the client has given up meanwhile. */
@@ -45,8 +48,7 @@ export function startupRefusal(
 ): RpcError {
   const [code, notCapable] = NOT_CAPABLE;
   if (isFromKeelson(call)) return new RpcError(code, isRead ? `${notCapable}: ${reason}` : notCapable);
-  const isFromGoClient = call.metadata("client-api-version") !== undefined;
-  return isFromGoClient && !isRead ? new RpcError(...NO_CONNECTION) : new RpcError(code, `etcdserver: ${reason}`);
+  return isFromGoClient(call) && !isRead ? new RpcError(...NO_CONNECTION) : new RpcError(code, `etcdserver: ${reason}`);
 }
 
 /** Adds etcd's checks to the methods: whether a learner serves them, and whether there is a leader if the client demands one. */
@@ -57,7 +59,7 @@ export function admitted(
   const demand = new LeaderDemand(member, options);
   const check = (call: Call, { isServedByLearner }: { readonly isServedByLearner: boolean }): void => {
     if (!isServedByLearner && member.isLearner) throw new RpcError(...LEARNER);
-    if (wantsLeader(call) && member.leader === 0n) throw new RpcError(...NO_LEADER);
+    if (wantsLeader(call) && member.leader === 0n) throw demand.refusal(call);
   };
   return methods.map((method) =>
     method.service === "grpc.health.v1.Health" ? method : guarded(method, { check, demand }),
@@ -117,6 +119,10 @@ function isFromKeelson(call: Call): boolean {
   return call.metadata("user-agent") === "keelson";
 }
 
+function isFromGoClient(call: Call): boolean {
+  return call.metadata("client-api-version") !== undefined;
+}
+
 /**
  * The calls that demand a leader, while the member has none.
  *
@@ -125,7 +131,8 @@ function isFromKeelson(call: Call): boolean {
  * So new streams wait for the election, and open ones continue. Both are refused once there has been no leader for `streamsWithoutLeaderMs`.
  *
  * Unary calls, and the streams of Keelson's client, are refused immediately: that is how a client leaves a member that is cut off. They wait only
- * for a member's first leader, since etcd answers no call until then.
+ * for a member's first leader, since etcd answers no call until then. For the same reason, the Go client's watches outlast a restart of all of
+ * etcd's members, however long it takes. So a member that has had no leader yet refuses them with a text that makes the client retry.
  */
 class LeaderDemand {
   readonly #waitMs: number;
@@ -133,25 +140,33 @@ class LeaderDemand {
   readonly #open = new Set<() => void>();
   /** Defined from the loss of the leader until there is a new one, or until the wait is over. */
   #election: Election | undefined;
+  #hasHadLeader: boolean;
 
   constructor(member: Member, { streamsWithoutLeaderMs }: Pick<ApiOptions, "streamsWithoutLeaderMs">) {
     this.#waitMs = streamsWithoutLeaderMs;
-    if (member.leader === 0n) this.#beginWait({ isFirst: true });
+    this.#hasHadLeader = member.leader !== 0n;
+    if (member.leader === 0n) this.#beginWait();
     member.onLeaderChange((leader) => {
       this.#endWait();
-      if (leader === 0n) this.#beginWait({ isFirst: false });
+      if (leader === 0n) this.#beginWait();
+      else this.#hasHadLeader = true;
     });
   }
 
   /** Resolves when the call may be checked. Undefined: it needn't wait. */
   beforeUnary(call: Call): Promise<void> | undefined {
-    return this.#election?.isFirst === true && wantsLeader(call) ? this.#election.over.promise : undefined;
+    return !this.#hasHadLeader && wantsLeader(call) ? this.#election?.over.promise : undefined;
   }
 
   /** The same for a stream. */
   beforeStream(call: Call): Promise<void> | undefined {
     if (isFromKeelson(call)) return this.beforeUnary(call);
     return wantsLeader(call) ? this.#election?.over.promise : undefined;
+  }
+
+  /** The error for a call that has waited, if it had to, and still finds no leader. */
+  refusal(call: Call): RpcError {
+    return !this.#hasHadLeader && isFromGoClient(call) ? new RpcError(...NO_LEADER_YET) : new RpcError(...NO_LEADER);
   }
 
   /** Runs a handler. If its stream must end, the handler sees a cancelled call, and the client the reason. */
@@ -182,12 +197,12 @@ class LeaderDemand {
     });
   }
 
-  #beginWait({ isFirst }: Pick<Election, "isFirst">): void {
+  #beginWait(): void {
     const giveUp = (): void => {
       this.#endWait();
       for (const end of [...this.#open]) end();
     };
-    this.#election = { isFirst, over: Promise.withResolvers(), timer: setTimeout(giveUp, this.#waitMs).unref() };
+    this.#election = { over: Promise.withResolvers(), timer: setTimeout(giveUp, this.#waitMs).unref() };
   }
 
   #endWait(): void {
@@ -198,8 +213,6 @@ class LeaderDemand {
 }
 
 interface Election {
-  /** The member has had no leader since it started. */
-  readonly isFirst: boolean;
   readonly over: PromiseWithResolvers<void>;
   readonly timer: NodeJS.Timeout;
 }

@@ -8,12 +8,13 @@ import { MemoryMember, serveMember } from "./memory-member.ts";
 import { bytes } from "./text.ts";
 
 const WITH_LEADER = { metadata: { hasleader: "true" } };
+const FROM_GO_CLIENT = { metadata: { hasleader: "true", "client-api-version": "3.6" } };
 const NO_LEADER = { code: 14, details: "etcdserver: no leader" };
 const LONG_WAIT = { streamsWithoutLeaderMs: 3_600_000 };
 const key = bytes("a");
 
-function openWatch(client: TestClient) {
-  const stream = client.stream(Watch, "watch", WITH_LEADER);
+function openWatch(client: TestClient, options = WITH_LEADER) {
+  const stream = client.stream(Watch, "watch", options);
   stream.send({ requestUnion: { case: "createRequest", value: { key } } });
   return stream;
 }
@@ -52,4 +53,25 @@ test("a watch of Keelson's client leaves a member without a leader immediately",
   await using watcher = client.watch("a");
   await watcher.ready();
   assert.equal(healthy.member.watchable.figures().watchers, 1);
+});
+
+test("a member that is catching up doesn't answer 'no leader' during an election, so that the client retries", async () => {
+  await using served = await serveMember({ limits: LONG_WAIT });
+  using client = new TestClient(served.address);
+  served.member.isCatchingUp = true;
+  served.member.setLeader(0n);
+  await assert.rejects(openWatch(client).next(), { code: 14, details: "etcdserver: rpc not supported for learner" });
+});
+
+test("a member that has had no leader since its start lets etcd's Go client retry", async () => {
+  const member = new MemoryMember();
+  member.setLeader(0n);
+  await using served = await serveMember({ member, limits: { streamsWithoutLeaderMs: 10 } });
+  using client = new TestClient(served.address);
+  const details = "etcdserver: no leader since this member started";
+  await assert.rejects(openWatch(client, FROM_GO_CLIENT).next(), { code: 14, details });
+  await assert.rejects(openWatch(client).next(), NO_LEADER);
+  member.setLeader(7n);
+  member.setLeader(0n);
+  await assert.rejects(openWatch(client, FROM_GO_CLIENT).next(), NO_LEADER);
 });
