@@ -1,7 +1,7 @@
 // The signal that a lease is lost. A timer alone would come too late: after a standstill of the program, or a sleep of the machine, the program
 // may look at the signal before its timers run. So the signal looks at the clocks whenever it is looked at.
 import { RpcError } from "../api/errors/index.ts";
-import { clearTimeout, performance, setTimeout } from "./real-time.ts";
+import { clearTimeout, performance, RealDate, setTimeout } from "./real-time.ts";
 import { TIMER_MS_MAX } from "./within.ts";
 
 /** Until when a lease lasts for certain, by the clocks of this machine. */
@@ -36,7 +36,7 @@ export class Expiry {
   extend(askedMs: number, ttlMs: number): void {
     const leftMs = askedMs + ttlMs - performance.now();
     this.#monotonicMs = askedMs + ttlMs;
-    this.#wallMs = Date.now() + leftMs;
+    this.#wallMs = RealDate.now() + leftMs;
     this.#wait();
   }
 
@@ -54,7 +54,7 @@ export class Expiry {
   }
 
   #look(): void {
-    if (performance.now() < this.#monotonicMs && Date.now() < this.#wallMs) return;
+    if (performance.now() < this.#monotonicMs && RealDate.now() < this.#wallMs) return;
     this.end(new RpcError("not-found", "the lease expired before it was renewed"));
   }
 

@@ -1,4 +1,5 @@
 // Which member is in use: the first that speaks, until it fails. (gRPC calls this policy pick_first.)
+import { LinkedAbort } from "./abort.ts";
 import { CallQueue, type Place } from "./call-queue.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { UnreachableError } from "./errors.ts";
@@ -8,7 +9,7 @@ import type { LivenessOptions } from "./grpc/liveness.ts";
 import { performance } from "./real-time.ts";
 import { headersOf } from "./request-headers.ts";
 import type { TlsConnector } from "./tls/tls-connector.ts";
-import { TIMER_MS_MAX, within } from "./within.ts";
+import { expectAnswer, within } from "./within.ts";
 
 export interface PickFirstOptions extends LivenessOptions {
   /** In the order in which they are tried; one at least. */
@@ -121,18 +122,16 @@ export class PickFirst {
   }
 
   async #dial(): Promise<Link | UnreachableError> {
-    const { dialTimeoutMs } = this.#options;
     const endpoints = this.#endpoints;
     this.#options.tls?.refresh();
+    using end = new LinkedAbort([this.#end.signal]);
+    const dialed = expectAnswer(this.#options.dialTimeoutMs, () => end.abort());
     try {
       const link = await dial(endpoints, {
         ...this.#options,
         staggerMs: STAGGER_MS,
         lastAddresses: this.#leftAddresses,
-        signal: AbortSignal.any([
-          this.#end.signal,
-          AbortSignal.timeout(Math.min(Math.ceil(dialTimeoutMs), TIMER_MS_MAX)),
-        ]),
+        signal: end.signal,
         failed: (channel) => this.#failed(channel),
       });
       if (link.channel.canOpen && !this.#end.signal.aborted) return link;
@@ -141,6 +140,8 @@ export class PickFirst {
       return new UnreachableError([[link.endpoint.text, NO_STREAMS]]);
     } catch (error) {
       return new UnreachableError(endpoints.map((endpoint, at) => [endpoint.text, reasonOf(error, at)]));
+    } finally {
+      dialed();
     }
   }
 

@@ -4,7 +4,7 @@
 import type { Socket } from "node:net";
 import { assert, TransientMap } from "../../base/index.ts";
 import { ClientConnection, type ClientStream, prefixOf, type ResponseListener } from "../../http2/index.ts";
-import { clearTimeout, performance, setImmediate, setTimeout } from "../real-time.ts";
+import { clearTimeout, performance, RealDate, setImmediate, setTimeout } from "../real-time.ts";
 import { TIMER_MS_MAX } from "../within.ts";
 import { Liveness, type LivenessOptions, type Owed } from "./liveness.ts";
 import { UnansweredCalls } from "./unanswered-calls.ts";
@@ -64,7 +64,7 @@ export class Channel {
    * When the last request or ping that got an answer was sent. The time of arrival would prove nothing: a process that was frozen reads old bytes
    * when it resumes. By the wall clock, because `performance.now` stops while a machine sleeps.
    */
-  #aliveAt = Date.now();
+  #aliveAt = RealDate.now();
   #pingedAt = 0;
   /** Pending while writes wait for the acknowledgement of a ping. */
   #proof: PromiseWithResolvers<void> | undefined;
@@ -114,7 +114,7 @@ export class Channel {
 
   /** Whether the connection may be dead, so that a write on it would end with an unknown outcome. */
   get needsProof(): boolean {
-    return this.#liveness.isSuspected || Math.abs(Date.now() - this.#aliveAt) >= PROOF_LASTS_MS;
+    return this.#liveness.isSuspected || Math.abs(RealDate.now() - this.#aliveAt) >= PROOF_LASTS_MS;
   }
 
   /** Resolves when the server has acknowledged a ping, or the connection is unusable. One that may not be pinged is retired. Only while `isUsable`. */
@@ -211,7 +211,7 @@ export class Channel {
     if (this.#waiting.size === 0) this.#socket.ref();
     if (waiting !== "stream" && this.#calls++ === 0) this.#expect("answers");
     else if (this.#waiting.size === 0) this.#expect("events");
-    this.#waiting.set(stream.id, { stream, waiting, openedAt: Date.now() });
+    this.#waiting.set(stream.id, { stream, waiting, openedAt: RealDate.now() });
     return stream;
   }
 
@@ -298,7 +298,7 @@ export class Channel {
   }
 
   #ping(): void {
-    this.#pingedAt = Date.now();
+    this.#pingedAt = RealDate.now();
     this.#connection.ping();
   }
 

@@ -10,6 +10,7 @@ import {
   verify,
   wrongHost,
 } from "../../pki/index.ts";
+import { RealDate } from "../real-time.ts";
 
 export interface Expectation {
   readonly serverName: string;
@@ -47,7 +48,7 @@ function chainProblem(presented: Presented, trusted: Expectation["trusted"]): st
   const { opensslError } = presented;
   if (trusted === undefined)
     return opensslError && (PROBLEM_BY_OPENSSL_ERROR[opensslError] ?? `is not valid (${opensslError})`);
-  const verdict = verify(presented, trusted, { role: "server", nowMs: Date.now() });
+  const verdict = verify(presented, trusted, { role: "server", nowMs: RealDate.now() });
   if (verdict.type === "trusted") return undefined;
   return verdict.type === "unknown-ca" ? OTHER_CA : verdict.problem;
 }
