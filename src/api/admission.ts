@@ -16,7 +16,7 @@ const CLIENT_LIKES_A_LEADER = "hasleader";
 const LEARNER = ["unavailable", "etcdserver: rpc not supported for learner"] as const;
 /** For Keelson's client, which takes the learner's refusal as final if it has one endpoint. Every release of it retries after this one. */
 const NOT_CAPABLE = ["unavailable", "etcdserver: not capable"] as const;
-/** etcd's Go client takes this text for its balancer's own, and retries even a write. Unlike the learner's refusal, that includes version 3.4. */
+/** etcd's Go client takes this text for its balancer's own, and retries even a write. Unlike the learner's refusal, that includes versions 3.4 and 3.6. */
 const NO_CONNECTION = ["unavailable", "there is no connection available"] as const;
 
 /** Resolves when the member has caught up for the first time. Rejects with RpcError if that takes long: the call was not carried out. */
@@ -24,6 +24,7 @@ export async function requireCaughtUp(member: Member, call: Call): Promise<void>
   await uncancelled(call, member.awaitCatchUp());
   if (!member.isCatchingUp) return;
   // Also during an election: after "no leader", etcd's Go client would give up a watch that another member can serve.
+  if (isFromGoClient(call)) throw new RpcError(...NO_CONNECTION);
   if (!isFromKeelson(call)) throw new RpcError(...LEARNER);
   throw wantsLeader(call) && member.leader === 0n ? new RpcError(...NO_LEADER) : new RpcError(...NOT_CAPABLE);
 }

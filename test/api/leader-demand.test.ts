@@ -61,6 +61,10 @@ test("a member that is catching up doesn't answer 'no leader' during an election
   served.member.isCatchingUp = true;
   served.member.setLeader(0n);
   await assert.rejects(openWatch(client).next(), { code: 14, details: "etcdserver: rpc not supported for learner" });
+  // The only text after which version 3.6, which Kubernetes uses, also retries a write.
+  const retried = { code: 14, details: "there is no connection available" };
+  await assert.rejects(openWatch(client, FROM_GO_CLIENT).next(), retried);
+  assert.deepEqual(await failureOf(client.call(KV, "put", { key }, FROM_GO_CLIENT)), retried);
 });
 
 test("a member that has had no leader since its start lets etcd's Go client retry", async () => {
