@@ -38,6 +38,7 @@ export const SYSTEM_PROGRAMS = [
   "etcd",
   "etcdctl",
   "haproxy",
+  "kube-apiserver",
   "nginx",
   "openssl",
   "patroni",

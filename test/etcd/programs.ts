@@ -42,6 +42,14 @@ export function skipWithout(...programs: readonly string[]): string | false {
   return `${missing.join(", ")} not found; on Debian: ${how.join(" && ")}`;
 }
 
+export const WITHOUT_KUBERNETES =
+  "kube-apiserver not found; micromamba create -p /opt/k8s -c conda-forge kubernetes-server=1.34.3";
+
+/** The Kubernetes API server, on the PATH or where .ci/run puts it; undefined when it is not installed. */
+export function kubeApiServer(): string | undefined {
+  return isOnPath("kube-apiserver") ? "kube-apiserver" : globSync("/opt/k8s/bin/kube-apiserver")[0];
+}
+
 /** As skipWithout, for a package of the system's Python. */
 export function skipWithoutPython(module: string): string | false {
   const { status } = spawnSync(PYTHON, ["-c", `import ${module}`], { stdio: "ignore" });

@@ -1,0 +1,125 @@
+// A Kubernetes API server on 127.0.0.1, and a client of its ConfigMaps.
+import assert from "node:assert/strict";
+import { generateKeyPairSync, randomUUID } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import https from "node:https";
+import path from "node:path";
+import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
+import { setTimeout as delay } from "node:timers/promises";
+import type { Cluster } from "../cluster/cluster.ts";
+import { freePorts } from "../cluster/ports.ts";
+import { kubeApiServer } from "../programs.ts";
+import { RunningProgram } from "./program.ts";
+
+const NAMESPACE = "/api/v1/namespaces/default";
+const CONFIG_MAPS = `${NAMESPACE}/configmaps`;
+
+interface ConfigMap {
+  readonly metadata: { readonly name: string };
+}
+
+export class KubeApiServer implements AsyncDisposable {
+  readonly #token = randomUUID();
+  readonly #port: number;
+  readonly #directory: string;
+  readonly #program: RunningProgram;
+
+  private constructor({ directory, endpoints }: Cluster, port: number, flags: readonly string[]) {
+    this.#port = port;
+    this.#directory = directory;
+    const [key, tokens] = [path.join(directory, "accounts.key"), path.join(directory, "tokens.csv")];
+    const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+    writeFileSync(key, privateKey.export({ type: "sec1", format: "pem" }));
+    writeFileSync(tokens, `${this.#token},admin,admin,system:masters\n`);
+    this.#program = new RunningProgram(kubeApiServer() ?? "kube-apiserver", [
+      `--etcd-servers=${endpoints}`,
+      ...["--bind-address=127.0.0.1", `--secure-port=${port}`, `--cert-dir=${directory}`],
+      ...["--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none"], // the others refuse a loopback address
+      ...[`--service-account-key-file=${key}`, `--service-account-signing-key-file=${key}`],
+      ...["--service-account-issuer=https://127.0.0.1", "--service-cluster-ip-range=10.0.0.0/24"],
+      `--token-auth-file=${tokens}`,
+      ...flags,
+    ]);
+  }
+
+  /** Resolves when it is ready, with all its caches filled from the cluster. */
+  static async start(cluster: Cluster, flags: readonly string[] = []): Promise<KubeApiServer> {
+    const [port = 0] = await freePorts(1);
+    const server = new KubeApiServer(cluster, port, flags);
+    const ended = server.#program.ended().then(() => true);
+    const serves = (resource: string): Promise<boolean> =>
+      server.get(resource).then(
+        () => true,
+        () => false,
+      );
+    while (!((await serves("/readyz")) && (await serves(NAMESPACE))))
+      assert.ok(!(await Promise.race([ended, delay(100)])), `kube-apiserver exited: ${server.log}`);
+    return server;
+  }
+
+  get log(): string {
+    return this.#program.stderr;
+  }
+
+  /** Rejects unless the status is 200. */
+  async get(resource: string): Promise<string> {
+    const response = await this.#request("GET", resource);
+    const body = await text(response);
+    assert.equal(response.statusCode, 200, body);
+    return body;
+  }
+
+  /** Creates an empty object. Retries after a server error, which leaves the outcome unknown. */
+  async create(name: string, { kind = "configmaps" } = {}): Promise<void> {
+    for (;;) {
+      const response = await this.#request("POST", `${NAMESPACE}/${kind}`, { metadata: { name } });
+      const body = await text(response);
+      const { statusCode = 0 } = response;
+      if (statusCode === 201 || statusCode === 409) return;
+      assert.ok(statusCode >= 500, body);
+      await delay(50);
+    }
+  }
+
+  /** The names of the ConfigMaps, by a consistent read. */
+  async list(): Promise<string[]> {
+    const { items }: { readonly items: readonly ConfigMap[] } = JSON.parse(await this.get(CONFIG_MAPS));
+    return items.map(({ metadata }) => metadata.name);
+  }
+
+  /** One line for each event of a ConfigMap, such as "ADDED a". Ends when the server terminates the watch. */
+  async watch(): Promise<AsyncGenerator<string, void, undefined>> {
+    const response = await this.#request("GET", `${CONFIG_MAPS}?watch=true`);
+    assert.equal(response.statusCode, 200);
+    return eventsOf(
+      createInterface({ input: response })
+        .on("error", () => {})
+        [Symbol.asyncIterator](),
+    );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#program.kill();
+    await this.#program.ended();
+  }
+
+  #request(method: string, resource: string, body?: ConfigMap): Promise<IncomingMessage> {
+    return new Promise((resolve, reject) => {
+      const ca = readFileSync(path.join(this.#directory, "apiserver.crt"));
+      const headers = { authorization: `Bearer ${this.#token}`, "content-type": "application/json" };
+      https
+        .request(`https://127.0.0.1:${this.#port}${resource}`, { method, ca, headers }, resolve)
+        .on("error", reject)
+        .end(body && JSON.stringify(body));
+    });
+  }
+}
+
+async function* eventsOf(lines: AsyncIterable<string>): AsyncGenerator<string, void, undefined> {
+  for await (const line of lines) {
+    const { type, object }: { readonly type: string; readonly object: ConfigMap } = JSON.parse(line);
+    yield type === "ERROR" ? line : `${type} ${object.metadata.name}`;
+  }
+}
