@@ -103,18 +103,16 @@ test("a quiet connection that is alive costs all writes one ping, and a busy one
 
 test("a quiet connection that etcd's policy forbids to ping is replaced", async (t) => {
   const freeze = freezer(t);
-  const arrived = new AbortController();
-  const range = (): "silence" => {
-    arrived.abort();
-    return "silence";
-  };
-  await using member = await FakeMember.start({ range, put: () => ({ header: { revision: 2n } }) });
+  await using member = await FakeMember.start({ range: () => "silence", put: () => ({ header: { revision: 2n } }) });
   await using balancer = await Cable.to(member.endpoint);
-  const pinged = Promise.withResolvers<void>();
-  balancer.tap = (near) => near.on("data", (bytes: Buffer) => bytes.includes(PING) && pinged.resolve());
+  let pinged = new AbortController();
+  balancer.tap = (near) => near.on("data", (bytes: Buffer) => bytes.includes(PING) && pinged.abort());
   await using client = new Client({ endpoints: [balancer.endpoint], dialKeepAliveTimeMs: 20 });
-  await assert.rejects(client.get("k", { signal: arrived.signal }), { code: "cancelled" });
-  await pinged.promise; // no answer follows it, so a further ping would need an open stream
+  // No answer follows these two pings, so a third would need an open stream.
+  for (const _ of [1, 2]) {
+    await assert.rejects(client.get("k", { signal: pinged.signal }), { code: "cancelled" });
+    pinged = new AbortController();
+  }
   freeze();
   await client.put("k", "v");
   assert.equal(balancer.connections, 2);

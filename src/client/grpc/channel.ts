@@ -119,6 +119,7 @@ export class Channel {
 
   /** Resolves when the server has acknowledged a ping, or the connection is unusable. One that may not be pinged is retired. Only while `isUsable`. */
   prove(): Promise<void> {
+    this.#expect("answers");
     if (!this.#connection.isPingPending) {
       if (!this.#liveness.takePing(performance.now(), this.#owed)) {
         this.retire();
@@ -128,7 +129,6 @@ export class Channel {
     }
     this.#proof ??= Promise.withResolvers();
     this.#socket.ref();
-    this.#expect("answers");
     return this.#proof.promise;
   }
 
@@ -209,8 +209,8 @@ export class Channel {
     assert(this.#connection.canOpen, "a stream is opened within the server's limit");
     const stream = this.#connection.open(headers, listener);
     if (this.#waiting.size === 0) this.#socket.ref();
-    if (waiting !== "stream" && this.#calls++ === 0) this.#expect("answers");
-    else if (this.#waiting.size === 0) this.#expect("events");
+    if (waiting !== "stream") this.#calls++;
+    this.#expect(waiting === "stream" && this.#waiting.size > 0 ? "start" : "answers");
     this.#waiting.set(stream.id, { stream, waiting, openedAt: RealDate.now() });
     return stream;
   }

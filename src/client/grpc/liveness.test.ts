@@ -18,10 +18,10 @@ test("a slow server is pinged again only when an answer has come, or after 5 s: 
   const liveness = new Liveness(options, 0);
   assert.equal(liveness.judge(300, "answers").verdict, "ping");
   liveness.received(310, { isAnswer: false });
-  assert.deepEqual(liveness.judge(700, "answers"), { verdict: "fine", againMs: 4600 });
-  assert.equal(liveness.judge(5300, "answers").verdict, "ping");
-  liveness.received(5310, { isAnswer: true });
-  assert.equal(liveness.judge(5610, "answers").verdict, "ping");
+  assert.deepEqual(liveness.judge(700, "answers"), { verdict: "fine", againMs: 4610 });
+  assert.equal(liveness.judge(5310, "answers").verdict, "ping");
+  liveness.received(5320, { isAnswer: true });
+  assert.equal(liveness.judge(5620, "answers").verdict, "ping");
 });
 
 test("watches may be silent: their server is pinged every 6 s, and gets more time", () => {
@@ -30,6 +30,25 @@ test("watches may be silent: their server is pinged every 6 s, and gets more tim
   assert.equal(liveness.judge(6000, "events").verdict, "ping");
   assert.equal(liveness.judge(7999, "events").verdict, "fine");
   assert.equal(liveness.judge(8000, "events").verdict, "silent");
+});
+
+test("a new watch beside others is reason for a ping, and their server still gets more time", () => {
+  const liveness = new Liveness(options, 0);
+  assert.equal(liveness.began(1000, "start"), 300);
+  assert.equal(liveness.judge(1300, "events").verdict, "ping");
+  assert.equal(liveness.judge(3299, "events").verdict, "fine");
+  assert.equal(liveness.judge(3300, "events").verdict, "silent");
+});
+
+test("a call that follows a ping may cause another, once between two answers", () => {
+  const liveness = new Liveness(options, 0);
+  assert.equal(liveness.judge(6000, "events").verdict, "ping");
+  liveness.received(6000, { isAnswer: false });
+  liveness.began(6100);
+  assert.equal(liveness.judge(6400, "answers").verdict, "ping");
+  liveness.received(6400, { isAnswer: false });
+  liveness.began(6500);
+  assert.deepEqual(liveness.judge(6800, "answers"), { verdict: "fine", againMs: 4600 });
 });
 
 test("cancelled calls leave their debt: new calls don't postpone the ping or the verdict", () => {
@@ -56,24 +75,25 @@ test("a ping that is still unacknowledged is not repeated, and its server gets t
   assert.equal(liveness.judge(1800, "answers").verdict, "silent");
 });
 
-test("no sequence of calls, cancellations and proofs sends a ping that gRPC's keepalive policy counts against a client", () => {
+test("no sequence of calls, cancellations and proofs gets more than one strike from gRPC's keepalive policy", () => {
   for (let seed = 1; seed <= 200; seed++) {
     const random = new Prng(seed);
     const liveness = new Liveness(options, 0);
-    const server = { hasAnswered: true, pingedMs: 0, pings: 0 };
+    const server = { hasAnswered: true, pingedMs: 0, pings: 0, strikes: 0 };
     let open: Owed = "nothing";
     for (let nowMs = 0; nowMs < 300_000; nowMs += random.pick([1, 100, 400, 3000])) {
       const event = random.pick(["call", "watch", "cancel", "answer", "prove", "judge", "judge"] as const);
       if (event === "call" || event === "watch") {
         open = event === "call" ? "answers" : "events";
-        liveness.began(nowMs, open);
+        liveness.began(nowMs, event === "call" ? "answers" : "start");
       } else if (event === "cancel") open = "nothing";
       else if (event === "answer") {
         server.hasAnswered = true;
         liveness.received(nowMs, { isAnswer: true });
       } else if (event === "prove" ? liveness.takePing(nowMs, open) : liveness.judge(nowMs, open).verdict === "ping") {
         const pauseMs = open === "nothing" ? 7_200_000 : 5000;
-        assert.ok(server.hasAnswered || nowMs - server.pingedMs >= pauseMs, `seed ${seed}, at ${nowMs} ms`);
+        server.strikes = server.hasAnswered ? 0 : server.strikes + Number(nowMs - server.pingedMs < pauseMs);
+        assert.ok(server.strikes <= 1, `seed ${seed}, at ${nowMs} ms`);
         Object.assign(server, { hasAnswered: false, pingedMs: nowMs, pings: server.pings + 1 });
         liveness.received(nowMs, { isAnswer: false });
       }

@@ -7,10 +7,12 @@
 //     0 ms  call 1 is sent        200 ms  it is cancelled, call 2 is sent        300 ms  ping        800 ms  silent
 //
 // etcd closes a connection that pings too often, with all calls on it. It accepts a ping after any answer. Without one, it accepts a ping
-// only while a stream is open, and PING_PAUSE_MS after the previous ping.
+// only while a stream is open, and PING_PAUSE_MS after the previous ping. It tolerates two other pings between answers. One is spent on a
+// request that follows a ping, or a member that hangs just then would go unnoticed for PING_PAUSE_MS. The other is a margin: an answer may
+// have left the server before a ping arrived that was sent earlier.
 
-/** What the server owes: answers to calls, only the events of open watches, which may take forever, or nothing. */
-export type Owed = "answers" | "events" | "nothing";
+/** What the server owes: answers to calls, the start of a stream beside others, only the events of open watches, which may take forever, or nothing. */
+export type Owed = "answers" | "start" | "events" | "nothing";
 
 export interface LivenessOptions {
   /** An answer that takes longer is reason for a ping. */
@@ -29,9 +31,9 @@ export interface Judgement {
 const PING_PAUSE_MS = 5000;
 /** A connection with nothing but watches is pinged this often. */
 const WATCH_PING_MS = 6000;
-/** While no call waits for an answer, there is time to be sure. */
+/** While no call waits for an answer, there is time to be sure: a wrong verdict makes all watchers resume. */
 const WATCH_PATIENCE = 4;
-const URGENCY: Readonly<Record<Owed, number>> = { nothing: 0, events: 1, answers: 2 };
+const URGENCY: Readonly<Record<Owed, number>> = { nothing: 0, events: 1, start: 2, answers: 3 };
 const AT_REST: Judgement = { verdict: "fine", againMs: Number.POSITIVE_INFINITY };
 
 /** One connection's. Times are of one clock, which the caller reads. */
@@ -44,8 +46,10 @@ export class Liveness {
   /** Since when the answer to a ping is the server's last chance. Any bytes clear it. */
   #suspectedMs: number | undefined;
   #isPingPending = false;
-  /** When the last ping was sent, unless an answer has arrived since. */
+  /** When the last ping was sent or acknowledged, unless an answer has arrived since. */
   #pingedMs: number | undefined;
+  /** The early ping that etcd tolerates between two answers. `due`: a request has followed the last ping. */
+  #earlyPing: "unused" | "due" | "used" = "unused";
 
   constructor(options: LivenessOptions, nowMs: number) {
     this.#options = options;
@@ -59,6 +63,7 @@ export class Liveness {
 
   /** A request was sent. Returns the time until `judge` is due. */
   began(nowMs: number, owed: Owed = "answers"): number {
+    if (this.#pingedMs !== undefined && this.#earlyPing === "unused") this.#earlyPing = "due";
     if (URGENCY[owed] > URGENCY[this.#debt]) {
       this.#debt = owed;
       this.#quietSinceMs = nowMs;
@@ -75,13 +80,19 @@ export class Liveness {
     this.#debt = "nothing";
     this.#quietSinceMs = nowMs;
     this.#suspectedMs = undefined;
+    if (isAnswer) {
+      this.#pingedMs = undefined;
+      this.#earlyPing = "unused";
+    } else if (this.#pingedMs !== undefined && this.#isPingPending && !isPingPending) {
+      this.#pingedMs = nowMs; // the server may have read it late
+    }
     this.#isPingPending = isPingPending;
-    if (isAnswer) this.#pingedMs = undefined;
   }
 
   /** Counts a ping as sent, if the server accepts one now. `open`: what it owes to the open streams. */
   takePing(nowMs: number, open: Owed): boolean {
     if (nowMs < this.#nextPingMs(open)) return false;
+    if (this.#earlyPing === "due") this.#earlyPing = nowMs < this.#regularPingMs(open) ? "used" : "unused";
     this.#pingedMs = nowMs;
     this.#isPingPending = true;
     return true;
@@ -105,10 +116,14 @@ export class Liveness {
   }
 
   #overdueMs(): number {
-    return this.#quietSinceMs + (this.#debt === "answers" ? this.#options.pingAfterMs : WATCH_PING_MS);
+    return this.#quietSinceMs + (this.#debt === "events" ? WATCH_PING_MS : this.#options.pingAfterMs);
   }
 
   #nextPingMs(open: Owed): number {
+    return this.#earlyPing === "due" ? 0 : this.#regularPingMs(open);
+  }
+
+  #regularPingMs(open: Owed): number {
     if (this.#pingedMs === undefined) return 0;
     return open === "nothing" ? Number.POSITIVE_INFINITY : this.#pingedMs + PING_PAUSE_MS;
   }
