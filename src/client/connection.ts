@@ -17,7 +17,7 @@ import { EndpointError, endpointOf } from "./endpoint.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { CallStream } from "./grpc/call-stream.ts";
 import type { Channel } from "./grpc/channel.ts";
-import type { Link } from "./grpc/dial.ts";
+import { isSameAddress, type Link } from "./grpc/dial.ts";
 import type { Outcome } from "./grpc/unary-call.ts";
 import { type Farewell, PickFirst } from "./pick-first.ts";
 import { performance } from "./real-time.ts";
@@ -62,9 +62,14 @@ export interface CallOptions {
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
 
+interface StreamOptions extends Omit<CallOptions, "kind"> {
+  readonly owesAnswer?: boolean | undefined;
+  readonly bypass?: boolean | undefined;
+}
+
 /** The part of a link that a program passes back. Programs' types must not depend on the rest of a channel. */
 interface StreamLink extends Omit<Link, "channel"> {
-  readonly channel: Pick<Channel, "call" | "canOpen">;
+  readonly channel: { readonly canOpen: boolean; call(...args: Parameters<Channel["call"]>): void };
 }
 
 const DIAL_TIMEOUT_MS = 2000;
@@ -76,9 +81,13 @@ const DENYING_VERSION = "3.5.28";
 
 export class Connection {
   readonly #members: PickFirst;
+  /** For urgent streams that must not wait behind the calls of `#members`. Connects with the first of them. */
+  readonly #bypass: PickFirst;
   readonly #dialTimeoutMs: number;
   /** How long a call may take that says nothing else. */
   readonly requestTimeoutMs: number;
+  /** An answer that takes longer is late. */
+  readonly lateAfterMs: number;
   readonly #signIn: SignIn | undefined;
   readonly #end = new AbortController();
   readonly #farewells = new Set<Farewell>();
@@ -92,13 +101,16 @@ export class Connection {
     this.requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
     const { credentials } = options;
     this.#signIn = credentials && new SignIn(() => this.#authenticate(credentials));
-    this.#members = new PickFirst({
+    this.lateAfterMs = options.dialKeepAliveTimeMs ?? KEEP_ALIVE_TIME_MS;
+    const dialing = {
       endpoints,
       tls: endpoints.some(({ isSecure }) => isSecure) ? new TlsConnector(tls ?? {}) : undefined,
       dialTimeoutMs: this.#dialTimeoutMs,
-      pingAfterMs: options.dialKeepAliveTimeMs ?? KEEP_ALIVE_TIME_MS,
+      pingAfterMs: this.lateAfterMs,
       silentAfterMs: options.dialKeepAliveTimeoutMs ?? KEEP_ALIVE_TIMEOUT_MS,
-    });
+    };
+    this.#members = new PickFirst(dialing);
+    this.#bypass = new PickFirst(dialing);
   }
 
   /** Whether an error speaks of the token of the credentials. The next call then signs in anew. */
@@ -115,6 +127,7 @@ export class Connection {
   close(): void {
     this.#end.abort();
     this.#members.close([...this.#farewells]);
+    this.#bypass.close([]);
   }
 
   /**
@@ -151,7 +164,7 @@ export class Connection {
     const call = (metadata: CallOptions["metadata"]) =>
       send(this.#members, this.#requestOf(path, message, { ...options, metadata }));
     try {
-      return await (this.#signIn?.signed(options.metadata, call) ?? call(options.metadata));
+      return await (this.#signIn?.signed(options, call) ?? call(options.metadata));
     } catch (error) {
       if (error instanceof RpcError) error.call = nameOf(path, options.key);
       throw error;
@@ -161,13 +174,15 @@ export class Connection {
   /**
    * Opens a stream of messages both ways at the member in use, as a Node stream: with `cancel()`, the events `metadata` and `status`, and errors
    * with `code` and `details`. `endpoint` is for `moveOn`, should it fail. `owesAnswer`: the member is to answer at once, as a call is answered, and
-   * is left when it is silent. Such a stream goes first among the calls that wait for a connection.
+   * is left when it is silent. Such a stream goes first among the calls that wait for a connection. `bypass`: use a second connection, which
+   * carries no calls.
    */
   async duplex<I extends DescMessage, O extends DescMessage>(
     method: DescMethodBiDiStreaming<I, O>,
     options: Pick<CallOptions, "signal" | "metadata"> & {
       readonly requireLeader: boolean;
       readonly owesAnswer?: boolean | undefined;
+      readonly bypass?: boolean | undefined;
     },
   ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly endpoint: Link }> {
     const { stream, link } = await this.#stream(method, options);
@@ -195,14 +210,22 @@ export class Connection {
     return version;
   }
 
-  async #askVersion({ channel, endpoint }: StreamLink): Promise<string | undefined> {
+  async #askVersion(link: StreamLink): Promise<string | undefined> {
     const { status } = Maintenance.method;
-    const metadata = await this.#signIn?.metadata(undefined);
-    const headers = headersOf({ path: pathOf(status), endpoint, requireLeader: false, metadata });
-    if (!channel.canOpen) return undefined;
-    const outcome = await new Promise<Outcome>((finished) => {
-      channel.call(headers, new Uint8Array(0), { isMovable: true, finished });
+    const metadata = await this.#signIn?.metadata({});
+    const request = this.#requestOf(pathOf(status), new Uint8Array(0), {
+      kind: "read",
+      requireLeader: false,
+      metadata,
     });
+    const ask = ({ channel, endpoint }: StreamLink): Promise<Outcome> =>
+      new Promise((finished) => {
+        channel.call(headersOf({ ...request, endpoint }), request.message, { isMovable: true, finished });
+      });
+    // Watchers may take all streams of their connection, and keep it open after a GOAWAY. Another connection to that address answers for it.
+    const askOther = (other: Link) => (isSameAddress(other, link) ? ask(other) : undefined);
+    const outcome = await (link.channel.canOpen ? ask(link) : openStream(this.#members, request, askOther));
+    if (outcome === undefined) return undefined;
     if (outcome instanceof Uint8Array) return fromBinary(status.output, outcome).version;
     const refusal = rpcErrorOf(outcome);
     this.refusesToken(refusal);
@@ -212,19 +235,20 @@ export class Connection {
   /** Leaves a member that failed, unless that has been done. */
   moveOn(endpoint: StreamLink): void {
     this.#members.leave(endpoint);
+    this.#bypass.leave(endpoint);
   }
 
   async #stream<I extends DescMessage, O extends DescMessage>(
     method: DescMethodBiDiStreaming<I, O> | DescMethodServerStreaming<I, O>,
-    { owesAnswer = false, ...options }: Omit<CallOptions, "kind"> & { readonly owesAnswer?: boolean | undefined },
+    { owesAnswer = false, bypass = false, ...options }: StreamOptions,
   ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly link: Link }> {
-    const metadata = (await this.#signIn?.metadata(options.metadata)) ?? options.metadata;
+    const metadata = (await this.#signIn?.metadata(options)) ?? options.metadata;
     const request = this.#requestOf(pathOf(method), new Uint8Array(0), { ...options, metadata, kind: "read" });
     const codec = {
       encode: (message: MessageShape<I>) => toBinary(method.input, message),
       decode: (bytes: Uint8Array) => fromBinary(method.output, bytes),
     };
-    return await openStream(this.#members, { ...request, isUrgent: owesAnswer }, (link) => {
+    return await openStream(bypass ? this.#bypass : this.#members, { ...request, isUrgent: owesAnswer }, (link) => {
       const headers = headersOf({ ...request, endpoint: link.endpoint });
       const open = (listener: ResponseListener) => link.channel.stream(headers, listener, { owesAnswer });
       return { stream: new CallStream(codec, open), link };

@@ -35,15 +35,32 @@ const ALREADY_EXISTS = "etcdserver: lease already exists";
 
 /**
  * Asks for a lease's time to begin anew, once. Rejects with RpcError "not-found" if there is no such lease.
+ *
+ * A member reads a connection in order, so the request may wait behind thousands of calls that were sent before it. If its answer is late, it is
+ * also sent on a second connection. The first answer counts.
  */
 export async function renewLease(
   connection: Connection,
   id: bigint,
   { timeoutMs }: { readonly timeoutMs: number },
 ): Promise<LeaseKeepAliveResponse> {
+  const { promise, resolve, reject } = Promise.withResolvers<LeaseKeepAliveResponse>();
+  askRenewal(connection, id, { timeoutMs, bypass: false }).then(resolve, reject);
+  const answered = expectAnswer(connection.lateAfterMs, () => {
+    askRenewal(connection, id, { timeoutMs, bypass: true }).then(resolve, () => undefined); // the first request reports failures
+  });
+  return await promise.finally(answered);
+}
+
+async function askRenewal(
+  connection: Connection,
+  id: bigint,
+  { timeoutMs, bypass }: { readonly timeoutMs: number; readonly bypass: boolean },
+): Promise<LeaseKeepAliveResponse> {
   const { stream, endpoint } = await connection.duplex(LeaseService.method.leaseKeepAlive, {
     requireLeader: true,
     owesAnswer: true,
+    bypass,
   });
   const answered = expectAnswer(timeoutMs, () => stream.cancel());
   try {

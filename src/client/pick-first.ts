@@ -4,7 +4,7 @@ import { CallQueue, type Place } from "./call-queue.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { UnreachableError } from "./errors.ts";
 import type { Channel } from "./grpc/channel.ts";
-import { dial, type Link } from "./grpc/dial.ts";
+import { dial, isSameAddress, type Link } from "./grpc/dial.ts";
 import type { LivenessOptions } from "./grpc/liveness.ts";
 import { performance } from "./real-time.ts";
 import { headersOf } from "./request-headers.ts";
@@ -115,10 +115,15 @@ export class PickFirst {
       const found = await this.#dial();
       if (!(found instanceof UnreachableError)) this.#use(found);
       else if (!this.#isConnected) this.#queue.fail(found);
-      // The server may limit connections as well. Meanwhile the queue moves as streams end.
-      else await within(undefined, { timeMs: performance.now() + REDIAL_PAUSE_MS, signals: [signal] });
+      else await this.#shareConnections();
     }
     this.#isSearching = false;
+  }
+
+  /** The server may limit connections as well. Meanwhile the queue moves as streams end, unless the call that was woken for one gave up. */
+  async #shareConnections(): Promise<void> {
+    this.#queue.admit(this.link?.channel.freeStreams ?? 0);
+    await within(undefined, { timeMs: performance.now() + REDIAL_PAUSE_MS, signals: [this.#end.signal] });
   }
 
   async #dial(): Promise<Link | UnreachableError> {
@@ -161,8 +166,8 @@ export class PickFirst {
     else this.#drop((one) => one === link);
   }
 
-  #dropAllLike({ endpoint, address }: Link): void {
-    this.#drop((link) => link.endpoint === endpoint && link.address === address);
+  #dropAllLike(link: Link): void {
+    this.#drop((other) => isSameAddress(other, link));
   }
 
   /** Its address is tried last from now on. */

@@ -7,9 +7,9 @@ import type { Failure } from "./grpc/outcome.ts";
 import { PATIENCE_MS } from "./grpc/unanswered-calls.ts";
 import type { Outcome } from "./grpc/unary-call.ts";
 import type { PickFirst } from "./pick-first.ts";
-import { clearTimeout, performance, setImmediate, setTimeout } from "./real-time.ts";
+import { performance } from "./real-time.ts";
 import { headersOf } from "./request-headers.ts";
-import { TIMER_MS_MAX, within } from "./within.ts";
+import { expectAnswer, TIMER_MS_MAX, within } from "./within.ts";
 
 export interface Request {
   /** "/package.Service/Method". */
@@ -145,7 +145,7 @@ function attempt({ channel, endpoint, isOnlyOne }: Link, request: Request): Prom
   const headers = headersOf({ ...request, endpoint });
   return new Promise((resolve) => {
     const settle = (outcome: Outcome): void => {
-      clearTimeout(timer);
+      stopWaiting?.();
       stopListening?.();
       resolve(outcome);
     };
@@ -155,15 +155,21 @@ function attempt({ channel, endpoint, isOnlyOne }: Link, request: Request): Prom
       settle(outcome);
     };
     const stopListening = signal && onAbort(signal, () => stop(GIVEN_UP));
-    const waitMs = timeFor(deadlineMs - performance.now(), { isRepeatable: kind !== "write" && !isOnlyOne });
-    // After a standstill of our own the sockets are read first, which happens between a timer and an immediate.
-    const late = (): void => void setImmediate(() => stop(LATE));
-    const timer = waitMs > TIMER_MS_MAX ? undefined : setTimeout(late, waitMs);
+    const wait = ({ isRepeatable }: { readonly isRepeatable: boolean }): (() => void) | undefined => {
+      const waitMs = timeFor(deadlineMs - performance.now(), { isRepeatable });
+      if (waitMs > TIMER_MS_MAX) return undefined;
+      return expectAnswer(waitMs, () => {
+        // A long answer on a slow link would take as long from another member.
+        if (isRepeatable && stream.hasResponse) stopWaiting = wait({ isRepeatable: false });
+        else stop(LATE);
+      });
+    };
+    let stopWaiting = wait({ isRepeatable: kind !== "write" && !isOnlyOne });
   });
 }
 
 /** How long one try may take, of the time that is left. What can be repeated leaves time for another member. */
-function timeFor(leftMs: number, { isRepeatable }: { readonly isRepeatable: boolean }): number {
+export function timeFor(leftMs: number, { isRepeatable }: { readonly isRepeatable: boolean }): number {
   return Math.max(0, Math.ceil(isRepeatable ? Math.min(leftMs, Math.max(1000, leftMs / 2)) : leftMs));
 }
 

@@ -1,6 +1,7 @@
 // Signs in with a password, and keeps the token. When a member refuses it, because authentication was turned on or off meanwhile or the cluster
 // was restored, a new one is fetched, and the call is made again: a refused call was not carried out.
 import { RpcError } from "../api/errors/index.ts";
+import { within } from "./within.ts";
 
 /** A user of the cluster (`keelson user`). */
 export interface Credentials {
@@ -9,6 +10,12 @@ export interface Credentials {
 }
 
 type Metadata = Readonly<Record<string, string>> | undefined;
+
+interface Unsigned {
+  readonly metadata?: Metadata;
+  /** Ends this call's wait for the token. The call then rejects as cancelled, before anything is sent. */
+  readonly signal?: AbortSignal | undefined;
+}
 
 const NOT_ENABLED = "etcdserver: authentication is not enabled";
 /** What members say to a call without a valid token. */
@@ -28,19 +35,19 @@ export class SignIn {
   }
 
   /** Makes a call with a token in its metadata. */
-  async signed<Answer>(metadata: Metadata, call: (metadata: Metadata) => Promise<Answer>): Promise<Answer> {
+  async signed<Answer>(unsigned: Unsigned, call: (metadata: Metadata) => Promise<Answer>): Promise<Answer> {
     const token = this.#current();
     try {
-      return await call(withToken(metadata, await token));
+      return await call(await withToken(unsigned, token));
     } catch (error) {
       if (!this.refuses(error, token)) throw error;
-      return call(withToken(metadata, await this.#current()));
+      return call(await this.metadata(unsigned));
     }
   }
 
   /** The metadata with a token, for a stream. */
-  async metadata(metadata: Metadata): Promise<Metadata> {
-    return withToken(metadata, await this.#current());
+  metadata(unsigned: Unsigned): Promise<Metadata> {
+    return withToken(unsigned, this.#current());
   }
 
   /** Whether an error speaks of the token. It is then forgotten, unless somebody else has fetched a new one. */
@@ -60,6 +67,7 @@ export class SignIn {
   }
 }
 
-function withToken(metadata: Metadata, token: string | undefined): Metadata {
+async function withToken({ metadata, signal }: Unsigned, pending: Promise<string | undefined>): Promise<Metadata> {
+  const token = await (signal ? within(pending, { timeMs: Number.POSITIVE_INFINITY, signals: [signal] }) : pending);
   return token === undefined ? metadata : { ...metadata, token };
 }

@@ -16,6 +16,7 @@ import { StreamError } from "./grpc/call-stream.ts";
 import { pacersOf } from "./pacer.ts";
 import { NoProgressError, ProgressRequests, requireTrueProgress } from "./progress.ts";
 import { performance } from "./real-time.ts";
+import { timeFor } from "./request.ts";
 import { WatchedHistory } from "./watched-history.ts";
 import { expectAnswer, within } from "./within.ts";
 
@@ -124,7 +125,8 @@ async function* oneStream(
   const ask = (): void => send({ case: "progressRequest", value: {} });
   let progress: ProgressRequests | undefined;
   // etcd's gRPC proxy stays silent when the member behind it refuses the watcher, or can't be reached.
-  const answered = expectAnswer(connection.requestTimeoutMs, () => {
+  const answered = expectAnswer(timeFor(connection.requestTimeoutMs, { isRepeatable: !endpoint.isOnlyOne }), () => {
+    connection.moveOn(endpoint);
     stream.destroy(new RpcError("deadline-exceeded", `${endpoint.endpoint.text} didn't create the watcher in time`));
   });
   const cancel = (): void => {

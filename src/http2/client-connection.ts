@@ -93,6 +93,7 @@ export class ClientConnection extends Connection<ClientStream> {
     }
     if (fields === undefined) return this.failStream(stream, ERROR.enhanceYourCalm);
     if (!fields.every(({ kind }) => kind !== KIND.malformed)) return this.failStream(stream, ERROR.protocol);
+    stream.hasResponse = true;
     stream.listener?.headers(fields);
     if (endStream) this.remoteEnded(stream);
   }

@@ -28,6 +28,8 @@ export interface ResponseListener {
 /** Data is sent as the server's window allows. `end()` ends the request; the response may continue. */
 export class ClientStream extends Stream {
   listener: ResponseListener | undefined;
+  /** Whether the headers of the response have arrived. */
+  hasResponse = false;
   #request: "open" | "ending" | "ended" = "open";
 
   get isClosed(): boolean {

@@ -1,10 +1,12 @@
-// The client in a test that uses fake timers. It runs in a thread, so that the members keep their real ones.
+// The client in a test that uses fake timers. Under Jest's it runs in a thread, so that the members keep their real ones.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { Worker } from "node:worker_threads";
 import { status } from "@grpc/grpc-js";
+import { Client } from "../../src/client/index.ts";
 import { serveMember } from "../api/memory-member.ts";
+import { Cable } from "./cable.ts";
 import { FakeMember } from "./fake-member.ts";
 
 test("calls, watches, locks, retries and timeouts work under fake timers", { timeout: 60_000 }, async () => {
@@ -20,4 +22,31 @@ test("calls, watches, locks, retries and timeouts work under fake timers", { tim
   thread.unref();
   assert.deepEqual(await once(thread, "exit"), [0]);
   assert.equal(faulty.calls.range, 4);
+});
+
+test("advancing node:test's fake timers and its Date expires no lock", async (t) => {
+  await using served = await serveMember();
+  await using client = new Client({ endpoints: [served.address] });
+  await using lock = await client.lock("lock");
+  t.mock.timers.enable({ apis: ["Date", "setTimeout"], now: Date.now() });
+  t.mock.timers.tick(3_600_000);
+  const isLost = lock.lost.aborted;
+  t.mock.timers.reset();
+  assert.equal(isLost, false);
+});
+
+test("a connection attempt times out under node:test's fake timers", { timeout: 30_000 }, async (t) => {
+  await using served = await serveMember();
+  await using cable = await Cable.to(served.address);
+  await using client = new Client({ endpoints: [cable.endpoint], dialTimeoutMs: 50 });
+  const closed = new Promise((resolve) => {
+    cable.tap = (near, far) => {
+      far.pause();
+      near.on("close", resolve);
+    };
+  });
+  t.mock.timers.enable();
+  await assert.rejects(client.get("k"), { code: "unavailable" });
+  await closed;
+  t.mock.timers.reset();
 });

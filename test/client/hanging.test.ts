@@ -1,8 +1,10 @@
 // A member that hangs stops no program that can use another one; and no other member is taken without a reason.
 import assert from "node:assert/strict";
+import type net from "node:net";
 import { describe, test } from "node:test";
 import { KV } from "../../src/api/proto/index.ts";
-import { Client, IndeterminateError } from "../../src/client/index.ts";
+import { Liveness } from "../../src/client/grpc/liveness.ts";
+import { Client, type ConnectionOptions, IndeterminateError } from "../../src/client/index.ts";
 import { type MemoryMember, type ServedMember, serveMember } from "../api/memory-member.ts";
 import { Cable } from "./cable.ts";
 import { FakeMember } from "./fake-member.ts";
@@ -24,6 +26,15 @@ async function twoWays(served: ServedMember): Promise<Two> {
   };
 }
 
+/** A client that is connected through the first cable. On a busy machine the second one could otherwise win. */
+async function atFirst({ cables, endpoints }: Two, options: Partial<ConnectionOptions> = {}): Promise<Client> {
+  const client = new Client({ endpoints, dialTimeoutMs: 10_000, ...options });
+  cables[1].connectionsMax = 0;
+  await client.get("k");
+  cables[1].connectionsMax = Number.POSITIVE_INFINITY;
+  return client;
+}
+
 const revisionOf = (member: MemoryMember): number => member.watchable.store.revision;
 
 test("a program whose first endpoint hangs uses the second one", async () => {
@@ -39,7 +50,7 @@ test("a program whose first endpoint hangs uses the second one", async () => {
 test("the member in use hangs: reads go on elsewhere, and a write under way keeps waiting for its answer", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
-  await using client = new Client({ endpoints: ways.endpoints });
+  await using client = await atFirst(ways);
   await client.put("k", "v");
   ways.cables[0].hold();
   const write = client.put("k", "late");
@@ -73,8 +84,7 @@ describe("a member is left although every call ends before its silence could be 
     test(`${name}, at a member that hangs`, async () => {
       await using served = await serveMember();
       await using ways = await twoWays(served);
-      await using client = new Client({ endpoints: ways.endpoints });
-      await client.get("k");
+      await using client = await atFirst(ways);
       ways.cables[0].hold();
       await untilAnswered(() => call(client), 50);
     });
@@ -92,8 +102,7 @@ describe("a member is left although every call ends before its silence could be 
     await using ways = await twoWays(served);
     const closed = Promise.withResolvers<void>();
     ways.cables[0].tap = (near) => near.on("close", () => closed.resolve());
-    await using client = new Client({ endpoints: ways.endpoints });
-    await client.get("k");
+    await using client = await atFirst(ways);
     ways.cables[0].swallow();
     await assert.rejects(client.get("k", { signal: AbortSignal.timeout(10) }), { code: "cancelled" });
     await closed.promise;
@@ -105,7 +114,7 @@ describe("a member is left although every call ends before its silence could be 
 test("a watch at a member that hangs goes on at another one, and loses nothing", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
-  await using client = new Client({ endpoints: ways.endpoints });
+  await using client = await atFirst(ways);
   await using other = new Client({ endpoints: [served.address] });
   await using watcher = client.watch("k");
   await watcher.ready();
@@ -121,10 +130,67 @@ test("a watch at a member that hangs goes on at another one, and loses nothing",
   }
 });
 
+test("a new watch is reason to ping a connection, as a call is", async (t) => {
+  await using served = await serveMember();
+  await using ways = await twoWays(served);
+  await using client = await atFirst(ways);
+  const began = t.mock.method(Liveness.prototype, "began");
+  ways.cables[0].forget();
+  await client.watch("k").ready();
+  await client.watch("beside it").ready();
+  assert.deepEqual(
+    began.mock.calls.map(({ arguments: [, owed] }) => owed),
+    ["answers", "answers", "start"],
+  );
+});
+
+test("a watch leaves a member that answers only pings", async () => {
+  await using deaf = await FakeMember.start({});
+  await using served = await serveMember();
+  await using client = new Client({ endpoints: [deaf.endpoint, served.address], requestTimeoutMs: 4000 });
+  await client.watch("k").ready();
+});
+
+test("a read whose answer is arriving is not repeated at another member when half of its time has passed", async () => {
+  await using served = await serveMember();
+  await using ways = await twoWays(served);
+  const accepted = Promise.withResolvers<net.Socket>();
+  ways.cables[0].tap = (_near, far) => accepted.resolve(far);
+  await using client = await atFirst(ways, { dialKeepAliveTimeMs: 60_000 });
+  await client.put("k", Buffer.alloc(1_000_000));
+  const far = await accepted.promise;
+  const read = client.connection.unary(KV.method.range, { key: Buffer.from("k") }, { kind: "read", timeoutMs: 4000 });
+  far.on("data", function pauseOnce(bytes: Uint8Array) {
+    if (bytes.length < 1000) return;
+    far.off("data", pauseOnce).pause();
+    setTimeout(() => far.resume(), 2100);
+  });
+  await read;
+  assert.equal(ways.cables[1].connections, 0);
+});
+
+test("a signal ends a call that waits for the sign-in, and nothing was sent", { timeout: 30_000 }, async () => {
+  await using served = await serveMember();
+  await using cable = await Cable.to(served.address);
+  cable.hold();
+  const patience = { dialTimeoutMs: 600_000, requestTimeoutMs: 600_000 };
+  await using client = new Client({
+    endpoints: [cable.endpoint],
+    credentials: { user: "u", password: "p" },
+    ...patience,
+  });
+  const signal = AbortSignal.timeout(10);
+  const cancelled = { name: "RpcError", code: "cancelled" };
+  await Promise.all([
+    assert.rejects(client.put("k", "v", { signal }), cancelled),
+    assert.rejects(client.watch("k", { signal }).ready(), cancelled),
+  ]);
+});
+
 test("refusals, calls that the program gives up, and closed watches are no reason to leave a member", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
-  await using client = new Client({ endpoints: ways.endpoints });
+  await using client = await atFirst(ways);
   await assert.rejects(client.put("", "v"), { code: "invalid-argument" });
   await assert.rejects(client.revokeLease(5n), { code: "not-found" });
   await using watcher = client.watch("k");
@@ -144,7 +210,7 @@ test("refusals, calls that the program gives up, and closed watches are no reaso
 test("a write that is given up is reset: a member that has not looked at it when it wakes does not carry it out", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
-  await using client = new Client({ endpoints: ways.endpoints });
+  await using client = await atFirst(ways);
   await client.put("k", "v");
   ways.cables[0].hold();
   const error = await client.put("k", "old", { signal: AbortSignal.timeout(50) }).catch((error: unknown) => error);

@@ -4,6 +4,7 @@ import { getEventListeners } from "node:events";
 import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Client, KeptLease, watchMessages } from "../../src/client/index.ts";
+import { renewLease } from "../../src/client/lease.ts";
 import { LIMITS } from "../../src/client/pacer.ts";
 import { serveMember } from "../api/memory-member.ts";
 import { collect } from "../collect.ts";
@@ -11,7 +12,7 @@ import { Cable } from "./cable.ts";
 
 const MANY = 5 * LIMITS.inFlightMax;
 /** The member runs in this process: a busy machine must not make it look silent. */
-const PATIENT = { dialTimeoutMs: 120_000, requestTimeoutMs: 120_000, dialKeepAliveTimeoutMs: 120_000 };
+const PATIENT = { dialTimeoutMs: 120_000, requestTimeoutMs: 120_000, dialKeepAliveTimeMs: 120_000 };
 
 const times = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, at) => make(at));
 
@@ -119,6 +120,20 @@ test("of many leases that are due, the one that expires first overtakes the othe
   await all.promise;
   assert.equal(new Set(renewed).size, MANY + 1);
   assert.ok(renewed.indexOf(-1n) < MANY, "it was renewed last");
+});
+
+test("a renewal that waits behind calls on its connection is also sent on a second one", async () => {
+  await using served = await serveMember();
+  await using cable = await Cable.to(served.address);
+  const options = { ...PATIENT, dialKeepAliveTimeMs: 20, dialKeepAliveTimeoutMs: 120_000 };
+  await using client = new Client({ endpoints: [cable.endpoint], ...options });
+  const { id } = await client.grantLease(600);
+  cable.forget(); // the member doesn't get to what follows on this connection
+  const put = client.put("k", "v");
+  for (const _ of [1, 2]) assert.equal((await renewLease(client.connection, id, { timeoutMs: 10_000 })).TTL, 600n);
+  cable.release();
+  await put;
+  assert.equal(cable.connections, 2);
 });
 
 test("the watchers of a lost connection notice the loss over several turns of the event loop", async () => {

@@ -10,6 +10,7 @@ import { Client } from "../../src/client/index.ts";
 import { FrameReader } from "../../src/http2/frame-reader.ts";
 import { FLAG, FRAME, type Frame } from "../../src/http2/frames.ts";
 import { serveMember } from "../api/memory-member.ts";
+import { collect } from "../collect.ts";
 import { portOf } from "../etcd/cluster/ports.ts";
 import { Cable } from "./cable.ts";
 
@@ -92,6 +93,26 @@ test("a lease renewal overtakes the calls that wait for a stream", async () => {
     .then(({ stream }) => stream.destroy());
   assert.ok(served.member.watchable.store.revision <= STREAMS_MAX);
   await Promise.all(puts);
+});
+
+test("a history that takes the last stream of its connection ends", { timeout: 30_000 }, async () => {
+  await using setup = await limited();
+  const { client } = setup;
+  for (const key of ["k", "other"]) await client.put(key, "v");
+  await Promise.all(times(STREAMS_MAX - 1, () => client.watch("k").ready()));
+  assert.equal((await collect(client.history("k"))).length, 1);
+});
+
+test("a call gets a free stream, though the calls that were woken for it have given up", async () => {
+  await using setup = await limited();
+  const { client, cable } = setup;
+  cable.connectionsMax = 1;
+  await client.get("k");
+  const end = new AbortController();
+  const cancelled = Promise.allSettled(times(2 * STREAMS_MAX, () => client.get("k", { signal: end.signal })));
+  const last = client.get("k");
+  end.abort();
+  await Promise.all([cancelled, last]);
 });
 
 test("the last requests of a closing client are spread over its connections, though all of them were full", async () => {

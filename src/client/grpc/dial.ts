@@ -53,6 +53,13 @@ export function dial(endpoints: readonly Endpoint[], options: DialOptions): Prom
   return firstOf(tries, { delayMs: staggerMs, signal: options.signal });
 }
 
+type Target = Pick<Link, "endpoint" | "address">;
+
+/** Whether two connections were made to the same server, or the same balancer. */
+export function isSameAddress(one: Target, other: Target): boolean {
+  return one.endpoint === other.endpoint && one.address === other.address;
+}
+
 /** Resolves when the server's settings have come. */
 function introduced(endpoint: Endpoint, address: string, options: DialOptions): Promise<Channel> {
   const { tls, signal, pingAfterMs, silentAfterMs } = options;
