@@ -1,4 +1,4 @@
-// A name server on loopback that answers from a table (RFC 1035 §4.1).
+// A name server that answers from a table (RFC 1035 §4.1).
 import { createSocket } from "node:dgram";
 import { EventEmitter, once } from "node:events";
 
@@ -14,7 +14,7 @@ export class NameServer extends EventEmitter<{ query: [string] }> implements Dis
   pace = (_query: string, send: () => void): void => send();
   readonly #socket = createSocket("udp4");
 
-  static async listen(zone: Zone, { port = 0 } = {}): Promise<NameServer> {
+  static async listen(zone: Zone, { port = 0, host = "127.0.0.1" } = {}): Promise<NameServer> {
     const server = new NameServer();
     server.#socket.on("message", (query, from) => {
       const question = questionOf(query);
@@ -23,12 +23,13 @@ export class NameServer extends EventEmitter<{ query: [string] }> implements Dis
       const response = responseTo(query, question, zone);
       if (response !== undefined) server.pace(text, () => server.#socket.send(response, from.port, from.address));
     });
-    await once(server.#socket.bind(port, "127.0.0.1"), "listening");
+    await once(server.#socket.bind(port, host), "listening");
     return server;
   }
 
   get address(): string {
-    return `127.0.0.1:${this.#socket.address().port}`;
+    const { address, port } = this.#socket.address();
+    return `${address}:${port}`;
   }
 
   [Symbol.dispose](): void {

@@ -1,4 +1,4 @@
-// A cluster of member processes on 127.0.0.1, of etcd or ours, in a directory of its own that is removed at the end.
+// A cluster of member processes of etcd or ours, on 127.0.0.1 or on hosts of their own, in a directory of its own that is removed at the end.
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -7,14 +7,29 @@ import { callWith } from "../wire/certificates.ts";
 import { Channel } from "../wire/channel.ts";
 import { callRpc } from "../wire/rpcs.ts";
 import { MemberProcess, type Product } from "./member-process.ts";
-import { PeerProxies } from "./peer-proxies.ts";
+import { PeerProxies, type PeerProxiesOptions } from "./peer-proxies.ts";
 import { freePorts } from "./ports.ts";
 import { secureFlags } from "./secure-flags.ts";
+
+/** A machine for one member. */
+export interface MemberHost {
+  /** Where this process calls the member. */
+  readonly address: string;
+  /** The host of its peer URL. */
+  readonly name: string;
+  /** The words before a command that run it there. */
+  readonly prefix: readonly string[];
+}
+
+/** The ports of a member that has a host of its own. */
+export const PORTS = { client: 2379, peer: 2380 };
 
 export interface ClusterOptions {
   readonly product: Product;
   /** How many members; 1 unless given. */
   readonly size?: number;
+  /** One for each member, instead of `size` and `proxied`. */
+  readonly hosts?: readonly MemberHost[];
   /** More flags for every member. */
   readonly flags?: readonly string[];
   /** Whether the members reach each other through proxies that can cut links. */
@@ -63,37 +78,40 @@ export class Cluster {
 
   /** Lays a cluster out without starting it. */
   static async create(options: ClusterOptions): Promise<Cluster> {
-    const { product, size = 1, flags = [], proxied = false, secure = false, directory } = options;
+    const { product, hosts, size = 1, flags = [], proxied = false, secure = false, directory } = options;
     const place = directory ?? mkdtempSync(path.join(tmpdir(), `keelson-${product}-`));
     mkdirSync(place, { recursive: true });
-    const ports = await freePorts(2 * size);
-    const names = Array.from({ length: size }, (_, index) => `m${index + 1}`);
-    const scheme = secure ? "https" : "http";
-    const client = (index: number): string => `${scheme}://127.0.0.1:${ports[index]}`;
-    const peer = (index: number): string => `${scheme}://127.0.0.1:${ports[size + index]}`;
-    const security = secure ? await secureFlags(place) : undefined;
-    if (security !== undefined) for (const index of names.keys()) callWith(client(index), security.root);
     const pids = (): readonly (number | undefined)[] => members.map(({ pid }) => pid);
-    const links = proxied ? await PeerProxies.listen({ targets: ports.slice(size), pids }) : undefined;
-    const advertised = (index: number): string => links?.urls[index]?.replace(/^http/, scheme) ?? peer(index);
-    const all = names.map((name, index) => `${name}=${advertised(index)}`).join(",");
-    const members = names.map(
-      (name, index) =>
-        new MemberProcess({
-          product,
-          name,
-          clientUrl: client(index),
-          logFile: path.join(place, `${name}.log`),
-          flags: [
-            ...["--name", name, "--data-dir", path.join(place, name)],
-            ...["--listen-client-urls", client(index), "--advertise-client-urls", client(index)],
-            ...["--listen-peer-urls", peer(index), "--initial-advertise-peer-urls", advertised(index)],
-            ...["--initial-cluster", all, "--initial-cluster-token", "test", "--initial-cluster-state", "new"],
-            ...(security?.flags ?? []),
-            ...flags,
-          ],
-        }),
-    );
+    const { seats, links } =
+      hosts === undefined ? await onLoopback(size, proxied ? pids : undefined) : { seats: hosts.map(seatOn) };
+    const url = (address: string): string => `${secure ? "https" : "http"}://${address}`;
+    const security = secure
+      ? await secureFlags(
+          place,
+          seats.map(({ hostNames }) => hostNames),
+        )
+      : undefined;
+    if (security !== undefined) for (const { client } of seats) callWith(url(client.advertised), security.root);
+    const nameOf = (index: number): string => `m${index + 1}`;
+    const all = seats.map(({ peer }, index) => `${nameOf(index)}=${url(peer.advertised)}`).join(",");
+    const members = seats.map(({ client, peer, prefix }, index) => {
+      const name = nameOf(index);
+      return new MemberProcess({
+        product,
+        name,
+        prefix,
+        clientUrl: url(client.advertised),
+        logFile: path.join(place, `${name}.log`),
+        flags: [
+          ...["--name", name, "--data-dir", path.join(place, name)],
+          ...["--listen-client-urls", url(client.listened), "--advertise-client-urls", url(client.advertised)],
+          ...["--listen-peer-urls", url(peer.listened), "--initial-advertise-peer-urls", url(peer.advertised)],
+          ...["--initial-cluster", all, "--initial-cluster-token", "test", "--initial-cluster-state", "new"],
+          ...(security?.flags[index] ?? []),
+          ...flags,
+        ],
+      });
+    });
     return new Cluster({ product, members, directory: place, links, keepDirectory: directory !== undefined });
   }
 
@@ -144,6 +162,41 @@ export class Cluster {
     await this.links?.close();
     if (!keepDirectory) rmSync(this.directory, { recursive: true, force: true });
   }
+}
+
+/** A member's addresses, as host:port. */
+interface Seat extends Record<"client" | "peer", { readonly listened: string; readonly advertised: string }> {
+  /** For its certificate. */
+  readonly hostNames: readonly string[];
+  readonly prefix: readonly string[];
+}
+
+function seatOn({ address, name, prefix }: MemberHost): Seat {
+  return {
+    client: { listened: `0.0.0.0:${PORTS.client}`, advertised: `${address}:${PORTS.client}` },
+    peer: { listened: `0.0.0.0:${PORTS.peer}`, advertised: `${name}:${PORTS.peer}` },
+    hostNames: [name, address],
+    prefix,
+  };
+}
+
+/** With `pids`, members reach each other through proxies. */
+async function onLoopback(
+  size: number,
+  pids: PeerProxiesOptions["pids"] | undefined,
+): Promise<{ readonly seats: readonly Seat[]; readonly links?: PeerProxies | undefined }> {
+  const ports = await freePorts(2 * size);
+  const links = pids && (await PeerProxies.listen({ targets: ports.slice(size), pids }));
+  const seats = Array.from({ length: size }, (_, index) => {
+    const [client, peer] = [`127.0.0.1:${ports[index]}`, `127.0.0.1:${ports[size + index]}`];
+    return {
+      client: { listened: client, advertised: client },
+      peer: { listened: peer, advertised: links?.urls[index]?.replace("http://", "") ?? peer },
+      hostNames: ["127.0.0.1", "localhost"],
+      prefix: [],
+    };
+  });
+  return { seats, links };
 }
 
 async function statusOf(

@@ -19,6 +19,8 @@ export interface MemberOptions {
   readonly flags: readonly string[];
   /** Where our program is, if not here. */
   readonly checkout?: string;
+  /** The words before the command that run it on another machine. */
+  readonly prefix?: readonly string[];
   /** Everything that the process prints goes to this file. */
   readonly logFile: string;
 }
@@ -71,7 +73,7 @@ export class MemberProcess {
   /** Starts the process; it may not serve yet. */
   start(): void {
     if (this.isRunning) throw new Error(`${this.name} runs already`);
-    const [program, words] = commandOf(this.#options);
+    const [program = "", ...words] = [...(this.#options.prefix ?? []), ...commandOf(this.#options)];
     this.#log ??= createWriteStream(this.logFile, { flags: "a" });
     const child = spawn(program, words, { stdio: ["ignore", "pipe", "pipe"], env: environment() });
     child.stdout.pipe(this.#log, { end: false });
@@ -133,9 +135,9 @@ export class MemberProcess {
   }
 }
 
-function commandOf({ product, flags, checkout = root }: MemberOptions): readonly [string, readonly string[]] {
-  if (product === "etcd") return ["etcd", flags];
-  return [path.join(checkout, "bin/keelson"), ["serve", ...flags]];
+function commandOf({ product, flags, checkout = root }: MemberOptions): readonly string[] {
+  if (product === "etcd") return ["etcd", ...flags];
+  return [path.join(checkout, "bin/keelson"), "serve", ...flags];
 }
 
 /** Our environment without what would configure a member. */

@@ -3,19 +3,24 @@ import path from "node:path";
 import { createAuthority, issueCertificate, writeCredentials } from "../../../src/certificates/index.ts";
 import type { CallerCertificates } from "../wire/certificates.ts";
 
-/** Makes certificates in `directory`, and gives the flags for every member, and the certificate of the user root. */
+/** Makes certificates in `directory`: one for each member's hosts, and one for the user root. Returns each member's flags. */
 export async function secureFlags(
   directory: string,
-): Promise<{ readonly flags: readonly string[]; readonly root: CallerCertificates }> {
+  hostsOfMembers: readonly (readonly string[])[],
+): Promise<{ readonly flags: readonly (readonly string[])[]; readonly root: CallerCertificates }> {
   const file = (name: string): string => path.join(directory, "certificates", name);
   const authority = await createAuthority();
-  const member = await issueCertificate(authority, { name: "member", hosts: ["127.0.0.1"] });
-  const { cert, key } = await issueCertificate(authority, { name: "root" });
   writeCredentials(authority, { certFile: file("ca.crt"), keyFile: file("ca.key") });
-  writeCredentials(member, { certFile: file("member.crt"), keyFile: file("member.key") });
-  const flags = ["", "peer-"].flatMap((side) => [
-    ...[`--${side}cert-file`, file("member.crt"), `--${side}key-file`, file("member.key")],
-    ...[`--${side}trusted-ca-file`, file("ca.crt"), `--${side}client-cert-auth`],
-  ]);
+  const flags = await Promise.all(
+    hostsOfMembers.map(async (hosts, index) => {
+      const [certFile, keyFile] = [file(`m${index + 1}.crt`), file(`m${index + 1}.key`)];
+      writeCredentials(await issueCertificate(authority, { name: "member", hosts }), { certFile, keyFile });
+      return ["", "peer-"].flatMap((side) => [
+        ...[`--${side}cert-file`, certFile, `--${side}key-file`, keyFile],
+        ...[`--${side}trusted-ca-file`, file("ca.crt"), `--${side}client-cert-auth`],
+      ]);
+    }),
+  );
+  const { cert, key } = await issueCertificate(authority, { name: "root" });
   return { flags, root: { ca: authority.cert, cert, key } };
 }

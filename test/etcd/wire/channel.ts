@@ -55,13 +55,21 @@ export class Channel {
     });
   }
 
-  /** Connects to an address such as "http://127.0.0.1:2379"; rejects when nobody listens. */
-  static connect(url: string): Promise<Channel> {
+  /** Connects to an address such as "http://127.0.0.1:2379"; rejects when that fails, or takes longer than `timeoutMs`. */
+  static connect(url: string, { timeoutMs }: { readonly timeoutMs?: number } = {}): Promise<Channel> {
     const settings = { initialWindowSize: WINDOW_BYTES, enablePush: false };
-    const session = http2.connect(url, { settings, ...certificatesFor(url) });
+    const abandoned = new AbortController();
+    const options = { settings, signal: abandoned.signal, ...certificatesFor(url) };
+    const session = http2.connect(url, options);
     return new Promise((resolve, reject) => {
+      const giveUp = (): void => {
+        reject(new Error(`no connection to ${url} in ${timeoutMs} ms`));
+        abandoned.abort();
+      };
+      const deadline = timeoutMs === undefined ? undefined : setTimeout(giveUp, timeoutMs).unref();
       session.once("error", reject);
       session.once("connect", () => {
+        clearTimeout(deadline);
         session.off("error", reject);
         session.setLocalWindowSize(WINDOW_BYTES);
         resolve(new Channel(session, new URL(url).host));
