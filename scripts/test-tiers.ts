@@ -13,7 +13,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
   e2e: [
     "test/{e2e,etcd,web,server,database,releases,bench}/**",
     "test/package.test.ts",
-    "test/torture/{torture,soak/soak}.test.ts",
+    "test/torture/{network/network,torture,soak/soak}.test.ts",
     "test/client/{cluster,tls}.test.ts",
     "test/course/{command,replicas,explain/planted-mistakes}.test.ts",
     "test/trace/course-trace.test.ts",
@@ -39,6 +39,7 @@ export const SYSTEM_PROGRAMS = [
   "etcdctl",
   "haproxy",
   "kube-apiserver",
+  "nft",
   "nginx",
   "openssl",
   "patroni",

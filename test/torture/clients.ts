@@ -3,9 +3,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
 import type { KeyValueInput, KeyValueOutput, Operation } from "../../src/checker/index.ts";
-import { Channel } from "../etcd/wire/channel.ts";
-import type { Message } from "../etcd/wire/messages.ts";
-import { callRpc } from "../etcd/wire/rpcs.ts";
+import type { Request, Response } from "./callers/caller.ts";
+import { type Addresses, type Library, openCaller } from "./callers/libraries.ts";
 import type { AcknowledgedWrite } from "./outages.ts";
 
 export type RecordedOperation = Operation<KeyValueInput, KeyValueOutput>;
@@ -17,21 +16,15 @@ export const KEY_PREFIX = "key/";
 export interface LoadOptions {
   readonly clients: number;
   readonly keys: number;
-  /** Of all members; clients go from one to the next when it does not answer. */
-  readonly urls: readonly string[];
+  readonly addresses: Addresses;
   /** One stream of randomness for each client. */
   readonly prngOf: (client: number) => Prng;
   /** How long a client waits for an answer. */
   readonly timeoutMs: number;
 }
 
-/** What the store answered, and the revision it was at. */
-interface Seen {
-  readonly output: KeyValueOutput;
-  readonly revision: number;
-  /** What the operation turned out to be; the input unless given. */
-  readonly input?: KeyValueInput;
-}
+const LIBRARY_BY_TURN: readonly Library[] = ["thin", "typed", "thin", "etcd3"];
+const PAUSE_AFTER_FAILURE_MS = 20;
 
 /** The clients, their history, and when writes were acknowledged. */
 export class Load {
@@ -41,6 +34,8 @@ export class Load {
   readonly marks = new Map<RecordedOperation, string>();
   readonly #options: LoadOptions;
   readonly #running: Promise<void>[] = [];
+  /** For each client, when it sent the last request that got a response. */
+  readonly #servedAt = new Map<string, number>();
   #stopped = false;
   #unknown = 0;
   #written = 0;
@@ -64,128 +59,76 @@ export class Load {
     await Promise.all(this.#running);
   }
 
+  /** The clients that got no response to a request that they sent after this time. */
+  unservedSince(time: number): readonly string[] {
+    return [...this.#servedAt].filter(([, sentAt]) => sentAt < time).map(([process]) => process);
+  }
+
   async #client(number: number): Promise<void> {
-    const prng = this.#options.prngOf(number);
-    const { urls } = this.#options;
-    let member = number % urls.length;
-    let channel: Channel | undefined;
-    let known: KeyValueOutput = null;
+    const { prngOf, keys, timeoutMs, addresses } = this.#options;
+    const prng = prngOf(number);
+    const library = LIBRARY_BY_TURN[number % LIBRARY_BY_TURN.length] ?? "thin";
+    const caller = openCaller(library, addresses, { first: number, timeoutMs });
+    const process = `client ${number} (${library})`;
+    this.#servedAt.set(process, 0);
+    let known: string | null = null;
     while (!this.#stopped) {
-      if (channel?.isOpen !== true) {
-        channel = await Channel.connect(urls[member] ?? "").catch(() => undefined);
-        if (channel === undefined) {
-          member = (member + 1) % urls.length;
-          await delay(20);
-          continue;
-        }
-      }
+      if (!(await caller.connect())) continue;
       const mark = `v${++this.#written}`;
-      const input = this.#choose(prng, { known, mark });
+      const request = requestOf(prng, { key: `${KEY_PREFIX}${prng.integer({ from: 1, to: keys })}`, known, mark });
       const invokedAt = performance.now();
-      const seen = await this.#perform(channel, input, mark);
-      this.#record({ process: `client ${number}`, input, invokedAt, seen, mark });
-      known = seen === undefined ? known : seen.output === true ? known : seen.output;
-      if (seen === undefined) {
-        channel.close();
-        member = (member + 1) % urls.length;
-      }
+      const response = await caller.call(request);
+      this.#record({ process, request, invokedAt, response, mark });
+      if (response === undefined) await delay(PAUSE_AFTER_FAILURE_MS);
+      else if (response.found !== undefined) known = response.found;
     }
-    channel?.close();
+    await caller.close();
   }
 
-  #choose(prng: Prng, { known, mark }: { readonly known: KeyValueOutput; readonly mark: string }): KeyValueInput {
-    const key = `${KEY_PREFIX}${prng.integer({ from: 1, to: this.#options.keys })}`;
-    const dice = prng.integer({ from: 0, to: 99 });
-    if (dice < 40) return { kind: "get", key };
-    if (dice < 75) return { kind: "put", key, value: mark };
-    if (dice < 93) return { kind: "cas", key, from: known ?? null, to: mark };
-    return { kind: "delete", key };
-  }
-
-  /** Undefined: nobody knows whether it took effect. */
-  async #perform(channel: Channel, input: KeyValueInput, mark: string): Promise<Seen | undefined> {
-    const { timeoutMs } = this.#options;
-    switch (input.kind) {
-      case "get": {
-        const answer = await callRpc(channel, "Range", { key: input.key }, { timeoutMs });
-        return answer.ok ? { output: valueIn(answer.response), revision: revisionOf(answer.response) } : undefined;
-      }
-      case "put": {
-        const put = { key: input.key, value: String(input.value) };
-        const answer = await callRpc(channel, "Put", put, { timeoutMs });
-        return answer.ok ? { output: undefined, revision: revisionOf(answer.response) } : undefined;
-      }
-      case "delete":
-        return remove(channel, { key: input.key, mark, timeoutMs });
-      case "cas":
-        return swap(channel, { key: input.key, from: input.from, to: input.to, timeoutMs });
-      default:
-        throw new Error(`no client does ${input.kind}`);
-    }
-  }
-
-  #record({ process, input, invokedAt, seen, mark }: Performed): void {
+  #record({ process, request, invokedAt, response, mark }: Performed): void {
     const at = performance.now();
-    if (seen === undefined && input.kind === "get") return; // it changed nothing and saw nothing
-    const was = seen?.input ?? input;
-    const returned = seen && { at, output: seen.output, revision: seen.revision };
-    const operation: RecordedOperation = { process, input: was, invokedAt, returned };
+    if (response === undefined && request.kind === "get") return; // it changed nothing and saw nothing
+    if (response !== undefined) this.#servedAt.set(process, invokedAt);
+    const input = inputOf(request, response);
+    const returned = response && { at, output: outputOf(request, response), revision: response.revision };
+    const operation: RecordedOperation = { process, input, invokedAt, returned };
     this.history.push(operation);
-    if (was.kind !== "get") this.marks.set(operation, mark);
-    if (seen === undefined) this.#unknown++;
-    else if (was.kind !== "get") this.acknowledged.push({ sentAt: invokedAt, at });
+    if (input.kind !== "get") this.marks.set(operation, mark);
+    if (response === undefined) this.#unknown++;
+    else if (input.kind !== "get") this.acknowledged.push({ sentAt: invokedAt, at });
   }
 }
 
 interface Performed {
   readonly process: string;
-  readonly input: KeyValueInput;
+  readonly request: Request;
   readonly invokedAt: number;
-  readonly seen: Seen | undefined;
+  readonly response: Response | undefined;
   readonly mark: string;
 }
 
-async function remove(
-  channel: Channel,
-  { key, mark, timeoutMs }: { readonly key: string; readonly mark: string; readonly timeoutMs: number },
-): Promise<Seen | undefined> {
-  const success = [{ request_delete_range: { key } }, { request_put: { key: `${MARKER_PREFIX}${key}`, value: mark } }];
-  const answer = await callRpc(channel, "Txn", { success }, { timeoutMs });
-  return answer.ok ? { output: undefined, revision: revisionOf(answer.response) } : undefined;
+function requestOf(prng: Prng, { key, known, mark }: Choice): Request {
+  const dice = prng.integer({ from: 0, to: 99 });
+  if (dice < 40) return { kind: "get", key };
+  if (dice < 75) return { kind: "put", key, value: mark };
+  if (dice < 93) return { kind: "cas", key, from: known, to: mark };
+  return { kind: "delete", key, marker: { key: `${MARKER_PREFIX}${key}`, value: mark } };
 }
 
-/** A swap that is refused is a read: it tells what was there. */
-async function swap(
-  channel: Channel,
-  {
-    key,
-    from,
-    to,
-    timeoutMs,
-  }: { readonly key: string; readonly from: unknown; readonly to: unknown; readonly timeoutMs: number },
-): Promise<Seen | undefined> {
-  const compare =
-    from === null ? [{ key, result: 0, target: 0, version: 0 }] : [{ key, result: 0, target: 3, value: String(from) }];
-  const request = {
-    compare,
-    success: [{ request_put: { key, value: String(to) } }],
-    failure: [{ request_range: { key } }],
-  };
-  const answer = await callRpc(channel, "Txn", request, { timeoutMs });
-  if (!answer.ok) return undefined;
-  const revision = revisionOf(answer.response);
-  if (answer.response.succeeded === true) return { output: true, revision };
-  return {
-    input: { kind: "get", key },
-    output: valueIn(answer.response.responses?.[0]?.response_range ?? {}),
-    revision,
-  };
+interface Choice {
+  readonly key: string;
+  /** The value that the client read last. */
+  readonly known: string | null;
+  readonly mark: string;
 }
 
-function valueIn({ kvs = [] }: Message<"RangeResponse">): KeyValueOutput {
-  return kvs[0] === undefined ? null : (kvs[0].value ?? "");
+/** A cas that is refused is a read: it returns what was there. */
+function inputOf(request: Request, response: Response | undefined): KeyValueInput {
+  if (response?.found !== undefined) return { kind: "get", key: request.key };
+  return request.kind === "delete" ? { kind: "delete", key: request.key } : request;
 }
 
-function revisionOf({ header }: { readonly header?: Message<"ResponseHeader"> }): number {
-  return Number(header?.revision ?? 0);
+function outputOf(request: Request, { found }: Response): KeyValueOutput {
+  if (found !== undefined) return found;
+  return request.kind === "cas" ? true : undefined;
 }

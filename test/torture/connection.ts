@@ -2,6 +2,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { Channel } from "../etcd/wire/channel.ts";
 
+/** Without it, a client would wait for minutes for a host whose packets are lost. */
+export const CONNECT = { timeoutMs: 1000 };
+
 /** At most one channel at a time, to one of the members. */
 export class Connection {
   readonly #urls: readonly string[];
@@ -23,7 +26,7 @@ export class Connection {
   /** The open channel; undefined after a short while when the member does not answer, the next member's turn comes then. */
   async channel(): Promise<Channel | undefined> {
     if (this.#channel?.isOpen === true) return this.#channel;
-    this.#channel = await Channel.connect(this.#urls[this.#member] ?? "").catch(() => undefined);
+    this.#channel = await Channel.connect(this.#urls[this.#member] ?? "", CONNECT).catch(() => undefined);
     if (this.#channel === undefined) {
       this.next();
       await delay(20);

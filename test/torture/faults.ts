@@ -22,6 +22,8 @@ export interface FaultOptions {
   readonly prng: Prng;
   /** Told of each fault as it begins. */
   readonly onFault: (fault: Fault, what: string) => void;
+  /** Makes one network fault and heals it, if the members have hosts of their own. It takes the place of the proxies' partitions. */
+  readonly impairNetwork?: (() => Promise<void>) | undefined;
 }
 
 /** Makes faults until `kills` members were killed; then everything runs again. */
@@ -34,6 +36,17 @@ export async function makeFaults(
   await faults.replace();
   await faults.defragment();
   while (faults.counts.kills < options.kills) await faults.next();
+  await faults.end();
+  return faults.counts;
+}
+
+/** Makes `count` faults of the network, and no others. */
+export async function makeNetworkFaults(
+  cluster: Cluster,
+  options: FaultOptions & { readonly count: number },
+): Promise<FaultCounts> {
+  const faults = new Faults(cluster, options);
+  while (faults.counts.partitions < options.count) await faults.partition();
   await faults.end();
   return faults.counts;
 }
@@ -62,11 +75,13 @@ class Faults {
   readonly #cluster: Cluster;
   readonly #prng: Prng;
   readonly #onFault: FaultOptions["onFault"];
+  readonly #impairNetwork: FaultOptions["impairNetwork"];
 
-  constructor(cluster: Cluster, { prng, onFault }: FaultOptions) {
+  constructor(cluster: Cluster, { prng, onFault, impairNetwork }: FaultOptions) {
     this.#cluster = cluster;
     this.#prng = prng;
     this.#onFault = onFault;
+    this.#impairNetwork = impairNetwork;
   }
 
   async next(): Promise<void> {
@@ -77,7 +92,7 @@ class Faults {
     else if (dice < 66) await this.#kill("kill all", this.#all());
     else if (dice < 74) await this.#stop("stop the leader", [await this.#leaderOrAny()]);
     else if (dice < 80) await this.#stop("stop several", this.#some(this.#prng.integer({ from: 2, to: this.#size() })));
-    else if (dice < 91) await this.#partition();
+    else if (dice < 91) await this.partition();
     else if (dice < 96) await this.defragment();
     else await this.replace();
     await this.#between(300, 1500);
@@ -108,6 +123,13 @@ class Faults {
     channel.close();
   }
 
+  async partition(): Promise<void> {
+    this.counts.partitions++;
+    if (this.#impairNetwork === undefined) return this.#cutLinks();
+    await this.#allReady();
+    await this.#impairNetwork();
+  }
+
   async #kill(kind: string, members: readonly number[]): Promise<void> {
     const leader = await this.#leader();
     this.#tell(kind, `kill ${this.#names(members)}`);
@@ -131,10 +153,9 @@ class Faults {
     for (const index of this.#prng.shuffle([...members])) this.#cluster.member(index).signal("SIGCONT");
   }
 
-  async #partition(): Promise<void> {
+  async #cutLinks(): Promise<void> {
     const { links } = this.#cluster;
     if (links === undefined) return;
-    this.counts.partitions++;
     const alone = await this.#leaderOrAny();
     const others = this.#all().filter((index) => index !== alone);
     const kind = this.#prng.pick(["isolate", "one way", "no quorum"] as const);

@@ -1,7 +1,7 @@
 // Outages: from the fault to the first acknowledgement of what was sent after it.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { outagesByKind } from "./outages.ts";
+import { outagesByKind, timeWithoutService } from "./outages.ts";
 
 test("an outage ends with the first acknowledged write that was sent after the fault", () => {
   const writes = [
@@ -23,4 +23,13 @@ test("an outage ends with the first acknowledged write that was sent after the f
 
 test("when nothing is acknowledged any more, the outage has no end", () => {
   assert.equal(outagesByKind([{ kind: "kill", at: 1 }], [])[0]?.worst, Number.POSITIVE_INFINITY);
+});
+
+test("time without service is the part of long gaps that lies in the period", () => {
+  const writes = [0, 100, 1100, 1400, 1500, 3500].map((at) => ({ sentAt: at - 1, at }));
+  assert.equal(timeWithoutService(writes, { from: 0, to: 3600 }, 3600), 1000 + 2000);
+  assert.equal(timeWithoutService(writes, { from: 600, to: 1600 }, 3600), 500 + 100);
+  assert.equal(timeWithoutService(writes, { from: 1100, to: 1500 }, 3600), 0);
+  assert.equal(timeWithoutService(writes, { from: 3000, to: 5000 }, 5000), 500 + 1500, "service has not returned");
+  assert.equal(timeWithoutService([], { from: 10, to: 50 }, 50), 40);
 });

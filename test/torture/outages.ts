@@ -35,8 +35,36 @@ export function outagesByKind(faults: readonly Fault[], writes: readonly Acknowl
     byKind.set(kind, list);
   }
   return [...byKind].map(([kind, list]) => {
-    const ordered = list.toSorted((left, right) => left - right);
-    const quantile = (share: number): number => ordered[Math.ceil(share * ordered.length) - 1] ?? 0;
-    return { kind, count: ordered.length, median: quantile(0.5), p99: quantile(0.99), worst: quantile(1) };
+    return {
+      kind,
+      count: list.length,
+      median: quantile(list, 0.5),
+      p99: quantile(list, 0.99),
+      worst: quantile(list, 1),
+    };
   });
+}
+
+/** A longer time without an acknowledgement counts as time without service. */
+export const GAP_MS_MAX = 300;
+
+/** The part of a period that lies in long gaps between acknowledgements, in ms. The last gap lasts until `now`. */
+export function timeWithoutService(
+  writes: readonly AcknowledgedWrite[],
+  period: { readonly from: number; readonly to: number },
+  now: number,
+): number {
+  const times = writes.map(({ at }) => at).sort((left, right) => left - right);
+  let total = 0;
+  let previous = Number.NEGATIVE_INFINITY;
+  for (const at of [...times, now]) {
+    if (at - previous > GAP_MS_MAX) total += Math.max(0, Math.min(at, period.to) - Math.max(previous, period.from));
+    previous = at;
+  }
+  return total;
+}
+
+/** The smallest value that at least this share of the values doesn't exceed. */
+export function quantile(values: readonly number[], share: number): number {
+  return values.toSorted((left, right) => left - right)[Math.ceil(share * values.length) - 1] ?? 0;
 }

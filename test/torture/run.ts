@@ -1,11 +1,17 @@
 // One run: a cluster, clients and watchers that use it, faults; then the verdict.
-import { readFileSync } from "node:fs";
+import { cpSync, lstatSync, mkdtempSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
 import { Prng } from "../../src/base/index.ts";
 import { Cluster } from "../etcd/cluster/cluster.ts";
 import type { Product } from "../etcd/cluster/member-process.ts";
 import { Channel } from "../etcd/wire/channel.ts";
 import { callRpc } from "../etcd/wire/rpcs.ts";
-import { type FaultCounts, makeFaults } from "./faults.ts";
+import { type FaultCounts, makeFaults, makeNetworkFaults } from "./faults.ts";
+import { drawFaults } from "./network/catalogue.ts";
+import { Hosts } from "./network/hosts.ts";
+import { hubJob } from "./network/hub-job.ts";
+import { addressesOf, runTrial, type Trial } from "./network/trial.ts";
 import { type Fault, type Outages, outagesByKind } from "./outages.ts";
 import { verdictOf } from "./outcome.ts";
 import { Workload } from "./workload.ts";
@@ -13,15 +19,18 @@ import { Workload } from "./workload.ts";
 export interface TortureOptions {
   readonly product: Product;
   readonly seed: number;
-  /** How many members are killed in all. */
-  readonly kills: number;
+  /** Faults of all kinds until so many members were killed; or so many faults of the network alone. */
+  readonly until: { readonly kills: number } | { readonly networkFaults: number };
+  /** Each member has a host of its own. Otherwise they share loopback, and proxies cut their links. */
+  readonly hosts?: boolean;
   readonly size?: number;
   readonly clients?: number;
   readonly keys?: number;
   /** Members and clients need certificates, and authentication is on. */
   readonly secure?: boolean;
-  readonly onProgress?: (line: string) => void;
 }
+
+type OnProgress = (line: string) => void;
 
 export interface TortureResult {
   readonly faults: FaultCounts;
@@ -39,6 +48,8 @@ export interface TortureResult {
   readonly watchStreams: number;
   readonly seconds: number;
   readonly outages: readonly Outages[];
+  /** The network faults, if the members had hosts of their own. */
+  readonly trials: readonly Trial[];
   readonly violations: readonly string[];
   /** Where data and logs are, when something is wrong. */
   readonly directory: string;
@@ -46,13 +57,44 @@ export interface TortureResult {
 
 /** Few entries between snapshots, so that members that were away are brought up by one. */
 const FLAGS = ["--snapshot-count", "100"];
+const SIZE = 3;
+const NETWORK_FAULT_MS = { from: 500, to: 7000 };
+
+const tortureOnHub = hubJob(import.meta, tortureOnHosts);
 
 /** Tortures a cluster; the faults and operations follow from the seed, their timing does not. */
-export async function torture(options: TortureOptions): Promise<TortureResult> {
-  const { product, seed, kills, size = 3, clients = 12, keys = 6, secure = false, onProgress } = options;
-  const cluster = await Cluster.start({ product, size, flags: FLAGS, proxied: true, secure });
+export function torture(options: TortureOptions, onProgress: OnProgress = () => {}): Promise<TortureResult> {
+  if (options.hosts === true) return tortureOnHub({ ...options, keepIn: tmpdir() }, onProgress);
+  return tortureOn(undefined, options, onProgress);
+}
+
+/** The hub's temporary files vanish with it. So the data and logs of a run that fails are copied into `keepIn`. */
+async function tortureOnHosts(
+  options: TortureOptions & { readonly keepIn: string },
+  onProgress: OnProgress,
+): Promise<TortureResult> {
+  await using hosts = await Hosts.create(options.size ?? SIZE);
+  const keep = (): string => {
+    const directory = mkdtempSync(path.join(options.keepIn, `keelson-${options.product}-`));
+    cpSync(tmpdir(), directory, { recursive: true, filter: (file) => !lstatSync(file).isSocket() });
+    return directory;
+  };
+  const result = await tortureOn(hosts, options, onProgress).catch((cause: unknown) => {
+    throw new Error(`the run failed; data and logs: ${keep()}`, { cause });
+  });
+  return result.violations.length === 0 ? result : { ...result, directory: keep() };
+}
+
+async function tortureOn(
+  hosts: Hosts | undefined,
+  options: TortureOptions,
+  onProgress: OnProgress,
+): Promise<TortureResult> {
+  const { product, seed, until, size = SIZE, clients = 12, keys = 6, secure = false } = options;
+  const layout = hosts === undefined ? { size, proxied: true } : { hosts: hosts.members };
+  const cluster = await Cluster.start({ product, flags: FLAGS, secure, ...layout });
   if (secure) await turnOnAuthentication(cluster);
-  const workload = new Workload({ urls: cluster.members.map(({ clientUrl }) => clientUrl), seed, clients, keys });
+  const workload = new Workload({ addresses: addressesOf(cluster, hosts), seed, clients, keys });
   const began = performance.now();
   let isSound = false;
   try {
@@ -60,12 +102,28 @@ export async function torture(options: TortureOptions): Promise<TortureResult> {
     const made: Fault[] = [];
     const onFault = (fault: Fault, what: string): void => {
       made.push(fault);
-      onProgress?.(what);
+      onProgress(what);
     };
-    const faults = await makeFaults(cluster, { prng: new Prng(`torture/${seed}/faults`), kills, onFault });
+    const trials: Trial[] = [];
+    const prng = new Prng(`torture/${seed}/faults`);
+    const networkFaults = drawFaults(new Prng(`torture/${seed}/network`));
+    const impairNetwork =
+      hosts &&
+      (async (): Promise<void> => {
+        const fault = networkFaults.next().value;
+        onProgress(fault.name);
+        const unservedSince = (time: number): readonly string[] => workload.load.unservedSince(time);
+        trials.push(
+          await runTrial(cluster, hosts, { fault, durationMs: prng.integer(NETWORK_FAULT_MS), unservedSince }),
+        );
+      });
+    const common = { prng, onFault, impairNetwork };
+    const faults = await ("kills" in until
+      ? makeFaults(cluster, { ...common, kills: until.kills })
+      : makeNetworkFaults(cluster, { ...common, count: until.networkFaults }));
     await workload.stop();
     const seconds = (performance.now() - began) / 1000;
-    const violations = await verdictOf(cluster, workload);
+    const violations = [...trials.flatMap((trial) => trial.violations), ...(await verdictOf(cluster, workload))];
     isSound = violations.length === 0;
     const { load, pairs, locks, compactor, watchers, nappers } = workload;
     return {
@@ -83,6 +141,7 @@ export async function torture(options: TortureOptions): Promise<TortureResult> {
       watchStreams: [...watchers, ...nappers].reduce((sum, { streams }) => sum + streams, 0),
       seconds,
       outages: outagesByKind(made, load.acknowledged),
+      trials,
       violations,
       directory: cluster.directory,
     };

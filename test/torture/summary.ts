@@ -1,32 +1,71 @@
 // A run in words.
-import type { Product } from "../etcd/cluster/member-process.ts";
-import type { TortureResult } from "./run.ts";
+import type { Trial } from "./network/trial.ts";
+import { type Outages, quantile } from "./outages.ts";
+import type { TortureOptions, TortureResult } from "./run.ts";
 
 /** The counts of a run, what is wrong, and how to repeat it. */
-export function summary(
-  result: TortureResult,
-  { product, seed }: { readonly product: Product; readonly seed: number },
-): string {
+export function summary(result: TortureResult, options: TortureOptions): string {
   const { faults } = result;
+  const { product, seed, hosts } = options;
   return [
-    `${product}, seed ${seed}, ${result.seconds.toFixed(0)} s`,
-    `faults: ${faults.kills} kills (${faults.leaderKills} times the leader), ${faults.stops} stops, ${faults.partitions} partitions, ${faults.replacements} members replaced, ${faults.defragmentations} defragmentations`,
+    `${product}, seed ${seed}, ${hosts === true ? "on hosts of their own" : "on loopback"}, ${result.seconds.toFixed(0)} s`,
+    `faults: ${faults.kills} kills (${faults.leaderKills} times the leader), ${faults.stops} stops, ${faults.partitions} ${hosts === true ? "network faults" : "partitions"}, ${faults.replacements} members replaced, ${faults.defragmentations} defragmentations`,
     `operations: ${result.operations}, of them ${result.acknowledgedWrites} acknowledged writes and ${result.unknown} of unknown outcome`,
     `transactions over several keys: ${result.transactions}; serializable reads: ${result.serializableReads}; leases: ${result.leases}`,
     `compactions: ${result.compactions}, watchers told of them: ${result.gaps}; stores taken from the leader: ${result.storesTaken}`,
     `watchers: ${result.watchStreams} streams, ${result.revisions} revisions, each told to each`,
-    "outages, from the fault to the first acknowledgement of a write sent after it, in ms (count, median, p99, worst):",
-    ...result.outages.map(
-      ({ kind, count, median, p99, worst }) =>
-        `  ${kind.padEnd(24)} ${[count, median, p99, worst].map((value) => value.toFixed(0).padStart(7)).join("")}`,
-    ),
+    ...outageLines(result.outages),
+    ...trialLines(result.trials),
     `violations: ${result.violations.length}`,
     ...result.violations,
     ...(result.violations.length === 0
       ? []
       : [
           `data and logs: ${result.directory}`,
-          `replay (the timing differs): node test/torture/torture.ts --product ${product} --kills ${faults.kills} --seed ${seed}`,
+          `replay (the timing differs): node test/torture/torture.ts ${flagsOf(options).join(" ")}`,
         ]),
   ].join("\n");
+}
+
+function outageLines(outages: readonly Outages[]): readonly string[] {
+  return table(
+    "outages, from the fault to the first acknowledgement of a write sent after it, in ms (count, median, p99, worst):",
+    outages.map(({ kind, count, median, p99, worst }) => [kind, count, median, p99, worst]),
+  );
+}
+
+function trialLines(trials: readonly Trial[]): readonly string[] {
+  return table(
+    "network faults (count, packets and queries hit), and the time without service after healing, in ms (median, worst):",
+    [...Map.groupBy(trials, ({ fault }) => fault)].map(([fault, own]) => {
+      const times = own.map(({ downtime }) => Math.max(...Object.values(downtime.after)));
+      return [
+        fault,
+        own.length,
+        own.reduce((sum, { hits }) => sum + hits, 0),
+        quantile(times, 0.5),
+        quantile(times, 1),
+      ];
+    }),
+  );
+}
+
+function table(heading: string, rows: readonly (readonly [string, ...number[]])[]): readonly string[] {
+  const width = Math.max(...rows.map(([name]) => name.length));
+  const lines = rows.map(
+    ([name, ...values]) => `  ${name.padEnd(width)} ${values.map((value) => value.toFixed(0).padStart(7)).join("")}`,
+  );
+  return rows.length === 0 ? [] : [heading, ...lines];
+}
+
+function flagsOf({ product, seed, until, hosts, size, clients, secure }: TortureOptions): readonly string[] {
+  return [
+    `--product ${product}`,
+    "kills" in until ? `--kills ${until.kills}` : `--network-faults ${until.networkFaults}`,
+    `--seed ${seed}`,
+    ...(size === undefined ? [] : [`--size ${size}`]),
+    ...(clients === undefined ? [] : [`--clients ${clients}`]),
+    ...(secure === true ? ["--secure"] : []),
+    ...(hosts === true ? [] : ["--loopback"]),
+  ];
 }

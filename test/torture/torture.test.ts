@@ -9,8 +9,9 @@ const seed = Number(process.env["KEELSON_SEED"] ?? 20_261_124);
 test("nothing acknowledged is lost when members are killed, stopped and cut off, with TLS and authentication on", {
   timeout: 240_000,
 }, async (t) => {
-  const result = await torture({ product: "keelson", seed, kills: 1, clients: 8, secure: true });
-  const text = summary(result, { product: "keelson", seed });
+  const options = { product: "keelson", seed, until: { kills: 1 }, clients: 8, secure: true } as const;
+  const result = await torture(options);
+  const text = summary(result, options);
   for (const line of text.split("\n")) t.diagnostic(line);
   assert.deepEqual(result.violations, [], text);
   assert.ok(

@@ -1,40 +1,100 @@
 // Kills, stops and cuts off the members of a real cluster under load, and checks everything that clients and watchers saw.
-// Usage: node test/torture/torture.ts [--product keelson] [--kills 200] [--seed 1] [--clients 12] [--size 3] [--secure]
+// Usage: node test/torture/torture.ts [--product keelson] [--kills 200 | --network-faults N] [--seed 1] [--clients 12] [--size 3]
+//                                     [--secure] [--loopback] [--verbose]
+//        node test/torture/torture.ts --compare [--rounds 5] [--parallel 2] [--only WORDS] [--seed 1] [--verbose]
 import { parseArgs } from "node:util";
 import { PRODUCTS, type Product } from "../etcd/cluster/member-process.ts";
-import { torture } from "./run.ts";
+import { skipWithout } from "../etcd/programs.ts";
+import { compareProducts, faultsNamed } from "./network/comparison.ts";
+import { whyNoHosts } from "./network/impairments.ts";
+import { type TortureOptions, torture } from "./run.ts";
 import { summary } from "./summary.ts";
+
+const TORTURE_FLAGS = {
+  product: { type: "string" },
+  kills: { type: "string" },
+  "network-faults": { type: "string" },
+  clients: { type: "string" },
+  size: { type: "string" },
+  secure: { type: "boolean" },
+  loopback: { type: "boolean" },
+} as const;
+const COMPARISON_FLAGS = {
+  rounds: { type: "string" },
+  parallel: { type: "string" },
+  only: { type: "string" },
+} as const;
 
 const { values } = parseArgs({
   options: {
-    product: { type: "string", default: "keelson" },
-    kills: { type: "string", default: "200" },
+    ...TORTURE_FLAGS,
+    ...COMPARISON_FLAGS,
+    compare: { type: "boolean", default: false },
     seed: { type: "string", default: "1" },
-    clients: { type: "string", default: "12" },
-    size: { type: "string", default: "3" },
-    secure: { type: "boolean", default: false },
     verbose: { type: "boolean", default: false },
   },
 });
 
 const began = performance.now();
+const seed = positive("seed", values.seed);
 let faults = 0;
-const result = await torture({
-  product: product(values.product),
-  kills: positive("kills", values.kills),
-  seed: positive("seed", values.seed),
-  clients: positive("clients", values.clients),
-  size: positive("size", values.size),
-  secure: values.secure,
-  onProgress: (line) => {
-    faults++;
-    if (values.verbose || faults % 20 === 0) {
-      process.stderr.write(`${((performance.now() - began) / 1000).toFixed(1)} s, fault ${faults}: ${line}\n`);
-    }
-  },
-});
-process.stdout.write(`${summary(result, { product: product(values.product), seed: Number(values.seed) })}\n`);
-if (result.violations.length > 0) process.exitCode = 1;
+const { text, violations } = await (values.compare ? runComparison() : runTorture());
+process.stdout.write(`${text}\n`);
+if (violations.length > 0) process.exitCode = 1;
+
+async function runTorture(): ReturnType<typeof compareProducts> {
+  refuse(Object.keys(COMPARISON_FLAGS), "without --compare");
+  const networkFaults = values["network-faults"];
+  if (networkFaults !== undefined) refuse(["kills", "loopback"], "with --network-faults");
+  const size = positive("size", values.size ?? "3");
+  const options: TortureOptions = {
+    product: product(values.product ?? "keelson"),
+    until:
+      networkFaults === undefined
+        ? { kills: positive("kills", values.kills ?? "200") }
+        : { networkFaults: positive("network-faults", networkFaults) },
+    seed,
+    clients: positive("clients", values.clients ?? "12"),
+    size,
+    secure: values.secure === true,
+    hosts: values.loopback !== true && canUseHosts(size, { neededBy: networkFaults && "--network-faults" }),
+  };
+  const result = await torture(options, onProgress);
+  return { text: summary(result, options), violations: result.violations };
+}
+
+function runComparison(): ReturnType<typeof compareProducts> {
+  refuse(Object.keys(TORTURE_FLAGS), "with --compare");
+  const { only = "" } = values;
+  const [rounds, parallel] = [positive("rounds", values.rounds ?? "5"), positive("parallel", values.parallel ?? "2")];
+  if (faultsNamed(only).length === 0)
+    fail(`--only ${only}: no fault's name contains this; see test/torture/network/catalogue.ts`);
+  const withoutEtcd = skipWithout("etcd");
+  if (withoutEtcd !== false) fail(withoutEtcd);
+  canUseHosts(3, { neededBy: "--compare" });
+  return compareProducts({ seed, rounds, parallel, only }, onProgress);
+}
+
+/** If not, says why, and exits if a flag needs them. */
+function canUseHosts(size: number, { neededBy }: { readonly neededBy: string | undefined }): boolean {
+  const reason = size < 2 ? "needs two members or more" : whyNoHosts();
+  if (reason === undefined) return true;
+  if (neededBy !== undefined) fail(`${neededBy} ${reason}`);
+  process.stderr.write(`torture: the members share loopback, because a network of hosts ${reason}\n`);
+  return false;
+}
+
+function onProgress(line: string): void {
+  faults++;
+  if (values.verbose || faults % 20 === 0) {
+    process.stderr.write(`${((performance.now() - began) / 1000).toFixed(1)} s, fault ${faults}: ${line}\n`);
+  }
+}
+
+function refuse(flags: readonly string[], circumstance: string): void {
+  const given = flags.find((flag) => flag in values);
+  if (given !== undefined) fail(`--${given} can't be used ${circumstance}`);
+}
 
 function product(word: string): Product {
   return PRODUCTS.find((one) => one === word) ?? fail(`"${word}": allowed are ${PRODUCTS.join(", ")}`);

@@ -4,6 +4,7 @@ import { Channel } from "../etcd/wire/channel.ts";
 import type { Message } from "../etcd/wire/messages.ts";
 import { decode, encode } from "../etcd/wire/protobuf.ts";
 import { WATCH_PATH } from "../etcd/wire/rpcs.ts";
+import { CONNECT } from "./connection.ts";
 
 /** One change of one key, as a watcher was told. */
 export interface SeenEvent {
@@ -77,7 +78,7 @@ export class Watcher {
 
   async #run(): Promise<void> {
     while (!this.#stopped) {
-      const channel = await Channel.connect(this.#urls[this.#member] ?? "").catch(() => undefined);
+      const channel = await Channel.connect(this.#urls[this.#member] ?? "", CONNECT).catch(() => undefined);
       if (channel !== undefined) {
         this.#streams++;
         await this.#follow(channel);

@@ -1,5 +1,6 @@
 // Everybody who uses the cluster under torture.
 import { Prng } from "../../src/base/index.ts";
+import type { Addresses } from "./callers/libraries.ts";
 import { Load } from "./clients.ts";
 import { Compactor } from "./compactor.ts";
 import { LockLoad } from "./locks.ts";
@@ -13,7 +14,7 @@ const PAIR_CLIENTS = 4;
 const LEASE_TTL_SECONDS = 3;
 
 export interface WorkloadOptions {
-  readonly urls: readonly string[];
+  readonly addresses: Addresses;
   readonly seed: number;
   readonly clients: number;
   readonly keys: number;
@@ -28,11 +29,12 @@ export class Workload {
   readonly watchers: readonly Watcher[];
   readonly nappers: readonly Watcher[];
 
-  constructor({ urls, seed, clients, keys }: WorkloadOptions) {
+  constructor({ addresses, seed, clients, keys }: WorkloadOptions) {
+    const { urls } = addresses;
     const prngOf = (name: string) => (client: number) => new Prng(`torture/${seed}/${name}/${client}`);
     const naps = new Prng(`torture/${seed}/naps`);
     const common = { urls, timeoutMs: TIMEOUT_MS };
-    this.load = new Load({ ...common, clients, keys, prngOf: prngOf("client") });
+    this.load = new Load({ addresses, timeoutMs: TIMEOUT_MS, clients, keys, prngOf: prngOf("client") });
     this.locks = new LockLoad({
       ...common,
       clients: LOCK_CLIENTS,

@@ -1,0 +1,122 @@
+// Times without service of Keelson beside etcd. In each round, a new cluster of each product meets the same faults at the same time.
+import { availableParallelism, loadavg } from "node:os";
+import { Prng } from "../../../src/base/index.ts";
+import { Cluster } from "../../etcd/cluster/cluster.ts";
+import type { Product } from "../../etcd/cluster/member-process.ts";
+import { etcdVersion } from "../../etcd/programs.ts";
+import { quantile } from "../outages.ts";
+import { NETWORK_FAULTS, type NetworkFault } from "./catalogue.ts";
+import { Hosts } from "./hosts.ts";
+import { hubJob } from "./hub-job.ts";
+import { runTrial, type Trial, VIEWS } from "./trial.ts";
+
+export interface ComparisonOptions {
+  readonly seed: number;
+  readonly rounds: number;
+  /** How many rounds run side by side. */
+  readonly parallel: number;
+  /** Only the faults whose name contains this. */
+  readonly only: string;
+}
+
+interface RoundOptions extends Pick<ComparisonOptions, "seed" | "only"> {
+  readonly product: Product;
+  readonly round: number;
+}
+
+export type Trials = Readonly<Record<Product, readonly Trial[]>>;
+
+/** The control: it shows how much of the figures is the machine's load. */
+const NO_FAULT: NetworkFault = { name: "no fault", begin: () => Promise.resolve() };
+/** Longer than the 5 s after which both products give up a connection. It varies, so that healing meets timers in every phase. */
+const DURATION_MS = { from: 7000, to: 9000 };
+/** Medians that differ by less count as equal. */
+const TOLERANCE_MS = 300;
+const PHASES = ["during", "after"] as const;
+const COLUMNS = PHASES.flatMap((phase) => VIEWS.map((view) => ({ phase, view })));
+
+const runRoundOnHub = hubJob(import.meta, runRound);
+
+export function faultsNamed(part: string): readonly NetworkFault[] {
+  return [NO_FAULT, ...NETWORK_FAULTS].filter(({ name }) => name.includes(part));
+}
+
+/** Returns the table in Markdown, with the conditions of the run. */
+export async function compareProducts(
+  options: ComparisonOptions,
+  onProgress: (line: string) => void,
+): Promise<{ readonly text: string; readonly violations: readonly string[] }> {
+  const { seed, rounds, parallel, only } = options;
+  const began = performance.now();
+  const trials = { keelson: [] as Trial[], etcd: [] as Trial[] };
+  const loads: number[] = [];
+  const noteProgress = (line: string): void => {
+    loads.push(loadavg()[0] ?? 0);
+    onProgress(line);
+  };
+  const run = async (product: Product, round: number): Promise<void> => {
+    const done = await runRoundOnHub({ product, round, seed, only }, noteProgress);
+    trials[product].push(...done);
+  };
+  const pending = Array.from({ length: rounds }, (_, index) => index + 1).values();
+  const work = async (): Promise<void> => {
+    for (const round of pending) await Promise.all([run("keelson", round), run("etcd", round)]);
+  };
+  await Promise.all(Array.from({ length: parallel }, work));
+  const violations = Object.entries(trials).flatMap(([product, own]) =>
+    own.flatMap((trial) => trial.violations.map((violation) => `${product}: ${violation}`)),
+  );
+  const text = [
+    `Seconds without service, Keelson / etcd ${etcdVersion()}: medians of ${rounds} rounds, ${parallel} at a time, seed ${seed}.`,
+    `It took ${((performance.now() - began) / 60_000).toFixed(1)} minutes on ${availableParallelism()} cores, at a median load of ${quantile(loads, 0.5).toFixed(1)}.`,
+    `Bold: Keelson's median is more than ${seconds(TOLERANCE_MS)} s longer.`,
+    "",
+    tableOf(trials),
+    ...violations,
+  ].join("\n");
+  return { text, violations };
+}
+
+/** One cluster with mTLS meets each fault once. */
+async function runRound(options: RoundOptions, onProgress: (line: string) => void): Promise<readonly Trial[]> {
+  const { product, round, seed, only } = options;
+  await using hosts = await Hosts.create(3);
+  const cluster = await Cluster.start({ product, hosts: hosts.members, secure: true });
+  const trials: Trial[] = [];
+  try {
+    for (const fault of faultsNamed(only)) {
+      const durationMs = new Prng(`comparison/${seed}/${round}/${fault.name}`).integer(DURATION_MS);
+      const trial = await runTrial(cluster, hosts, { fault, durationMs });
+      trials.push(trial);
+      const [during, after] = PHASES.map((phase) =>
+        VIEWS.map((view) => seconds(trial.downtime[phase][view])).join(" "),
+      );
+      onProgress(`round ${round}, ${product}, ${fault.name}: during ${during}, after ${after}, ${trial.hits} hits`);
+    }
+  } finally {
+    await cluster.stop();
+  }
+  return trials;
+}
+
+/** A row for each fault, with the medians of both products. */
+export function tableOf(trials: Trials): string {
+  const rows = [...new Set(trials.keelson.map(({ fault }) => fault))].map((name) => {
+    const cells = COLUMNS.map(({ phase, view }) => {
+      const median = (product: Product): number =>
+        quantile(
+          trials[product].filter(({ fault }) => fault === name).map(({ downtime }) => downtime[phase][view]),
+          0.5,
+        );
+      const cell = `${seconds(median("keelson"))} / ${seconds(median("etcd"))}`;
+      return median("keelson") > median("etcd") + TOLERANCE_MS ? `**${cell}**` : cell;
+    });
+    return `| ${name} | ${cells.join(" | ")} |`;
+  });
+  const head = "| fault | during: any member | typed client | etcd3 | after: every member | typed client | etcd3 |";
+  return [head, `|---|${"---:|".repeat(COLUMNS.length)}`, ...rows].join("\n");
+}
+
+function seconds(ms: number): string {
+  return (ms / 1000).toFixed(1);
+}

@@ -1,0 +1,89 @@
+// The short form of `npm run torture -- --network-faults`, and the checks of its harness.
+import assert from "node:assert/strict";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { describe, test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
+import { Network } from "../../etcd/cluster/machines.ts";
+import { torture } from "../run.ts";
+import { summary } from "../summary.ts";
+import { FAMILIES } from "./catalogue.ts";
+import { whyNoHosts } from "./impairments.ts";
+import { runPlantedFault } from "./planted-fault.ts";
+
+const seed = Number(process.env["KEELSON_SEED"] ?? 20_261_226);
+const TORTURE = path.resolve(import.meta.dirname, "../torture.ts");
+
+describe("members on hosts of their own", { skip: whyNoHosts() ?? false, concurrency: 2, timeout: 600_000 }, () => {
+  test("one network fault of each family breaks no promise, and service returns to every client", async (t) => {
+    const until = { networkFaults: Object.keys(FAMILIES).length };
+    const options = { product: "keelson", seed, until, hosts: true, clients: 4, secure: true } as const;
+    const result = await torture(options);
+    const text = summary(result, options);
+    for (const line of text.split("\n")) t.diagnostic(line);
+    assert.deepEqual(result.violations, [], text);
+    assert.equal(result.trials.filter(({ hits }) => hits > 0).length, until.networkFaults, text);
+    assert.ok(result.acknowledgedWrites > 0 && result.transactions > 0 && result.leases > 0, text);
+  });
+
+  test("a fault without effect, and service that doesn't return, are violations", async () => {
+    const { violations } = await runPlantedFault({}, () => {});
+    assert.equal(violations[0], "planted: no effect in 1 s: drop");
+    assert.match(violations[1] ?? "", /^planted: no service after healing in 1 s: m1, m2, the typed client .* etcd3$/);
+  });
+
+  test("kill -9 of a run leaves no process and no file", async (t) => {
+    using directory = mkdtempDisposableSync(path.join(tmpdir(), "keelson-killed-"));
+    const run = spawn(process.execPath, [TORTURE, "--network-faults", "9", "--size", "2", "--verbose"], {
+      env: { ...process.env, TMPDIR: directory.path },
+    });
+    t.after(() => run.kill("SIGKILL"));
+    let output = "";
+    for await (const chunk of run.stderr.iterator({ destroyOnReturn: false })) {
+      output += chunk;
+      if (output.includes("fault 1:")) break;
+    }
+    const started = descendantsOf(String(run.pid));
+    assert.equal(started.filter((pid) => procFile(pid, "cmdline").includes("--data-dir")).length, 2, output);
+    run.kill("SIGKILL");
+    await once(run, "exit");
+    // A zombie has no command line.
+    while (started.some((pid) => procFile(pid, "cmdline") !== "")) await delay(50, undefined, { signal: t.signal });
+    assert.deepEqual(readdirSync(directory.path), []);
+  });
+
+  test("--network-faults is refused with the reason where nft fails", () => {
+    using directory = mkdtempDisposableSync(path.join(tmpdir(), "keelson-nft-"));
+    writeFileSync(path.join(directory.path, "nft"), "#!/bin/sh\necho 'nft: unsupported' >&2; exit 1", { mode: 0o755 });
+    const env = { ...process.env, PATH: `${directory.path}:${process.env["PATH"]}` };
+    const { status, stderr } = spawnSync(process.execPath, [TORTURE, "--network-faults", "1"], {
+      env,
+      encoding: "utf8",
+    });
+    assert.match(stderr, /^torture: --network-faults needs Linux, .* nftables \(nft: unsupported\)\n$/);
+    assert.equal(status, 2);
+  });
+});
+
+test("a program that isn't on a hub gets no access to its network", () => {
+  assert.throws(() => Network.fromHub(), /only in the namespaces of spawnOnHub/);
+});
+
+function descendantsOf(parent: string): readonly string[] {
+  const pids = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
+  const children = Map.groupBy(pids, (pid) => /^PPid:\s*(\d+)/m.exec(procFile(pid, "status"))?.[1]);
+  const below = (pid: string): string[] => (children.get(pid) ?? []).flatMap((child) => [child, ...below(child)]);
+  return below(parent);
+}
+
+/** Empty if the process is gone. */
+function procFile(pid: string, name: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, "utf8");
+  } catch {
+    return "";
+  }
+}

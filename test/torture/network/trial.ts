@@ -1,0 +1,173 @@
+// One network fault from beginning to end: cause it, prove that it took effect, heal it, and wait until service has returned.
+import { setTimeout as delay } from "node:timers/promises";
+import type { Cluster } from "../../etcd/cluster/cluster.ts";
+import { type Addresses, openCaller } from "../callers/libraries.ts";
+import { GAP_MS_MAX, timeWithoutService } from "../outages.ts";
+import type { NetworkFault, Scene } from "./catalogue.ts";
+import type { Hosts } from "./hosts.ts";
+import { Impairments } from "./impairments.ts";
+import { Probe } from "./probe.ts";
+
+/** Three views of the service: through thin clients that each stay with one member, and through the two libraries. */
+export const VIEWS = ["members", "typed", "etcd3"] as const;
+
+export type View = (typeof VIEWS)[number];
+
+/**
+ * Times without service, in ms. For members: during the fault, no member served; after it, the slowest one didn't. For the typed client:
+ * the worst of those that began at each member.
+ */
+export type Downtime = Readonly<Record<"during" | "after", Readonly<Record<View, number>>>>;
+
+export interface Trial {
+  readonly fault: string;
+  /** The packets and queries that the fault hit. */
+  readonly hits: number;
+  readonly downtime: Downtime;
+  readonly violations: readonly string[];
+}
+
+export interface TrialOptions {
+  readonly fault: NetworkFault;
+  readonly durationMs: number;
+  /** How long the fault may take to show in its counters, and service to return. */
+  readonly limitMs?: number;
+  /** Further clients whose service must return: those that have had none since a time. */
+  readonly unservedSince?: (time: number) => readonly string[];
+}
+
+const PROBE = { value: "small", intervalMs: 100 };
+const PROBE_TIMEOUT_MS = 1000;
+const LARGE_WRITES = { name: "large writes", value: "x".repeat(1_000_000), intervalMs: 2000 };
+const LARGE_WRITE_TIMEOUT_MS = 5000;
+/** Service has returned when each probe has had so many acknowledgements without a long gap. Fewer could all miss a member that etcd3 waits for. */
+const STEADY_WRITES = 10;
+/** On a busy machine, service may never be steady. That is no violation. */
+const STEADY_MS_MAX = 10_000;
+const LIMIT_MS = 90_000;
+const POLL_MS = 50;
+
+/** The members' URLs, by address and by name. */
+export function addressesOf(cluster: Cluster, hosts: Hosts | undefined): Addresses {
+  const urls = cluster.members.map(({ clientUrl }) => clientUrl);
+  const named = (url: string, index: number): string =>
+    url.replace(new URL(url).hostname, hosts?.members[index]?.name ?? "localhost");
+  return { urls, endpoints: urls.map(named) };
+}
+
+/** All members must run. */
+export async function runTrial(cluster: Cluster, hosts: Hosts, options: TrialOptions): Promise<Trial> {
+  const { fault, durationMs, limitMs = LIMIT_MS, unservedSince = () => [] } = options;
+  const violations: string[] = [];
+  const expectNone = async (
+    what: string,
+    find: () => readonly string[] | Promise<readonly string[]>,
+  ): Promise<void> => {
+    const left = await remaining(find, limitMs);
+    if (left.length > 0) violations.push(`${fault.name}: ${what} in ${limitMs / 1000} s: ${left.join(", ")}`);
+  };
+  await using stack = new AsyncDisposableStack();
+  const network = stack.adopt(new Impairments(hosts), (impairments) => impairments.clear());
+  const probes = startProbes(addressesOf(cluster, hosts));
+  const all = Object.values(probes).flat();
+  stack.defer(async () => void (await Promise.all(all.map((probe) => probe.stop()))));
+  const idle = await remaining(() => unserved(all, 0), LIMIT_MS);
+  if (idle.length > 0) throw new Error(`no service before the fault "${fault.name}": ${idle.join(", ")}`);
+
+  const leader = await cluster.leader();
+  const beganAt = performance.now();
+  const due = delay(durationMs);
+  await fault.begin(network, sceneOf(hosts, leader, durationMs));
+  const impairedAt = performance.now();
+  const largeWrites = fault.needsLargeWrites === true ? startLargeWrites(cluster.member(leader).clientUrl) : undefined;
+  stack.defer(() => largeWrites?.stop());
+  await due;
+  let hits = 0;
+  await expectNone("no effect", async () => {
+    const counts = await network.counts();
+    hits = counts.reduce((sum, { count }) => sum + count, 0);
+    return counts.filter(({ count }) => count === 0).map(({ name }) => name);
+  });
+  if (
+    fault.stopsWrites === true &&
+    all.some(({ acknowledged }) => acknowledged.some(({ sentAt }) => sentAt > impairedAt))
+  )
+    violations.push(`${fault.name}: a write was acknowledged without a majority`);
+
+  void largeWrites?.stop(); // awaited by the stack: its last write may need the healing
+  await network.heal();
+  const healedAt = performance.now();
+  await expectNone("no service after healing", () => [...unserved(all, healedAt), ...unservedSince(healedAt)]);
+  await remaining(() => unsteady(all, healedAt), STEADY_MS_MAX);
+  return { fault: fault.name, hits, violations, downtime: downtimeOf(probes, { beganAt, healedAt }) };
+}
+
+type Probes = Readonly<Record<View, readonly Probe[]>>;
+
+/** New clients for each trial, so that each member has a typed client when the fault begins. */
+function startProbes(addresses: Addresses): Probes {
+  const { urls } = addresses;
+  const start = (name: string, library: Parameters<typeof openCaller>[0], to: Addresses, first = 0): Probe =>
+    new Probe(openCaller(library, to, { first, timeoutMs: PROBE_TIMEOUT_MS }), { ...PROBE, name });
+  return {
+    members: urls.map((url, index) => start(`m${index + 1}`, "thin", { ...addresses, urls: [url] })),
+    typed: urls.map((_, index) => start(`the typed client that began at m${index + 1}`, "typed", addresses, index)),
+    etcd3: [start("etcd3", "etcd3", addresses)],
+  };
+}
+
+function startLargeWrites(url: string): Probe {
+  const caller = openCaller("thin", { urls: [url], endpoints: [url] }, { first: 0, timeoutMs: LARGE_WRITE_TIMEOUT_MS });
+  return new Probe(caller, LARGE_WRITES);
+}
+
+function sceneOf({ members, hub }: Hosts, position: number, durationMs: number): Scene {
+  const [leader, follower, ...others] = [...members.slice(position), ...members.slice(0, position)];
+  if (leader === undefined || follower === undefined) throw new RangeError("network faults need two members or more");
+  return { leader, follower, followers: [follower, ...others], members, all: [...members, hub], durationMs };
+}
+
+/** Polls until `find` finds nothing, or the time is up. Returns its last finding. */
+async function remaining(
+  find: () => readonly string[] | Promise<readonly string[]>,
+  limitMs: number,
+): Promise<readonly string[]> {
+  const deadline = performance.now() + limitMs;
+  for (;;) {
+    const found = await find();
+    if (found.length === 0 || performance.now() > deadline) return found;
+    await delay(POLL_MS);
+  }
+}
+
+function unserved(probes: readonly Probe[], since: number): readonly string[] {
+  return probes.filter(({ acknowledged }) => (acknowledged.at(-1)?.sentAt ?? -1) < since).map(({ name }) => name);
+}
+
+function unsteady(probes: readonly Probe[], since: number): readonly string[] {
+  const isSteady = ({ acknowledged }: Probe): boolean => {
+    const times = acknowledged.filter(({ sentAt }) => sentAt >= since).map(({ at }) => at);
+    const recent = [...times.slice(-STEADY_WRITES), performance.now()];
+    return times.length >= STEADY_WRITES && recent.every((at, index) => at - (recent[index - 1] ?? at) <= GAP_MS_MAX);
+  };
+  return probes.filter((probe) => !isSteady(probe)).map(({ name }) => name);
+}
+
+function downtimeOf(probes: Probes, { beganAt, healedAt }: Readonly<Record<"beganAt" | "healedAt", number>>): Downtime {
+  const now = performance.now();
+  const worst = (view: View, period: { readonly from: number; readonly to: number }): number =>
+    Math.max(...probes[view].map(({ acknowledged }) => timeWithoutService(acknowledged, period, now)));
+  const [during, after] = [
+    { from: beganAt, to: healedAt },
+    { from: healedAt, to: now },
+  ];
+  const ofAnyMember = probes.members.flatMap(({ acknowledged }) => acknowledged);
+  return {
+    during: {
+      members: timeWithoutService(ofAnyMember, during, now),
+      typed: worst("typed", during),
+      etcd3: worst("etcd3", during),
+    },
+    after: { members: worst("members", after), typed: worst("typed", after), etcd3: worst("etcd3", after) },
+  };
+}
