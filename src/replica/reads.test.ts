@@ -43,3 +43,26 @@ test("when Raft refuses the second of two batches, the first is asked for once, 
   assert.deepEqual(asked, [first, second].map(String));
   assert.deepEqual(served(), [first, second]);
 });
+
+test("late batches share one repeated question, whose answer confirms no newer batch", () => {
+  const asked: string[] = [];
+  const outbox = new Outbox();
+  const node = { term: 1, readIndex: (context: string) => ({ accepted: asked.push(context) > 0 }) };
+  const reads = new Reads({ node, outbox, retryMs: RETRY_MS } as unknown as Shared);
+  const read = (now: number) => {
+    const id = reads.join(now);
+    reads.askLeader(now);
+    return id;
+  };
+  const late = [0, 30, 60].map(read);
+  reads.askLeader(60 + RETRY_MS);
+  assert.deepEqual(asked, [...late, late[2]].map(String));
+
+  read(100 + RETRY_MS);
+  reads.confirm({ context: String(late[2]), readIndex: 5 });
+  reads.serve(5);
+  assert.deepEqual(
+    outbox.take().reads.map(({ id }) => id),
+    late,
+  );
+});

@@ -1,4 +1,7 @@
 // Linearizable reads. All that arrive while the leader is being asked share the next question.
+//
+// A question is sent after the reads of all older batches have arrived, so its answer confirms those, too. Only the newest is ever repeated. A
+// lagging follower gets its answers only when it has the entries: repeating each question would fill the link that it needs to catch up.
 import type { LogIndex, RaftNode, ReadState, Term } from "../raft/index.ts";
 import type { Outbox } from "./effects.ts";
 import type { RequestId } from "./outcome.ts";
@@ -13,7 +16,7 @@ export class Reads {
   readonly #retryMs: number;
   /** Batches still accepting reads; not yet sent to the leader. While no leader is known, a new one begins now and then. */
   #open: { readonly id: RequestId; readonly since: number }[] = [];
-  /** Sent to the leader, and when. */
+  /** Sent to the leader, and when; in the order of their ids. */
   readonly #asked = new Map<RequestId, number>();
   /** Confirmed by the leader; waiting until the store has applied `readIndex`. */
   #confirmed: { readonly id: RequestId; readonly readIndex: LogIndex }[] = [];
@@ -52,11 +55,13 @@ export class Reads {
     this.#open = refused < 0 ? [] : this.#open.slice(refused);
   }
 
-  /** The leader has confirmed a batch. One that was sent twice may be confirmed twice. */
+  /** The leader has confirmed a batch, and with it the older ones. One that was sent twice may be confirmed twice. */
   confirm({ context, readIndex }: ReadState): void {
-    const id = Number(context);
-    if (!this.#asked.delete(id)) return;
-    this.#confirmed.push({ id, readIndex });
+    for (const id of this.#asked.keys()) {
+      if (id > Number(context)) return;
+      this.#asked.delete(id);
+      this.#confirmed.push({ id, readIndex });
+    }
   }
 
   /** Serves the confirmed reads up to this index. */
@@ -76,12 +81,11 @@ export class Reads {
   }
 
   #askAgain(now: number): void {
-    const isNewTerm = this.#node.term !== this.#askedInTerm;
-    for (const [id, askedAt] of this.#asked) {
-      if (!isNewTerm && now - askedAt < this.#retryMs) continue;
-      if (!this.#ask(id, now)) return;
-    }
-    this.#askedInTerm = this.#node.term;
+    const newest = [...this.#asked].at(-1);
+    if (newest === undefined) return;
+    const [id, askedAt] = newest;
+    const isDue = this.#node.term !== this.#askedInTerm || now - askedAt >= this.#retryMs;
+    if (isDue && this.#ask(id, now)) this.#askedInTerm = this.#node.term;
   }
 
   /** A question that is late doesn't delay the next one. */
