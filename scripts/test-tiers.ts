@@ -26,7 +26,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
     "test/{mutations,simulate,simulation,replay}/**",
     "test/course/{replica-in-virtual-time,explain/sound-replica}.test.ts",
     "test/explain/any-trace.test.ts",
-    "test/replica/{long-commands,crash-points}.test.ts",
+    "test/replica/{long-commands,crash-points,memory}.test.ts",
     "test/wal/crash.test.ts",
   ],
 };

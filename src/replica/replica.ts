@@ -314,8 +314,9 @@ export class Replica {
   maintain(now: number): boolean {
     this.#now = now;
     if (this.#applier.isBusy) this.#proceed();
-    if (this.#applier.isBusy) return true;
     const { outbox } = this.#shared;
+    // A new store may have revoked the permissions of watchers. They catch up after the shell has been notified.
+    if (this.#applier.isBusy || outbox.storeReplaced) return true;
     const { receiver } = this.#snapshots;
     receiver.load();
     const { synced, compacted } = this.#maintenance.work(now, this.appliedIndex);

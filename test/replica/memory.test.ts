@@ -105,6 +105,71 @@ test("between two stores a follower refuses reads, and a power loss leaves it wi
   requireSameStores(cluster);
 });
 
+for (const outage of ["kill", "crash"] as const) {
+  test(`a full follower catches up after a ${outage} at any step of a snapshot`, () => {
+    const cluster = started({ limits: SHORT_LOG });
+    const follower = missEverything(cluster);
+    const states = new Set<string>();
+    // Each start lasts longer than the one before, until one of them has installed the snapshot.
+    for (let turns = 1; !states.has("new"); turns += 7) {
+      follower.start();
+      const { watchable, appliedIndex } = follower.replica;
+      assert.ok([KEYS, KEYS + 1].includes(watchable.store.liveKeys), "one of the two stores, as a whole");
+      states.add(watchable.store.liveKeys === KEYS ? "old" : "new");
+      let left = turns;
+      lookAtSteps(follower, () => left--, "takeEffects");
+      cluster.until(() => left <= 0 || watchable.store.isReplaced, { what: `turn ${turns} after ${appliedIndex}` });
+      follower[outage]();
+    }
+    assert.equal(states.size, 2);
+    follower.start();
+    requireSameStores(cluster);
+  });
+}
+
+test("a full follower keeps serving its store if the transfer fails, and catches up from the next leader", () => {
+  const cluster = started({ voters: 5, limits: SHORT_LOG });
+  const follower = missEverything(cluster);
+  follower.start();
+  const { replica } = follower;
+  const receive = replica.receive.bind(replica);
+  let chunks = 0;
+  replica.receive = (message, now) => {
+    if (message.type === "StoreChunk") chunks++;
+    return receive(message, now);
+  };
+  cluster.until(() => chunks > 20, { what: "a part of the store" });
+  cluster.cutOff(follower.id);
+  leaderOf(cluster).kill();
+  cluster.run(10_000);
+  assert.equal(replica.watchable.store.countKeys({ key: bytes("a"), rangeEnd: bytes("b") }), KEYS);
+  cluster.heal();
+  requireSameStores(cluster);
+  assert.equal(cluster.storesTakenOver, 1);
+});
+
+test("watchers get nothing from a new store before the shell has been notified of its users", () => {
+  const cluster = started({ limits: SHORT_LOG });
+  fill(cluster, { prefix: "a" });
+  cluster.run(3000);
+  const follower = followerOf(cluster);
+  follower.kill();
+  for (let count = 0; count < 20; count++) apply(cluster, put("secret", ""));
+  cluster.run(3000);
+  follower.start();
+  const { replica } = follower;
+  const { store } = replica.watchable;
+  const stream = replica.watchable.openStream();
+  stream.watch({ key: bytes("secret") });
+  cluster.until(() => store.isReplaced, { what: "the end of the old store" });
+  follower.turn((_, now) => {
+    for (let steps = 0; steps < 100; steps++) replica.maintain(now);
+    assert.notEqual(replica.watchable.store, store);
+    assert.equal(stream.pendingEvents, 0);
+  });
+  cluster.until(() => stream.pendingEvents === 20, { what: "the events" });
+});
+
 test("a follower that catches up from the log compacts the old keys before it adds the new ones", () => {
   const cluster = started({ limits: { memoryBytesMax, compactedRecords: 2 } });
   const follower = missEverything(cluster);
