@@ -1,23 +1,14 @@
 // One member of a cluster as a state machine: a Raft node, its log on disk and its store. Events in, effects out. Its four parts, writes,
 // reads, leases and snapshots, decide what to propose and what to ask; this file connects them with the log.
-import { AuthState, bucketsOf } from "../auth/index.ts";
-import { type Alarm, assert, type ClusterMember, type MemberAttributes, type MemberId } from "../base/index.ts";
-import {
-  type Backup,
-  type Engine,
-  type LeaseId,
-  type Steps,
-  type Store,
-  TXN_VISITS_MAX,
-  WatchableStore,
-} from "../mvcc/index.ts";
+import { type AuthState, bucketsOf } from "../auth/index.ts";
+import { type Alarm, assert, type ClusterMember, type MemberId } from "../base/index.ts";
+import { type Backup, type LeaseId, type Steps, TXN_VISITS_MAX, type WatchableStore } from "../mvcc/index.ts";
 import {
   type Entry,
   type LogIndex,
   type Membership,
   type Message,
   type NodeId,
-  members as nodesOf,
   RaftNode,
   type RaftStatus,
   type Ready,
@@ -26,17 +17,15 @@ import {
   type Term,
 } from "../raft/index.ts";
 import type { StorageError, Wal, Work } from "../wal/index.ts";
+import { AppliedState } from "./applied-state.ts";
 import { Applier, type ApplyListener } from "./applier.ts";
 import { Background } from "./background.ts";
-import { ClusterState } from "./cluster-state.ts";
 import { type Effects, Outbox } from "./effects.ts";
-import type { Engines } from "./engines.ts";
 import { Leases } from "./leases.ts";
 import { Maintenance } from "./maintenance.ts";
 import type { MemberCommand } from "./member-command.ts";
 import { faultOf } from "./message-fault.ts";
 import { openPast } from "./open-past.ts";
-import { openingStore } from "./open-store.ts";
 import { limitsOf, memberIdOf, nodeIdOf, type ReplicaOptions, type ReplicaPast, raftConfigOf } from "./options.ts";
 import type { ProposeResult, RequestId } from "./outcome.ts";
 import type { PeerMessage } from "./peer-message.ts";
@@ -46,7 +35,7 @@ import type { Shared } from "./shared.ts";
 import type { OwnStore } from "./snapshot-receiver.ts";
 import type { StoreStream } from "./snapshot-sender.ts";
 import { Snapshots } from "./snapshots.ts";
-import { type StateHash, StateHashes } from "./state-hashes.ts";
+import type { StateHash } from "./state-hashes.ts";
 import { decodeTicket } from "./ticket.ts";
 import { Writes } from "./writes.ts";
 
@@ -61,9 +50,7 @@ const RETRY_TICKS = 5;
 export class Replica {
   /** The datastore. Reads and watches are served from it between the turns. */
   readonly watchable: WatchableStore;
-  readonly #firstMembers: readonly MemberAttributes[];
-  readonly #engines: Engines;
-  readonly #capacityBytes: number | undefined;
+  readonly #state: AppliedState;
   readonly #wal: Wal;
   readonly #node: RaftNode;
   readonly #shared: Shared;
@@ -75,53 +62,42 @@ export class Replica {
   readonly #maintenance: Maintenance;
   readonly #background: Background;
   readonly #applier: Applier;
-  readonly #hashes = new StateHashes();
-  #cluster: ClusterState;
-  #auth: AuthState;
-  /** The name of the engine in use. */
-  #engine: string;
   #now: number;
   #released: Message[] = [];
   #isFlushDue = false;
   /** Set at each tick, and when background work has ended. */
   #isBackgroundDue = false;
-  #removed = false;
   /** The leader and term that the shell was last notified of. */
   #told: { readonly leader: NodeId | undefined; readonly term: Term };
-  #wasMember: boolean;
   readonly #machine: StateMachine;
 
   /** The repairs of `past.wal` must be done. Throws CorruptionError if the store doesn't fit the log, and StoreTooLargeError. */
   constructor(options: ReplicaOptions, past: ReplicaPast, now: number) {
-    const { engine, store, initial } = openPast(past);
+    const opened = openPast(past);
     const { createNode = (...args) => new RaftNode(...args) } = options;
     const config = raftConfigOf(options);
     const limits = limitsOf(options);
-    const node = createNode({ ...config, seed: options.raft.seed }, initial, now);
-    const watchable = new WatchableStore(store, { streamBytesMax: limits.watchStreamBytesMax });
-    const { wal, engines, firstMembers } = past;
+    const node = createNode({ ...config, seed: options.raft.seed }, opened.initial, now);
+    const self = { node: config.id, member: memberIdOf(config.id), incarnation: options.incarnation };
+    const state = new AppliedState(opened, { ...past, self, node, watchStreamBytesMax: limits.watchStreamBytesMax });
+    const { watchable } = state;
+    const { wal, engines } = past;
     this.watchable = watchable;
-    this.#firstMembers = firstMembers;
-    this.#engines = engines;
-    this.#capacityBytes = past.capacityBytes;
+    this.#state = state;
     this.#wal = wal;
     this.#node = node;
-    this.#engine = engine;
     this.#now = now;
     this.#told = { leader: undefined, term: node.term };
-    this.#wasMember = nodesOf(node.membership).includes(options.raft.id);
-    this.#cluster = new ClusterState(store, node.membershipAt(node.lastApplied), firstMembers);
-    this.#auth = new AuthState(store);
     this.#shared = {
-      self: { node: config.id, member: memberIdOf(config.id), incarnation: options.incarnation },
+      self,
       node,
       watchable,
       outbox: new Outbox(),
       config,
       limits,
       retryMs: RETRY_TICKS * config.tickMs,
-      cluster: () => this.#cluster,
-      auth: () => this.#auth,
+      cluster: () => state.cluster,
+      auth: () => state.auth,
     };
     this.#writes = new Writes(this.#shared);
     this.#reads = new Reads(this.#shared);
@@ -242,7 +218,7 @@ export class Replica {
   propose(command: MemberCommand, now: number): ProposeResult {
     this.#now = now;
     const { proposals, space } = this.#writes;
-    if (this.#removed) return { accepted: false, reason: "removed" };
+    if (this.#state.isRemoved) return { accepted: false, reason: "removed" };
     const reason = space.refusalOf(command);
     if (reason !== undefined) return { accepted: false, reason };
     if (command.type === "txn") return proposals.enqueue({ visitsMax: TXN_VISITS_MAX, ...command });
@@ -301,7 +277,7 @@ export class Replica {
       append,
       background,
       leaderChange,
-      removed: this.#removed,
+      removed: this.#state.isRemoved,
       maintenanceDue: this.#applier.isBusy || this.#maintenance.isDue || this.#snapshots.receiver.isLoading,
     });
   }
@@ -372,34 +348,34 @@ export class Replica {
   /** Whether this member is meant to stay a learner. */
   get isLearner(): boolean {
     const { node } = this.#shared.self;
-    return this.#cluster.membership.learners.includes(node) && this.#cluster.hasPlace(node);
+    return this.#state.cluster.membership.learners.includes(node) && this.#state.cluster.hasPlace(node);
   }
   /** The members whose votes count. New voters are among them once they have caught up. */
   voters(): readonly MemberId[] {
-    return this.#cluster.membership.voters.map(memberIdOf);
+    return this.#state.cluster.membership.voters.map(memberIdOf);
   }
   /** Sorted by id. */
   members(): readonly ClusterMember[] {
-    return this.#cluster.members();
+    return this.#state.cluster.members();
   }
   alarms(): readonly Alarm[] {
-    return this.#cluster.alarms();
+    return this.#state.cluster.alarms();
   }
   /** A new object after Effects.storeReplaced. */
   get auth(): AuthState {
-    return this.#auth;
+    return this.#state.auth;
   }
   /** To compare with those of other members at the same index; see state-hashes.ts. */
   stateHashes(): readonly StateHash[] {
-    return this.#hashes.list(this.appliedIndex, this.watchable.store);
+    return this.#state.hashes.list(this.appliedIndex, this.watchable.store);
   }
   /** Every member supports at least this version; refuse peers that don't. Changes with Effects.membersChanged. */
   get clusterVersion(): number {
-    return this.#cluster.version;
+    return this.#state.cluster.version;
   }
   /** Whether a removed member had this id. Remembered since version 2 of the cluster. */
   wasRemoved(id: MemberId): boolean {
-    return this.#cluster.wasRemoved(id);
+    return this.#state.cluster.wasRemoved(id);
   }
   /** A copy of Raft's state, for display. */
   raftStatus(): RaftStatus {
@@ -420,7 +396,7 @@ export class Replica {
   /** The store as a file of etcd's. Not allowed while it `isApplying`. */
   backup(): Backup {
     this.#maintenance.commit(this.#now, this.appliedIndex);
-    return this.watchable.store.backup(bucketsOf(this.#auth));
+    return this.watchable.store.backup(bucketsOf(this.#state.auth));
   }
 
   /** Does everything that is possible without waiting for the disk or the peers. */
@@ -438,7 +414,8 @@ export class Replica {
     if (append !== undefined || this.#pipeline.isIdle) this.#isFlushDue = false;
     for (const message of this.#released) outbox.messages.push(message);
     this.#released = [];
-    if (this.#cluster.hasPlace(self.node) && !this.watchable.store.isReplaced) this.#reads.serve(this.appliedIndex);
+    if (this.#state.cluster.hasPlace(self.node) && !this.watchable.store.isReplaced)
+      this.#reads.serve(this.appliedIndex);
     return append;
   }
 
@@ -462,32 +439,21 @@ export class Replica {
     const ticket = decodeTicket(state);
     assert(ticket !== undefined, "a snapshot holds the ticket of a store");
     this.#writes.proposals.snapshotInstalled();
-    if (ticket.engine !== this.#engine) this.#applier.begin(this.#replacingStore(ticket.engine, membership));
+    if (ticket.engine !== this.#state.engine) this.#applier.begin(this.#replacingStore(ticket.engine, membership));
   }
 
   #ownStore(): OwnStore {
     const durableIndex = this.watchable.store.durableAppliedIndex;
     const { spareBytes } = this.#writes.space;
-    return { engine: this.#engine, appliedIndex: this.appliedIndex, durableIndex, spareBytes };
-  }
-
-  /** Frees the keys of the store in use, and then reads those of another. */
-  #openInstead(engine: Engine): Steps<Store> {
-    this.watchable.store.replaced();
-    return openingStore(engine, this.#capacityBytes);
+    return { engine: this.#state.engine, appliedIndex: this.appliedIndex, durableIndex, spareBytes };
   }
 
   *#replacingStore(engine: string, membership: Membership): Steps<void> {
     const { outbox } = this.#shared;
-    const store = yield* this.#snapshots.receiver.take(engine, (received) => this.#openInstead(received));
-    this.watchable.replaceStore(store);
-    this.#engines.remove(this.#engine);
-    this.#engine = engine;
-    this.#cluster = new ClusterState(store, membership, this.#firstMembers);
-    this.#auth = new AuthState(store);
+    const store = yield* this.#snapshots.receiver.take(engine, (received) => this.#state.openingInstead(received));
+    this.#state.replace(store, { engine, membership });
     this.#applier.storeReplaced();
-    this.#hashes.clear();
-    this.#noteMembership(this.#cluster.membership);
+    outbox.membersChanged = true;
     outbox.storeReplaced = true;
     outbox.watchersHaveNews = true;
   }
@@ -502,24 +468,17 @@ export class Replica {
         if ("type" in result && result.type === "members") outbox.membersChanged = true;
         if ("type" in result && result.type === "alarms") outbox.alarmsChanged = true;
       },
-      membershipApplied: (membership) => this.#noteMembership(membership),
-      entryApplied: (index) => this.#hashes.applied(index, this.watchable.store),
+      membershipApplied: (membership) => {
+        outbox.membersChanged = true;
+        this.#state.membershipApplied(membership);
+      },
+      entryApplied: (index) => this.#state.hashes.applied(index, this.watchable.store),
     };
   }
 
   /** A leader has applied every entry of earlier terms once it reaches the first of its own. */
   #reached(term: Term): void {
     if (this.#leases.leader.takeOver(term, this.#now)) this.#writes.leaderMembership.tookOver(this.#now);
-  }
-
-  #noteMembership(membership: Membership): void {
-    const { outbox, self } = this.#shared;
-    outbox.membersChanged = true;
-    const isMember = nodesOf(membership).includes(self.node);
-    // After a restart, entries from before this member joined may be applied again.
-    const joinsLater = nodesOf(this.#node.membership).includes(self.node);
-    this.#removed = !isMember && !joinsLater && this.#wasMember;
-    this.#wasMember ||= isMember;
   }
 
   #leaderChange(): Effects["leaderChange"] {
@@ -536,7 +495,7 @@ export class Replica {
     // A new store is at revision 1, and no entry adds more than one revision.
     const beganFull = revision > this.appliedIndex + 1;
     const isStreaming = this.#node.isSendingSnapshot;
-    const state = { engine: this.#engine, durableIndex, isStreaming, beganFull };
+    const state = { engine: this.#state.engine, durableIndex, isStreaming, beganFull };
     return this.#background.start(state, { idle: this.#pipeline.isIdle, now: this.#now });
   }
 }
