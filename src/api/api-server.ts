@@ -61,6 +61,7 @@ export class ApiServer {
   readonly #greetingMsMax: number;
   readonly #startup = new Startup();
   readonly #methodsOf: (member: Member) => ReadonlyMap<string, BoundMethod>;
+  #isSilent = false;
 
   constructor({ member, limits, serveHttp = notFound, admitHttp, observer, ...transport }: ApiServerOptions) {
     const options = apiOptions(limits);
@@ -109,6 +110,16 @@ export class ApiServer {
   /** Serves the calls from a member that has finished starting, also on connections that are open already. */
   serve(member: Member): void {
     this.#startup.finish(this.#methodsOf(member));
+    this.#isSilent = false;
+    for (const connection of this.#connections) connection.greet();
+  }
+
+  /**
+   * Until `serve`, completes an HTTP/2 handshake only when a request arrives. A gRPC client waits for the handshake, and uses other members
+   * meanwhile, so none of its calls fails or waits here. An HTTP probe sends its request without waiting, and is answered.
+   */
+  delayHandshakes(): void {
+    this.#isSilent = true;
   }
 
   /** Refuses calls with this reason until `serve`, so that clients go to another member during a long start. */
@@ -168,7 +179,7 @@ export class ApiServer {
 
   /** Returns whether the client has finished its HTTP/2 handshake. After that it may be idle. */
   #serveHttp2(socket: net.Socket, first: Uint8Array): () => boolean {
-    const connection = new Http2Connection(socket, this.#http2);
+    const connection = new Http2Connection(socket, this.#http2, { isSilent: this.#isSilent });
     this.#connections.add(connection);
     socket.on("close", () => this.#connections.delete(connection));
     connection.receive(first);

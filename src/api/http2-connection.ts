@@ -54,8 +54,11 @@ export class Http2Connection {
   #jammed = false;
   /** Received frames wait for the next turn of the event loop. */
   #hasUnhandled = false;
+  #isSilent: boolean;
 
-  constructor(socket: Socket, options: Http2Options) {
+  /** `isSilent`: sends nothing, not even its settings, before the first request or `greet`. */
+  constructor(socket: Socket, options: Http2Options, { isSilent = false } = {}) {
+    this.#isSilent = isSilent;
     this.#socket = socket;
     this.#forCalls = {
       client: clientOf(socket),
@@ -98,8 +101,16 @@ export class Http2Connection {
     this.#handle(bytes);
   }
 
+  /** Completes the handshake of a silent connection. */
+  greet(): void {
+    if (!this.#isSilent) return;
+    this.#isSilent = false;
+    this.#planWrite();
+  }
+
   /** Accepts no new calls, and closes the connection when the open ones have ended. */
   close(): void {
+    this.greet();
     this.#connection.goAway();
     this.#planWrite();
   }
@@ -147,6 +158,7 @@ export class Http2Connection {
   }
 
   #opened(stream: ServerStream, fields: readonly HeaderField[]): StreamListener {
+    this.greet();
     const call = openCall(stream, { fields, connection: this.#forCalls }, this.#options);
     return call ?? this.#openExchange(stream, fields);
   }
@@ -170,7 +182,7 @@ export class Http2Connection {
 
   /** Everything that a turn produces is sent in one write. */
   #planWrite(): void {
-    if (this.#writePlanned || this.#jammed) return;
+    if (this.#writePlanned || this.#jammed || this.#isSilent) return;
     this.#writePlanned = true;
     setImmediate(() => {
       this.#writePlanned = false;

@@ -12,6 +12,7 @@ export { Prng } from "./prng.ts";
 export { MessageReader, MessageWriter } from "./protobuf.ts";
 export { didYouMean, similarNames } from "./similar-names.ts";
 export { Slab, unshared } from "./slab.ts";
+export { finish, type Steps } from "./steps.ts";
 export { isSystemError } from "./system-error.ts";
 export { TransientMap } from "./transient-map.ts";
 export { decodeText, encodeText } from "./utf8.ts";

@@ -1,7 +1,5 @@
-// Long work in steps of a few milliseconds, so that the event loop can serve others in between.
-
-/** Yields after each step, and returns when the work is done. To stop early, call `return()`. */
-export type Steps<Result> = Generator<void, Result, void>;
+// The size of the steps into which the store divides long work.
+export { finish, type Steps } from "../base/index.ts";
 
 /** The costs of operations, in units of about 0.1 µs. */
 export const COST = { visitKey: 1, readRecord: 20, changeKey: 40, perKilobyte: 2 } as const;
@@ -28,11 +26,4 @@ export class Pace {
     this.#left = this.#stepUnits;
     return true;
   }
-}
-
-/** Does all steps at once. */
-export function finish<Result>(steps: Steps<Result>): Result {
-  let step = steps.next();
-  while (step.done !== true) step = steps.next();
-  return step.value;
 }

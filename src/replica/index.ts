@@ -14,6 +14,7 @@ export type {
   MemberCommandResult,
   MembershipCommand,
 } from "./member-command.ts";
+export { openingPast } from "./open-past.ts";
 export { openingStore, StoreTooLargeError } from "./open-store.ts";
 export { memberIdOf, nodeIdOf, type ReplicaLimits, type ReplicaOptions, type ReplicaPast } from "./options.ts";
 export type {

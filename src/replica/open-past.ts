@@ -1,5 +1,5 @@
 // Opens a member's store and checks that it fits the log.
-import { finish, type Store } from "../mvcc/index.ts";
+import type { Steps, Store } from "../mvcc/index.ts";
 import { type HardState, type InitialState, type LogIndex, membershipOf } from "../raft/index.ts";
 import { CorruptionError, type Recovered, StorageError } from "../wal/index.ts";
 import type { Engines } from "./engines.ts";
@@ -18,13 +18,13 @@ export interface OpenedPast {
  * Opens the store that the log names, and deletes incomplete engines. The store may be behind the log, which is then applied again, or ahead
  * of the recovered commit index. Throws CorruptionError if one of the two has lost durable data, and StoreTooLargeError.
  */
-export function openPast({ recovered, engines, firstMembers, capacityBytes }: Omit<ReplicaPast, "wal">): OpenedPast {
+export function* openingPast({ recovered, engines, firstMembers, capacityBytes }: Omit<ReplicaPast, "wal">): Steps<OpenedPast> {
   const ticket = ticketOf(recovered);
   const engine = ticket?.engine ?? FIRST_ENGINE;
   const names = engines.list();
   if (ticket !== undefined && !names.includes(engine)) throw new CorruptionError(engine, "the store is missing");
   for (const name of names) if (name !== engine) engines.remove(name);
-  const store = openStore(engines, engine, capacityBytes);
+  const store = yield* openingIntact(engines, engine, capacityBytes);
   const lastApplied = checkedLastApplied(store, { engine, ticket, recovered });
   const { snapshot, entries, hardState } = recovered;
   const initial: InitialState = {
@@ -38,10 +38,10 @@ export function openPast({ recovered, engines, firstMembers, capacityBytes }: Om
 }
 
 /** The storage engine and the store report damaged rows in their own words. */
-function openStore(engines: Engines, name: string, capacityBytes: number | undefined): Store {
+function* openingIntact(engines: Engines, name: string, capacityBytes: number | undefined): Steps<Store> {
   const engine = engines.open(name);
   try {
-    return finish(openingStore(engine, capacityBytes));
+    return yield* openingStore(engine, capacityBytes);
   } catch (error) {
     if (error instanceof StorageError || error instanceof CorruptionError || error instanceof StoreTooLargeError)
       throw error;

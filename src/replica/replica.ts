@@ -2,7 +2,7 @@
 // reads, leases and snapshots, decide what to propose and what to ask; this file connects them with the log.
 import { type AuthState, bucketsOf } from "../auth/index.ts";
 import { type Alarm, assert, type ClusterMember, type MemberId } from "../base/index.ts";
-import { type Backup, type LeaseId, type Steps, TXN_VISITS_MAX, type WatchableStore } from "../mvcc/index.ts";
+import { type Backup, finish, type LeaseId, type Steps, TXN_VISITS_MAX, type WatchableStore } from "../mvcc/index.ts";
 import {
   type Entry,
   type LogIndex,
@@ -25,7 +25,7 @@ import { Leases } from "./leases.ts";
 import { Maintenance } from "./maintenance.ts";
 import type { MemberCommand } from "./member-command.ts";
 import { faultOf } from "./message-fault.ts";
-import { openPast } from "./open-past.ts";
+import { openingPast } from "./open-past.ts";
 import { limitsOf, memberIdOf, nodeIdOf, type ReplicaOptions, type ReplicaPast, raftConfigOf } from "./options.ts";
 import type { ProposeResult, RequestId } from "./outcome.ts";
 import type { PeerMessage } from "./peer-message.ts";
@@ -71,9 +71,11 @@ export class Replica {
   #told: { readonly leader: NodeId | undefined; readonly term: Term };
   readonly #machine: StateMachine;
 
-  /** The repairs of `past.wal` must be done. Throws CorruptionError if the store doesn't fit the log, and StoreTooLargeError. */
-  constructor(options: ReplicaOptions, past: ReplicaPast, now: number) {
-    const opened = openPast(past);
+  /**
+   * The repairs of `past.wal` must be done. Throws CorruptionError if the store doesn't fit the log, and StoreTooLargeError. A large store
+   * takes seconds to open: to do that in steps, pass the result of `openingPast`.
+   */
+  constructor(options: ReplicaOptions, past: ReplicaPast, now: number, opened = finish(openingPast(past))) {
     const { createNode = (...args) => new RaftNode(...args) } = options;
     const config = raftConfigOf(options);
     const limits = limitsOf(options);

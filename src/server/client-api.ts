@@ -62,7 +62,7 @@ export async function requireUsableJwt({ jwt }: Pick<ServerConfig, "jwt">): Prom
 
 /**
  * The services on the client ports, and the endpoints on them and on --listen-metrics-urls. It exists before its member does, so that probes are
- * answered during the start. Connections to the client ports wait for `acceptClients` or `serve`.
+ * answered during the start. Calls wait for `serve`.
  */
 export class ClientApi {
   readonly #parts: ApiParts;
@@ -116,12 +116,12 @@ export class ClientApi {
       closed,
     );
     ports.metrics.accept((socket) => onlyEndpoints.emit("connection", socket), reportRefusals(METRICS_FULL, parts));
+    ports.clients.accept((socket) => this.#server.accept(socket), reportRefusals(CLIENTS_FULL, parts));
   }
 
-  /** Answers on the client ports. Until `serve`, probes are answered and calls wait. */
-  acceptClients(): void {
-    const parts = this.#parts;
-    parts.ports.clients.accept((socket) => this.#server.accept(socket), reportRefusals(CLIENTS_FULL, parts));
+  /** See ApiServer.delayHandshakes. */
+  delayHandshakes(): void {
+    this.#server.delayHandshakes();
   }
 
   /** Sets the step of the start that the probes report. If it `isLong`, calls are refused with it instead of waiting. */
@@ -133,7 +133,6 @@ export class ClientApi {
   serve(served: ServedMember): void {
     this.#served = served;
     this.#server.serve(served.member);
-    this.acceptClients();
   }
 
   /** See ApiServer.close. */

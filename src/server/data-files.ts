@@ -1,7 +1,8 @@
 // Opens a member's files: the log, the engines, and the replica on top of them.
 import { randomBytes } from "node:crypto";
 import { EngineDirectory, NodeDisk } from "../adapters/index.ts";
-import { leftAlone, nodeIdOf, Replica, StoreTooLargeError } from "../replica/index.ts";
+import { inTurns } from "../api/index.ts";
+import { leftAlone, nodeIdOf, openingPast, Replica, StoreTooLargeError } from "../replica/index.ts";
 import { type Recovered, type StorageError, Wal } from "../wal/index.ts";
 import { type DataLayout, type MemberIdentity, noteStart } from "./bootstrap/index.ts";
 import { ServerConfigError } from "./config/config-error.ts";
@@ -27,7 +28,7 @@ export interface EngineListener {
 }
 
 /**
- * Opens or creates the files of a member. Throws CorruptionError, IncompatibleError or StorageError (src/wal) if they can't be used, and
+ * Opens or creates the files of a member, in steps, so that probes are answered meanwhile. Throws CorruptionError, IncompatibleError or StorageError (src/wal) if they can't be used, and
  * ServerConfigError if the log is missing or the keys don't fit into memory.
  */
 export async function openDataFiles(
@@ -40,7 +41,7 @@ export async function openDataFiles(
   await using untilOpened = new AsyncDisposableStack();
   const disk = untilOpened.adopt(new NodeDisk(layout.wal), (opened) => opened.close());
   const nonce = randomBytes(4).readUInt32LE();
-  const { wal, recovered, repairs } = Wal.open(disk, { identity: { clusterId, memberId }, nonce });
+  const { wal, recovered, repairs } = await inTurns(Wal.opening(disk, { identity: { clusterId, memberId }, nonce }));
   if (recovered.created && identity.logCreated)
     throw new ServerConfigError(
       `the log of this member is missing from ${layout.wal}; without it, acknowledged writes can be lost. Restore the directory, or remove the member from the cluster and add it again`,
@@ -49,7 +50,7 @@ export async function openDataFiles(
   await disk.perform(repairs);
   // Obeyed once: the flag may remain in a service's settings while the cluster grows again.
   const isForced = config.forceNewCluster && identity.forced !== true && !recovered.created;
-  const past = isForced ? await leaveAlone(identity, { disk, wal, recovered }) : recovered;
+  const log = isForced ? await leaveAlone(identity, { disk, wal, recovered }) : recovered;
   noteStart(layout.identity, identity, { forced: config.forceNewCluster });
   const engines = new EngineDirectory(layout.store, {
     identity: { clusterId, memberId },
@@ -58,11 +59,9 @@ export async function openDataFiles(
   });
   untilOpened.defer(() => engines.close());
   try {
-    const replica = new Replica(
-      replicaOptions(config, memberId),
-      { wal, recovered: past, firstMembers, engines, capacityBytes: memoryBudget().capacityBytes },
-      monotonicMs(),
-    );
+    const past = { wal, recovered: log, firstMembers, engines, capacityBytes: memoryBudget().capacityBytes };
+    const opened = await inTurns(openingPast(past));
+    const replica = new Replica(replicaOptions(config, memberId), past, monotonicMs(), opened);
     untilOpened.move();
     return { disk, engines, replica, recovered, isForced };
   } catch (error) {

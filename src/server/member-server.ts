@@ -105,8 +105,7 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
     measureSecurity(metrics.registry, security);
     const api = new ClientApi({ config, ports, metrics, log, accessed: options.accessed });
     const layout = dataLayout(config);
-    // Reading existing data blocks the event loop. A client that had been greeted before would wait for that, instead of using another member.
-    if (!existsSync(layout.identity)) api.acceptClients();
+    if (existsSync(layout.identity)) api.delayHandshakes(); // reading the data may take long
     const lock = await lockData(layout);
     parts.defer(() => lock.release());
     const onCopying = (): void => api.reportStep("opening the data of an etcd member", { isLong: true });

@@ -1,4 +1,5 @@
 // Reads a log back: the newest whole snapshot, the entries after it and the hard state; finds out what a crash tore, refuses damage.
+import type { Steps } from "../base/index.ts";
 import type { Entry, HardState, Snapshot } from "../raft/index.ts";
 import type { DiskOperation, DiskReader } from "./disk.ts";
 import { CorruptionError } from "./errors.ts";
@@ -42,11 +43,11 @@ export interface Past {
   readonly repairs: readonly DiskOperation[];
 }
 
-/** Undefined: there is no log here, at most the beginnings of one. Errors as Wal.open. */
-export function recoverPast(
+/** Reads one segment per step. Only a mark: there is no log here, at most the beginnings of one. Errors as Wal.open. */
+export function* recoveringPast(
   disk: DiskReader,
   { identity, segmentBytes }: { readonly identity: Identity; readonly segmentBytes: number },
-): Past | { readonly mark: SyncedMark | undefined } {
+): Steps<Past | { readonly mark: SyncedMark | undefined }> {
   const names = disk.list();
   const numbers = names.flatMap((name) => numberOfSegment(name) ?? []).sort((a, b) => a - b);
   const hasSnapshot = names.some((name) => placeOfSnapshot(name) !== undefined);
@@ -54,7 +55,7 @@ export function recoverPast(
   if (mark === undefined || numbers.length === 0) return { mark };
   const run = lastRun(numbers);
   const replay = new Replay();
-  const { segments, end, tornBytes, lastBytes } = readSegments(disk, run, { identity, mark, replay });
+  const { segments, end, tornBytes, lastBytes } = yield* readingSegments(disk, run, { identity, mark, replay });
   const { snapshot, damagedSnapshots } = chooseSnapshot(disk, { identity, replay, first: run[0] ?? 0 });
   const place = snapshot && { index: snapshot.lastIncludedIndex, term: snapshot.lastIncludedTerm };
   const recovered = {
@@ -103,11 +104,11 @@ function lastRun(numbers: readonly number[]): readonly number[] {
   return numbers.slice(start);
 }
 
-function readSegments(
+function* readingSegments(
   disk: DiskReader,
   numbers: readonly number[],
   { identity, mark, replay }: { identity: Identity; mark: SyncedMark; replay: Replay },
-): { segments: SegmentSpan[]; end: SegmentEnd; tornBytes: number; lastBytes: Uint8Array } {
+): Steps<{ segments: SegmentSpan[]; end: SegmentEnd; tornBytes: number; lastBytes: Uint8Array }> {
   const segments: SegmentSpan[] = [];
   let end: SegmentEnd | undefined;
   let tornBytes = 0;
@@ -134,6 +135,7 @@ function readSegments(
     segments.push({ number, startIndex: startIndex ?? 0 });
     if (number === numbers[numbers.length - 1]) tornBytes = tornTail(segment, end, mark.sequence);
     lastBytes = bytes;
+    yield;
   }
   if (end === undefined) throw new CorruptionError(MARK_FILE, "there is no segment");
   return { segments, end, tornBytes, lastBytes };

@@ -11,7 +11,7 @@
 //   13 is intact                     12 was synced, and may hold an entry that is committed: member 2 refuses to start
 //   12 is the last, the mark is 12   the same
 //   12 is the last, the mark is 11   12 was being written when the power failed: it is cut off, and member 1 sends its entries again
-import { assert } from "../base/index.ts";
+import { assert, finish, type Steps } from "../base/index.ts";
 import type { Entry, HardState, LogIndex, Snapshot } from "../raft/index.ts";
 import type { DiskOperation, DiskReader } from "./disk.ts";
 import { StorageError } from "./errors.ts";
@@ -19,7 +19,7 @@ import type { Identity } from "./file-header.ts";
 import type { Item, SnapshotPlace } from "./items.ts";
 import { LogPosition } from "./log-position.ts";
 import { encodeRecord } from "./record.ts";
-import { cleanUp, type Past, type Recovered, recoverPast, type SegmentSpan } from "./recovery.ts";
+import { cleanUp, type Past, type Recovered, recoveringPast, type SegmentSpan } from "./recovery.ts";
 import { beginSegment, type SegmentEnd, segmentName } from "./segment.ts";
 import { snapshotName, writeSnapshot } from "./snapshot-file.ts";
 import { SyncedMark } from "./synced-mark.ts";
@@ -111,8 +111,13 @@ export class Wal {
    * to another member or a newer version, StorageError if reading fails. Nothing is changed in these cases.
    */
   static open(disk: DiskReader, options: WalOptions): OpenedWal {
+    return finish(Wal.opening(disk, options));
+  }
+
+  /** `open`, one segment per step. */
+  static *opening(disk: DiskReader, options: WalOptions): Steps<OpenedWal> {
     const settings = { segmentBytes: DEFAULT_SEGMENT_BYTES, ...options };
-    const past = recoverPast(disk, settings);
+    const past = yield* recoveringPast(disk, settings);
     const { repairs, recovered, ...rest } =
       "end" in past ? past : createPast(past.mark, { ...settings, names: disk.list() });
     return { wal: new Wal(settings, rest), recovered, repairs: { operations: repairs, done: () => undefined } };

@@ -1,5 +1,7 @@
 // The API of a member that is still starting.
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import http2 from "node:http2";
 import { type TestContext, test } from "node:test";
 import { ApiServer } from "../../src/api/index.ts";
 import { Health, KV, Watch } from "../../src/api/proto/index.ts";
@@ -31,6 +33,23 @@ test("calls wait for the end of an ordinary start; one that the client gave up i
   await put;
   assert.equal((await watch.next()).created, true);
   assert.equal((await client.call(KV, "range", { key, rangeEnd: bytes("z") })).count, 1n);
+});
+
+test("while handshakes are delayed, only a connection with a request is greeted", async (t) => {
+  const { server, address } = await serveStarting(t);
+  server.delayHandshakes();
+  const [waiting, probing] = [http2.connect(`http://${address}`), http2.connect(`http://${address}`)];
+  t.after(() => [waiting, probing].map((session) => session.destroy()));
+  for (const session of [waiting, probing]) session.on("error", () => undefined);
+  let isGreeted = false;
+  const greeted = once(waiting, "remoteSettings").then(() => {
+    isGreeted = true;
+  });
+  await once(waiting, "connect");
+  for (let round = 0; round < 3; round++) await once(probing.request({ ":path": "/" }).resume(), "response");
+  assert.equal(isGreeted, false);
+  server.serve(new MemoryMember());
+  await greeted;
 });
 
 test("during a long start calls are refused with the reason, and the same connection serves afterwards", async (t) => {

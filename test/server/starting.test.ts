@@ -2,11 +2,12 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
+import { Client, op } from "../../src/client/index.ts";
 import { Cluster } from "../etcd/cluster/cluster.ts";
 import { freePorts } from "../etcd/cluster/ports.ts";
 
@@ -53,6 +54,33 @@ test("a member that waits for its peers is alive and not ready, says why, and cl
   await member.ready();
   assert.equal(await get(`${metricsUrl}/readyz`), "200 ok\n");
   assert.match(await get(`${metricsUrl}/metrics`), /^etcd_server_id\{server_id="[0-9a-f]+"\} 1$/m);
+});
+
+test("a member that reads its data is alive and not ready, and says why", async (t) => {
+  const cluster = await Cluster.start({ product: "keelson" });
+  t.after(() => cluster.stop());
+  const member = cluster.member(0);
+  await using client = new Client({ endpoints: [member.clientUrl], requestTimeoutMs: 60_000 });
+  const putMany = (_: unknown, txn: number) =>
+    client
+      .txn()
+      .do(...Array.from({ length: 125 }, (_op, at) => op.put(`${txn}/${at}`, "")))
+      .commit();
+  for (let round = 0; round < 8; round++) await Promise.all(Array.from({ length: 50 }, putMany));
+  const readingMark = path.join(cluster.directory, member.name, "member", "reading");
+  const answers = new Set<string>();
+  // On a busy machine this process may miss a whole reading.
+  for (let starts = 0; starts < 5 && answers.size === 0; starts++) {
+    await member.kill();
+    member.start();
+    for (let answer = ""; !answer.startsWith("200 "); ) {
+      const wasReading = existsSync(readingMark);
+      answer = await get(`${member.clientUrl}/readyz`);
+      if (wasReading && existsSync(readingMark)) answers.add(answer);
+      assert.equal(await get(`${member.clientUrl}/livez`), "200 ok\n");
+    }
+  }
+  assert.match([...answers].join(), /^503 .*the member is starting: opening its data/s);
 });
 
 test("a member that was forked with an IPC channel exits if it can't start", { timeout: 60_000 }, async (t) => {
