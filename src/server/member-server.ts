@@ -2,9 +2,7 @@
 
 import { existsSync } from "node:fs";
 import type { AccessEvent } from "../api/index.ts";
-import { isSystemError } from "../base/index.ts";
 import { RESTORED, type Replica, type StateHash } from "../replica/index.ts";
-import { StorageError } from "../wal/index.ts";
 import {
   type AskPeers,
   askBy,
@@ -27,6 +25,7 @@ import { idText } from "./ids.ts";
 import type { Logger } from "./log.ts";
 import { alarmLog } from "./member/alarm-log.ts";
 import { startAutoCompaction } from "./member/auto-compaction.ts";
+import { type End, Ending } from "./member/ending.ts";
 import { FirstCatchUp } from "./member/first-catch-up.ts";
 import { hastenFirstElection } from "./member/first-election.ts";
 import { handOver } from "./member/hand-over.ts";
@@ -67,15 +66,14 @@ export interface StartOptions {
   readonly version: string;
 }
 
-/** Why a member stopped by itself. */
-export type End = "removed" | "failed";
-
 const CUT_READING =
   "the previous start crashed while it read the data files. If this happens again, the store is damaged: replace this member, and check " +
   "the disk";
 
 /** How long calls in flight may take when the member stops. */
 const DRAIN_MS = 500;
+/** A member whose files are missing waits this many election timeouts to learn of its removal. */
+const REMOVAL_TIMEOUTS = 3;
 
 /** A running member. */
 export interface MemberServer {
@@ -112,18 +110,7 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
     await takeOverEtcd(config, { layout, ask, log, onWaiting: onCopying });
     const { identity: expected, start } = await bootstrap(config, { ask });
     if (start !== "restart") for (const warning of firstStartWarnings(config)) log.warn(warning);
-    const { promise: ended, resolve: end } = Promise.withResolvers<End>();
-    const failed = Promise.withResolvers<void>();
-    let isRemoved = false;
-    const fail = (error: unknown): void => {
-      const details = { error: error instanceof Error ? error.message : String(error) };
-      // Tools such as kubeadm delete the data directory as soon as `member remove` has returned.
-      if (isRemoved && (error instanceof StorageError || isSystemError(error)))
-        log.info(details, "cannot write the data of the removed member; the cluster doesn't need it");
-      else log.fatal(details, "fatal error, shutting down");
-      failed.resolve();
-      end("failed");
-    };
+    const ending = new Ending(log);
     const isFirstStart = start === "first";
     const peers = await Peers.listen(config, { identity: expected, isFirstStart, access: security.peers, ask, log });
     parts.defer(() => peers.close());
@@ -141,16 +128,11 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
     const files = await openDataFiles(
       config,
       { layout, identity },
-      { engineFailed: fail, engineCommitted: (seconds) => metrics.engineCommit.observe(seconds) },
+      { engineFailed: (error) => ending.fail(error), engineCommitted: (seconds) => metrics.engineCommit.observe(seconds) },
     ).finally(reading.end);
     parts.defer(() => files.disk.close());
     parts.defer(() => files.engines.close());
     logStart(log, { config, identity, isRestart: start === "restart", files });
-    const leave = once(() => {
-      isRemoved = true;
-      log.warn("the member has been permanently removed from the cluster; shutting down");
-      end("removed");
-    });
     const running = run({
       config,
       isFirstStart,
@@ -165,23 +147,19 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
       api,
       metrics,
       news,
-      fail,
+      ending,
       firstCatchUp: identity.catchingUp && new FirstCatchUp(config),
       caughtUp: () => markCaughtUp(layout.identity),
-      removed: once(() => {
-        leave();
-        markRemoved(layout.identity);
-      }),
-      disowned: leave,
+      markRemoved: once(() => markRemoved(layout.identity)),
     });
     news.started(idText(identity.memberId), ports.clients.ports);
     let stopping: Promise<void> | undefined;
     const stop = (): Promise<void> => {
       // A store that has failed never finishes closing.
-      stopping ??= running.stop().then(() => Promise.race([parts.disposeAsync(), failed.promise]));
+      stopping ??= running.stop().then(() => Promise.race([parts.disposeAsync(), ending.failed]));
       return stopping;
     };
-    const endedAndStopped = ended.then(async (why) => {
+    const endedAndStopped = ending.ended.then(async (why) => {
       if (why === "removed") await stop(); // after a failure nothing is known for certain: nothing more is written
       return why;
     });
@@ -220,19 +198,17 @@ interface RunParts {
   readonly api: ClientApi;
   readonly metrics: MemberMetrics;
   readonly news: ServerNews;
-  readonly fail: (error: unknown) => void;
+  readonly ending: Ending;
   /** Undefined: the member caught up before this start. */
   readonly firstCatchUp: FirstCatchUp | undefined;
   /** Records the end of `firstCatchUp`. */
   readonly caughtUp: () => void;
-  /** The log says that this member was removed. */
-  readonly removed: () => void;
-  /** A peer says so. */
-  readonly disowned: () => void;
+  /** Records that the log has removed this member. */
+  readonly markRemoved: () => void;
 }
 
 function run(parts: RunParts): Running {
-  const { config, identity, files, peers, ports, api, log, metrics, access, firstCatchUp } = parts;
+  const { config, identity, files, peers, ports, api, log, metrics, access, firstCatchUp, ending } = parts;
   const { replica, disk, engines } = files;
   const logAlarms = alarmLog(replica, config, log);
   const activity = new Activity();
@@ -253,9 +229,14 @@ function run(parts: RunParts): Running {
         recorder.look(replica);
         if (effects.storeReplaced)
           log.info({ revision: replica.watchable.store.revision }, "installed a snapshot from the leader");
-        if (effects.removed) parts.removed();
+        if (!effects.removed) return;
+        ending.removed();
+        parts.markRemoved();
       },
-      fail: parts.fail,
+      fail: (error) => {
+        const hasPeers = replica.members().some(({ id }) => id !== identity.memberId);
+        ending.failUnlessRemoved(error, { removalMs: hasPeers ? REMOVAL_TIMEOUTS * config.electionTimeoutMs : 0 });
+      },
       observeAppend: (seconds) => {
         metrics.walSync.observe(seconds);
         activity.synced(seconds);
@@ -294,9 +275,9 @@ function run(parts: RunParts): Running {
     connected: (peer, version) => void loop.handle((now) => replica.peerConnected(peer, version, now)),
     died: (peer) => void loop.handle((now) => replica.peerDied(peer, now)),
     wasRemoved: (id) => replica.wasRemoved(id),
-    // Believed only if this member has no leader. Nothing is written to disk for it.
+    // Believed only if no leader can confirm it. Nothing is written to disk for it.
     removed: () => {
-      if (replica.leader === undefined) parts.disowned();
+      if (replica.leader === undefined || ending.awaitsRemoval) ending.removed();
     },
     isBlank: () => replica.term <= (identity.backup === undefined ? 0 : RESTORED.term),
     stateHashes: () => replica.stateHashes(),
@@ -348,7 +329,7 @@ async function becomeReady(parts: RunParts, member: ReplicatedMember, signal: Ab
 function startBackground(parts: RunParts, member: ReplicatedMember): { stop(): void } {
   const { config, ask, log, news, files } = parts;
   const abort = new AbortController();
-  becomeReady(parts, member, abort.signal).catch(parts.fail);
+  becomeReady(parts, member, abort.signal).catch((error) => parts.ending.fail(error));
   const ownHashes = (): readonly StateHash[] => files.replica.stateHashes();
   void checkHashes(member, { everyMs: config.corruptCheckMs, ask, ownHashes, log }, abort.signal);
   void defragmentAfterStart(member, { bytesMin: config.startDefragmentBytesMin, log });

@@ -102,3 +102,33 @@ test("a removed member stops cleanly while its data directory is being deleted",
   await waitForLine(member.logFile, /ENOENT/);
   assert.doesNotMatch(readFileSync(member.logFile, "utf8"), /"level":"(fatal|error)"/);
 });
+
+/** Deletes the data directory of a follower, and writes until it needs a new file. */
+async function loseDirectory(t: TestContext, flags: readonly string[]) {
+  const cluster = await Cluster.start({ product: "keelson", size: 3, flags });
+  t.after(() => cluster.stop());
+  const leader = await cluster.leader();
+  const member = cluster.member((leader + 1) % 3);
+  const client = new Client({ endpoints: [cluster.member(leader).clientUrl], requestTimeoutMs: 60_000 });
+  t.after(() => client.close());
+  const id = (await client.cluster.members()).find(({ name }) => name === member.name)?.id;
+  assert.ok(id !== undefined);
+  rmSync(path.join(cluster.directory, member.name), { recursive: true, maxRetries: 10 });
+  const log = (): string => readFileSync(member.logFile, "utf8");
+  while (!log().includes("ENOENT")) await client.put("a", new Uint8Array(1_000_000));
+  return { member, log, remove: () => client.cluster.remove(id) };
+}
+
+test("a member whose data directory is deleted before it learns of its removal stops cleanly", async (t) => {
+  const { member, log, remove } = await loseDirectory(t, ["--election-timeout=10000", "--strict-reconfig-check=false"]);
+  await remove();
+  assert.equal(await member.ended(), 0);
+  await waitForLine(member.logFile, /permanently removed/);
+  assert.doesNotMatch(log(), /"level":"(fatal|error)"/);
+});
+
+test("a member whose data directory is deleted fails if it wasn't removed", async (t) => {
+  const { member } = await loseDirectory(t, []);
+  assert.equal(await member.ended(), 1);
+  await waitForLine(member.logFile, /"level":"fatal".*ENOENT/);
+});
