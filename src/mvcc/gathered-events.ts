@@ -1,12 +1,12 @@
 // The events of one revision for one watcher, collected while the history is read in parts.
 //
 // A revision is delivered as a whole, and one deletion can have a million events. As objects they would take half a gigabyte of the heap,
-// and each pass over them would block the event loop. So only the first are kept as objects. The others are encoded as they are read: a
-// deleted key then takes its length plus 10 bytes, outside the heap.
+// and each pass over them would block the event loop. So only the first of the revision are kept as objects, however many watchers
+// divide them. The others are encoded as they are read: a deleted key then takes its length plus 10 bytes, outside the heap.
 import type { EncodedEvents, EventsEncoder, EventsResponse, WatchEvent } from "./watch.ts";
 
-/** Parts that are added after this many events are encoded. */
-const OBJECTS_MAX = 1000;
+/** A revision is long once this many of its events have been read. */
+export const LONG_REVISION_EVENTS = 1000;
 
 export class GatheredEvents {
   readonly #encode: EventsEncoder | undefined;
@@ -18,8 +18,8 @@ export class GatheredEvents {
     this.#encode = encode;
   }
 
-  add(events: readonly WatchEvent[]): void {
-    if (this.#encode === undefined || this.#events.length < OBJECTS_MAX) {
+  add(events: readonly WatchEvent[], { isLong }: { readonly isLong: boolean }): void {
+    if (this.#encode === undefined || !isLong) {
       for (const event of events) this.#events.push(event);
     } else {
       this.#rest ??= [];

@@ -1,8 +1,10 @@
 // Watchers that are at the same place in the history, indexed so that a change finds those that it concerns.
-import { type KeyText, textOf } from "./bytes.ts";
+import { END_OF_KEYS, type KeyText, textOf } from "./bytes.ts";
 import { inRange } from "./key-index.ts";
 import type { KeyEvent } from "./requests.ts";
 import { type Wishes, wantsType } from "./watch.ts";
+
+const NO_EVENTS: readonly KeyEvent[] = [];
 
 /** Watchers of a single key are found by the key; those of ranges are all checked. */
 export class SyncedWatchers<Watcher extends Wishes> {
@@ -53,9 +55,17 @@ export class SyncedWatchers<Watcher extends Wishes> {
       this.#forEach(first, (watcher) => tell(watcher, events));
       return;
     }
-    const concerned = new Map<Watcher, KeyEvent[]>();
-    for (const event of events) this.#forEach(event, (watcher) => note(concerned, watcher, event));
-    for (const [watcher, wanted] of concerned) tell(watcher, wanted.length === events.length ? events : wanted);
+    const keyed = events.map((event) => ({ event, key: textOf(event.kv.key) }));
+    const ofKeys = new Map<Watcher, KeyEvent[]>();
+    for (const { event, key } of keyed) {
+      for (const watcher of this.#ofKeys.get(key) ?? []) if (wantsType(watcher.request, event.type)) note(ofKeys, watcher, event);
+    }
+    for (const [watcher, wanted] of ofKeys) tell(watcher, wanted.length === events.length ? events : wanted);
+    const wantedBy = selectorOf(events, keyed);
+    for (const watcher of this.#ofRanges) {
+      const wanted = wantedBy(watcher);
+      if (wanted.length > 0) tell(watcher, wanted.length === events.length ? events : wanted);
+    }
   }
 
   #forEach({ type, kv }: KeyEvent, act: (watcher: Watcher) => void): void {
@@ -65,6 +75,27 @@ export class SyncedWatchers<Watcher extends Wishes> {
       if (inRange(watcher.range, key) && wantsType(watcher.request, type)) act(watcher);
     }
   }
+}
+
+/**
+ * Finds the events that the watcher of a range wants. A part of a long deletion has neighbouring keys, so most ranges contain all of them or
+ * none, and the lowest and the highest key decide.
+ */
+function selectorOf(
+  events: readonly KeyEvent[],
+  keyed: readonly { readonly event: KeyEvent; readonly key: KeyText }[],
+): (watcher: Wishes) => readonly KeyEvent[] {
+  let [lowest, highest] = [END_OF_KEYS, ""];
+  for (const { key } of keyed) {
+    if (key < lowest) lowest = key;
+    if (key > highest) highest = key;
+  }
+  return ({ range, request }) => {
+    if (highest < range.from || (range.to !== undefined && range.to <= lowest)) return NO_EVENTS;
+    const isFiltered = request.noPut === true || request.noDelete === true;
+    if (!isFiltered && inRange(range, lowest) && inRange(range, highest)) return events;
+    return keyed.filter(({ event, key }) => inRange(range, key) && wantsType(request, event.type)).map(({ event }) => event);
+  };
 }
 
 function note<Watcher>(concerned: Map<Watcher, KeyEvent[]>, watcher: Watcher, event: KeyEvent): void {

@@ -6,7 +6,7 @@
 //   revision 7 puts "a"    1 and 2 are notified. The queue of 3 is full: 3 becomes unsynced, at position 7
 //   revision 8 puts "a"    1 and 2 are notified
 //   3 reads its queue      `syncWatchers` reads revisions 7 and 8 from the history for 3, which is then synced again
-import { GatheredEvents } from "./gathered-events.ts";
+import { GatheredEvents, LONG_REVISION_EVENTS } from "./gathered-events.ts";
 import type { RevisionEvents } from "./history.ts";
 import { type KeyRange, keyRange } from "./key-index.ts";
 import type { Applied, Command, KeyEvent } from "./requests.ts";
@@ -46,6 +46,11 @@ interface Pass {
   readonly index: SyncedWatchers<Watcher>;
   /** What they want of the revision that is being read. */
   readonly gathered: Map<Watcher, GatheredEvents>;
+}
+
+/** Whether LONG_REVISION_EVENTS of a revision were read before this part. */
+interface Length {
+  readonly isLong: boolean;
 }
 
 /** How the owner of a stream is notified. */
@@ -224,8 +229,9 @@ export class WatchableStore {
     }
     const { revisions, next } = this.#store.readHistory({ from: pass.from, to: this.#store.revision, eventsMax });
     for (const part of revisions) {
-      this.#gather(pass, part);
-      if (part.revision !== next?.main) this.#deliverGathered(pass, part.revision);
+      const isLong = part.revision === pass.from.main && pass.from.sub >= LONG_REVISION_EVENTS;
+      this.#gather(pass, part, { isLong });
+      if (part.revision !== next?.main) this.#deliverGathered(pass, part.revision, { isLong });
     }
     const reached = next === undefined ? this.#store.revision : next.main - 1;
     for (const watcher of served) {
@@ -249,20 +255,21 @@ export class WatchableStore {
     return { first, from: { main: first.next, sub: 0 }, served, index, gathered: new Map() };
   }
 
-  #gather({ served, index, gathered }: Pass, { revision, events }: RevisionEvents): void {
+  #gather({ served, index, gathered }: Pass, { revision, events }: RevisionEvents, length: Length): void {
     index.forConcerned(events, (watcher, wanted) => {
       if (!served.has(watcher) || watcher.next > revision) return;
       const own = gathered.get(watcher) ?? new GatheredEvents(watcher.stream.encode);
       gathered.set(watcher, own);
-      own.add(this.#asRequested(watcher, wanted));
+      own.add(this.#asRequested(watcher, wanted), length);
     });
   }
 
-  #deliverGathered({ served, gathered }: Pass, revision: number): void {
+  /** A long revision may overfill a stream: its events are in memory already, and each further round would read all of it again. */
+  #deliverGathered({ served, gathered }: Pass, revision: number, { isLong }: Length): void {
     const { revision: storeRevision } = this.#store;
     for (const [watcher, { all }] of gathered) {
       const { id: watchId, stream } = watcher;
-      if (stream.hasRoom) stream.push({ type: "events", watchId, revision, storeRevision, ...all, fragment: false });
+      if (stream.hasRoom || isLong) stream.push({ type: "events", watchId, revision, storeRevision, ...all, fragment: false });
       else {
         watcher.next = revision;
         served.delete(watcher);
@@ -385,7 +392,7 @@ export class WatchStream {
    * come.
    */
   progress(watchId: number = ALL_WATCHERS): boolean {
-    const asked = [...this.#watchers.values()].filter(({ id }) => watchId === ALL_WATCHERS || id === watchId);
+    const asked = watchId === ALL_WATCHERS ? [...this.#watchers.values()] : [this.#watchers.get(watchId) ?? []].flat();
     const { revision } = this.#watchable.store;
     const isUpToDate = (watcher: Watcher): boolean =>
       this.#watchable.isSynced(watcher) && (watcher.request.startRevision ?? 0) <= revision;

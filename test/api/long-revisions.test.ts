@@ -70,6 +70,21 @@ test("a step doesn't compare every event with every watcher of a single key", ()
   assert.equal(looks, KEYS.length);
 });
 
+test("many watchers of small ranges: the revision is read once, and few events stay objects", (t) => {
+  const watchable = new WatchableStore(new Store(new MemoryEngine()), { streamBytesMax: 10_000 });
+  fill(watchable);
+  const stream = watchable.openStream({ encode: encodeChunks });
+  const prefixes = [...new Set(KEYS.map((key) => key.slice(0, -1)))];
+  for (const prefix of prefixes) stream.watch({ key: bytes(prefix), rangeEnd: bytes(`${prefix}~`) });
+  watchable.apply({ type: "delete-range", request: range });
+  const { mock: reads } = t.mock.method(watchable.store, "readHistory");
+  while (!watchable.syncWatchers(PORTION));
+  assert.equal(stream.pendingEvents, KEYS.length);
+  assert.equal(reads.callCount(), KEYS.length / PORTION);
+  const objects = stream.take().flatMap((response) => (response.type === "events" ? response.events : []));
+  assert.ok(objects.length <= 1000 + PORTION, `${objects.length} events are left to encode`);
+});
+
 for (const fragment of [false, true]) {
   test(`over gRPC it arrives in order, ${fragment ? "in consecutive fragments" : "in one message"}`, async () => {
     await using served = await serveMember();
