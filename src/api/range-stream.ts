@@ -8,6 +8,7 @@ import { inTurns } from "./in-turns.ts";
 import { keyValueMessage, rangeRequest } from "./kv-messages.ts";
 import type { Member } from "./member.ts";
 import type * as pb from "./proto/index.ts";
+import { wholeStore } from "./reading.ts";
 import { accepted, throwIfRefused } from "./refusals.ts";
 import { RpcError } from "./rpc-error.ts";
 import type { Call, Responses } from "./service.ts";
@@ -34,6 +35,7 @@ export async function streamRange(member: Member, { message, responses, call }: 
     cancelled = true;
   });
   if (!message.serializable) await member.linearize();
+  if (member.watchable.store.isReplaced) await wholeStore(member); // as Range does. After its first chunk a stream can only fail
   requirePermission(member, call, readOf(request));
   const reading = accepted(member.watchable.store.openRange(request));
   try {

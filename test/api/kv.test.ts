@@ -1,7 +1,8 @@
 // The KV service over gRPC.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KV } from "../../src/api/proto/index.ts";
+import { KV, Maintenance } from "../../src/api/proto/index.ts";
+import { MemoryEngine, Store } from "../../src/mvcc/index.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
 import { serveMember } from "./memory-member.ts";
 import { bytes, text } from "./text.ts";
@@ -101,6 +102,21 @@ test("size: what etcd's log refuses, and what gRPC does not even read", async ()
   const { code, details } = await failureOf(put(700_000));
   assert.equal(code, 8);
   assert.match(details, /^grpc: received message larger than max \(7000\d\d vs\. 624288\)$/);
+});
+
+test("RangeStream waits for the next store while a snapshot is installed", async () => {
+  await using served = await serveMember();
+  using client = new TestClient(served.address);
+  const { watchable } = served.member;
+  const next = new Store(new MemoryEngine());
+  next.apply({ type: "put", request: { key: bytes("a"), value: bytes("") } });
+  watchable.store.replaced();
+  const first = client.stream(KV, "rangeStream");
+  first.send({ key: bytes("a"), serializable: true });
+  first.end();
+  await client.call(Maintenance, "status", {}); // the stream's request has arrived before it
+  watchable.replaceStore(next);
+  assert.equal((await first.next()).rangeResponse?.count, 1n);
 });
 
 test("RangeStream: chunks of one revision, header and count in the last one", async () => {
