@@ -1,15 +1,22 @@
 // etcdserverpb.Lease.
 import { randomBytes } from "node:crypto";
-import { checkLeaseGrant, isRefused } from "../mvcc/index.ts";
+import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { MessageWriter } from "../base/index.ts";
+import { checkLeaseGrant, isRefused, type Steps } from "../mvcc/index.ts";
 import { authError, refusalOnStream, requireNeed, requirePermission } from "./authorization.ts";
 import type { Caller } from "./caller.ts";
 import { execute, type ResultOf, tryExecute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
+import { inTurns } from "./in-turns.ts";
 import type { Member } from "./member.ts";
 import type { ApiOptions } from "./options.ts";
-import { Lease } from "./proto/index.ts";
+import { Lease, LeaseTimeToLiveResponseSchema } from "./proto/index.ts";
 import { refusalError, throwIfRefused } from "./refusals.ts";
-import { type BoundMethod, bind } from "./service.ts";
+import { type BoundMethod, bind, Encoded } from "./service.ts";
+
+/** In etcdserverpb.LeaseTimeToLiveResponse. */
+const KEYS_FIELD = 5;
+const KEYS_PER_STEP = 1000;
 
 export function leaseService(member: Member, options: ApiOptions): readonly BoundMethod[] {
   const { leaseTtlSecondsMin } = options;
@@ -43,13 +50,13 @@ export function leaseService(member: Member, options: ApiOptions): readonly Boun
       if (time === undefined) return { header: headerOf(member), ID, TTL: -1n };
       if (keys) await member.linearize();
       if (keys) requirePermission(member, call, [{ mode: "read", lease: ID }]);
-      return {
+      const answer = {
         header: headerOf(member),
         ID,
         TTL: BigInt(time.remainingSeconds),
         grantedTTL: BigInt(time.grantedSeconds),
-        keys: keys ? [...member.watchable.store.leaseKeys(ID)] : [],
       };
+      return keys ? inTurns(encodeWithKeys(answer, member.watchable.store.iterateLeaseKeys(ID)), call) : answer;
     },
     async leaseLeases(_request, call) {
       await member.linearize();
@@ -77,6 +84,32 @@ export async function grantLease(
     if (!isRefused(result)) return result;
     if (result.refused !== "lease-exists") throw refusalError(result);
   }
+}
+
+/** etcdserverpb.LeaseTimeToLiveResponse. A lease may have a million keys. */
+function* encodeWithKeys(
+  answer: MessageInitShape<typeof LeaseTimeToLiveResponseSchema>,
+  keys: Iterable<Uint8Array>,
+): Steps<Encoded> {
+  const portions: Uint8Array[] = [
+    toBinary(LeaseTimeToLiveResponseSchema, create(LeaseTimeToLiveResponseSchema, answer)),
+  ];
+  let part: Uint8Array[] = [];
+  for (const key of keys) {
+    if (part.push(key) < KEYS_PER_STEP) continue;
+    portions.push(encodeKeys(part));
+    part = [];
+    yield;
+  }
+  return Encoded.whole([...portions, encodeKeys(part)]);
+}
+
+function encodeKeys(keys: readonly Uint8Array[]): Uint8Array {
+  const writer = new MessageWriter(
+    Buffer.allocUnsafe(keys.reduce((sum, key) => sum + MessageWriter.bytesLength(key), 0)),
+  );
+  for (const key of keys) writer.bytes(KEYS_FIELD, key);
+  return writer.finish();
 }
 
 /** Positive, 63 bits. */

@@ -78,6 +78,7 @@ export class Lessor {
 
   /** The keys of a lease, sorted, as they were before the transaction that is being applied. */
   keysSeenOf(id: LeaseId): readonly KeyText[] {
+    if (this.#seen.size === 0) return this.keysOf(id);
     const unchanged = this.keysOf(id).filter((key) => !this.#seen.has(key));
     const changed = [...this.#seen].flatMap(([key, before]) => (before === id ? [key] : []));
     return [...unchanged, ...changed].sort(compareTexts);

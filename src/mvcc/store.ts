@@ -3,7 +3,7 @@ import { assert } from "../base/index.ts";
 import { AnswerRecords } from "./answer.ts";
 import { type Backup, backupOf } from "./backup.ts";
 import type { BucketRows } from "./bolt/writer.ts";
-import { bytesOf, END_OF_KEYS } from "./bytes.ts";
+import { bytesOf, END_OF_KEYS, type KeyText } from "./bytes.ts";
 import { isReadOnly, TXN_VISITS_MAX } from "./check-request.ts";
 import { continueCompaction, isCompactionHeld, startCompaction } from "./compaction.ts";
 import type { Engine } from "./engine.ts";
@@ -284,7 +284,12 @@ export class Store {
 
   /** The keys that are deleted with a lease, in order. */
   leaseKeys(id: LeaseId): readonly Uint8Array[] {
-    return this.#state.lessor.keysSeenOf(id).map(bytesOf);
+    return [...this.iterateLeaseKeys(id)];
+  }
+
+  /** The same, to be read in steps. Later changes don't affect the result. */
+  iterateLeaseKeys(id: LeaseId): Iterable<Uint8Array> {
+    return asBytes(this.#state.lessor.keysSeenOf(id));
   }
 
   /** A compaction has records left to delete. */
@@ -419,6 +424,10 @@ export class Store {
     assert(!this.#isApplying, "a command is hashed as a whole");
     return hashState(this.#state);
   }
+}
+
+function* asBytes(keys: readonly KeyText[]): Generator<Uint8Array, void, undefined> {
+  for (const key of keys) yield bytesOf(key);
 }
 
 function answer<Type extends CommandResult["type"], Result extends object>(

@@ -21,11 +21,15 @@ test("each watcher gets exactly the events that it wants, in order", () => {
       request: { key: bytesOf(""), noPut: prng.chance(0.2), noDelete: prng.chance(0.2) },
     }));
     for (const watcher of watchers) index.add(watcher);
-    const events = Array.from({ length: 1 + (round % 4) }, () => eventOf(anyKey(), prng.pick(["put", "delete"] as const)));
+    const events = Array.from({ length: 1 + (round % 4) }, () =>
+      eventOf(anyKey(), prng.pick(["put", "delete"] as const)),
+    );
     const told = new Map<Wishes, readonly KeyEvent[]>();
     index.forConcerned(events, (watcher, wanted) => told.set(watcher, wanted));
     for (const watcher of watchers) {
-      const wanted = events.filter(({ type, kv }) => inRange(watcher.range, textOf(kv.key)) && wantsType(watcher.request, type));
+      const wanted = events.filter(
+        ({ type, kv }) => inRange(watcher.range, textOf(kv.key)) && wantsType(watcher.request, type),
+      );
       assert.deepEqual(told.get(watcher), wanted.length > 0 ? wanted : undefined, `round ${round}`);
     }
   }
@@ -34,7 +38,11 @@ test("each watcher gets exactly the events that it wants, in order", () => {
 test("a range that contains all events of a deletion, or none, is looked at once", () => {
   const index = new SyncedWatchers<Wishes>();
   let looks = 0;
-  for (const range of [{ from: "a", to: "b" }, { from: "k", to: "l" }, { from: "x", to: "y" }]) {
+  for (const range of [
+    { from: "a", to: "b" },
+    { from: "k", to: "l" },
+    { from: "x", to: "y" },
+  ]) {
     index.add({
       request: { key: bytesOf(range.from) },
       get range() {

@@ -58,7 +58,8 @@ export class SyncedWatchers<Watcher extends Wishes> {
     const keyed = events.map((event) => ({ event, key: textOf(event.kv.key) }));
     const ofKeys = new Map<Watcher, KeyEvent[]>();
     for (const { event, key } of keyed) {
-      for (const watcher of this.#ofKeys.get(key) ?? []) if (wantsType(watcher.request, event.type)) note(ofKeys, watcher, event);
+      for (const watcher of this.#ofKeys.get(key) ?? [])
+        if (wantsType(watcher.request, event.type)) note(ofKeys, watcher, event);
     }
     for (const [watcher, wanted] of ofKeys) tell(watcher, wanted.length === events.length ? events : wanted);
     const wantedBy = selectorOf(events, keyed);
@@ -94,7 +95,9 @@ function selectorOf(
     if (highest < range.from || (range.to !== undefined && range.to <= lowest)) return NO_EVENTS;
     const isFiltered = request.noPut === true || request.noDelete === true;
     if (!isFiltered && inRange(range, lowest) && inRange(range, highest)) return events;
-    return keyed.filter(({ event, key }) => inRange(range, key) && wantsType(request, event.type)).map(({ event }) => event);
+    return keyed
+      .filter(({ event, key }) => inRange(range, key) && wantsType(request, event.type))
+      .map(({ event }) => event);
   };
 }
 

@@ -269,7 +269,8 @@ export class WatchableStore {
     const { revision: storeRevision } = this.#store;
     for (const [watcher, { all }] of gathered) {
       const { id: watchId, stream } = watcher;
-      if (stream.hasRoom || isLong) stream.push({ type: "events", watchId, revision, storeRevision, ...all, fragment: false });
+      if (stream.hasRoom || isLong)
+        stream.push({ type: "events", watchId, revision, storeRevision, ...all, fragment: false });
       else {
         watcher.next = revision;
         served.delete(watcher);

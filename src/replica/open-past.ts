@@ -18,7 +18,12 @@ export interface OpenedPast {
  * Opens the store that the log names, and deletes incomplete engines. The store may be behind the log, which is then applied again, or ahead
  * of the recovered commit index. Throws CorruptionError if one of the two has lost durable data, and StoreTooLargeError.
  */
-export function* openingPast({ recovered, engines, firstMembers, capacityBytes }: Omit<ReplicaPast, "wal">): Steps<OpenedPast> {
+export function* openingPast({
+  recovered,
+  engines,
+  firstMembers,
+  capacityBytes,
+}: Omit<ReplicaPast, "wal">): Steps<OpenedPast> {
   const ticket = ticketOf(recovered);
   const engine = ticket?.engine ?? FIRST_ENGINE;
   const names = engines.list();

@@ -128,7 +128,10 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
     const files = await openDataFiles(
       config,
       { layout, identity },
-      { engineFailed: (error) => ending.fail(error), engineCommitted: (seconds) => metrics.engineCommit.observe(seconds) },
+      {
+        engineFailed: (error) => ending.fail(error),
+        engineCommitted: (seconds) => metrics.engineCommit.observe(seconds),
+      },
     ).finally(reading.end);
     parts.defer(() => files.disk.close());
     parts.defer(() => files.engines.close());

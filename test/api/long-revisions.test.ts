@@ -1,7 +1,7 @@
 // Watchers of a revision with very many changes: each receives it whole, and no turn of the member handles all its events.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Watch, type WatchResponse } from "../../src/api/proto/index.ts";
+import { Lease, Watch, type WatchResponse } from "../../src/api/proto/index.ts";
 import { encodeChunks } from "../../src/api/watch-encoding.ts";
 import { MemoryEngine, Store, WatchableStore, type WatchEvent } from "../../src/mvcc/index.ts";
 import { TestClient } from "./grpc-client.ts";
@@ -110,6 +110,34 @@ for (const fragment of [false, true]) {
     );
   });
 }
+
+test("the keys of a large lease are listed over several turns, as they were when the call began", async (t) => {
+  await using served = await serveMember();
+  using client = new TestClient(served.address);
+  const { watchable } = served.member;
+  const { ID } = await client.call(Lease, "leaseGrant", { TTL: 600n });
+  for (const key of KEYS) watchable.apply({ type: "put", request: { key: bytes(key), value: bytes(""), lease: ID } });
+  const overJson = await fetch(`http://${served.address}/v3/lease/timetolive`, {
+    method: "POST",
+    body: `{"ID":"${ID}","keys":true}`,
+  });
+  assert.partialDeepStrictEqual(await overJson.json(), { ID: `${ID}`, grantedTTL: "600", keys: KEYS.map(btoa) });
+  const iterate = watchable.store.iterateLeaseKeys.bind(watchable.store);
+  let [read, readInOneTurn] = [0, 0];
+  t.mock.method(watchable.store, "iterateLeaseKeys", function* (id: bigint) {
+    setImmediate(() => {
+      readInOneTurn = read;
+      watchable.apply({ type: "delete-range", request: range });
+    });
+    for (const key of iterate(id)) {
+      read++;
+      yield key;
+    }
+  });
+  const { keys } = await client.call(Lease, "leaseTimeToLive", { ID, keys: true });
+  assert.deepEqual(keys.map(text), KEYS);
+  assert.ok(readInOneTurn < KEYS.length, `${readInOneTurn} keys in one turn`);
+});
 
 interface JsonLine {
   readonly result: {
