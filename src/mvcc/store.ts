@@ -77,7 +77,10 @@ export class Store {
   #committedRevision: number;
   #isCommitting = false;
   /** Commits to the engine that may not be durable yet, oldest first. */
-  #unflushed: { readonly commit: number; readonly appliedIndex: number }[] = [];
+  readonly #unflushed: { readonly commit: number; readonly appliedIndex: number; readonly appendedBytes: number }[] =
+    [];
+  /** The buffer's `appendedBytes` at the last durable commit. */
+  #durableBytes = 0;
   #appliedIndex: number;
   #isApplying = false;
   /** 0 after opening: a crashed process may have left its last commits in the system's page cache only. */
@@ -143,10 +146,23 @@ export class Store {
    * durable.
    */
   get durableAppliedIndex(): number {
-    const flushed = this.#unflushed.filter(({ commit }) => commit <= this.#engine.flushedCommits);
-    this.#durableAppliedIndex = flushed.at(-1)?.appliedIndex ?? this.#durableAppliedIndex;
-    this.#unflushed = this.#unflushed.slice(flushed.length);
+    this.#noteFlushed();
     return this.#durableAppliedIndex;
+  }
+
+  /** The bytes of the revisions that aren't durable in the engine yet, committed or not. They are in memory. */
+  get unflushedBytes(): number {
+    this.#noteFlushed();
+    return this.#state.buffer.appendedBytes - this.#durableBytes;
+  }
+
+  #noteFlushed(): void {
+    while (this.#unflushed[0] !== undefined && this.#unflushed[0].commit <= this.#engine.flushedCommits) {
+      const { appliedIndex, appendedBytes } = this.#unflushed[0];
+      this.#unflushed.shift();
+      this.#durableAppliedIndex = appliedIndex;
+      this.#durableBytes = appendedBytes;
+    }
   }
 
   /** How many keys exist in a range. */
@@ -379,7 +395,11 @@ export class Store {
     this.#state.buffer.commit();
     this.#committedRevision = this.#state.revision;
     this.#isCommitting = false;
-    this.#unflushed.push({ commit: this.#engine.commits, appliedIndex });
+    this.#unflushed.push({
+      commit: this.#engine.commits,
+      appliedIndex,
+      appendedBytes: this.#state.buffer.appendedBytes,
+    });
   }
 
   /** The store as of the last `commit`, as a stream for SnapshotLoader, in chunks of about this size. The store may change meanwhile. */

@@ -24,6 +24,7 @@ export class WriteBuffer implements EngineReader {
     meta: sortedByBytes(),
   };
   #sizeBytes = 0;
+  #appendedBytes = 0;
   #rows = 0;
   #checksum = 0;
 
@@ -71,6 +72,11 @@ export class WriteBuffer implements EngineReader {
     return this.#sizeBytes;
   }
 
+  /** The keys and values that `append` has added since the opening. */
+  get appendedBytes(): number {
+    return this.#appendedBytes;
+  }
+
   /** How many rows there are, with what is not committed. */
   get rows(): number {
     return this.#rows;
@@ -104,6 +110,7 @@ export class WriteBuffer implements EngineReader {
 
   /** Adds a row to "key", with a key above all others there. */
   append(key: Uint8Array, value: Uint8Array): void {
+    this.#appendedBytes += key.length + value.length;
     this.#sizeBytes += key.length + value.length;
     this.#rows++;
     this.#checksum = (this.#checksum + checksumOf("key", key, value)) >>> 0;

@@ -22,7 +22,13 @@ class NotingEngine extends MemoryEngine {
 function started() {
   const engine = new NotingEngine();
   const watchable = new WatchableStore(new Store(engine));
-  const limits = { commitRows: COMMIT_ROWS, commitIntervalMs: 1000, compactedRecords: 1000, syncedEvents: 500 };
+  const limits = {
+    commitRows: COMMIT_ROWS,
+    commitIntervalMs: 1000,
+    compactedRecords: 1000,
+    syncedEvents: 500,
+    unflushedBytesMax: 2 ** 27,
+  };
   const maintenance = new Maintenance(watchable, limits, 0);
   const put = (count: number): void => {
     for (let at = 0; at < count; at++)
@@ -62,7 +68,13 @@ for (const isDiskStalled of [false, true]) {
     for (let at = 0; at < keys; at++)
       store.apply({ type: "put", request: { key: Buffer.from(`k${at}`), value: Buffer.of() } });
     store.commit(1);
-    const limits = { commitRows: 5000, commitIntervalMs: 1000, compactedRecords: 1000, syncedEvents: 500 };
+    const limits = {
+      commitRows: 5000,
+      commitIntervalMs: 1000,
+      compactedRecords: 1000,
+      syncedEvents: 500,
+      unflushedBytesMax: 2 ** 27,
+    };
     const maintenance = new Maintenance(new WatchableStore(store), limits, 0);
     const deletion = store.applying({
       type: "delete-range",

@@ -3,14 +3,17 @@ import type { WatchableStore } from "../mvcc/index.ts";
 import type { LogIndex } from "../raft/index.ts";
 import type { ReplicaLimits } from "./options.ts";
 
-/** Uncommitted rows are held in memory, and twice while they are being written. */
-const UNCOMMITTED_BYTES_MAX = 16 * 1024 * 1024;
+/** Rows are held in memory until they are durable, and twice while they are being written. So one commit is a small part of the limit. */
+const COMMIT_SHARE = 1 / 8;
 /** A command writes further rows ahead: a million would take 600 MB of the heap, and lengthen the pauses of the garbage collector. */
 const LONG_COMMAND_ROWS = 20_000;
 /** While more commits than this wait for the disk, a command writes no rows ahead. */
 const COMMITS_WAITING_MAX = 8;
 
-type MaintenanceLimits = Pick<ReplicaLimits, "commitRows" | "commitIntervalMs" | "compactedRecords" | "syncedEvents">;
+type MaintenanceLimits = Pick<
+  ReplicaLimits,
+  "unflushedBytesMax" | "commitRows" | "commitIntervalMs" | "compactedRecords" | "syncedEvents"
+>;
 
 export class Maintenance {
   readonly #watchable: WatchableStore;
@@ -49,7 +52,8 @@ export class Maintenance {
   get #mustCommit(): boolean {
     const { pendingWrites, sizeBytes } = this.#watchable.store;
     const isFull =
-      pendingWrites >= this.#limits.commitRows || sizeBytes - this.#committedBytes >= UNCOMMITTED_BYTES_MAX;
+      pendingWrites >= this.#limits.commitRows ||
+      sizeBytes - this.#committedBytes >= COMMIT_SHARE * this.#limits.unflushedBytesMax;
     return this.#isCommitDue || isFull;
   }
 

@@ -20,6 +20,8 @@ export interface ReplicaLimits extends SpaceLimits {
   readonly pendingBytesMax: number;
   /** Bytes of the entries in memory. A larger log is compacted to about half, whatever that leaves for followers. */
   readonly logBytesMax: number;
+  /** Bytes of rows that aren't durable in the engine yet. Beyond it, proposals wait. An eighth of it makes a commit due. */
+  readonly unflushedBytesMax: number;
   /** The log is compacted after so many applied entries (etcd: snapshot-count) … */
   readonly snapshotCount: number;
   /** … and so many are kept for followers that lag a little. */
@@ -52,6 +54,7 @@ const DEFAULT_LIMITS: ReplicaLimits = {
   quotaBytes: 2 * 1024 * 1024 * 1024,
   memoryBytesMax: 0,
   logBytesMax: 128 * 1024 * 1024,
+  unflushedBytesMax: 128 * 1024 * 1024,
   snapshotCount: 10_000,
   keepEntries: 5000,
   commitRows: 5000,

@@ -108,12 +108,14 @@ export class Proposals {
 
   /** Gives the queue to the leader, if one is known and this member has its final place in the cluster. Called once per turn. */
   giveToLeader(now: number): void {
-    const { self, node, cluster } = this.#shared;
+    const { self, node, cluster, watchable, limits } = this.#shared;
     const { role, leader, term } = node;
     if (leader !== this.#leader || term !== this.#leaderTerm) this.#isHeldBack = false;
     this.#leader = leader;
     this.#leaderTerm = term;
     if (this.#waiting.length === 0 || this.#isHeldBack || !cluster().hasPlace(self.node)) return;
+    // The log is quicker than the engine. Without this wait, their difference would fill the memory.
+    if (watchable.store.unflushedBytes > limits.unflushedBytesMax) return;
     if (role === "leader") this.#appendToLog(now);
     else if (leader !== undefined) this.#forwardToLeader(leader);
   }

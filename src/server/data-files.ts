@@ -92,7 +92,7 @@ export function replicaOptions(config: ServerConfig, memberId: bigint): Construc
     learnersMax,
     strictReconfigCheck,
   } = config;
-  const { storeBytes, bufferBytes } = memoryBudget();
+  const { storeBytes, writeBytes } = memoryBudget();
   const commandBytesMax = config.requestBytesMax + COMMAND_OVERHEAD_BYTES;
   return {
     raft: {
@@ -108,8 +108,9 @@ export function replicaOptions(config: ServerConfig, memberId: bigint): Construc
     limits: {
       quotaBytes: Number.isFinite(quotaBytes) ? quotaBytes : 0,
       memoryBytesMax: storeBytes,
-      logBytesMax: bufferBytes,
-      pendingBytesMax: Math.max(bufferBytes, commandBytesMax),
+      logBytesMax: writeBytes,
+      unflushedBytesMax: writeBytes,
+      pendingBytesMax: Math.max(writeBytes, commandBytesMax),
       snapshotCount,
       learnersMax,
       strictReconfigCheck,

@@ -22,7 +22,7 @@ const OWN_BYTES = 128 * MIB;
 const RESERVED_DATA_BYTES = 832 * MIB;
 /** A member needs at least this much for its store, outside the heap's limit. */
 const STORE_BYTES_MIN = 32 * MIB;
-/** The log, the pending proposals and the clients' buffers each get at most this much. */
+/** The maximum of `bufferBytes` and `writeBytes`. */
 const BUFFER_BYTES_MAX = 128 * MIB;
 /** A store's file may be this many times as large as its rows: pages are partly filled, and old ones stay for their readers. */
 const FILE_FACTOR = 3;
@@ -47,8 +47,10 @@ export interface MemoryBudget {
   readonly storeBytes: number;
   /** ReplicaPast.capacityBytes. It is above `storeBytes`, so that a member opens a store that is too full to accept writes. */
   readonly capacityBytes: number;
-  /** For each of the log, the pending proposals and the clients' buffers. */
+  /** For the clients' buffers. */
   readonly bufferBytes: number;
+  /** For each of the pending proposals, the log, and the rows that aren't durable. It is less, because a value is copied at each stage. */
+  readonly writeBytes: number;
 }
 
 /** A store of `storeBytes` needs `ownBytes + factor * storeBytes` of this limit. */
@@ -87,6 +89,7 @@ export function memoryBudget(limits = processLimits()): MemoryBudget {
     // While it opens a store, a member needs about half of its own memory, and makes little garbage.
     capacityBytes: Math.min(...rules.map(({ limit, ownBytes }) => limits[limit] - ownBytes / 2)),
     bufferBytes: Math.floor(Math.min(BUFFER_BYTES_MAX, bufferBytes)),
+    writeBytes: Math.floor(Math.min(BUFFER_BYTES_MAX, bufferBytes / 2)),
   };
 }
 

@@ -1,11 +1,12 @@
 // Runs a member until a signal or a fatal error ends it.
 import { flushCompileCache } from "node:module";
+import { collectBuffers } from "./collect-buffers.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { isDiskFull } from "./disk-full.ts";
 import { writeLastLinesAtExit } from "./last-lines.ts";
 import { type Logger, openLog } from "./log.ts";
 import { type ServerNews, startMember } from "./member-server.ts";
-import { fitToLimits } from "./memory-limit.ts";
+import { fitToLimits, memoryBudget } from "./memory-limit.ts";
 import { startReadOnly } from "./read-only-server.ts";
 import { startError } from "./start-error.ts";
 import { configureV8 } from "./v8-settings.ts";
@@ -67,6 +68,7 @@ async function run(
   // Node would save compiled code only at a clean exit, and under V8's flags of that time. The next start needs it, also after a crash.
   flushCompileCache();
   configureV8();
+  collectBuffers(memoryBudget().bufferBytes);
   const end = await Promise.race([told, server.ended]);
   if (end !== "stop") return end === "removed" ? 0 : 1;
   await server.stop();

@@ -217,3 +217,17 @@ for (const outage of ["no outage", "a power loss"]) {
     assert.equal(host.replica.watchable.store.liveKeys, 0);
   });
 }
+
+test("large values wait for the engine, instead of piling up in memory", () => {
+  const [unflushedBytesMax, value] = [100_000, "x".repeat(10_000)];
+  const cluster = started({ voters: 1, limits: { unflushedBytesMax } });
+  const host = leaderOf(cluster);
+  const { store } = host.replica.watchable;
+  let peak = 0;
+  for (let count = 0; count < 100; count++) {
+    apply(cluster, put("large", value));
+    peak = Math.max(peak, store.unflushedBytes);
+  }
+  assert.ok(peak > unflushedBytesMax, "the engine is slower than the log");
+  assert.ok(peak < unflushedBytesMax + 2 * value.length, `${peak} bytes weren't durable`);
+});
