@@ -60,8 +60,8 @@ export function keepAliveOf(lease: bigint): Uint8Array {
   return request(pb.LeaseKeepAliveRequestSchema, { ID: lease });
 }
 
-export function watchOf(key: Uint8Array): Uint8Array {
-  return request(pb.WatchRequestSchema, { requestUnion: { case: "createRequest", value: { key } } });
+export function watchOf(key: Uint8Array, rangeEnd: Uint8Array = new Uint8Array(0)): Uint8Array {
+  return request(pb.WatchRequestSchema, { requestUnion: { case: "createRequest", value: { key, rangeEnd } } });
 }
 
 /** How many events a response to a watcher holds: fields with number 11. They are only counted, so that it costs both sides' rows little. */

@@ -1,0 +1,149 @@
+// Deletes many watched keys in a cluster of three processes, by range and by revoking their lease, and compacts them afterwards. Prints the
+// elections and the longest turn of an event loop in each phase. Exits with status 1 after an election.
+//
+//   node bench/large-deletion.ts [--keys 1000000] [--watchers 1] [--only range|lease]
+//
+// On each member, the watchers divide the keys among themselves.
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { parseArgs } from "node:util";
+import { Client, op } from "../src/client/index.ts";
+import { Cluster } from "../test/etcd/cluster/cluster.ts";
+import type { MemberProcess } from "../test/etcd/cluster/member-process.ts";
+import { LeanClient } from "./peer/lean-client.ts";
+import { eventsIn, keyOf, METHODS, watchOf } from "./peer/requests.ts";
+import { DIRECTORY_VARIABLE } from "./turn-probe.ts";
+
+const PUTS_PER_TXN = 125;
+const WRITERS = 8;
+const POLL_MS = 50;
+
+const { values: flags } = parseArgs({
+  options: {
+    keys: { type: "string", default: "1000000" },
+    watchers: { type: "string", default: "1" },
+    only: { type: "string" },
+  },
+});
+const [keys, watchers] = [Number(flags.keys), Number(flags.watchers)];
+
+const notes = mkdtempSync(path.join(tmpdir(), "keelson-turns-"));
+const probe = pathToFileURL(path.join(import.meta.dirname, "turn-probe.ts"));
+const { NODE_OPTIONS = "" } = process.env;
+Object.assign(process.env, { NODE_OPTIONS: `${NODE_OPTIONS} --import=${probe}`, [DIRECTORY_VARIABLE]: notes });
+const cluster = await Cluster.start({ product: "keelson", size: 3 });
+const client = new Client({ endpoints: cluster.members.map(({ clientUrl }) => clientUrl) });
+try {
+  console.log(`${keys} keys, ${watchers} watcher(s) on each member`);
+  console.log("phase                  seconds  elections  longest turn of each member, ms of CPU");
+  if (flags.only !== "lease") await run("delete the range", { isLeased: false });
+  if (flags.only !== "range") await run("revoke the lease", { isLeased: true });
+} finally {
+  await client.close();
+  await cluster.stop();
+  rmSync(notes, { recursive: true });
+}
+
+async function run(name: string, { isLeased }: { readonly isLeased: boolean }): Promise<void> {
+  const lease = isLeased ? await post(0, "lease/grant", { TTL: 3600 }).then(({ ID }) => String(ID)) : undefined;
+  await phase("put the keys", () => fill(lease === undefined ? {} : { lease: BigInt(lease) }));
+  if (lease !== undefined)
+    await phase("list the lease's keys", () => post(0, "lease/timetolive", { ID: lease, keys: true }));
+  const watches = await Promise.all(cluster.members.map(watch));
+  await phase(name, async () => {
+    const range = { key: base64(keyOf(0)), range_end: base64(keyOf(keys)) };
+    // The request may time out before the deletion is done. The watchers prove that it was.
+    await (lease === undefined ? post(0, "kv/deleterange", range) : post(0, "lease/revoke", { ID: lease }));
+    await Promise.all(watches.map(({ done }) => done));
+  });
+  await phase("compact", async () => {
+    const { header } = await client.put("other", ""); // a compaction keeps the deletions of its own revision
+    await post(0, "kv/compaction", { revision: String(header.revision) });
+    for (const member of cluster.members)
+      while ((await metric(member, "etcd_mvcc_db_total_size_in_use_in_bytes")) > 2 ** 20) await delay(10 * POLL_MS);
+  });
+}
+
+async function fill(options: { readonly lease?: bigint }): Promise<void> {
+  let next = 0;
+  const write = async (): Promise<void> => {
+    while (next < keys) {
+      const length = Math.min(PUTS_PER_TXN, keys - next);
+      const puts = Array.from({ length }, () => op.put(keyOf(next++), "value", options));
+      await client
+        .txn()
+        .do(...puts)
+        .commit();
+    }
+  };
+  await Promise.all(Array.from({ length: WRITERS }, write));
+  for (const index of cluster.members.keys()) await post(index, "kv/range", { key: base64(keyOf(0)) });
+}
+
+/** Resolves when the member's watchers exist. They are `done` when they have an event for every key. */
+async function watch({ clientUrl }: MemberProcess): Promise<{ readonly done: Promise<void> }> {
+  const connection = await LeanClient.connect(clientUrl);
+  const [created, done] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let [responses, events] = [0, 0];
+  const send = connection.stream(METHODS.watch, {
+    message(bytes) {
+      events += eventsIn(bytes);
+      if (++responses === watchers) created.resolve();
+      if (events === keys) done.resolve();
+    },
+    ended: (status) => done.reject(new Error(`the watch of ${clientUrl} ended with status ${status}`)),
+  });
+  const boundary = (watcher: number): Uint8Array => keyOf(Math.floor((watcher * keys) / watchers));
+  for (let watcher = 0; watcher < watchers; watcher++) send(watchOf(boundary(watcher), boundary(watcher + 1)));
+  await Promise.race([created.promise, done.promise]);
+  return { done: done.promise.finally(() => connection.close()) };
+}
+
+async function phase(name: string, work: () => Promise<unknown>): Promise<void> {
+  const termBefore = await term();
+  await Promise.all(cluster.members.map(longestTurnMs));
+  const began = performance.now();
+  await work();
+  const seconds = ((performance.now() - began) / 1000).toFixed(1);
+  const turns = await Promise.all(cluster.members.map(longestTurnMs));
+  const elections = (await term()) - termBefore;
+  if (elections > 0) process.exitCode = 1;
+  console.log(`${name.padEnd(22)} ${seconds.padStart(7)} ${String(elections).padStart(10)}  ${turns.join(", ")}`);
+}
+
+/** Since the last call. */
+async function longestTurnMs(member: MemberProcess): Promise<number> {
+  const file = path.join(notes, String(member.pid));
+  rmSync(file, { force: true });
+  member.signal("SIGUSR2");
+  while (!existsSync(file)) {
+    if (!member.isRunning) throw new Error(`${member.name} has exited`);
+    await delay(POLL_MS);
+  }
+  return Math.round(Number(readFileSync(file, "utf8")));
+}
+
+async function term(): Promise<number> {
+  const statuses = await Promise.all(cluster.members.map((_, index) => post(index, "maintenance/status", {})));
+  return Math.max(...statuses.map(({ raftTerm }) => Number(raftTerm)));
+}
+
+async function metric({ clientUrl }: MemberProcess, name: string): Promise<number> {
+  const text = await (await fetch(`${clientUrl}/metrics`)).text();
+  return Number(new RegExp(`^${name} (.*)`, "m").exec(text)?.[1]);
+}
+
+async function post(member: number, route: string, request: object): Promise<Record<string, unknown>> {
+  const url = `${cluster.member(member).clientUrl}/v3/${route}`;
+  const response = await fetch(url, { method: "POST", body: JSON.stringify(request) });
+  const answer = (await response.json()) as Record<string, unknown>;
+  if (!response.ok) console.log(`${route}: ${answer["message"]}`);
+  return answer;
+}
+
+function base64(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString("base64");
+}
