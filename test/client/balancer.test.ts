@@ -14,12 +14,12 @@ const NO_LEADER = { code: status.UNAVAILABLE, details: "etcdserver: no leader" }
 const PING = Buffer.of(0, 0, 8, 6, 0, 0, 0, 0, 0);
 
 /** Returns a function that advances the wall clock, as a freeze of the process or a sleep of its machine does. */
-function freezer(t: TestContext): () => void {
+function freezer(t: TestContext, ms = 65_000): () => void {
   const { now } = Date;
   let frozenMs = 0;
   t.mock.method(Date, "now", () => now() + frozenMs);
   return () => {
-    frozenMs += 65_000;
+    frozenMs += ms;
   };
 }
 
@@ -56,7 +56,7 @@ test("while no member has a leader, many calls cause at most four connections pe
 
 for (const resets of [true, false]) {
   test(`the first writes after a freeze succeed, though the balancer ${resets ? "resets" : "ignores"} the old connection`, async (t) => {
-    const freeze = freezer(t);
+    const freeze = freezer(t, 1000);
     await using served = await serveMember();
     await using balancer = await Cable.to(served.address);
     await using client = new Client({ endpoints: [balancer.endpoint] });

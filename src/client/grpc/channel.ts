@@ -39,8 +39,10 @@ export interface LastRequest {
   readonly message: Uint8Array;
 }
 
-/** A round trip proves a connection alive for so long. Balancers forget idle connections later; etcd accepts no more frequent pings. */
+/** A round trip proves a connection alive for so long. It must exceed any round trip, or a write on a full link would wait forever. */
 const PROOF_LASTS_MS = 5000;
+/** The proof ends earlier when nothing arrives for so long: a short freeze is enough to miss the end of a connection. */
+const QUIET_MS_MAX = 1000;
 /** How long a connection that is to be closed may take for the answers to its last requests, and for what is still to be written. */
 const FAREWELL_MS = 500;
 
@@ -66,6 +68,7 @@ export class Channel {
    */
   #aliveAt = RealDate.now();
   #pingedAt = 0;
+  #receivedAt = RealDate.now();
   /** Pending while writes wait for the acknowledgement of a ping. */
   #proof: PromiseWithResolvers<void> | undefined;
 
@@ -114,7 +117,9 @@ export class Channel {
 
   /** Whether the connection may be dead, so that a write on it would end with an unknown outcome. */
   get needsProof(): boolean {
-    return this.#liveness.isSuspected || Math.abs(RealDate.now() - this.#aliveAt) >= PROOF_LASTS_MS;
+    const now = RealDate.now();
+    const isOld = Math.abs(now - this.#aliveAt) >= PROOF_LASTS_MS;
+    return isOld || now - this.#receivedAt >= QUIET_MS_MAX || this.#liveness.isSuspected;
   }
 
   /** Resolves when the server has acknowledged a ping, or the connection is unusable. One that may not be pinged is retired. Only while `isUsable`. */
@@ -233,6 +238,7 @@ export class Channel {
     const isDone = this.#connection.receive(bytes);
     if (!isDone) setImmediate(() => this.#received(undefined));
     const nowMs = performance.now();
+    this.#receivedAt = RealDate.now();
     const { isPingPending } = this.#connection;
     const isAnswer = this.#connection.responseFrames > responseFrames;
     this.#liveness.received(nowMs, { isAnswer, isPingPending });
