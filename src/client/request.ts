@@ -68,6 +68,8 @@ export async function send(members: PickFirst, request: Request): Promise<Uint8A
     const isFinal = (meaning === "unknown" && kind === "write") || nowMs >= deadlineMs || error.code === "cancelled";
     if (isFinal) throw doubt ?? error;
     dialDeadlineMs = deadlineMs; // the cluster is there: patience is worth it
+    // A proxy that limits the calls per connection refuses the surplus with each GOAWAY. Longer pauses would only leave it idle.
+    if (meaning === "unsent") tries = Math.min(tries, 2);
     await pause(tries, request);
     // A try without time could only report a timeout, which would hide this cause.
     if (Math.max(nowMs + pauseMs(tries), performance.now()) >= deadlineMs)

@@ -82,3 +82,11 @@ test("streams that a server refuses are sent again, on the same connection", asy
   assert.deepEqual(member.values.toSorted(), values.toSorted());
   assert.equal(member.sessions, 1);
 });
+
+test("a call that is refused many times doesn't spend its time in ever longer pauses", async () => {
+  let streams = 0;
+  await using member = await NodeMember.start({ isRefused: () => ++streams <= 30 });
+  await using client = new Client({ endpoints: [member.endpoint] });
+  await client.put("k", "v");
+  assert.deepEqual(member.values, ["v"]);
+});
