@@ -44,7 +44,7 @@ test("when Raft refuses the second of two batches, the first is asked for once, 
   assert.deepEqual(served(), [first, second]);
 });
 
-test("late batches share one repeated question, whose answer confirms no newer batch", () => {
+test("late batches share one repeated question, and no answer confirms a newer batch", () => {
   const asked: string[] = [];
   const outbox = new Outbox();
   const node = { term: 1, readIndex: (context: string) => ({ accepted: asked.push(context) > 0 }) };
@@ -59,6 +59,7 @@ test("late batches share one repeated question, whose answer confirms no newer b
   assert.deepEqual(asked, [...late, late[2]].map(String));
 
   read(100 + RETRY_MS);
+  reads.confirm({ context: "of the leases", readIndex: 4 });
   reads.confirm({ context: String(late[2]), readIndex: 5 });
   reads.serve(5);
   assert.deepEqual(

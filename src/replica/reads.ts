@@ -57,8 +57,10 @@ export class Reads {
 
   /** The leader has confirmed a batch, and with it the older ones. One that was sent twice may be confirmed twice. */
   confirm({ context, readIndex }: ReadState): void {
+    const newest = Number(context);
+    if (Number.isNaN(newest)) return; // a question of the leases
     for (const id of this.#asked.keys()) {
-      if (id > Number(context)) return;
+      if (id > newest) return;
       this.#asked.delete(id);
       this.#confirmed.push({ id, readIndex });
     }
