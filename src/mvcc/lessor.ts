@@ -38,9 +38,10 @@ export const ATTACHED_KEY_BYTES = 100;
 export class Lessor {
   readonly #buffer: WriteBuffer;
   readonly #leases = new Map<LeaseId, HeldLease>();
-  readonly #leaseOf = new Map<KeyText, LeaseId>();
+  /** A tree, because a Map copies all its entries at once when it grows or shrinks: 60 ms for a million. */
+  readonly #leaseOf = sortedByText<LeaseId>();
   /** The leases of keys before the transaction that is being applied: what readers see until `reveal`. */
-  #seen = new Map<KeyText, LeaseId>();
+  #seen = sortedByText<LeaseId>();
 
   constructor(buffer: WriteBuffer) {
     this.#buffer = buffer;
@@ -71,28 +72,27 @@ export class Lessor {
     return this.#leases.get(id)?.keys.getPairOrNextHigher(from)?.[0];
   }
 
-  /** The keys that are attached to a lease, sorted. */
-  keysOf(id: LeaseId): readonly KeyText[] {
-    return this.#leases.get(id)?.keys.keysArray() ?? [];
+  /** The keys that are attached to a lease, sorted. Takes constant time; later changes don't affect the result. */
+  keysOf(id: LeaseId): Iterable<KeyText> {
+    return this.#leases.get(id)?.keys.clone().keys() ?? [];
   }
 
   /** The keys of a lease, sorted, as they were before the transaction that is being applied. */
-  keysSeenOf(id: LeaseId): readonly KeyText[] {
+  keysSeenOf(id: LeaseId): Iterable<KeyText> {
     if (this.#seen.size === 0) return this.keysOf(id);
-    const unchanged = this.keysOf(id).filter((key) => !this.#seen.has(key));
-    const changed = [...this.#seen].flatMap(([key, before]) => (before === id ? [key] : []));
+    const unchanged = [...this.keysOf(id)].filter((key) => !this.#seen.has(key));
+    const changed = this.#seen.toArray().flatMap(([key, before]) => (before === id ? [key] : []));
     return [...unchanged, ...changed].sort(compareTexts);
   }
 
   /** The transaction is complete. */
   reveal(): void {
-    if (this.#seen.size > 0) this.#seen = new Map();
+    if (this.#seen.size > 0) this.#seen = sortedByText();
   }
 
   /** The lease that a key is attached to, 0n if none. */
   leaseOf(key: KeyText): LeaseId {
-    // Even an empty Map computes the hash of the key.
-    return this.#leaseOf.size === 0 ? 0n : (this.#leaseOf.get(key) ?? 0n);
+    return this.#leaseOf.get(key) ?? 0n;
   }
 
   grant(lease: Lease): void {
@@ -118,7 +118,7 @@ export class Lessor {
   attach(key: KeyText, id: LeaseId): void {
     const before = this.leaseOf(key);
     if (before === id) return;
-    if (!this.#seen.has(key)) this.#seen.set(key, before);
+    this.#seen.setIfNotPresent(key, before);
     this.#leases.get(before)?.keys.delete(key);
     if (id === 0n) {
       this.#leaseOf.delete(key);

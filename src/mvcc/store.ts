@@ -446,7 +446,7 @@ export class Store {
   }
 }
 
-function* asBytes(keys: readonly KeyText[]): Generator<Uint8Array, void, undefined> {
+function* asBytes(keys: Iterable<KeyText>): Generator<Uint8Array, void, undefined> {
   for (const key of keys) yield bytesOf(key);
 }
 

@@ -90,7 +90,7 @@ export class WriteTxn {
   }
 
   /** Deletes existing keys, and adds their versions to `prevKvs`. */
-  *deleteAll(keys: readonly KeyText[], prevKvs?: KeyValue[]): Steps<void> {
+  *deleteAll(keys: Iterable<KeyText>, prevKvs?: KeyValue[]): Steps<void> {
     for (const key of keys) {
       const before = prevKvs && this.#answer.areWanted ? this.#state.index.at(key, this.#next) : undefined;
       const previous = before && fetch(this.#state, before);
