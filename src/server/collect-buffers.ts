@@ -14,6 +14,7 @@ export function collectBuffers(growthBytes: number): void {
   if (growthBytes >= V8_GROWTH_BYTES) return;
   setFlagsFromString("--expose-gc");
   const collect: () => void = runInNewContext("gc");
+  setFlagsFromString("--no-expose-gc"); // cached code is valid only under the same flags
   let lowestBytes = externalBytes();
   setInterval(() => {
     const bytes = externalBytes();

@@ -52,6 +52,7 @@ async function run(
   told: Promise<"stop">,
 ): Promise<number> {
   const { log } = options;
+  collectBuffers(memoryBudget().bufferBytes);
   const starting = startMember(config, options)
     .catch((error: unknown) => {
       if (isDiskFull(error)) return startReadOnly(config, options);
@@ -68,7 +69,6 @@ async function run(
   // Node would save compiled code only at a clean exit, and under V8's flags of that time. The next start needs it, also after a crash.
   flushCompileCache();
   configureV8();
-  collectBuffers(memoryBudget().bufferBytes);
   const end = await Promise.race([told, server.ended]);
   if (end !== "stop") return end === "removed" ? 0 : 1;
   await server.stop();
