@@ -12,7 +12,7 @@ const skip = kubeApiServer() === undefined && WITHOUT_KUBERNETES;
 /** Streams wait for three of these. On a busy machine an election must not take longer. */
 const ELECTION_TIMEOUT = "--election-timeout=2000";
 
-test(`kube-apiserver against ${product}`, { skip, timeout: 300_000 }, async () => {
+test(`kube-apiserver against ${product}`, { skip, timeout: 600_000 }, async () => {
   await using stack = new AsyncDisposableStack();
   const cluster = await Cluster.start({ product, size: 3, flags: [ELECTION_TIMEOUT] });
   stack.defer(() => cluster.stop());

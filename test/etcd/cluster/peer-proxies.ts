@@ -80,7 +80,7 @@ export class PeerProxies {
 
   async #accept(socket: net.Socket, { to, port }: { readonly to: number; readonly port: number }): Promise<void> {
     socket.on("error", () => {});
-    const from = await this.#owners.of(socket.remotePort);
+    const from = await this.#owners.of(socket);
     if (socket.destroyed || this.#isCut(from, to)) {
       socket.destroy();
       return;

@@ -4,6 +4,7 @@
 // background, once for all lookups that are pending.
 import { readdirSync, readlinkSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import type { Socket } from "node:net";
 
 export class SocketOwners {
   readonly #pids: () => readonly (number | undefined)[];
@@ -16,17 +17,18 @@ export class SocketOwners {
     this.#pids = pids;
   }
 
-  /** The position among the candidates of the owner of the socket with this local port; undefined if it is none of them. */
-  async of(localPort: number | undefined): Promise<number | undefined> {
+  /** The position among the candidates of the process at the other end of `socket`; undefined if it is none of them. */
+  async of(socket: Pick<Socket, "localPort" | "remotePort">): Promise<number | undefined> {
+    const ports = [socket.remotePort, socket.localPort].map((port) => port?.toString(16).padStart(4, "0"));
     this.#nextRead ??= this.#lastRead.then(() => {
       this.#nextRead = undefined;
       return this.#readOwnersByPort();
     });
     this.#lastRead = this.#nextRead;
-    return (await this.#nextRead).get(localPort?.toString(16).toUpperCase().padStart(4, "0") ?? "");
+    return (await this.#nextRead).get(ports.join(" ").toUpperCase());
   }
 
-  /** The keys are ports as the table has them: four hexadecimal digits. */
+  /** The keys are the local and the remote port, in hexadecimal as in the table. Connections to different ports may have the same local one. */
   async #readOwnersByPort(): Promise<ReadonlyMap<string, number>> {
     const ownerOfSocket = new Map(this.#pids().flatMap((pid, at) => filesOf(pid).map((name) => [name, at] as const)));
     const tables = await Promise.all(
@@ -36,7 +38,7 @@ export class SocketOwners {
     for (const line of tables.join("").split("\n")) {
       const row = line.trim().split(/\s+/);
       const owner = ownerOfSocket.get(`socket:[${row[9]}]`);
-      if (owner !== undefined) owners.set(row[1]?.slice(-4) ?? "", owner);
+      if (owner !== undefined) owners.set(`${row[1]?.slice(-4)} ${row[2]?.slice(-4)}`, owner);
     }
     return owners;
   }
