@@ -7,9 +7,10 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { chunk, connected, heartbeat, LOCALHOST, start, until, VOTE } from "../../test/adapters/transports.ts";
+import { chunk, connected, heartbeat, LOCALHOST, NOWHERE, start, until, VOTE } from "../../test/adapters/transports.ts";
 import { frameOf } from "./peers/frames.ts";
 import { writeHelloAnswer } from "./peers/hello.ts";
+import { type PeerSockets, TCP_SOCKETS } from "./peers/sockets.ts";
 
 test("messages arrive whole and in order, both ways, and are counted", async (t) => {
   const [a, b] = [await start(t, "a"), await start(t, "b")];
@@ -78,6 +79,22 @@ test("what cannot be sent is dropped and counted; a peer that comes back is foun
   await connected(a, "b");
   a.transport.send([heartbeat("a", "b", 2)]);
   await until("a message arrives", () => again.received.length > 0);
+});
+
+test("a peer whose kernel refuses connections is called at least every 100 ms", async (t) => {
+  const attempts: Promise<unknown>[] = [];
+  const connect: PeerSockets["connect"] = (address, ready) => {
+    const socket = TCP_SOCKETS.connect(address, ready);
+    attempts.push(new Promise((resolve) => socket.on("close", resolve)));
+    return socket;
+  };
+  const a = await start(t, "a", { sockets: { ...TCP_SOCKETS, connect } });
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  a.transport.setPeers(new Map([["b", [NOWHERE]]]));
+  for (let round = 0; round < 6; round++) {
+    assert.equal((await Promise.all(attempts.splice(0))).length, 2, "one for each lane");
+    t.mock.timers.tick(100);
+  }
 });
 
 test("a peer can move to another address, and leave", async (t) => {

@@ -31,6 +31,8 @@ import { type Address, otherEnd, type PeerSockets } from "./sockets.ts";
 const FIRST_BACKOFF_MS = 50;
 /** Well below an election timeout: messages are lost while a lane waits, and a lost vote costs a whole timeout. */
 const BACKOFF_MS_MAX = 250;
+/** After a refusal by the peer's kernel, which costs no handshake. */
+const REFUSED_BACKOFF_MS_MAX = 80;
 /** A connection that lasts this long counts as steady. */
 const STEADY_MS = 2000;
 /** The timeout for sending what was written before `close`. */
@@ -211,7 +213,9 @@ export class OutgoingLane {
     });
     socket.on("error", (error) => {
       problem = error === PASSING ? undefined : problemOf(error);
-      if (address === this.#reached && isRefused(error)) this.#options.onRefused?.();
+      if (!isRefused(error)) return;
+      this.#backoffMs = Math.min(this.#backoffMs, REFUSED_BACKOFF_MS_MAX);
+      if (address === this.#reached) this.#options.onRefused?.();
     });
     socket.on("close", () => {
       if (this.#socket === socket) this.#lost(problem);
