@@ -109,8 +109,8 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     },
     [
       "mvcc/store.ts",
-      "flushed.at(-1)?.appliedIndex ?? this.#durableAppliedIndex;",
-      "flushed.at(-1)?.appliedIndex ?? this.#appliedIndex;",
+      "return this.#durableAppliedIndex;",
+      "return this.#durableAppliedIndex || this.#appliedIndex;",
     ],
   ),
   memberBug(

@@ -110,8 +110,8 @@ export const shellBugs: readonly PlantedBug[] = [
       },
       {
         file: RECOVERY,
-        find: "  const { segments, end, tornBytes, lastBytes } = readSegments(",
-        replace: "  let { segments, end, tornBytes, lastBytes } = readSegments(",
+        find: "  const { segments, end, tornBytes, lastBytes } = yield*",
+        replace: "  let { segments, end, tornBytes, lastBytes } = yield*",
       },
     ],
     kind: "D",

@@ -58,9 +58,11 @@ export const storeBugs: readonly PlantedBug[] = [
     },
     [
       "mvcc/lessor.ts",
-      "return this.#leases.get(id)?.keys.keysArray() ?? [];",
-      "return [...this.#leaseOf].flatMap(([key, lease]) => (lease === id ? [key] : []));",
+      "return this.#leases.get(id)?.keys.clone().keys() ?? [];",
+      "return [...this.#attached].filter((key) => this.leaseOf(key) === id);",
     ],
+    ["mvcc/lessor.ts", "export class Lessor {", "export class Lessor {\n  #attached = new Set();"],
+    ["mvcc/lessor.ts", "held.keys.set(key, undefined);", "held.keys.set(key, undefined);\n    this.#attached.add(key);"],
   ),
   memberBug(
     {
