@@ -45,13 +45,18 @@ export function outagesByKind(faults: readonly Fault[], writes: readonly Acknowl
   });
 }
 
+export interface Period {
+  readonly from: number;
+  readonly to: number;
+}
+
 /** A longer time without an acknowledgement counts as time without service. */
 export const GAP_MS_MAX = 300;
 
 /** The part of a period that lies in long gaps between acknowledgements, in ms. The last gap lasts until `now`. */
 export function timeWithoutService(
   writes: readonly AcknowledgedWrite[],
-  period: { readonly from: number; readonly to: number },
+  period: Period,
   now: number,
 ): number {
   const times = writes.map(({ at }) => at).sort((left, right) => left - right);

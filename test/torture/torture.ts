@@ -1,7 +1,7 @@
 // Kills, stops and cuts off the members of a real cluster under load, and checks everything that clients and watchers saw.
 // Usage: node test/torture/torture.ts [--product keelson] [--kills 200 | --network-faults N] [--seed 1] [--clients 12] [--size 3]
 //                                     [--secure] [--loopback] [--verbose]
-//        node test/torture/torture.ts --compare [--rounds 5] [--parallel 2] [--only WORDS] [--seed 1] [--verbose]
+//        node test/torture/torture.ts --compare [--rounds 5] [--parallel 3] [--only WORDS] [--seed 1] [--verbose]
 import { parseArgs } from "node:util";
 import { PRODUCTS, type Product } from "../etcd/cluster/member-process.ts";
 import { skipWithout } from "../etcd/programs.ts";
@@ -66,7 +66,7 @@ async function runTorture(): ReturnType<typeof compareProducts> {
 function runComparison(): ReturnType<typeof compareProducts> {
   refuse(Object.keys(TORTURE_FLAGS), "with --compare");
   const { only = "" } = values;
-  const [rounds, parallel] = [positive("rounds", values.rounds ?? "5"), positive("parallel", values.parallel ?? "2")];
+  const [rounds, parallel] = [positive("rounds", values.rounds ?? "5"), positive("parallel", values.parallel ?? "3")];
   if (faultsNamed(only).length === 0)
     fail(`--only ${only}: no fault's name contains this; see test/torture/network/catalogue.ts`);
   const withoutEtcd = skipWithout("etcd");

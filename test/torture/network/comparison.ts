@@ -1,8 +1,8 @@
-// Times without service of Keelson beside etcd. In each round, a new cluster of each product meets the same faults at the same time.
+// Times without service of Keelson beside etcd. In each round, a new cluster of each product meets the same faults, side by side.
 import { availableParallelism, loadavg } from "node:os";
 import { Prng } from "../../../src/base/index.ts";
 import { Cluster } from "../../etcd/cluster/cluster.ts";
-import type { Product } from "../../etcd/cluster/member-process.ts";
+import { PRODUCTS, type Product } from "../../etcd/cluster/member-process.ts";
 import { etcdVersion } from "../../etcd/programs.ts";
 import { quantile } from "../outages.ts";
 import { NETWORK_FAULTS, type NetworkFault } from "./catalogue.ts";
@@ -24,12 +24,13 @@ interface RoundOptions extends Pick<ComparisonOptions, "seed" | "only"> {
   readonly round: number;
 }
 
-export type Trials = Readonly<Record<Product, readonly Trial[]>>;
+type Trials = Readonly<Record<Product, readonly Trial[]>>;
 
 /** The control: it shows how much of the figures is the machine's load. */
 const NO_FAULT: NetworkFault = { name: "no fault", begin: () => Promise.resolve() };
-/** Longer than the 5 s after which both products give up a connection. It varies, so that healing meets timers in every phase. */
+/** Longer than the 5 s after which Keelson gives up a connection. It varies, so that healing meets timers in every phase. */
 const DURATION_MS = { from: 7000, to: 9000 };
+const LIMIT_MS = 20_000;
 /** Medians that differ by less count as equal. */
 const TOLERANCE_MS = 300;
 const PHASES = ["during", "after"] as const;
@@ -41,7 +42,7 @@ export function faultsNamed(part: string): readonly NetworkFault[] {
   return [NO_FAULT, ...NETWORK_FAULTS].filter(({ name }) => name.includes(part));
 }
 
-/** Returns the table in Markdown, with the conditions of the run. */
+/** Returns the table in Markdown, with the conditions of the run and the violations of both products; and those of Keelson alone. */
 export async function compareProducts(
   options: ComparisonOptions,
   onProgress: (line: string) => void,
@@ -63,18 +64,18 @@ export async function compareProducts(
     for (const round of pending) await Promise.all([run("keelson", round), run("etcd", round)]);
   };
   await Promise.all(Array.from({ length: parallel }, work));
-  const violations = Object.entries(trials).flatMap(([product, own]) =>
-    own.flatMap((trial) => trial.violations.map((violation) => `${product}: ${violation}`)),
-  );
+  const violationsOf = (product: Product): readonly string[] =>
+    trials[product].flatMap(({ violations }) => violations.map((violation) => `${product}: ${violation}`));
   const text = [
-    `Seconds without service, Keelson / etcd ${etcdVersion()}: medians of ${rounds} rounds, ${parallel} at a time, seed ${seed}.`,
+    `Seconds without service, Keelson / etcd ${etcdVersion()}: medians of ${rounds} rounds, ${Math.min(parallel, rounds)} at a time, seed ${seed}.`,
     `It took ${((performance.now() - began) / 60_000).toFixed(1)} minutes on ${availableParallelism()} cores, at a median load of ${quantile(loads, 0.5).toFixed(1)}.`,
     `Bold: Keelson's median is more than ${seconds(TOLERANCE_MS)} s longer.`,
     "",
     tableOf(trials),
-    ...violations,
+    "",
+    ...PRODUCTS.flatMap(violationsOf),
   ].join("\n");
-  return { text, violations };
+  return { text: text.trimEnd(), violations: violationsOf("keelson") };
 }
 
 /** One cluster with mTLS meets each fault once. */
@@ -86,12 +87,13 @@ async function runRound(options: RoundOptions, onProgress: (line: string) => voi
   try {
     for (const fault of faultsNamed(only)) {
       const durationMs = new Prng(`comparison/${seed}/${round}/${fault.name}`).integer(DURATION_MS);
-      const trial = await runTrial(cluster, hosts, { fault, durationMs });
+      const trial = await runTrial(cluster, hosts, { fault, durationMs, limitMs: LIMIT_MS });
       trials.push(trial);
       const [during, after] = PHASES.map((phase) =>
         VIEWS.map((view) => seconds(trial.downtime[phase][view])).join(" "),
       );
       onProgress(`round ${round}, ${product}, ${fault.name}: during ${during}, after ${after}, ${trial.hits} hits`);
+      if (trial.violations.length > 0) await restart(cluster);
     }
   } finally {
     await cluster.stop();
@@ -99,8 +101,15 @@ async function runRound(options: RoundOptions, onProgress: (line: string) => voi
   return trials;
 }
 
+/** The next fault must not meet connections that the last one has left stuck. */
+async function restart({ members }: Cluster): Promise<void> {
+  await Promise.all(members.map((member) => member.kill()));
+  for (const member of members) member.start();
+  await Promise.all(members.map((member) => member.ready()));
+}
+
 /** A row for each fault, with the medians of both products. */
-export function tableOf(trials: Trials): string {
+function tableOf(trials: Trials): string {
   const rows = [...new Set(trials.keelson.map(({ fault }) => fault))].map((name) => {
     const cells = COLUMNS.map(({ phase, view }) => {
       const median = (product: Product): number =>
@@ -118,5 +127,5 @@ export function tableOf(trials: Trials): string {
 }
 
 function seconds(ms: number): string {
-  return (ms / 1000).toFixed(1);
+  return Number.isFinite(ms) ? (ms / 1000).toFixed(1) : `>${LIMIT_MS / 1000}`;
 }

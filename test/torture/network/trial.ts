@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../../etcd/cluster/cluster.ts";
 import { type Addresses, openCaller } from "../callers/libraries.ts";
-import { GAP_MS_MAX, timeWithoutService } from "../outages.ts";
+import { GAP_MS_MAX, type Period, timeWithoutService } from "../outages.ts";
 import type { NetworkFault, Scene } from "./catalogue.ts";
 import type { Hosts } from "./hosts.ts";
 import { Impairments } from "./impairments.ts";
@@ -15,7 +15,7 @@ export type View = (typeof VIEWS)[number];
 
 /**
  * Times without service, in ms. For members: during the fault, no member served; after it, the slowest one didn't. For the typed client:
- * the worst of those that began at each member.
+ * the worst of those that began at each member. Infinite: service did not return within the limit.
  */
 export type Downtime = Readonly<Record<"during" | "after", Readonly<Record<View, number>>>>;
 
@@ -76,6 +76,8 @@ export async function runTrial(cluster: Cluster, hosts: Hosts, options: TrialOpt
 
   const leader = await cluster.leader();
   const beganAt = performance.now();
+  // It excludes the time for reading the counters, which varies with the load.
+  const during = { from: beganAt, to: beganAt + durationMs };
   const due = delay(durationMs);
   await fault.begin(network, sceneOf(hosts, leader, durationMs));
   const impairedAt = performance.now();
@@ -98,8 +100,8 @@ export async function runTrial(cluster: Cluster, hosts: Hosts, options: TrialOpt
   await network.heal();
   const healedAt = performance.now();
   await expectNone("no service after healing", () => [...unserved(all, healedAt), ...unservedSince(healedAt)]);
-  await remaining(() => unsteady(all, healedAt), STEADY_MS_MAX);
-  return { fault: fault.name, hits, violations, downtime: downtimeOf(probes, { beganAt, healedAt }) };
+  if (violations.length === 0) await remaining(() => unsteady(all, healedAt), STEADY_MS_MAX);
+  return { fault: fault.name, hits, violations, downtime: downtimeOf(probes, during, healedAt) };
 }
 
 type Probes = Readonly<Record<View, readonly Probe[]>>;
@@ -153,21 +155,19 @@ function unsteady(probes: readonly Probe[], since: number): readonly string[] {
   return probes.filter((probe) => !isSteady(probe)).map(({ name }) => name);
 }
 
-function downtimeOf(probes: Probes, { beganAt, healedAt }: Readonly<Record<"beganAt" | "healedAt", number>>): Downtime {
+function downtimeOf(probes: Probes, during: Period, healedAt: number): Downtime {
   const now = performance.now();
-  const worst = (view: View, period: { readonly from: number; readonly to: number }): number =>
+  const worst = (view: View, period: Period): number =>
     Math.max(...probes[view].map(({ acknowledged }) => timeWithoutService(acknowledged, period, now)));
-  const [during, after] = [
-    { from: beganAt, to: healedAt },
-    { from: healedAt, to: now },
-  ];
   const ofAnyMember = probes.members.flatMap(({ acknowledged }) => acknowledged);
+  const recovery = (view: View): number =>
+    unserved(probes[view], healedAt).length > 0 ? Number.POSITIVE_INFINITY : worst(view, { from: healedAt, to: now });
   return {
     during: {
       members: timeWithoutService(ofAnyMember, during, now),
       typed: worst("typed", during),
       etcd3: worst("etcd3", during),
     },
-    after: { members: worst("members", after), typed: worst("typed", after), etcd3: worst("etcd3", after) },
+    after: { members: recovery("members"), typed: recovery("typed"), etcd3: recovery("etcd3") },
   };
 }
