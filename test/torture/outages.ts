@@ -54,11 +54,7 @@ export interface Period {
 export const GAP_MS_MAX = 300;
 
 /** The part of a period that lies in long gaps between acknowledgements, in ms. The last gap lasts until `now`. */
-export function timeWithoutService(
-  writes: readonly AcknowledgedWrite[],
-  period: Period,
-  now: number,
-): number {
+export function timeWithoutService(writes: readonly AcknowledgedWrite[], period: Period, now: number): number {
   const times = writes.map(({ at }) => at).sort((left, right) => left - right);
   let total = 0;
   let previous = Number.NEGATIVE_INFINITY;

@@ -107,17 +107,16 @@ async function tortureOn(
     const trials: Trial[] = [];
     const prng = new Prng(`torture/${seed}/faults`);
     const networkFaults = drawFaults(new Prng(`torture/${seed}/network`));
-    const impairNetwork =
-      hosts &&
-      (async (): Promise<void> => {
-        const fault = networkFaults.next().value;
-        onProgress(fault.name);
-        const unservedSince = (time: number): readonly string[] => workload.load.unservedSince(time);
-        trials.push(
-          await runTrial(cluster, hosts, { fault, durationMs: prng.integer(NETWORK_FAULT_MS), unservedSince }),
-        );
-      });
-    const common = { prng, onFault, impairNetwork };
+    const impair = async (own: Hosts): Promise<void> => {
+      const fault = networkFaults.next().value;
+      onProgress(fault.name);
+      const durationMs = prng.integer(NETWORK_FAULT_MS);
+      const unservedSince = (time: number): readonly string[] => workload.load.unservedSince(time);
+      const trial = await runTrial(cluster, own, { fault, durationMs, unservedSince });
+      trials.push(trial);
+      if (trial.violations.length > 0) await cluster.restart(); // the run goes on without stuck connections
+    };
+    const common = { prng, onFault, impairNetwork: hosts && (() => impair(hosts)) };
     const faults = await ("kills" in until
       ? makeFaults(cluster, { ...common, kills: until.kills })
       : makeNetworkFaults(cluster, { ...common, count: until.networkFaults }));

@@ -155,6 +155,13 @@ export class Cluster {
     return leading.sort((left, right) => right.status.term - left.status.term)[0]?.index;
   }
 
+  /** Kills every member, starts it again, and waits until all are ready. */
+  async restart(): Promise<void> {
+    await Promise.all(this.members.map((member) => member.kill()));
+    for (const member of this.members) member.start();
+    await Promise.all(this.members.map((member) => member.ready()));
+  }
+
   /** Kills every member and removes the directory, unless it was given or is asked to be kept. */
   async stop({ keepDirectory = this.#keepDirectory } = {}): Promise<void> {
     await Promise.all(this.members.map((member) => member.kill()));

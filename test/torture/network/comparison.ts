@@ -93,19 +93,12 @@ async function runRound(options: RoundOptions, onProgress: (line: string) => voi
         VIEWS.map((view) => seconds(trial.downtime[phase][view])).join(" "),
       );
       onProgress(`round ${round}, ${product}, ${fault.name}: during ${during}, after ${after}, ${trial.hits} hits`);
-      if (trial.violations.length > 0) await restart(cluster);
+      if (trial.violations.length > 0) await cluster.restart(); // the next fault must not meet stuck connections
     }
   } finally {
     await cluster.stop();
   }
   return trials;
-}
-
-/** The next fault must not meet connections that the last one has left stuck. */
-async function restart({ members }: Cluster): Promise<void> {
-  await Promise.all(members.map((member) => member.kill()));
-  for (const member of members) member.start();
-  await Promise.all(members.map((member) => member.ready()));
 }
 
 /** A row for each fault, with the medians of both products. */

@@ -19,6 +19,7 @@ interface Impairment {
 const TCP = "meta l4proto 6";
 /** Resets must pass, or the other side's rule would swallow them. */
 const RESET = "tcp flags & rst == 0 counter reject with tcp reset";
+const NOT_LOCAL = "fib daddr type != local";
 const FLOW = "ip saddr . tcp sport . tcp dport";
 const FLOWS = "set known { type ipv4_addr . inet_service . inet_service; flags dynamic; }";
 
@@ -27,7 +28,7 @@ export function whyNoHosts(): string | undefined {
   const failure = failureOnHub(`
     ip link add name cable type veth
     ${limitRate("cable", 1)}
-    ${addTable("probe", "input", [`add @known { ${FLOW} }`, RESET])}`);
+    ${addTable("probe", "input", [`add @known { ${FLOW} }`, NOT_LOCAL, RESET])}`);
   const needs = "needs Linux, root or user namespaces, and on Debian: apt-get install util-linux iproute2 nftables";
   return failure === undefined ? undefined : `${needs} (${failure})`;
 }
@@ -75,9 +76,9 @@ export class Impairments {
 
   /** Changes a host's address. Counts the packets that still come for the old one. */
   async move(host: Host): Promise<void> {
-    const old = host.namedAddress;
+    const rule = `ip daddr ${host.namedAddress} ${NOT_LOCAL} counter`;
+    const counter = await this.#install("move", "prerouting", new Map([[host, [rule]]]));
     await this.#hosts.move(host);
-    const counter = await this.#install("move", "prerouting", new Map([[host, [`ip daddr ${old} counter`]]]));
     this.#active.push({ ...counter, isLasting: true });
   }
 
