@@ -1,7 +1,9 @@
 // Opens the pages in Chromium, as people do. Without Chromium the tests of the pages are skipped.
+import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import path from "node:path";
+import axe from "axe-core";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 
 const root = path.dirname(path.dirname(import.meta.dirname));
@@ -35,6 +37,19 @@ export async function newPage(browser: Browser, options: BrowserContextOptions =
 export async function keepPicture(page: Page, name: string): Promise<void> {
   mkdirSync(PICTURES, { recursive: true });
   await page.screenshot({ path: path.join(PICTURES, `${name}.png`) });
+}
+
+/** Fails with each rule of axe-core that the page breaks in its current state, and the elements that break it. */
+export async function assertAccessible(page: Page): Promise<void> {
+  // Evaluated, because the pages' content security policy refuses added scripts.
+  if (await page.evaluate("window.axe === undefined")) await page.evaluate(axe.source);
+  const { violations } = await page.evaluate<axe.AxeResults>(
+    'axe.run({ resultTypes: ["violations"], preload: false })',
+  );
+  const findings = violations.flatMap(({ id, nodes }) =>
+    nodes.map(({ target, failureSummary }) => `${id} at ${target.join(" ")}: ${failureSummary}`),
+  );
+  assert.deepEqual(findings, []);
 }
 
 function onPath(program: string): string | undefined {

@@ -13,7 +13,7 @@ import { TraceFile } from "../../src/course/log/index.ts";
 import { simulateSeed } from "../../src/simulator/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../../src/trace/index.ts";
 import { REPLICAS, Run } from "../course/explain/events.ts";
-import { keepPicture, newPage, openBrowser, skip } from "./browser.ts";
+import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 
 const directory = mkdtempSync(path.join(tmpdir(), "keelson-trace-page-"));
 const plain = path.join(directory, "run.jsonl");
@@ -78,6 +78,8 @@ for (const file of [plain, packed]) {
 
 test("without a file the page offers an example", { skip }, async () => {
   const { page, errors } = await open([]);
+  await title(page, "Open a trace");
+  await assertAccessible(page);
   await page.getByRole("button", { name: "Show an example" }).click();
   await title(page, /leads/);
   await keepPicture(page, "trace-example");
