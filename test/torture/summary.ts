@@ -53,7 +53,8 @@ function trialLines(trials: readonly Trial[]): readonly string[] {
 function table(heading: string, rows: readonly (readonly [string, ...number[]])[]): readonly string[] {
   const width = Math.max(...rows.map(([name]) => name.length));
   const lines = rows.map(
-    ([name, ...values]) => `  ${name.padEnd(width)} ${values.map((value) => value.toFixed(0).padStart(7)).join("")}`,
+    ([name, ...values]) =>
+      `  ${name.padEnd(width)} ${values.map((value) => (Number.isFinite(value) ? value.toFixed(0) : "never").padStart(7)).join("")}`,
   );
   return rows.length === 0 ? [] : [heading, ...lines];
 }

@@ -188,17 +188,25 @@ class OpenStream implements MessageStream {
 
 /** Cuts what arrives into messages: each has a flag (0: not compressed) and its length before it. */
 class Frames {
-  #rest: Buffer = Buffer.alloc(0);
+  #chunks: Buffer[] = [];
+  #bytes = 0;
+  /** Until so many bytes are there, no message is complete. Joining the chunks earlier would cost quadratic time. */
+  #needed = 5;
 
   add(chunk: Buffer): Buffer[] {
-    this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
+    this.#chunks.push(chunk);
+    this.#bytes += chunk.length;
+    if (this.#bytes < this.#needed) return [];
+    let rest = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks);
     const messages: Buffer[] = [];
-    while (this.#rest.length >= 5) {
-      const end = 5 + this.#rest.readUInt32BE(1);
-      if (this.#rest.length < end) break;
-      messages.push(this.#rest.subarray(5, end));
-      this.#rest = this.#rest.subarray(end);
+    for (;;) {
+      this.#needed = rest.length < 5 ? 5 : 5 + rest.readUInt32BE(1);
+      if (rest.length < this.#needed) break;
+      messages.push(rest.subarray(5, this.#needed));
+      rest = rest.subarray(this.#needed);
     }
+    this.#chunks = rest.length === 0 ? [] : [rest];
+    this.#bytes = rest.length;
     return messages;
   }
 }
