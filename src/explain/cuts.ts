@@ -1,5 +1,5 @@
 // When the network was cut, and whom that left without a majority.
-import type { CutLink, PartitionEvent, TraceNodeId } from "../trace/index.ts";
+import type { CutLink, PartitionEvent, TraceMembership, TraceNodeId } from "../trace/index.ts";
 
 /** A time in which the network was cut in one way. */
 export interface Cut {
@@ -10,7 +10,7 @@ export interface Cut {
   readonly to: number;
   readonly groups: readonly (readonly TraceNodeId[])[];
   readonly oneWay: readonly CutLink[];
-  /** The replicas whose group is no majority of all. */
+  /** The replicas whose group had no majority of the voters when the cut began. */
   readonly withoutMajority: ReadonlySet<TraceNodeId>;
 }
 
@@ -26,10 +26,13 @@ export class Cuts {
     return this.#cuts.findLast(({ from, to }) => from <= ms && ms < to);
   }
 
-  cut({ at, groups, oneWay = [] }: PartitionEvent, event: number): void {
+  cut({ at, groups, oneWay = [] }: PartitionEvent, event: number, membership?: TraceMembership): void {
     this.heal(at);
-    const replicas = groups.reduce((sum, group) => sum + group.length, 0);
-    const minorities = groups.filter((group) => group.length * 2 <= replicas);
+    const { voters = groups.flat(), outgoing = [] } = membership ?? {};
+    const quorums = outgoing.length === 0 ? [voters] : [voters, outgoing];
+    const minorities = groups.filter((group) =>
+      quorums.some((ids) => ids.filter((id) => group.includes(id)).length * 2 <= ids.length),
+    );
     if (groups.length < 2 && oneWay.length === 0) return;
     const withoutMajority = new Set(minorities.flat());
     this.#cuts.push({ event, from: at, to: Number.POSITIVE_INFINITY, groups, oneWay, withoutMajority });

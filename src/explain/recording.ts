@@ -10,6 +10,7 @@ import {
 import { Cuts } from "./cuts.ts";
 import { Entries } from "./entries.ts";
 import { Lane } from "./lanes.ts";
+import { Memberships } from "./memberships.ts";
 import { Messages } from "./messages.ts";
 import { Operations } from "./operations.ts";
 import { standingOf, Turns } from "./turns.ts";
@@ -26,6 +27,7 @@ export class Recording {
   readonly messages = new Messages();
   readonly operations = new Operations();
   readonly cuts = new Cuts();
+  readonly memberships = new Memberships();
   readonly entries = new Entries();
   readonly turns = new Turns();
   /** The broken rules that the trace names, in order of time. */
@@ -151,10 +153,11 @@ export class Recording {
         this.violations.push({ event: number, violation: event });
         return;
       case "partition":
-        return this.cuts.cut(event, number);
+        return this.cuts.cut(event, number, this.memberships.at(event.at));
       case "heal":
         return this.cuts.heal(event.at);
       case "state":
+        this.memberships.look(this.#state, event);
         this.entries.look(this.#state, { event, number });
         return this.lane(event.replica).look(this.#state, { event: number, at: event.at });
       case "kill":
