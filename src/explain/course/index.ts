@@ -1,8 +1,11 @@
 // Why a run of the course's replicas failed: told its events, it names the causes, the most important first. Messages are enough for it.
 import type { TraceEvent } from "../../trace/index.ts";
+import type { Recording } from "../recording.ts";
 import { Account } from "./account.ts";
+import type { Diagnosis } from "./diagnosis.ts";
 import type { Finding, Metric } from "./finding.ts";
 import { findingsOf } from "./findings.ts";
+import { accountOf } from "./run-story.ts";
 
 export { findingStory } from "./finding-story.ts";
 export { noLeaderStory } from "./no-leader-story.ts";
@@ -61,4 +64,16 @@ function causeOf({ text, show }: Finding, logCommand: string | undefined): Cause
   const to = Math.ceil(show.to / 100) / 10;
   const replicas = show.replicas.length === 0 ? "" : ` --replica ${show.replicas.join()}`;
   return { text, command: `${logCommand} --from ${from} --to ${to}${replicas}` };
+}
+
+/** The verdict of a recorded run, and its causes. */
+export function diagnose(recording: Recording): Diagnosis {
+  const failures = recording.violations.slice(0, 1).map(({ violation }) => violation.detail);
+  const causes = findingsOf(accountOf(recording))
+    .filter(({ costs }) => costs === undefined || costs === "luck")
+    .map(({ title, text, show }) => {
+      const unclassified = { kind: "unknown", certainty: "unknown", steps: [], candidates: [] } as const;
+      return { ...unclassified, title, proof: text, text, show };
+    });
+  return { verdict: failures.length > 0 ? "failed" : "not recorded", failures, causes };
 }
