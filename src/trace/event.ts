@@ -22,6 +22,7 @@ import type {
   TimerEvent,
 } from "./replica-events.ts";
 import type { JsonValue, TraceNodeId } from "./values.ts";
+import type { ProbeEvent, VerdictEvent } from "./verdict-events.ts";
 
 /** The format's name, written in every trace's first event. */
 export const TRACE_FORMAT = "keelson-trace";
@@ -53,7 +54,9 @@ export type TraceEvent =
   | HealEvent
   | ReplicaOutputEvent
   | AnnotationEvent
-  | ViolationEvent;
+  | ViolationEvent
+  | ProbeEvent
+  | VerdictEvent;
 
 /** The name that tells one kind of event from another. */
 export type TraceEventType = TraceEvent["type"];

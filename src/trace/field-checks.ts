@@ -158,6 +158,25 @@ const FIELD_TYPES: { readonly [Type in TraceEventType | OtherLineType]: FieldTyp
     operations: optional(listOf(WHOLE, "a list of whole numbers")),
     messages: optional(listOf(WHOLE, "a list of whole numbers")),
   },
+  probe: {
+    key: STRING,
+    outcome: oneOf("ok", "unanswered"),
+    value: optional(STRING),
+    replica: optional(STRING),
+    leader: optional(STRING),
+    acknowledged: optional(STRING),
+  },
+  verdict: {
+    passed: BOOLEAN,
+    failed: listOf(recordOf({ name: STRING, detail: STRING }, ""), "a list of checks with name and detail"),
+    scores: optional(
+      listOf(
+        recordOf({ metric: STRING, value: optional(NUMBER), tier: STRING }, ""),
+        "a list of scores with metric and tier",
+      ),
+    ),
+    endedAt: optional(NUMBER),
+  },
   keyframe: {
     events: WHOLE,
     replicas: { holds: (value) => valuesAre(value, REPLICA_VIEW), words: "an object of replicas' states" },

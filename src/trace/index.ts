@@ -50,4 +50,5 @@ export { RunState, type VisibleReplica } from "./run-state.ts";
 export { SAVED_CONTENT_ID, type SavedPage, savedPage } from "./saved-page.ts";
 export { TraceReader, type TraceReadResult } from "./trace-reader.ts";
 export type { JsonValue, TraceNodeId } from "./values.ts";
+export type { FailedCheck, ProbeEvent, TraceScore, VerdictEvent } from "./verdict-events.ts";
 export { encodeTraceEvent, type TraceSink, TraceWriter } from "./writer.ts";

@@ -74,6 +74,8 @@ export class RunState {
         return;
       case "annotation":
       case "violation":
+      case "probe":
+      case "verdict":
       case "replica-output":
       case "clock":
         return;

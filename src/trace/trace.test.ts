@@ -55,6 +55,8 @@ const EXAMPLES: { readonly [Type in TraceEvent["type"]]: Extract<TraceEvent, { t
   },
   "replica-output": { type: "replica-output", at: 12, replica: "0000", stream: "stderr", text: 'a\nb \u2028 "c"' },
   annotation: { type: "annotation", at: 13, text: "here it went wrong" },
+  probe: { type: "probe", at: 9, key: "x", outcome: "unanswered" },
+  verdict: { type: "verdict", at: 9, passed: false, failed: [{ name: "linearizable", detail: "1 of 2 keys" }] },
   violation: { type: "violation", at: 14, rule: "linearizable", detail: "a stale read" },
 };
 

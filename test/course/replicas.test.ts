@@ -20,6 +20,7 @@ const cases = {
   noisy: { fault: "noisy" },
   spews: { fault: "spews" },
   dies: { fault: "dies" },
+  "dies when probed": { fault: "dies-when-probed", config: { end_wait: 4 } },
   "dies at once": { replica: `"${process.execPath}" --no-such-flag` },
   "ignores SIGTERM": { fault: "ignores-sigterm", config: { events: [{ type: "kill_non_leader", time: 1 }] } },
   "leaves a process": { fault: "leaves-process" },
@@ -74,6 +75,20 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
     assert.equal(result.statistics.died, 2);
     const verdict = result.verdicts.find(({ code }) => code === "died");
     assert.match(verdict?.text ?? "", /exit status 1.*out of ideas/);
+  });
+
+  test("a crash during the probes is in the trace, and not in the result", () => {
+    const { result, failed } = outcome("dies when probed");
+    assert.deepEqual(failed, ["incorrect answers", "linearizable"]);
+    assert.equal(result.statistics.died, 0);
+    const lines = readFileSync(path.join(result.directory ?? "", "trace.jsonl"), "utf8").split("\n");
+    const events = lines.flatMap((line) => (line === "" ? [] : [JSON.parse(line)]));
+    assert.ok(!events.some(({ type }) => type === "crash"));
+    assert.ok(events.some(({ topic, text }) => topic === "probe" && /^0000 exited during the probes/.test(text)));
+    assert.partialDeepStrictEqual(events, [
+      { type: "probe", outcome: "unanswered" },
+      { type: "verdict", passed: false },
+    ]);
   });
 
   test("when nobody lives the run ends at once", () => {

@@ -1,6 +1,6 @@
 // What the runner does to the replicas, as entries of the merged log. Pure.
 
-import type { TraceEvent } from "../../trace/index.ts";
+import type { ProbeEvent, TraceEvent, VerdictEvent } from "../../trace/index.ts";
 import type { LogLine, LogRole } from "./log-line.ts";
 
 /** Something that the runner did or saw. */
@@ -50,6 +50,10 @@ export function logEventOf(event: TraceEvent): LogEvent | undefined {
       return { at, type: "remark", text: withReplica(event.text, event.replica) };
     case "violation":
       return { at, type, text: violationText(event) };
+    case "probe":
+      return { at, type, text: probeText(event) };
+    case "verdict":
+      return { at, type, text: verdictText(event) };
     default:
       return undefined;
   }
@@ -74,6 +78,17 @@ function partitionText({ groups, oneWay = [] }: Extract<TraceEvent, { type: "par
 
 function violationText({ oracle, replica, rule, detail }: Extract<TraceEvent, { type: "violation" }>): string {
   return `${oracle === undefined ? "" : `(${oracle}) `}${withReplica(`${rule}: ${detail}`, replica)}`;
+}
+
+/** The key of a probe, and its answer. */
+export function probeText({ key, outcome, value, replica }: ProbeEvent): string {
+  if (outcome === "unanswered") return `get ${key}: no answer`;
+  return `get ${key}: ${replica} returned ${value === undefined ? "no value" : JSON.stringify(value)}`;
+}
+
+/** "passed", or "failed" with the names of the failed checks. */
+export function verdictText({ passed, failed }: VerdictEvent): string {
+  return passed ? "passed" : `failed: ${failed.map(({ name }) => name).join(", ")}`;
 }
 
 function withReplica(text: string, replica: string | undefined): string {

@@ -25,7 +25,12 @@ export class Acknowledged {
 
   /** What a get must return now; undefined with shared keys, where only the whole history can tell. */
   expected(client: Address, key: string): string | undefined {
-    return this.#shared ? undefined : this.#values.get(client)?.get(key);
+    return this.#shared ? undefined : this.last(client, key);
+  }
+
+  /** The value of the key's last acknowledged put. */
+  last(client: Address, key: string): string | undefined {
+    return this.#values.get(this.#owner(client))?.get(key);
   }
 
   #owner(client: Address): string {

@@ -1,7 +1,7 @@
 // Correctness: the rules that a run must keep to pass at all, the original's and ours.
-import { checkHistory, type KeyValueInput, type KeyValueOutput, keyValueModel } from "../../checker/index.ts";
 import type { CourseConfig } from "./config.ts";
-import type { Check, Operation, Verdict } from "./result.ts";
+import { checkOperations } from "./history.ts";
+import type { Check, Verdict } from "./result.ts";
 import type { WorldOutcome } from "./world.ts";
 
 /** Judges a finished run by every rule, in the order in which a report shows them. */
@@ -108,10 +108,7 @@ function floorCheck(config: CourseConfig, { statistics }: WorldOutcome): Check {
 }
 
 function linearizableCheck({ operations }: WorldOutcome): Check {
-  const result = checkHistory<KeyValueInput, KeyValueOutput>({
-    model: keyValueModel({ absent: "" }),
-    history: operations.map(historyOperation),
-  });
+  const result = checkOperations(operations);
   const name = "linearizable";
   switch (result.verdict) {
     case "linearizable":
@@ -124,16 +121,6 @@ function linearizableCheck({ operations }: WorldOutcome): Check {
       return { name, passed: false, detail: [count, first?.explanation ?? ""].join("\n") };
     }
   }
-}
-
-function historyOperation({ client, type, key, value, invokedAt, completedAt }: Operation) {
-  const output = type === "get" ? value : undefined;
-  return {
-    process: client,
-    input: type === "get" ? ({ kind: "get", key } as const) : ({ kind: "put", key, value: value ?? "" } as const),
-    invokedAt,
-    returned: completedAt === undefined ? undefined : { at: completedAt, output },
-  };
 }
 
 function failures(verdicts: readonly Verdict[], codes: readonly Verdict["code"][]): string[] {

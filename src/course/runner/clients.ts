@@ -50,16 +50,18 @@ interface Attempt {
 
 /** All clients of a run. */
 export class Clients<Packet> {
+  readonly acknowledged: Acknowledged;
+  /** The gets that did not return the last acknowledged put. */
+  readonly wrongGets: Pick<Operation, "key" | "client">[] = [];
   readonly #parts: ClientParts<Packet>;
   readonly #requests: Request[] = [];
   readonly #attempts = new Map<string, Attempt>();
-  readonly #acknowledged: Acknowledged;
   /** Whom each client believes to be the leader. */
   readonly #beliefs = new Map<Address, Address>();
 
   constructor(parts: ClientParts<Packet>) {
     this.#parts = parts;
-    this.#acknowledged = new Acknowledged({ shared: parts.config.sharedKeys > 0 });
+    this.acknowledged = new Acknowledged({ shared: parts.config.sharedKeys > 0 });
   }
 
   /** All clients forget whom they believe to be the leader. */
@@ -70,7 +72,7 @@ export class Clients<Packet> {
   /** Makes a scheduled request. */
   start({ index, client, operation }: ScheduledRequest, now: number): void {
     const { counts, seed, observeMessage } = this.#parts;
-    const key = operation.type === "get" ? this.#acknowledged.chooseKey(client, operation.choice) : operation.key;
+    const key = operation.type === "get" ? this.acknowledged.chooseKey(client, operation.choice) : operation.key;
     if (key === undefined) counts.getsNotGenerated++;
     const put = operation.type === "put" ? operation : key === undefined ? operation.instead : undefined;
     const request: Request = {
@@ -191,16 +193,17 @@ export class Clients<Packet> {
     const { index: operation, client } = request;
     if (request.type === "put") {
       counts.acknowledgedPuts++;
-      this.#acknowledged.put(client, request.key, request.value ?? "");
+      this.acknowledged.put(client, request.key, request.value ?? "");
       observeMessage?.({ type: "client-return", at: now, operation, client, outcome: "ok" });
       return;
     }
     const value = message.value ?? "";
     request.value = value;
     observeMessage?.({ type: "client-return", at: now, operation, client, outcome: "ok", value });
-    const expected = this.#acknowledged.expected(client, request.key);
+    const expected = this.acknowledged.expected(client, request.key);
     if (expected === undefined || expected === value) return;
     counts.incorrectGets++;
+    this.wrongGets.push({ key: request.key, client });
     const fault = `a get of ${request.key} by ${client} returned "${value}"; its last acknowledged put was "${expected}"`;
     this.#incorrect(from, fault + this.#overlapNote(request), now);
   }

@@ -72,6 +72,11 @@ export class Fleet<Packet> {
     return this.ids.filter((id) => this.isRunning(id));
   }
 
+  /** Those that run and have said hello. */
+  listening(): Address[] {
+    return this.ids.filter((id) => this.#replicas.get(id)?.life === "running");
+  }
+
   /** Those that an event killed and that no event restarted. */
   killed(): Address[] {
     return this.ids.filter((id) => this.#replicas.get(id)?.life === "killed");

@@ -9,8 +9,8 @@ import type { LogRole } from "../log/index.ts";
 import { type Address, parseDatagram, replicaIds } from "../protocol.ts";
 import { Arrivals } from "./arrivals.ts";
 import type { CourseConfig } from "./config.ts";
-import type { Effect } from "./effects.ts";
-import { judge } from "./judgement.ts";
+import type { Effect, Machine } from "./effects.ts";
+import { type Judgement, judge, verdictEventOf } from "./judgement.ts";
 import { killMarked, MARK_VARIABLE, runMark } from "./leftovers.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
 import { type Ending, ReplicaProcess } from "./replica-process.ts";
@@ -60,6 +60,7 @@ export class ProcessRun {
   readonly #arrivals = new Arrivals<Datagram>();
   /** Whatever the replicas start carries it. */
   readonly #mark: string;
+  #machine: Machine<Buffer>;
   #startedAt = performance.now();
   #timer: NodeJS.Timeout | undefined;
   /** What the timer is set for. */
@@ -87,6 +88,7 @@ export class ProcessRun {
       observe: (event) => recorder.event(event),
       observeMessage: (event) => recorder.message(event),
     });
+    this.#machine = this.#world;
   }
 
   /** How it stands. */
@@ -96,22 +98,37 @@ export class ProcessRun {
 
   /** Runs from start to end. Ends whatever the replicas do, at most some seconds after the config's time. */
   async run(): Promise<RunResult> {
-    const finished = new Promise<void>((resolve) => {
-      this.#finish = resolve;
-    });
+    const finished = this.#nextFinish();
     await this.#start();
     await finished;
-    clearTimeout(this.#timer);
     const durationMs = this.#now();
     this.#reportSocketLosses(durationMs);
+    await this.#probe();
     for (const id of this.#world.fleet.ids) this.#end(id);
     await Promise.all(this.#endings);
     killMarked(this.#mark);
     for (const replica of this.#replicas.values()) replica.close();
-    this.#recorder.close();
+    const judgement = judge(this.#options.config, this.#world.outcome());
+    this.#recorder.close(verdictEventOf(judgement, { at: this.#now(), endedAt: durationMs }));
     releaseDirectory(this.#options.directory);
     this.#reportRecorderFailure(durationMs);
-    return this.#result(durationMs);
+    return this.#result({ ...judgement, verdicts: this.#world.verdicts.list() }, durationMs);
+  }
+
+  #nextFinish(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#finish = resolve;
+    });
+  }
+
+  async #probe(): Promise<void> {
+    const probes = this.#world.probe(this.#now());
+    if (probes === undefined) return;
+    const finished = this.#nextFinish();
+    this.#recorder.beginProbes();
+    this.#machine = probes;
+    this.#act();
+    await finished;
   }
 
   async #start(): Promise<void> {
@@ -151,7 +168,7 @@ export class ProcessRun {
         datagram: (bytes, port) => this.#arrived(id, { bytes, port }),
         output: (stream, text) => this.#recorder.output({ replica: id, stream, text, at: this.#now() }),
         died: (how) => {
-          this.#world.exited(id, how, this.#now());
+          this.#machine.exited(id, how, this.#now());
           this.#act();
         },
       },
@@ -172,11 +189,11 @@ export class ProcessRun {
     const now = this.#now();
     const text = utf8Text(bytes);
     if (text === undefined) {
-      this.#world.receiveNotUtf8(from, now);
+      this.#machine.receiveNotUtf8(from, now);
     } else {
       const parsed = parseDatagram(text, { from, replicas: this.#options.config.replicas });
       if (parsed.kind === "hello") this.#replicas.get(from)?.learnPort(port);
-      this.#world.receive(from, { parsed, packet: bytes, bytes: bytes.length, now });
+      this.#machine.receive(from, { parsed, packet: bytes, bytes: bytes.length, now });
     }
     this.#act();
   }
@@ -184,7 +201,7 @@ export class ProcessRun {
   /** Runs the world's effects and sets the timer for its next deadline. */
   #act(): void {
     for (const effect of this.#world.takeEffects()) this.#apply(effect);
-    const due = this.#world.nextDeadline();
+    const due = this.#machine.nextDeadline();
     if (due === this.#timerDue) return;
     clearTimeout(this.#timer);
     this.#timerDue = due;
@@ -194,7 +211,7 @@ export class ProcessRun {
 
   #wake(): void {
     this.#timerDue = Number.POSITIVE_INFINITY;
-    this.#world.advance(this.#now());
+    this.#machine.advance(this.#now());
     this.#act();
   }
 
@@ -284,9 +301,8 @@ export class ProcessRun {
     return performance.now() - this.#startedAt;
   }
 
-  #result(durationMs: number): RunResult {
+  #result(judgement: Judgement, durationMs: number): RunResult {
     const { config, configPath, seed, command, directory, replay, logCommand } = this.#options;
-    const judgement = judge(config, this.#world.outcome());
     return {
       config: config.name,
       configPath,

@@ -1,7 +1,7 @@
 // Writes what happens in a run to its directory: the merged log and the trace. Process shell: owns files.
 import { rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
-import { parseReplicaLine, type SendEvent, type TraceEvent } from "../../trace/index.ts";
+import { parseReplicaLine, type SendEvent, type TraceEvent, type VerdictEvent } from "../../trace/index.ts";
 import {
   GZIPPED_TRACE_FILE,
   type LogRole,
@@ -10,6 +10,7 @@ import {
   RunLogWriter,
   TRACE_FILE,
   TraceFile,
+  verdictText,
 } from "../log/index.ts";
 import type { Address } from "../protocol.ts";
 
@@ -25,6 +26,7 @@ export class RunRecorder {
   readonly #roleOf: (replica: Address) => LogRole;
   /** Replicas that tell their own state, so that what others say about them is not needed. */
   readonly #tellers = new Set<string>();
+  #isProbing = false;
 
   /**
    * `roleOf` gives a replica's role at the moment of the call; `tell` gets every event, the replicas' lines included. Without a
@@ -89,15 +91,24 @@ export class RunRecorder {
     this.#log.output({ replica, role: this.#roleOf(replica), stream, text, at });
   }
 
-  /** Writes what is left and closes the files. */
-  close(): void {
+  /** From now on what replicas print goes to the logs only: it is no evidence about the run. */
+  beginProbes(): void {
+    this.#isProbing = true;
+  }
+
+  /** Writes what is left, ends the trace with the verdict, and closes the files. */
+  close(verdict: VerdictEvent): void {
+    this.#log.event({ type: "verdict", at: verdict.at, text: verdictText(verdict) });
+    // Closing the log can still put a replica's unfinished line into the trace.
     this.#log.close();
+    this.message(verdict);
     this.#trace.close();
   }
 
   /** Whether a line told the replica's inner state; then it is in the trace. */
   #told({ replica, stream, text, at }: PrintedLine): boolean {
     const line = parseReplicaLine(text, { replica, at });
+    if (this.#isProbing) return line?.kind === "event";
     if (line?.kind === "error") {
       this.#trace.write({
         type: "annotation",

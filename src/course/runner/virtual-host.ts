@@ -4,8 +4,8 @@ import { Prng } from "../../base/index.ts";
 import type { TraceEvent } from "../../trace/index.ts";
 import { type Address, type JsonObject, parseMessage } from "../protocol.ts";
 import type { CourseConfig } from "./config.ts";
-import type { Effect } from "./effects.ts";
-import { judge } from "./judgement.ts";
+import type { Effect, Machine } from "./effects.ts";
+import { judge, verdictEventOf } from "./judgement.ts";
 import type { RunResult } from "./result.ts";
 import { TimedQueue } from "./timed-queue.ts";
 import { World } from "./world.ts";
@@ -72,6 +72,7 @@ class VirtualRun {
   readonly #hops: Prng;
   readonly #hop: { readonly base: number; readonly jitter: number };
   readonly #tickMs: number;
+  #machine: Machine<string>;
   #now = 0;
   #finished = false;
 
@@ -79,6 +80,7 @@ class VirtualRun {
     this.#options = options;
     const { config, seed, observe, hop, tickMs } = options;
     this.#world = new World({ config, seed, observe, observeMessage: observe });
+    this.#machine = this.#world;
     this.#hops = new Prng(`${seed}/hops`);
     this.#hop = hop ?? { base: 0.1, jitter: 0.02 };
     this.#tickMs = tickMs ?? 5;
@@ -87,16 +89,28 @@ class VirtualRun {
   run(): RunResult {
     for (const id of this.#world.fleet.ids) this.#start(id, 0);
     this.#queue.add({ due: this.#tickMs, item: { type: "tick" } });
-    while (!this.#finished) this.#step();
-    return this.#result();
+    this.#drive(this.#world);
+    const endedAt = this.#now;
+    const probes = this.#world.probe(endedAt);
+    if (probes !== undefined) this.#drive(probes);
+    return this.#result(endedAt);
+  }
+
+  #drive(machine: Machine<string>): void {
+    this.#machine = machine;
+    this.#finished = false;
+    for (this.#act(); !this.#finished; this.#act()) this.#step();
+  }
+
+  #act(): void {
+    for (const effect of this.#world.takeEffects()) this.#apply(effect);
   }
 
   #step(): void {
-    const worldDue = this.#world.nextDeadline();
+    const worldDue = this.#machine.nextDeadline();
     this.#now = Math.min(worldDue, this.#queue.nextDue());
-    if (worldDue <= this.#now) this.#world.advance(this.#now);
+    if (worldDue <= this.#now) this.#machine.advance(this.#now);
     else this.#happen(this.#queue.takeDue(this.#now)?.item);
-    for (const effect of this.#world.takeEffects()) this.#apply(effect);
   }
 
   #happen(happening: Happening | undefined): void {
@@ -124,7 +138,7 @@ class VirtualRun {
     if (this.#slots.get(from)?.incarnation !== incarnation) return;
     const { replicas } = this.#world.config;
     const parsed = parseMessage(JSON.parse(text), { from, replicas });
-    this.#world.receive(from, { parsed, packet: text, bytes: text.length, now: this.#now });
+    this.#machine.receive(from, { parsed, packet: text, bytes: text.length, now: this.#now });
   }
 
   #receiveAt(to: Address, { text, incarnation }: { text: string; incarnation: number }): void {
@@ -202,15 +216,17 @@ class VirtualRun {
     return this.#hop.base + this.#hops.float() * this.#hop.jitter;
   }
 
-  #result(): RunResult {
-    const { config, seed } = this.#options;
+  #result(endedAt: number): RunResult {
+    const { config, seed, observe } = this.#options;
+    const judgement = judge(config, this.#world.outcome());
+    observe?.(verdictEventOf(judgement, { at: this.#now, endedAt }));
     return {
       config: config.name,
       configPath: config.name,
       seed,
       replica: "in memory",
-      ...judge(config, this.#world.outcome()),
-      durationMs: this.#now,
+      ...judgement,
+      durationMs: endedAt,
     };
   }
 }

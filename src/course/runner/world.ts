@@ -2,12 +2,14 @@
 // The host reads the clock and moves the bytes; whatever decides about a run is here and in the files beside it.
 import { unreachable } from "../../base/index.ts";
 import type { TraceEvent } from "../../trace/index.ts";
-import { type Address, isClientId, NO_LEADER, type ParsedDatagram } from "../protocol.ts";
+import { type Address, isClientId, NO_LEADER } from "../protocol.ts";
 import { Clients } from "./clients.ts";
 import type { CourseConfig } from "./config.ts";
-import type { Effect } from "./effects.ts";
+import type { Effect, Machine, Received } from "./effects.ts";
 import { Fleet, type Sending } from "./fleet.ts";
+import { nonLinearizableGets } from "./history.ts";
 import { Network } from "./network.ts";
+import { Probes } from "./probes.ts";
 import type { Operation, Statistics, Verdict } from "./result.ts";
 import { makeSchedule, type Schedule } from "./schedule.ts";
 import { Counts } from "./statistics.ts";
@@ -24,15 +26,6 @@ export interface WorldOptions {
   readonly observe?: ((event: TraceEvent) => void) | undefined;
   /** Told of messages and operations; leave it out where nobody reads it: it costs time on every message. */
   readonly observeMessage?: ((event: TraceEvent) => void) | undefined;
-}
-
-/** A datagram as the host received it. */
-export interface Received<Packet> {
-  readonly parsed: ParsedDatagram;
-  /** What the host wants back in the effect that delivers the message. */
-  readonly packet: Packet;
-  readonly bytes: number;
-  readonly now: number;
 }
 
 /** How a run stands, for a display. */
@@ -64,7 +57,7 @@ const ANSWERS_PER_PACKET_MAX = 50;
 const QUIET_TURN_MS = 100;
 
 /** One run's world. All times are in ms since the run began; calls must not go back in time. */
-export class World<Packet> implements Stage<Packet> {
+export class World<Packet> implements Stage<Packet>, Machine<Packet> {
   readonly config: CourseConfig;
   readonly fleet: Fleet<Packet>;
   readonly network: Network<Packet>;
@@ -74,6 +67,7 @@ export class World<Packet> implements Stage<Packet> {
   readonly observe: ((event: TraceEvent) => void) | undefined;
   /** Whom the last heard message named as the leader. */
   leader: Address = NO_LEADER;
+  readonly #seed: string;
   readonly #strict: boolean;
   readonly #schedule: Schedule;
   #nextRequest = 0;
@@ -86,6 +80,7 @@ export class World<Packet> implements Stage<Packet> {
   constructor({ config, seed, strict = true, observe, observeMessage }: WorldOptions) {
     this.config = config;
     this.observe = observe;
+    this.#seed = seed;
     this.#strict = strict;
     this.#schedule = makeSchedule(config, seed);
     this.fleet = new Fleet(config.replicas, (sending) => this.#judgeEarly(sending));
@@ -103,7 +98,6 @@ export class World<Packet> implements Stage<Packet> {
     return startWaitMs + lifetimeMs + endWaitMs;
   }
 
-  /** Takes a datagram of a replica. */
   receive(from: Address, received: Received<Packet>): void {
     if (this.#finished || !this.fleet.isRunning(from)) return;
     this.#handle(from, received);
@@ -123,7 +117,6 @@ export class World<Packet> implements Stage<Packet> {
     this.#finishWithoutReplicas(now);
   }
 
-  /** A replica's process ended. `how` says so in words: "exit status 1", "SIGSEGV", with its last words if there are any. */
   exited(replica: Address, how: string, now: number): void {
     if (this.#finished || !this.fleet.isRunning(replica)) return;
     this.#countDeath(replica);
@@ -139,18 +132,16 @@ export class World<Packet> implements Stage<Packet> {
     this.#finishWithoutReplicas(now);
   }
 
-  /** When `advance` is to be called next, at the latest. */
   nextDeadline(): number {
     if (this.#finished) return Number.POSITIVE_INFINITY;
     return Math.min(this.#nextTurn(), this.network.nextDeadline(), this.endsAt);
   }
 
-  /** Does everything that is due by `now`. */
   advance(now: number): void {
     while (!this.#finished && this.nextDeadline() <= now) this.#step(now);
   }
 
-  /** The effects since the last call, in order. */
+  /** The effects since the last call, in order; those of its probes too. */
   takeEffects(): readonly Effect<Packet>[] {
     return this.fleet.takeEffects();
   }
@@ -190,6 +181,21 @@ export class World<Packet> implements Stage<Packet> {
       operations: this.clients.operations(),
       verdicts: this.verdicts.list(),
     };
+  }
+
+  /** Begins the probes of a finished run. Undefined when no get was wrong, or no replica is left to ask. */
+  probe(now: number): Probes<Packet> | undefined {
+    const { config, clients, fleet, leader, observe } = this;
+    // With shared keys only the whole history shows which gets were wrong.
+    const gets = config.sharedKeys > 0 ? nonLinearizableGets(clients.operations()) : clients.wrongGets;
+    if (gets.length === 0 || fleet.running().length === 0) return undefined;
+    const readers = new Map(gets.map(({ key, client }) => [key, client]));
+    const keys = [...readers].map(([key, client]) => ({
+      key,
+      client,
+      acknowledged: clients.acknowledged.last(client, key),
+    }));
+    return new Probes({ keys, fleet, leader, seed: this.#seed, datagramsMax: config.maxPackets, observe }, now);
   }
 
   #handle(from: Address, { parsed, packet, bytes, now }: Received<Packet>): void {

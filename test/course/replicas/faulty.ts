@@ -89,10 +89,24 @@ class Persistent extends Primary {
   }
 }
 
+/** Its first get returns nothing, and it crashes when it is asked after the clients' five seconds. */
+class DiesWhenProbed extends Primary {
+  #firstGetAt: number | undefined;
+
+  override get(message: Message): void {
+    if (this.#firstGetAt === undefined) {
+      this.#firstGetAt = performance.now();
+      this.send(message.src, "ok", { MID: message.MID, value: "" });
+    } else if (performance.now() - this.#firstGetAt < 6000) super.get(message);
+    else throw new Error("asked too late");
+  }
+}
+
 const FAULTS = {
   none: Primary,
   "answers-after-redirect": AnswersAfterRedirect,
   dies: Dies,
+  "dies-when-probed": DiesWhenProbed,
   "ignores-sigterm": IgnoresSigterm,
   "leaves-process": LeavesProcess,
   "not-utf8": NotUtf8,

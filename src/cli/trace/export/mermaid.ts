@@ -1,4 +1,5 @@
 // A trace as a Mermaid sequence diagram. Pure.
+import { probeText, verdictText } from "../../../course/log/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { invokeText, returnText, stateText } from "../columns/event-text.ts";
 import type { SelectedEvent } from "../selected-events.ts";
@@ -64,6 +65,10 @@ export class MermaidExporter implements Exporter {
         return event.replica === undefined ? this.#noteOverAll(event.text) : this.#note(event.replica, event.text);
       case "violation":
         return this.#noteOverAll(`VIOLATION ${event.rule}: ${event.detail}`);
+      case "probe":
+        return this.#noteOverAll(`probe ${probeText(event)}`);
+      case "verdict":
+        return this.#noteOverAll(verdictText(event));
       default:
         return "";
     }

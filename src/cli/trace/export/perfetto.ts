@@ -1,4 +1,5 @@
 // A trace in the Trace Event Format (JSON), which Perfetto and Chrome's tracing page show. Pure. Times are in µs there.
+import { probeText, verdictText } from "../../../course/log/index.ts";
 import type { RunState, SendEvent, TraceEvent } from "../../../trace/index.ts";
 import { operationText, persistText, stateText, timerText } from "../columns/event-text.ts";
 import type { SelectedEvent } from "../selected-events.ts";
@@ -94,6 +95,10 @@ export class PerfettoExporter implements Exporter {
         return [this.#global("heal")];
       case "violation":
         return [this.#global(`VIOLATION ${event.rule}: ${event.detail}`)];
+      case "probe":
+        return [this.#global(`probe ${probeText(event)}`)];
+      case "verdict":
+        return [this.#global(verdictText(event))];
       case "annotation":
       case "replica-output":
         return event.replica === undefined ? [this.#global(event.text)] : this.#instant(event.replica, event.text);

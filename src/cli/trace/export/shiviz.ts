@@ -1,4 +1,5 @@
 // A trace as a log for ShiViz: events with vector clocks. Pure.
+import { probeText } from "../../../course/log/index.ts";
 import type { TraceEvent } from "../../../trace/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { invokeText, persistText, returnText, stateText, timerText } from "../columns/event-text.ts";
@@ -115,6 +116,8 @@ function textOf(event: TraceEvent, begun: SelectedEvent["begun"]): string {
       return event.text;
     case "violation":
       return `VIOLATION ${event.rule}: ${event.detail}`;
+    case "probe":
+      return `probe ${probeText(event)}`;
     default:
       return event.type;
   }
