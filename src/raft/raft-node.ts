@@ -316,6 +316,16 @@ export class RaftNode {
   get electionElapsedTicks(): number {
     return this.#raft.node.electionElapsedTicks;
   }
+  /** Ticks until the election timer fires, unless it is reset. Undefined on a leader and on a non-voter, which start no election. */
+  get electionRemainingTicks(): number | undefined {
+    const { node, leader } = this.#raft;
+    if (leader !== undefined || !isPromotable(this.#raft)) return undefined;
+    return Math.max(1, node.randomizedElectionTimeoutTicks - node.electionElapsedTicks);
+  }
+  /** The voters whose votes, or pre-votes, this node has counted in its current campaign. */
+  get votesGranted(): readonly NodeId[] {
+    return [...this.#raft.voting.votesReceived].flatMap(([id, isGranted]) => (isGranted ? [id] : []));
+  }
   /** On the leader, whether a follower that responds is receiving a snapshot: it will need the log after that. */
   get isSendingSnapshot(): boolean {
     const { leader } = this.#raft;

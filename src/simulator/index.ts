@@ -20,6 +20,7 @@ export {
   type ExhaustiveResult,
   searchExhaustively,
 } from "./exhaustive/search.ts";
+export type { Reading } from "./gauges.ts";
 export type { Recovery } from "./liveness.ts";
 export { CRASH_CLASSES, type CrashClass, CrashDisk, type OperationFault } from "./machine/crash-disk.ts";
 export { haveDisjointQuorums, isQuorumOf, subsetsOf } from "./quorums.ts";

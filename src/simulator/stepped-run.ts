@@ -1,6 +1,7 @@
-// A scenario that runs in portions, for those who look on and may change their mind: the playground.
+// A scenario that runs in portions, as the playground needs it.
 import type { TraceEvent } from "../trace/index.ts";
 import type { Decision } from "./decisions.ts";
+import { Gauges, type Reading } from "./gauges.ts";
 import type { Scenario } from "./shrink/scenario.ts";
 import { createWorld, noteViolation, planActions } from "./simulate-seed.ts";
 import type { Violation } from "./violation.ts";
@@ -10,15 +11,22 @@ import type { World } from "./world.ts";
 export class SteppedRun {
   readonly #world: World;
   readonly #decisions: readonly Decision[];
+  readonly #gauges: Gauges | undefined;
   #isStarted = false;
   #violation: Violation | undefined;
+  #hasTolerated = false;
 
-  constructor({ seed, settings, decisions }: Scenario, trace: (event: TraceEvent) => void) {
+  constructor(
+    { seed, settings, decisions }: Scenario,
+    trace: (event: TraceEvent) => void,
+    report?: (reading: Reading) => void,
+  ) {
     this.#world = createWorld({ seed, settings, schedule: decisions, trace });
     this.#decisions = decisions;
+    this.#gauges = report && new Gauges(this.#world, report);
   }
 
-  /** The rule that broke; nothing happens after it. */
+  /** The broken rule that ended the run. */
   get violation(): Violation | undefined {
     return this.#violation;
   }
@@ -32,9 +40,16 @@ export class SteppedRun {
         this.#world.start();
         planActions(this.#world, this.#decisions);
       }
-      this.#world.run(ms - this.#world.queue.now);
+      do this.#gauges?.read();
+      while (this.#world.queue.step(ms));
     } catch (error) {
       this.#violation = noteViolation(this.#world, error);
     }
+  }
+
+  /** Takes a broken rule that an oracle reports instead of throwing it. The trace gets only the first: the others follow from it. */
+  tolerate(error: Error): void {
+    if (!this.#hasTolerated) noteViolation(this.#world, error);
+    this.#hasTolerated = true;
   }
 }

@@ -1,6 +1,6 @@
 // What runs on the machines of a world. There are two: the bare core, and the whole database.
 import type { Prng } from "../base/index.ts";
-import type { Entry } from "../raft/index.ts";
+import type { Entry, LogIndex, Term } from "../raft/index.ts";
 import type { TraceEntry } from "../trace/index.ts";
 import type { ClientHistory } from "./clients/history.ts";
 import type { Action, Deed } from "./decisions.ts";
@@ -21,12 +21,29 @@ export interface System {
   sweep(): void;
   /** A command of the log, for traces. */
   commandText(command: Uint8Array): Pick<TraceEntry, "text" | "key" | "operation">;
+  /** What a running machine stores; `before` is the previous answer for the same process. Undefined: it can't be read now. */
+  contentsOf(machine: Machine, before: StoreContents | undefined): StoreContents | undefined;
   /** Does what only this system knows; passes over everything else. */
   perform?(action: Action): void;
   /** What befalls this system at random times, in place of or besides what befalls any. */
   chaos?(ports: ChaosPorts): Deeds;
   /** After the liveness phase: brings everything to its end, and judges it. Throws RuleBroken. */
   end?(world: EndingWorld, history: ClientHistory): void;
+}
+
+/** A reading holds at most this many keys. */
+export const VALUES_MAX = 8;
+
+/** A state machine after an entry. */
+export interface StoreContents {
+  readonly appliedIndex: LogIndex;
+  /** Only the database has revisions. */
+  readonly revision?: number;
+  /** The first keys in order, with their values. */
+  readonly values: readonly (readonly [key: string, value: string])[];
+  readonly keyCount: number;
+  /** The writes that were applied since the previous contents, and changed no key. */
+  readonly ineffective: readonly { readonly index: LogIndex; readonly term: Term }[];
 }
 
 export interface Deeds {

@@ -1,10 +1,10 @@
 // The bare core as what runs on the machines of a world: its rules of state machines and clients.
-import type { Entry, LogIndex, ReadState, Snapshot } from "../../raft/index.ts";
+import type { Entry, LogIndex, ReadState, Snapshot, Term } from "../../raft/index.ts";
 import type { TraceEntry } from "../../trace/index.ts";
 import { describeRequest } from "../clients/history.ts";
 import { answersAlike, noteCommand, readSeesCommitted } from "../ghost/client-rules.ts";
-import type { Place, Surroundings } from "../machine/machine.ts";
-import type { System } from "../system.ts";
+import type { Machine, Place, Surroundings } from "../machine/machine.ts";
+import { type StoreContents, type System, VALUES_MAX } from "../system.ts";
 import { decodeCommand } from "./command.ts";
 import type { CoreProcess } from "./core-process.ts";
 import { CoreReplica } from "./core-replica.ts";
@@ -17,6 +17,8 @@ export class CoreSystem implements System, StateMachineListener {
   readonly #world: Surroundings;
   readonly #service: CoreService;
   readonly #replicas: CoreReplica[] = [];
+  /** By index, the term of each entry that changed no key: a compare that failed, or a repeated write. */
+  readonly #ineffective = new Map<LogIndex, Term>();
 
   constructor(world: Surroundings) {
     this.#world = world;
@@ -45,6 +47,18 @@ export class CoreSystem implements System, StateMachineListener {
     return { text: `${kind} k${key}=${value}`, key: `k${key}`, operation: seq * 64 + client };
   }
 
+  contentsOf({ number }: Machine, before: StoreContents | undefined): StoreContents | undefined {
+    const running = this.#replicas[number]?.running;
+    if (running === undefined) return undefined;
+    const { store, appliedIndex } = running;
+    const keys = store.keys();
+    const values = keys.slice(0, VALUES_MAX).map((key) => [`k${key}`, store.get(key) ?? ""] as const);
+    const ineffective = [...this.#ineffective]
+      .filter(([index]) => index > (before?.appliedIndex ?? 0) && index <= appliedIndex)
+      .map(([index, term]) => ({ index, term }));
+    return { appliedIndex, values, keyCount: keys.length, ineffective };
+  }
+
   // ---- StateMachineListener
 
   restored(replica: CoreReplica, running: CoreProcess, { lastIncludedIndex: index }: Snapshot): void {
@@ -61,7 +75,11 @@ export class CoreSystem implements System, StateMachineListener {
     appliesInOrder(replica, running, index);
     this.#checkState(replica, running, index);
     if (entry.type === "command" && result !== undefined) {
-      answersAlike(this.#world.sessions, { command: decodeCommand(entry.command), result, id: replica.id });
+      const { sessions } = this.#world;
+      const command = decodeCommand(entry.command);
+      answersAlike(sessions, { command, result, id: replica.id });
+      const isRepeated = (sessions.of(command.client, command.seq).committedAt ?? index) < index;
+      if (isRepeated || result === "refused" || result === "old") this.#ineffective.set(index, entry.term);
     }
     this.#world.applied(replica, index, running.store.hash);
     this.#service.applied(replica, running, entry, result);

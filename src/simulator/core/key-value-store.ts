@@ -32,6 +32,11 @@ export class KeyValueStore {
     return this.#cells.get(key)?.text;
   }
 
+  /** All keys that were written, ascending. */
+  keys(): readonly number[] {
+    return [...this.#cells.keys()].sort((one, other) => one - other);
+  }
+
   /** Applies a write, once; a repetition is answered as the first time. */
   apply(command: Command): WriteResult {
     const { client, seq } = command;

@@ -20,11 +20,12 @@ import { LeasePromises } from "../ghost/lease-rules.ts";
 import { Ledger, requireLeasesOfKeys } from "../ghost/ledger.ts";
 import { Permissions } from "../ghost/permission-rules.ts";
 import { answersAgree, hashesAreEqual, runningMembers, storesAreEqual } from "../ghost/store-rules.ts";
-import type { Place, Surroundings } from "../machine/machine.ts";
+import type { Machine, Place, Surroundings } from "../machine/machine.ts";
 import { isQuorumOf } from "../quorums.ts";
 import type { DatabaseSettings } from "../settings.ts";
-import type { ChaosPorts, Deeds, EndingWorld, System } from "../system.ts";
+import type { ChaosPorts, Deeds, EndingWorld, StoreContents, System } from "../system.ts";
 import { attributesOf, commandOf, GUARDED_KEY, ROLE, textOf, USERS } from "./commands.ts";
+import { contentsOf } from "./contents.ts";
 import { DatabaseChaos } from "./database-chaos.ts";
 import { bringToRest } from "./ending.ts";
 import { Member, type MemberListener, type MemberProcess } from "./member.ts";
@@ -124,6 +125,11 @@ export class DatabaseSystem implements System, MemberListener {
     const asked = id && this.#service.requestOf(proposalName(id));
     const text = command === undefined ? "unknown" : textOf(command);
     return { text, ...(asked && { key: `k${asked.request.key}`, operation: asked.seq * 64 + asked.client }) };
+  }
+
+  contentsOf({ number }: Machine, before: StoreContents | undefined): StoreContents | undefined {
+    const running = this.members[number]?.running;
+    return running && contentsOf(running.replica, before);
   }
 
   perform(action: Action): void {

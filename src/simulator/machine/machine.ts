@@ -65,6 +65,8 @@ export abstract class Machine<Running extends Process = Process> implements Watc
   previous: Running | undefined;
   /** Its disk is lost: its id never comes back. */
   retired = false;
+  /** It was retired by `wipe`. */
+  isDiskLost = false;
   /** How many processes it has begun. */
   lives = 0;
   /** It stays down in the liveness phase. */
@@ -75,6 +77,8 @@ export abstract class Machine<Running extends Process = Process> implements Watc
   /** What the node of the process tells. */
   protected readonly nodeListener: NodeListener;
   readonly #clock: ClockSettings;
+  /** When the next tick is planned, virtual ms. */
+  #tickAt = 0;
   #pausedUntil = 0;
   /** What came while it was paused, in order. */
   #deferred: (() => void)[] = [];
@@ -104,6 +108,12 @@ export abstract class Machine<Running extends Process = Process> implements Watc
   /** Everything has healed, and the machine is quick. */
   get isCalm(): boolean {
     return this.#isCalm;
+  }
+
+  /** When the election timer fires unless it is reset, virtual ms; undefined while none runs. */
+  get electionDue(): number | undefined {
+    const ticks = this.#isPaused ? undefined : this.running?.node.electionRemainingTicks;
+    return ticks === undefined ? undefined : this.#tickAt + ((ticks - 1) * this.tickMs) / this.#clock.speed;
   }
 
   /** Whether there is such a machine yet. */
@@ -166,6 +176,7 @@ export abstract class Machine<Running extends Process = Process> implements Watc
    */
   wipe(): void {
     this.retired = true;
+    this.isDiskLost = true;
     this.crash("and loses its disk", { downMs: 0, damage: undefined });
     this.loseDisk();
   }
@@ -233,7 +244,9 @@ export abstract class Machine<Running extends Process = Process> implements Watc
   }
 
   #planTick(running: Running, due: number): void {
-    this.later(running, (due - this.clock) / this.#clock.speed, () => {
+    const delay = (due - this.clock) / this.#clock.speed;
+    this.#tickAt = this.world.queue.now + delay;
+    this.later(running, delay, () => {
       this.tick(running);
       this.settle(running);
       if (this.running === running) this.#planTick(running, this.nextTick(due));
