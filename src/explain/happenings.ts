@@ -137,7 +137,11 @@ function stateLines(recording: Recording, event: StateEvent, number: number): re
   if (role !== undefined) lines.push(...roleLines(recording, event, number));
   for (const change of log) {
     if (change.kind !== "append" || change.entries.length === 0) continue;
-    const own = change.entries.filter((entry) => recording.entries.origin(entry)?.event === number);
+    // A second leader of a term gives its entries the index and term of known ones.
+    const { role: now, term } = recording.turns.standingAfter(replica, number);
+    const own = change.entries.filter(
+      (entry) => recording.entries.origin(entry)?.event === number || (now === "leader" && entry.term === term),
+    );
     const [first] = change.entries;
     if (own.length > 0) {
       const text = (names: readonly TraceNodeId[]): Phrase =>
@@ -146,7 +150,7 @@ function stateLines(recording: Recording, event: StateEvent, number: number): re
     } else if (first !== undefined) {
       const text = (names: readonly TraceNodeId[]): Phrase =>
         say`${list(names)} ${names.length === 1 ? "receives" : "receive"} ${entryNames(change.entries)}`;
-      lines.push({ text, key: `receive:${first.index}:${first.term}`, name: replica, isMinor: true });
+      lines.push({ text, key: `receive:${first.index}:${first.term}:${first.text}`, name: replica, isMinor: true });
     }
   }
   const commits = recording.entries.committedBy(number);

@@ -129,8 +129,7 @@ function cutOffDetail(
 ): Phrase | undefined {
   const missing = voters.filter((id) => !reach.includes(id));
   if (missing.length === 0) return undefined;
-  const isDown = (id: TraceNodeId): boolean => view.replicas[id]?.status !== "up";
-  if (missing.every(isDown)) return say`${list(missing)} ${missing.length === 1 ? "is" : "are"} down.`;
+  if (missing.every((id) => view.replicas[id]?.status !== "up")) return absenceDetail(view, missing);
   const since = recording.cuts.at(at)?.from;
   if (since === undefined) return undefined;
   // The smaller side is the one that is cut off.
@@ -141,6 +140,12 @@ function cutOffDetail(
   const lost = off === missing ? replacedEntry(view, { leader, missing }) : undefined;
   if (lost === undefined || recording.entries.commitOf(lost.entry.index)?.term === lost.entry.term) return cut;
   return say`${cut} The newest entry of ${lost.replica}, ${entryName(lost.entry)}, never committed: ${leader} has another one in its place.`;
+}
+
+/** "a1 and a2 are down. a3 is paused." */
+function absenceDetail({ replicas }: RunView, absent: readonly TraceNodeId[]): Phrase {
+  const groups = Map.groupBy(absent, (id) => (replicas[id]?.status === "paused" ? "paused" : "down"));
+  return [[...groups].map(([state, ids]) => `${list(ids)} ${ids.length === 1 ? "is" : "are"} ${state}.`).join(" ")];
 }
 
 /** The last entry of a member, where the leader has another one. */

@@ -70,7 +70,8 @@ function detailOf({ turns }: Recording, { event }: Broken, { replica, ruler, had
     return say`${replica} still acts as the leader of term ${term ?? "?"}. ${other} has led term ${after.term ?? "?"} since ${seconds(at)}, and ${replica} does not know.`;
   }
   if (role === "leader") return say`${replica} leads, but had applied only the entries up to ${had}.`;
-  return say`${replica} ${leader === undefined ? "knows of no leader" : `follows ${leader}`}, and had applied only the entries up to ${had}.`;
+  const standing = leader === replica ? "takes itself for the leader" : `follows ${leader}`;
+  return say`${replica} ${leader === undefined ? "knows of no leader" : standing}, and had applied only the entries up to ${had}.`;
 }
 
 function readOf(recording: Recording, { violation, event }: Broken): StaleRead | undefined {
