@@ -4,7 +4,7 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type BuildOptions, build, type OnLoadResult, type Plugin } from "esbuild";
-import { plantedBugs } from "../web/playground/planted-bugs.ts";
+import { switches } from "../web/playground/planted-bugs.ts";
 
 const root = path.dirname(import.meta.dirname);
 const web = path.join(root, "web");
@@ -27,14 +27,11 @@ const options: BuildOptions = {
 };
 
 /** Puts the switches for "Break it" into the simulator of the playground. Everything else is built from the source as it is. */
-const switches: Plugin = {
-  name: "switches",
+const plantedBugs: Plugin = {
+  name: "planted-bugs",
   setup({ onLoad }) {
-    const patches = Map.groupBy(
-      plantedBugs.flatMap((bug) => bug.switches),
-      ({ file }) => path.join(root, file),
-    );
-    onLoad({ filter: /[\\/]src[\\/]raft[\\/].*\.ts$/ }, ({ path: file }) => {
+    const patches = Map.groupBy(switches, ({ file }) => path.join(root, file));
+    onLoad({ filter: /[\\/]src[\\/](?:raft|simulator)[\\/].*\.ts$/ }, ({ path: file }) => {
       const own = patches.get(file);
       if (own === undefined) return undefined;
       let contents = readFileSync(file, "utf8");
@@ -59,7 +56,7 @@ const fileText: Plugin = {
     onLoad({ filter: /./, namespace: "script" }, (file) => textOf("script", file));
     onLoad({ filter: /./, namespace: "style" }, (file) => textOf("style", file));
     const textOf = async (name: string, { path: file }: { readonly path: string }): Promise<OnLoadResult> => {
-      const plugins = file === PLAYGROUND_WORKER ? [switches] : [];
+      const plugins = file === PLAYGROUND_WORKER ? [plantedBugs] : [];
       const { outputFiles, metafile } = await build({
         ...options,
         entryPoints: [file],

@@ -12,7 +12,7 @@ import { runScenario } from "../../src/simulator/index.ts";
 import { parseScenarioFile } from "../../src/simulator/scenario-file/index.ts";
 import { readLink } from "../../web/playground/link.ts";
 import { scenarioFor } from "../../web/playground/plan.ts";
-import { keepPicture, newPage, openBrowser, skip } from "./browser.ts";
+import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 
 const directory = mkdtempSync(path.join(tmpdir(), "keelson-playground-"));
 const place = pathToFileURL(path.join(directory, "index.html")).href;
@@ -189,15 +189,80 @@ test("a lesson asks before it shows", { skip }, async () => {
   await page.context().close();
 });
 
-test("a planted mistake breaks a rule, in a run that is small", { skip }, async () => {
-  const page = await visit();
+const row = (page: Page, name: string) => page.locator(`[data-row="${name}"]`);
+
+test("each planted bug ends in harm that is marked on the stage, and a switch shows the run without it", {
+  skip,
+}, async () => {
+  const page = await visit("#seed=1&at=100", { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce" });
   await page.getByRole("button", { name: "Break it" }).click();
-  await page.getByRole("button", { name: "Vote twice in a term" }).click();
-  await page.getByText(/Found in seed \d+/).waitFor({ timeout: 300_000 });
-  await page.getByText(/^✕ Rule broken: /).waitFor();
-  await page.waitForFunction("/bug=two-votes/.test(location.hash)");
-  assert.doesNotMatch(page.url(), /members=/, "the run says itself how many there are");
+  for (const [bug, title, marked] of [
+    [/^Vote twice/, /n1 and n5 both won term 1/, ["n1", "n3", "n5"]],
+    [/^Commit an entry/, /k0=fig was acknowledged, and is gone/, ["n5"]],
+    [/^Forget the vote/, /n1 and n5 both won term 1/, ["n1", "n3", "n5"]],
+    [/^Read without/, /c3 read fig after k0=kiwi was acknowledged/, ["n1"]],
+  ] as const) {
+    const panel = page.getByRole("region", { name: "Break it" });
+    await panel.getByRole("button", { name: bug }).click();
+    await titleOf(page, title);
+    assert.equal(await page.locator("[data-row]").count(), 5);
+    assert.deepEqual(await page.locator(".row[data-is-harm] .name").allInnerTexts(), marked);
+    await panel.getByRole("button", { name: "Without it" }).click();
+    await page.getByText("No rule broken").waitFor();
+    assert.equal(await page.locator("[data-is-harm]").count(), 0);
+    await panel.getByRole("button", { name: "Another bug" }).click();
+  }
+  await page.context().close();
+});
+
+test("a run with a planted bug survives a reload, and is saved without the bug", { skip }, async () => {
+  const page = await visit("#seed=1&at=100", { reducedMotion: "reduce" });
+  await page.getByRole("button", { name: "Break it" }).click();
+  await page.getByRole("button", { name: /^Commit an entry/ }).click();
+  await page.waitForFunction("/bug=older-terms&at=1800/.test(location.hash)");
+  await page.reload();
+  await titleOf(page, /k0=fig was acknowledged, and is gone/);
+  await page.getByRole("button", { name: "With the bug", pressed: true }).waitFor();
+  await page.getByRole("region", { name: "Clients" }).getByText("written, then lost").waitFor();
   await keepPicture(page, "playground-broken");
+  await assertAccessible(page);
+  const { text, traceHash } = await savedFile(page);
+  const { scenario, expect } = parseScenarioFile(text, "saved.scenario");
+  assert.deepEqual([expect, runScenario(scenario).traceHash], ["passes", traceHash]);
+  await page.context().close();
+});
+
+test("the stage shows timers, votes, stored values, and a write without effect", { skip }, async () => {
+  const page = await visit("#seed=1&at=100&do=put:a3:k0:fig@1500,swap:a3:k0:plum:lime@1700");
+  await row(page, "a3").getByText("450 ms").waitFor();
+  await page.keyboard.press("e");
+  await page.keyboard.press("ArrowLeft");
+  await row(page, "a3").getByText("1 of 3 votes").waitFor();
+  await row(page, "a1").getByText("voted for a3").waitFor();
+  await page.evaluate("location.hash = '#seed=1&at=12000&do=put:a3:k0:fig@1500,swap:a3:k0:plum:lime@1700'");
+  await row(page, "a1").getByText("no effect").waitFor();
+  assert.deepEqual(await page.locator("[data-is-ineffective] .entry").allInnerTexts(), Array(5).fill("k0=lime"));
+  assert.deepEqual(await page.locator(".store code").allInnerTexts(), Array(5).fill("k0=fig"));
+  // Ten quiet seconds later, this is still the last thing that happened.
+  await page.locator(".happenings").getByText("c2 gets its answer").waitFor();
+  await page.getByRole("button", { name: "More" }).click();
+  await page.getByRole("textbox", { name: /Key and value/ }).fill("name=alice");
+  await page.getByText("Keys here are k0, k1, k2").waitFor();
+  await assertAccessible(page);
+  await page.context().close();
+});
+
+test("lost disks are empty, and the loss of a third one is refused without a branch", { skip }, async () => {
+  const link = "#seed=1&at=2000&do=wipe:a1@1500,wipe:a2@1600";
+  const page = await visit(link);
+  await row(page, "a1").getByText("disk lost").waitFor();
+  assert.equal(await row(page, "a1").locator(".entry").count(), 0);
+  await page.locator('[data-member="a3"]').click();
+  await page.getByRole("button", { name: "Lose its disk" }).click();
+  await page.getByText("a3 keeps its disk").waitFor();
+  assert.equal(await page.locator(".branch").count(), 0);
+  await page.evaluate(`location.hash = "${link},wipe:a4@1700"`);
+  await page.getByText("a4 keeps its disk").waitFor();
   await page.context().close();
 });
 

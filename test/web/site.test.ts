@@ -36,7 +36,6 @@ for (const file of ["index.html", "trace.html"]) {
   });
 }
 
-// docs/playground.md quotes the figures that this test prints.
 test("all that the playground loads is under 300 KB gzipped", { skip }, async (t) => {
   const page = await newPage(browser, { viewport: { width: 1440, height: 900 } });
   const files: URL[] = [];

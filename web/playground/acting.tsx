@@ -41,8 +41,13 @@ export function Acting({ playground, moment, chips, selection, clear }: ActingPr
     playground.act(...done);
     if (selection?.kind !== "member") clear();
   };
-  const button = ({ label, acts: done }: Suggestion) => (
-    <button key={label} type="button" class="button" onClick={() => act(done)}>
+  const button = ({ label, acts: done, refusal }: Suggestion) => (
+    <button
+      key={label}
+      type="button"
+      class="button"
+      onClick={() => (refusal === undefined ? act(done) : playground.say(refusal))}
+    >
       {label}
     </button>
   );
@@ -97,11 +102,16 @@ function WriteForm({
         value={text}
         maxLength={200}
         spellcheck={false}
+        aria-invalid={done === undefined}
+        aria-describedby="write-help"
         onInput={({ currentTarget }) => setText(currentTarget.value)}
       />
       <button type="submit" class="button" disabled={done === undefined}>
         Write
       </button>
+      <span id="write-help" class="quiet" role="status">
+        {done === undefined && "Keys here are k0, k1, k2 and so on: try k0=alice"}
+      </span>
     </form>
   );
 }

@@ -83,6 +83,15 @@ export function parseAct(text: string): Act | undefined {
   return fits ? { verb, args, at: Number(time) } : undefined;
 }
 
+/** Acts as a link writes them, separated by spaces. Throws when one is no act. */
+export function actsFrom(text: string): readonly Act[] {
+  return text.split(" ").map((each) => {
+    const act = parseAct(each);
+    if (act === undefined) throw new RangeError(`${each} is no act`);
+    return act;
+  });
+}
+
 function decoded(text: string): string {
   try {
     return decodeURIComponent(text);

@@ -1,26 +1,29 @@
 // The page as a whole: one sentence, the stage, what to do, and the time axis.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
-import { headline, type Recording, story } from "../../src/explain/index.ts";
+import type { Recording } from "../../src/explain/index.ts";
 import { KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { Words } from "../shared/words.tsx";
 import { Acting, cutAt } from "./acting.tsx";
 import { BreakPanel } from "./break-panel.tsx";
 import { answersAt, verdictAt } from "./checked.ts";
+import { Clients } from "./clients.tsx";
 import { Controls } from "./controls.tsx";
+import { demonstrationOf } from "./demonstrations.ts";
 import { orderFile, planOf, save } from "./files.ts";
 import { KEYS, press } from "./keys.ts";
 import { LessonPanel } from "./lesson-panel.tsx";
 import { type Lesson, lessons } from "./lessons/index.ts";
 import { formatLink, readLink } from "./link.ts";
-import { withoutHousekeeping } from "./log-columns.ts";
 import { chipsAt, momentAt } from "./moment.ts";
 import { Playground } from "./playground.ts";
+import { requestsAt } from "./requests.ts";
 import { SidePanel } from "./side-panel.tsx";
 import { Stage } from "./stage.tsx";
 import { Strip } from "./strip.tsx";
 import type { Selection } from "./suggestions.ts";
+import { useTelling } from "./telling.ts";
 import type { RunFiles } from "./this-run.tsx";
 import { VersionDialog, type VersionQuestion } from "./version-dialog.tsx";
 import type { News, Order } from "./worker.ts";
@@ -34,7 +37,7 @@ const INTRODUCTION = ["A simulated cluster. Crash a member or cut a link, and se
 const LINK_EVERY_MS = 300;
 
 export function App(): JSX.Element {
-  const { playground, files, startWorker } = usePlayground();
+  const { playground, files } = usePlayground();
   const [panel, setPanel] = useState<"lessons" | "break" | undefined>(undefined);
   const [lesson, setLesson] = useState<Lesson>();
   const closePanel = () => setPanel(undefined);
@@ -45,21 +48,16 @@ export function App(): JSX.Element {
     setPanel("lessons");
   });
   usePlay(playground);
-  const { recording, at, plan, notice } = playground;
-  const moment = useMemo(() => momentAt(recording, at), [recording, recording.eventCount, at]);
+  const { recording, readings, at, plan, notice } = playground;
+  const moment = useMemo(() => momentAt(recording, at, readings), [recording, recording.eventCount, at]);
+  const requests = useMemo(() => requestsAt(recording, moment.event), [recording, moment.event]);
   const chips = useMemo(() => chipsAt(recording, moment), [moment]);
-  const said = useMemo(
-    () => (moment.event === 0 ? undefined : withoutHousekeeping(headline(recording, moment.event))),
-    [recording, moment.event],
-  );
   const { members } = moment;
-  const { violation } = playground;
-  const hasBroken = violation !== undefined && at >= violation.at;
-  const broken = useMemo(
-    () => (hasBroken ? story(recording) : undefined),
-    [recording, recording.eventCount, hasBroken],
-  );
-  const told = broken ?? said;
+  const size = members.length || plan.size;
+  const { told, badge, broken, harms } = useTelling(playground, moment);
+  // A link to a run of "Break it" opens its panel.
+  const demonstration = demonstrationOf(plan);
+  useEffect(() => demonstration && setPanel("break"), [demonstration]);
   const isUntouched = panel === undefined && plan.acts.length === 0 && plan.opened === undefined;
   const detail = told?.detail ?? (isUntouched ? INTRODUCTION : undefined);
   const beforeRun = question === undefined ? `Simulating ${plan.size} members` : "The run has not started";
@@ -71,7 +69,7 @@ export function App(): JSX.Element {
       <TopBar
         page="playground"
         places={{ playground: "index.html", trace: "trace.html" }}
-        facts={[`${members.length || plan.size} members`, `seed ${plan.seed}`]}
+        facts={[size === 1 ? "1 member" : `${size} members`, `seed ${plan.seed}`]}
       >
         <div class="extras">
           <button
@@ -100,7 +98,6 @@ export function App(): JSX.Element {
       <main>
         <header class="headline">
           <div>
-            {broken !== undefined && <p class="badge">✕ {broken.badge}</p>}
             <h1 aria-live={playground.isPlaying ? "off" : "polite"}>
               {told === undefined ? beforeRun : <Words phrase={told.title} />}
             </h1>
@@ -108,12 +105,13 @@ export function App(): JSX.Element {
               {notice ?? (detail === undefined ? "" : <Words phrase={detail} />)}
             </p>
           </div>
-          {broken === undefined && <Verdict {...{ recording }} event={moment.event} />}
+          {badge === undefined ? <Verdict {...{ recording }} event={moment.event} /> : <p class="badge">✕ {badge}</p>}
         </header>
         <div class="middle">
           <div class="scene">
             <Stage
-              {...{ moment, chips, selection, select }}
+              {...{ moment, chips, requests, harms, selection, select }}
+              hidesVerdicts={playground.isFutureHidden}
               cutLink={({ isNext, ...cut }) => {
                 const act = cutAt(moment, cut);
                 if (act === undefined) return;
@@ -121,13 +119,14 @@ export function App(): JSX.Element {
                 else playground.act(act);
               }}
             />
+            <Clients {...{ recording, requests, harms }} event={moment.event} />
             <Acting {...{ playground, moment, chips, selection }} clear={() => select(undefined)} />
           </div>
           <SidePanel {...{ playground, moment, selection, files, broken }}>
             {panel === "lessons" ? (
               <LessonPanel {...{ playground, close: closePanel }} first={lesson} />
             ) : panel === "break" ? (
-              <BreakPanel {...{ playground, startWorker }} close={closePanel} />
+              <BreakPanel playground={playground} close={closePanel} />
             ) : undefined}
           </SidePanel>
         </div>
@@ -196,7 +195,6 @@ function startWorker(): Worker {
 function usePlayground(): {
   readonly playground: Playground;
   readonly files: RunFiles;
-  readonly startWorker: () => Worker;
 } {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const all = useMemo(() => {
@@ -212,7 +210,7 @@ function usePlayground(): {
       save: async () => worker.postMessage(await orderFile(made)),
       open: async (file: File) => worker.postMessage({ type: "read", text: await file.text(), file: file.name }),
     };
-    return { playground: made, files, startWorker };
+    return { playground: made, files };
   }, []);
   useEffect(() => {
     const over = (event: DragEvent) => event.preventDefault();

@@ -1,80 +1,45 @@
-// "Break it": plants a famous mistake, searches for a run in which it breaks a rule, and makes that run small.
+// "Break it": plants a famous bug, plays a run in which it does harm, and switches to the same run without it.
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
-import { type PlantedBug, plantedBugs } from "./planted-bugs.ts";
+import { useState } from "preact/hooks";
+import { type Demonstration, demonstrationOf, demonstrations, type Step } from "./demonstrations.ts";
+import { plantedBugs } from "./planted-bugs.ts";
 import type { Playground } from "./playground.ts";
-import type { News, Order } from "./worker.ts";
 
-export function BreakPanel({
-  playground,
-  startWorker,
-  close,
-}: {
+interface PanelProps {
   readonly playground: Playground;
-  readonly startWorker: () => Worker;
   readonly close: () => void;
-}): JSX.Element {
-  const worker = useRef<Worker>(undefined);
-  const [bug, setBug] = useState<PlantedBug>();
-  const [news, setNews] = useState<News>();
-  const stop = () => {
-    worker.current?.terminate();
-    worker.current = undefined;
-  };
-  useEffect(() => stop, []);
-  const search = (planted: PlantedBug) => {
-    stop();
-    setBug(planted);
-    setNews(undefined);
-    worker.current = startWorker();
-    worker.current.addEventListener("message", ({ data }: MessageEvent<News>) => {
-      setNews(data);
-      if (data.type !== "broken") return;
-      stop();
-      const { scenario, violation } = data;
-      const plan = { seed: scenario.seed, size: scenario.settings.voters.length, acts: [], opened: scenario };
-      playground.isPlaying = false;
-      playground.open({ ...plan, bug: planted.name }, violation.at);
-    });
-    const order: Order = { type: "break", bug: planted.name };
-    worker.current.postMessage(order);
-  };
-  if (news?.type === "broken" && bug !== undefined)
-    return (
-      <section class="break" aria-label="Break it">
-        <h2>{bug.title}</h2>
-        <p role="status">{progressOf(news, bug)}</p>
-        <div class="choices">
-          <button type="button" class="button" onClick={() => setNews(undefined)}>
-            Another mistake
-          </button>
-          <button type="button" class="button plain" onClick={close}>
-            Close
-          </button>
-        </div>
-      </section>
-    );
+}
+
+export function BreakPanel({ playground, close }: PanelProps): JSX.Element {
+  const { plan } = playground;
+  const scripted = demonstrationOf(plan);
+  const [chosen, choose] = useState(scripted?.bug ?? plan.bug);
+  const shown = demonstrations.find(({ bug, plan: own }) => {
+    return bug === chosen && (plan.bug === bug || plan.opened === own.opened || scripted?.bug === bug);
+  });
+  if (shown !== undefined) {
+    return <Run {...{ playground, close, shown }} isScripted={scripted === shown} back={() => choose(undefined)} />;
+  }
   return (
     <section class="break" aria-label="Break it">
       <h2>Break it</h2>
-      <p class="quiet">
-        Plant a famous mistake. The page searches for a run in which it breaks a rule, and leaves out what that doesn't
-        need.
-      </p>
+      <p class="quiet">Plant a famous bug in the Raft core, and watch the harm that it does.</p>
       <div class="answers">
-        {plantedBugs.map((planted) => (
+        {demonstrations.map((each) => (
           <button
-            key={planted.name}
+            key={each.bug}
             type="button"
             class="button"
-            aria-pressed={planted === bug}
-            onClick={() => search(planted)}
+            onClick={() => {
+              choose(each.bug);
+              play(playground, each, { hasBug: true });
+            }}
           >
-            {planted.title}
+            {bugOf(each)?.title}
+            <span class="quiet consequence">ends in {each.harm}</span>
           </button>
         ))}
       </div>
-      <p role="status">{news !== undefined && bug !== undefined && progressOf(news, bug)}</p>
       <button type="button" class="button plain" onClick={close}>
         Close
       </button>
@@ -82,19 +47,111 @@ export function BreakPanel({
   );
 }
 
-function progressOf(news: News | undefined, { rule }: PlantedBug): string {
-  switch (news?.type) {
-    case "searching":
-      return `Seed ${news.seed}: no rule is broken yet.`;
-    case "shrinking":
-      return `Seed ${news.seed} breaks a rule. Of its ${news.before} decisions, ${news.decisions} are left.`;
-    case "broken": {
-      const { decisions, settings } = news.scenario;
-      const many = (count: number, noun: string) => (count === 1 ? `1 ${noun}` : `${count} ${noun}s`);
-      const enough = `${many(settings.nodes.length, "member")} and ${many(decisions.length, "decision")}`;
-      return `Found in seed ${news.seed}: ${enough} are enough. ${rule} forbids it. Step back to see how it comes about.`;
-    }
-    default:
-      return "Searching";
-  }
+/** `isScripted`: the visitor has changed nothing, so the steps still tell the truth. */
+function Run({
+  playground,
+  close,
+  shown,
+  isScripted,
+  back,
+}: PanelProps & {
+  readonly shown: Demonstration;
+  readonly isScripted: boolean;
+  readonly back: () => void;
+}): JSX.Element {
+  const { bug, ...sound } = playground.plan;
+  const hasBug = bug !== undefined;
+  const switchTo = (isOn: boolean) => {
+    // At the end of one run, the other one is shown at its end, too.
+    const isAtEnd = isScripted && playground.at >= endOf(shown, hasBug);
+    playground.isPlaying = false;
+    playground.open(isOn ? { ...sound, bug: shown.bug } : sound, isAtEnd ? endOf(shown, isOn) : playground.at);
+  };
+  return (
+    <section class="break" aria-label="Break it">
+      <h2>
+        {bugOf(shown)?.title} <span class="quiet">{bugOf(shown)?.rule}</span>
+      </h2>
+      <div class="switch">
+        {[true, false].map((isOn) => (
+          <button
+            key={`${isOn}`}
+            type="button"
+            class="button"
+            aria-pressed={isOn === hasBug}
+            onClick={() => switchTo(isOn)}
+          >
+            {isOn ? "With the bug" : "Without it"}
+          </button>
+        ))}
+      </div>
+      {isScripted ? (
+        <Steps playground={playground} steps={stepsOf(shown, hasBug)} />
+      ) : (
+        <p class="quiet">This is not the prepared run. The switch keeps its faults and requests.</p>
+      )}
+      <div class="choices">
+        <button type="button" class="button" onClick={() => play(playground, shown, { hasBug })}>
+          {isScripted ? "Replay" : "Prepared run"}
+        </button>
+        <button type="button" class="button" onClick={back}>
+          Another bug
+        </button>
+        <button type="button" class="button plain" onClick={close}>
+          Close
+        </button>
+      </div>
+    </section>
+  );
+}
+
+function Steps({
+  playground,
+  steps,
+}: {
+  readonly playground: Playground;
+  readonly steps: readonly Step[];
+}): JSX.Element {
+  const current = steps.findLastIndex(([at]) => at <= playground.at);
+  const goTo = (at: number) => {
+    playground.isPlaying = false;
+    playground.goTo(at);
+  };
+  return (
+    <ol class="happenings steps">
+      {steps.map(([at, text], place) => (
+        <li
+          key={at}
+          data-time={place === current ? "now" : place > current ? "later" : "before"}
+          aria-current={place === current || undefined}
+        >
+          <button type="button" class="happening" onClick={() => goTo(at)}>
+            <span class="at">{place + 1}</span>
+            <span>{text}</span>
+          </button>
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+/** From the start to the last step; with reduced motion, the last step at once. */
+function play(playground: Playground, shown: Demonstration, { hasBug }: { readonly hasBug: boolean }): void {
+  const isStill = matchMedia("(prefers-reduced-motion: reduce)").matches;
+  const end = endOf(shown, hasBug);
+  playground.isPlaying = false;
+  playground.open(hasBug ? { ...shown.plan, bug: shown.bug } : shown.plan, isStill ? end : 0);
+  if (!isStill) playground.show(end);
+}
+
+function stepsOf({ steps, withBug, withoutBug }: Demonstration, hasBug: boolean): readonly Step[] {
+  return [...steps, ...(hasBug ? withBug : withoutBug)];
+}
+
+function endOf(shown: Demonstration, hasBug: boolean): number {
+  return stepsOf(shown, hasBug).at(-1)?.[0] ?? 0;
+}
+
+function bugOf({ bug }: Demonstration): (typeof plantedBugs)[number] | undefined {
+  return plantedBugs.find(({ name }) => name === bug);
 }

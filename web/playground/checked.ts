@@ -8,10 +8,11 @@ const STEPS_MAX = 50_000;
 /** A history that is longer is not checked again and again. */
 const ANSWERS_MAX = 500;
 
-/** How many operations have been answered after an event. */
+/** How many operations have been answered after an event. One that its client gave up has ended, too, but without an answer. */
 export function answersAt(recording: Recording, event: number): number {
-  return recording.operations.all.filter(({ returnedEvent = Number.POSITIVE_INFINITY }) => returnedEvent <= event)
-    .length;
+  return recording.operations.all.filter(
+    ({ returned, returnedEvent = Number.POSITIVE_INFINITY }) => returned?.outcome === "ok" && returnedEvent <= event,
+  ).length;
 }
 
 /** "linearizable", "not linearizable"; undefined: there is nothing to check, or it is too hard. */

@@ -1,7 +1,7 @@
-// Which entries of the logs are drawn, and how wide: the newest in full, older ones folded into slivers.
-import type { Headline, Phrase, PhrasePart } from "../../src/explain/index.ts";
+// The columns of the logs: the newest entries in full, older ones folded into slivers, and none for housekeeping. Indexes stay the true ones.
+import type { Headline, PhrasePart } from "../../src/explain/index.ts";
 import type { ReplicaView, TraceEntry } from "../../src/trace/index.ts";
-import { textOfEntry } from "../shared/log-row.tsx";
+import { textOfEntry } from "../shared/log-entry.ts";
 
 /** A column of the logs: one entry, or several that are folded. */
 export interface LogColumn {
@@ -30,9 +30,7 @@ export function isHousekeeping({ kind, text = "" }: Pick<TraceEntry, "kind" | "t
 export function withoutHousekeeping({ title, detail }: Headline): Headline {
   const isOwn = (part: PhrasePart) => typeof part === "object" && "code" in part && isHousekeeping({ text: part.code });
   const shown = title.map((part) => (isOwn(part) ? "an entry of the database itself" : part));
-  if (detail === undefined) return { title: shown };
-  const noted: Phrase = ["The first entries in the log say who belongs to the cluster."];
-  return { title: shown, detail: detail.some(isOwn) ? noted : detail };
+  return detail === undefined || detail.some(isOwn) ? { title: shown } : { title: shown, detail };
 }
 
 /** The columns that fit into `width` px, from old to new. */
@@ -40,39 +38,24 @@ export function columnsFor(
   views: readonly ReplicaView[],
   { width, isNarrow }: { readonly width: number; readonly isNarrow: boolean },
 ): readonly LogColumn[] {
-  /** The widths of the entries that say something. */
-  const own = new Map<number, number>();
-  let [first, last] = [Number.POSITIVE_INFINITY, 0];
-  for (const { log } of views) {
-    for (const entry of log?.entries ?? []) {
-      first = Math.min(first, entry.index);
-      last = Math.max(last, entry.index);
-      if (isHousekeeping(entry)) continue;
-      const needed = Math.ceil(textOfEntry(entry).length * CHARACTER_WIDTH + EDGES);
-      const fitting = Math.min(ENTRY_WIDTH_MAX, Math.max(own.get(entry.index) ?? ENTRY_WIDTH, needed));
-      own.set(entry.index, isNarrow ? ENTRY_WIDTH_NARROW : fitting);
-    }
+  const widths = new Map<number, number>();
+  for (const entry of views.flatMap(({ log }) => log?.entries ?? [])) {
+    if (isHousekeeping(entry)) continue;
+    const needed = Math.ceil(textOfEntry(entry).length * CHARACTER_WIDTH + EDGES);
+    const fitting = Math.min(ENTRY_WIDTH_MAX, Math.max(widths.get(entry.index) ?? ENTRY_WIDTH, needed));
+    widths.set(entry.index, isNarrow ? ENTRY_WIDTH_NARROW : fitting);
   }
+  const newestFirst = [...widths].toSorted(([one], [other]) => other - one);
+  const [from = 0] = newestFirst.at(-1) ?? [];
   const columns: LogColumn[] = [];
   let room = width;
-  for (let index = last; index >= first; index--) {
-    const next = columns.at(-1);
-    const entryWidth = own.get(index);
-    const isFolded = entryWidth === undefined || room < entryWidth + FOLD_WIDTH + 2 * GAP;
-    if (isFolded && next?.isFolded === true) {
-      columns[columns.length - 1] = { ...next, from: index };
-      continue;
-    }
-    const taken = isFolded ? FOLD_WIDTH : entryWidth;
-    columns.push({ from: index, to: index, isFolded, width: taken });
-    room -= taken + GAP;
-    // No room for another column: the rest goes into this one.
-    if (room < FOLD_WIDTH + GAP) {
-      const oldest = columns.at(-1);
-      if (oldest !== undefined && index > first)
-        columns[columns.length - 1] = { ...oldest, from: first, isFolded: true, width: FOLD_WIDTH };
+  for (const [index, entryWidth] of newestFirst) {
+    if (room < entryWidth + (index === from ? 0 : GAP + FOLD_WIDTH)) {
+      columns.push({ from, to: index, isFolded: true, width: FOLD_WIDTH });
       break;
     }
+    columns.push({ from: index, to: index, isFolded: false, width: entryWidth });
+    room -= entryWidth + GAP;
   }
   return columns.reverse();
 }

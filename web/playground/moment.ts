@@ -1,16 +1,19 @@
 // What the stage needs to know of the moment that is shown.
 import type { Recording } from "../../src/explain/index.ts";
 import type { ReplicaView, RunView, SendEvent, TraceEntry, TraceRole } from "../../src/trace/index.ts";
-import { textOfEntry } from "../shared/log-row.tsx";
+import { textOfEntry } from "../shared/log-entry.ts";
 import { cutOffFrom } from "./links.ts";
 import { isHousekeeping } from "./log-columns.ts";
+import { Readings } from "./readings.ts";
 
 export interface Moment {
   /** The last event that has happened; 0: none is known. */
   readonly event: number;
   readonly at: number;
+  /** As the trace has it, but without the logs on lost disks. */
   readonly view: RunView;
-  /** Who belongs to the cluster or did, in their order. */
+  readonly readings: Readings;
+  /** The members of the cluster, past and present, in their order; no spare machines. */
   readonly members: readonly string[];
   readonly voters: readonly string[];
   /** Of several leaders the one of the highest term. */
@@ -20,17 +23,29 @@ export interface Moment {
 
 const NOTHING: RunView = { replicas: {}, underway: [], operations: [] };
 
-export function momentAt(recording: Recording, at: number): Moment {
+export function momentAt(recording: Recording, at: number, readings = new Readings()): Moment {
   const event = recording.eventCount === 0 ? 0 : recording.eventAt(at);
-  const view = event === 0 ? NOTHING : recording.stateAfter(event);
-  const members = recording.replicas.filter(
-    (id) => view.replicas[id]?.role !== undefined || view.replicas[id]?.status === "dead",
-  );
+  const view = event === 0 ? NOTHING : withoutLostDisks(recording.stateAfter(event), readings, at);
+  const members = recording.replicas.filter((id) => {
+    const { role, status, term = 0, membership } = view.replicas[id] ?? {};
+    if (role === undefined && status !== "dead") return false;
+    // A spare machine has never heard of a term.
+    return term > 0 || membership?.voters.includes(id) === true || recording.memberships.has(id, at);
+  });
   const leaders = members.filter((id) => isLeading(view.replicas[id]));
   const leader = leaders.toSorted((one, other) => termOf(view, other) - termOf(view, one))[0];
   const told = view.replicas[leader ?? members[0] ?? ""]?.membership;
   const voters = told?.voters ?? members;
-  return { event, at, view, members, voters, leader, cutOff: cutOffFrom(view.partition, { members, voters }) };
+  const cutOff = cutOffFrom(view.partition, { members, voters });
+  return { event, at, view, readings, members, voters, leader, cutOff };
+}
+
+function withoutLostDisks(view: RunView, readings: Readings, at: number): RunView {
+  const replicas = Object.entries(view.replicas).map(([id, replica]) => {
+    const { log, durable, ...rest } = replica;
+    return [id, readings.of(id, at)?.isDiskLost === true ? rest : replica] as const;
+  });
+  return { ...view, replicas: Object.fromEntries(replicas) };
 }
 
 /** What a member looks like from outside: a crash or a pause hides its part. */

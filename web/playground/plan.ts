@@ -1,6 +1,6 @@
 // A run as the playground knows it: a seed, a size, and what the visitor does. All else follows from these.
 import { type Decision, defaultDatabase, defaultSettings, type Scenario } from "../../src/simulator/index.ts";
-import { type Act, addedBy, decisionsOf } from "./acts.ts";
+import { type Act, addedBy, decisionsOf, formatAct } from "./acts.ts";
 
 /** Everything that determines a run. */
 export interface Plan {
@@ -52,6 +52,18 @@ export function scenarioFor(plan: Plan, untilMs: number): Scenario {
     ...decisionsOf(acts, { members: nodes, clients: hasWriter ? CLIENTS : settings.clients.count }),
   ];
   return { seed, settings, liveness: false, decisions };
+}
+
+/** Equal for equal runs. */
+export function keyOf({ seed, size, acts, hasWriter, opened, bug }: Plan): string {
+  return [
+    seed,
+    size,
+    hasWriter === true,
+    bug,
+    opened === undefined ? "" : JSON.stringify(opened.decisions),
+    ...acts.map(formatAct),
+  ].join();
 }
 
 /** The writer asks one member after the other. */

@@ -10,7 +10,7 @@ interface Switch {
   readonly replace: string;
 }
 
-export interface PlantedBug {
+interface PlantedBug {
   readonly name: string;
   /** For the page: what the members do wrong. */
   readonly title: string;
@@ -28,6 +28,31 @@ const oneVoteAsserted = {
   find: 'assert(before.votedFor === undefined || voting.votedFor === before.votedFor, "one vote a term (§5.2)");',
   replace: `assert(globalThis.plantedBug || before.votedFor === undefined || voting.votedFor === before.votedFor, "one vote a term (§5.2)");`,
 };
+
+/** With a bug switched on, the oracles report a broken rule instead of throwing it, so that the run goes on to the harm. */
+const toleratedRules: readonly Switch[] = [
+  {
+    file: "src/simulator/ghost/ghost.ts",
+    find: 'throw new RuleBroken("ghost", rule, detail);',
+    replace: `const error = new RuleBroken("ghost", rule, detail); if (globalThis.plantedBug) return globalThis.tolerate(error); throw error;`,
+  },
+  {
+    file: "src/simulator/core/state-machine-rules.ts",
+    find: "else if (entry.stateHash !== stateHash) {",
+    replace: "else if (!globalThis.plantedBug && entry.stateHash !== stateHash) {",
+  },
+  {
+    // A node warns of a second leader in its term, and goes on.
+    file: "src/simulator/core/core-replica.ts",
+    find: "throw new AssertionError(line);",
+    replace: "if (!globalThis.plantedBug) throw new AssertionError(line);",
+  },
+];
+
+/** Switches a bug on, or all of them off. Has an effect only on modules that were loaded with `switches`. */
+export function switchOn(bug: string | undefined, tolerate?: (error: Error) => void): void {
+  Object.assign(globalThis, { plantedBug: bug, tolerate });
+}
 
 export const plantedBugs: readonly PlantedBug[] = [
   {
@@ -80,3 +105,6 @@ export const plantedBugs: readonly PlantedBug[] = [
     ],
   },
 ];
+
+/** Every change of the source. */
+export const switches: readonly Switch[] = [...toleratedRules, ...plantedBugs.flatMap((bug) => bug.switches)];

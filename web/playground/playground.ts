@@ -1,10 +1,13 @@
 // The page's model: a run that is known some seconds ahead, the moment that is shown, and the branches that the visitor's acts have made.
 import { Recording } from "../../src/explain/index.ts";
 import type { Scenario, Violation } from "../../src/simulator/index.ts";
-import { type Act, formatAct } from "./acts.ts";
+import type { Act } from "./acts.ts";
+import { harmsOf } from "./harm.ts";
 import { momentAt } from "./moment.ts";
 import { type Goal, momentOf, stepFrom } from "./moments.ts";
-import { FIRST_PLAN, type Plan, scenarioFor } from "./plan.ts";
+import { FIRST_PLAN, keyOf, type Plan, scenarioFor } from "./plan.ts";
+import { Readings } from "./readings.ts";
+import { keptDiskText } from "./suggestions.ts";
 import type { News, Order } from "./worker.ts";
 
 /** The time axis shows at least so much from the beginning, and this much of the future; of a long run the last ten seconds. */
@@ -29,6 +32,7 @@ interface Run {
   readonly number: number;
   readonly plan: Plan;
   readonly recording: Recording;
+  readonly readings: Readings;
   reachedMs: number;
   violation?: Violation;
 }
@@ -61,7 +65,7 @@ export class Playground {
   notice: string | undefined;
   readonly #simulator: Simulator;
   readonly #changed: () => void;
-  #shown: Run = { number: 0, plan: FIRST_PLAN, recording: new Recording(), reachedMs: 0 };
+  #shown: Run = { number: 0, plan: FIRST_PLAN, recording: new Recording(), readings: new Readings(), reachedMs: 0 };
   /** The run that takes the place of the shown one as soon as it has come as far. */
   #next: Run | undefined;
   #runs = 0;
@@ -77,11 +81,16 @@ export class Playground {
     return this.#shown.recording;
   }
 
+  get readings(): Readings {
+    return this.#shown.readings;
+  }
+
   /** How far the shown run is simulated, and how far it was asked for. */
   get reachedMs(): number {
     return this.#shown.reachedMs;
   }
 
+  /** The broken rule that ended the shown run. */
   get violation(): Violation | undefined {
     return this.#shown.violation;
   }
@@ -103,12 +112,14 @@ export class Playground {
     this.plan = plan;
     this.at = at;
     this.#goal = undefined;
+    this.#show = undefined;
+    this.notice = undefined;
     const known = this.branches
       .filter((branch) => keyOf(branch.plan) !== keyOf(plan))
       .map((branch) => ({ ...branch, outcome: this.outcomeOf(branch) }));
     this.branches = [...known, { plan, at }].slice(-BRANCHES_MAX);
     const number = ++this.#runs;
-    this.#next = { number, plan, recording: new Recording(), reachedMs: 0 };
+    this.#next = { number, plan, recording: new Recording(), readings: new Readings(), reachedMs: 0 };
     this.#askedMs = this.strip.to + 1000;
     const [untilMs, { bug }] = [this.#askedMs, plan];
     this.#simulator.order({ type: "run", run: number, scenario: this.scenario(untilMs), untilMs, bug });
@@ -121,9 +132,9 @@ export class Playground {
 
   /** How a branch turns out, as far as it is simulated: "a5 leads term 2". */
   outcomeOf({ plan, outcome }: Branch): string | undefined {
-    const { recording, violation, plan: shown, reachedMs } = this.#shown;
+    const { recording, plan: shown, reachedMs } = this.#shown;
     if (plan !== shown || recording.eventCount === 0) return outcome;
-    if (violation !== undefined) return "✕ rule broken";
+    if (recording.violations.length > 0) return `✕ ${harmsOf(recording)[0]?.name.toLowerCase() ?? "rule broken"}`;
     const { leader, view } = momentAt(recording, reachedMs);
     return leader === undefined ? "no leader" : `${leader} leads term ${view.replicas[leader]?.term}`;
   }
@@ -157,6 +168,7 @@ export class Playground {
       return;
     }
     for (const event of news.events) run.recording.add(event);
+    for (const reading of news.readings) run.readings.add(reading);
     run.reachedMs = news.reachedMs;
     if (news.violation !== undefined) run.violation = news.violation;
     const isReady = run.reachedMs >= this.#askedMs || run.violation !== undefined;
@@ -164,6 +176,7 @@ export class Playground {
     if (run === this.#next && (isReady || (this.#shown.number === 0 && run.reachedMs > this.at))) {
       this.#shown = run;
       if (isReady) this.#next = undefined;
+      if (isReady) this.notice = skippedWipeOf(run) ?? this.notice;
     }
     if (run === this.#shown) this.#search();
     this.#changed();
@@ -270,14 +283,10 @@ export class Playground {
   }
 }
 
-/** Equal for equal runs. */
-export function keyOf({ seed, size, acts, hasWriter, opened, bug }: Plan): string {
-  return [
-    seed,
-    size,
-    hasWriter === true,
-    bug,
-    opened === undefined ? "" : JSON.stringify(opened.decisions),
-    ...acts.map(formatAct),
-  ].join();
+/** The simulator passes over the loss of a disk that the cluster could not survive. The page offers none, but a link may hold one. */
+function skippedWipeOf({ plan, readings, reachedMs }: Run): string | undefined {
+  const [member] = plan.acts.flatMap(({ verb, args: [wiped = ""], at }) =>
+    verb === "wipe" && at <= reachedMs && readings.of(wiped, at)?.isDiskLost === false ? [wiped] : [],
+  );
+  return member && keptDiskText(member);
 }

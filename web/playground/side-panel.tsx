@@ -13,10 +13,12 @@ import {
 import { Causes } from "../shared/causes.tsx";
 import { Words } from "../shared/words.tsx";
 import { wordsOf } from "./acts.ts";
+import { demonstrationOf } from "./demonstrations.ts";
 import { isHousekeeping } from "./log-columns.ts";
 import { candidateOf, type Moment } from "./moment.ts";
+import { keyOf } from "./plan.ts";
 import { plantedBugs } from "./planted-bugs.ts";
-import { type Branch, keyOf, type Playground } from "./playground.ts";
+import type { Branch, Playground } from "./playground.ts";
 import type { Selection } from "./suggestions.ts";
 import { type RunFiles, ThisRun } from "./this-run.tsx";
 
@@ -110,8 +112,10 @@ function Branches({ playground }: { readonly playground: Playground }): JSX.Elem
 /** "crash a1, cut off a1 and a2"; with the seed where they differ. */
 function nameOf({ plan }: Branch, branches: readonly Branch[]): string {
   const { seed, size, acts, opened, bug } = plan;
-  const planted = plantedBugs.find(({ name }) => name === bug);
-  if (planted !== undefined && acts.length === 0) return planted.title;
+  const prepared = demonstrationOf(plan);
+  const planted = plantedBugs.find(({ name }) => name === (prepared?.bug ?? bug));
+  if (planted !== undefined && (prepared !== undefined || acts.length === 0))
+    return bug === undefined ? `Without the bug: ${planted.title}` : planted.title;
   const isAlike = branches.every((other) => other.plan.seed === seed && other.plan.size === size);
   // Faults make the difference; what clients ask seldom does.
   const faults = acts.filter(({ verb }) => !/^(put|get|swap|watch|renew)$/.test(verb));
@@ -139,11 +143,15 @@ function Happenings({
   const second = Math.floor(at / 1000) * 1000;
   const lines = useMemo(() => {
     if (recording.eventCount === 0) return [];
-    const [from, to] = [recording.eventAt(second - BEFORE_MS), recording.eventAt(second + 1000 + AFTER_MS)];
-    const told = happenings(recording, { from, to }).filter((line) => isOfInterest(recording, line));
-    return [...told, ...clientRemarks(recording, { from, to, isWatching })].toSorted(
-      (one, other) => one.event - other.event,
-    );
+    const to = recording.eventAt(second + 1000 + AFTER_MS);
+    // After a quiet time, the last thing that happened is further back.
+    for (let beforeMs = BEFORE_MS; ; beforeMs *= 4) {
+      const from = recording.eventAt(second - beforeMs);
+      const told = happenings(recording, { from, to }).filter((line) => isOfInterest(recording, line));
+      const found = [...told, ...clientRemarks(recording, { from, to, isWatching })];
+      if (beforeMs >= second || found.some((line) => line.at <= second))
+        return found.toSorted((one, other) => one.event - other.event);
+    }
   }, [recording, recording.eventCount, second, isWatching]);
   const current = lines.findLastIndex((line) => line.at <= at);
   const first = Math.max(0, current - LINES_BEFORE);

@@ -1,6 +1,6 @@
 // What a visitor may do at a moment: a few things that make sense now, and everything that can be done to what is selected.
 import type { Recording } from "../../src/explain/index.ts";
-import { type Act, listOf, type Verb } from "./acts.ts";
+import { type Act, addedBy, listOf, type Verb } from "./acts.ts";
 import { isCut } from "./links.ts";
 import { type Chip, candidateOf, isUp, type Moment } from "./moment.ts";
 
@@ -8,6 +8,8 @@ import { type Chip, candidateOf, isUp, type Moment } from "./moment.ts";
 export interface Suggestion {
   readonly label: string;
   readonly acts: readonly Act[];
+  /** The reason why it can't be done now; the page shows that instead. */
+  readonly refusal?: string;
 }
 
 /** What is selected on the stage. */
@@ -47,8 +49,7 @@ export function suggestionsFor(
     (member) => view.replicas[member]?.status === "dead" && lastVerb(acts, member) === "crash",
   );
   const paused = members.filter((member) => view.replicas[member]?.status === "paused");
-  const learner = view.replicas[leader ?? ""]?.membership?.learners?.[0];
-  const found: Suggestion[] = [];
+  const found: Suggestion[] = [...replacementOf(moment, acts)];
   const main = leader ?? candidateOf(moment);
   if (main !== undefined) found.push({ label: `Crash ${main}`, acts: [act("crash", main)] });
   const first = voters.find((voter) => isUp(moment, voter));
@@ -64,14 +65,49 @@ export function suggestionsFor(
   if (message !== undefined) found.push(dropOf(moment, recording, message));
   for (const member of down) found.push({ label: `Restart ${member}`, acts: [act("restart", member)] });
   for (const member of paused) found.push({ label: `Wake ${member}`, acts: [act("resume", member)] });
-  if (learner !== undefined && leader !== undefined) {
-    found.push({ label: `Promote ${learner}`, acts: [act("promote", leader, learner)] });
-  }
   if (leader !== undefined) found.push({ label: "Write a value", acts: [writeOf(moment, acts)] });
   const other = voters.find((voter) => voter !== main && isUp(moment, voter) && !cutOff.has(voter));
   if (other !== undefined)
     found.push({ label: `Crash ${other}${down.length > 0 ? " as well" : ""}`, acts: [act("crash", other)] });
   return found.slice(0, SUGGESTIONS_MAX);
+}
+
+/**
+ * The next step towards a full cluster. A member that lost its disk has forgotten its promises, so it never returns: it is removed, and a new
+ * one is added as a learner and promoted.
+ */
+function replacementOf(moment: Moment, acts: readonly Act[]): readonly Suggestion[] {
+  const { view, members, voters, leader } = moment;
+  if (leader === undefined || isBareCore(moment)) return [];
+  const act = doing(moment);
+  const lost = members.filter((member) => hasLostDisk(moment, member));
+  const learners = view.replicas[leader]?.membership?.learners ?? [];
+  const gone = lost.find((member) => voters.includes(member) || learners.includes(member));
+  if (gone !== undefined) return [{ label: `Remove ${gone}`, acts: [act("remove", leader, gone)] }];
+  const [learner] = learners;
+  if (learner !== undefined) return [{ label: `Promote ${learner}`, acts: [act("promote", leader, learner)] }];
+  if (lost.length <= addedBy(acts).length) return [];
+  const next = nextName(moment);
+  return [{ label: `Add ${next} in place of ${lost.at(-1)}`, acts: [act("add", leader, next)] }];
+}
+
+function nextName({ members }: Moment): string {
+  return `a${Math.max(...members.map((member) => Number(member.slice(1)))) + 1}`;
+}
+
+function hasLostDisk({ readings, at }: Moment, member: string): boolean {
+  return readings.of(member, at)?.isDiskLost === true;
+}
+
+export function keptDiskText(member: string): string {
+  return `${member} keeps its disk: without it, no majority would be left, and only a backup could restore the cluster.`;
+}
+
+function wipeOf(member: string, moment: Moment): Suggestion {
+  const left = moment.voters.filter((voter) => voter !== member && !hasLostDisk(moment, voter));
+  const isFatal = left.length * 2 <= moment.voters.length;
+  const acts = [doing(moment)("wipe", member)];
+  return { label: "Lose its disk", acts, ...(isFatal && { refusal: keptDiskText(member) }) };
 }
 
 /** A value that wasn't written before. */
@@ -86,6 +122,7 @@ function writeOf(moment: Moment, acts: readonly Act[]): Act {
 /** All that can be done to a member. */
 export function actsOn(member: string, moment: Moment, acts: readonly Act[]): readonly Suggestion[] {
   const { view, members, leader, cutOff } = moment;
+  if (hasLostDisk(moment, member)) return replacementOf(moment, acts);
   const act = doing(moment);
   const status = view.replicas[member]?.status;
   const others = members.filter((other) => other !== member);
@@ -109,7 +146,7 @@ export function actsOn(member: string, moment: Moment, acts: readonly Act[]): re
       ? { label: "Heal its links", acts: links.map((link) => act("heal", link)) }
       : { label: "Cut off", acts: [act("cut", member)] },
   );
-  found.push({ label: "Lose its disk", acts: [act("wipe", member)] });
+  found.push(wipeOf(member, moment));
   if (status !== "up") return found;
   if (member !== leader) {
     found.push({ label: "Ask for votes", acts: [act("campaign", member)] });
@@ -153,14 +190,14 @@ export function actsOnMessage(moment: Moment, recording: Recording, chip: Chip):
 
 /** What can be done to the cluster as a whole. */
 export function actsOnAll(moment: Moment, acts: readonly Act[]): readonly Suggestion[] {
-  const { members, leader } = moment;
+  const { leader } = moment;
   const act = doing(moment);
   const asked = memberToAsk(moment);
   const puts = acts.filter(({ verb }) => verb === "put" || verb === "swap");
   const last = puts.at(-1);
   const [key = "k0", value = ""] = last === undefined ? [] : [last.args[1], last.args.at(-1)];
   const lease = 1 + Math.max(0, ...acts.flatMap(({ verb, args }) => (verb === "lease" ? [Number(args[1])] : [])));
-  const newest = Math.max(...members.map((member) => Number(member.slice(1))));
+  const added = nextName(moment);
   const next = writeOf(moment, acts).args.at(-1) ?? "";
   const asks = [
     { label: `Read ${key}`, acts: [act("get", asked, key)] },
@@ -180,7 +217,7 @@ export function actsOnAll(moment: Moment, acts: readonly Act[]): readonly Sugges
           { label: `Take a lock with lease ${lease - 1}`, acts: [act("lock", asked, "lock", `${lease - 1}`)] },
           { label: `Renew lease ${lease - 1}`, acts: [act("renew", asked, `${lease - 1}`)] },
         ]),
-    ...(leader === undefined ? [] : [{ label: `Add a${newest + 1}`, acts: [act("add", leader, `a${newest + 1}`)] }]),
+    ...(leader === undefined ? [] : [{ label: `Add ${added}`, acts: [act("add", leader, added)] }]),
   ];
 }
 

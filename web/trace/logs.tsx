@@ -2,7 +2,8 @@
 import type { CSSProperties, JSX } from "preact";
 import type { Recording } from "../../src/explain/index.ts";
 import type { ReplicaView, RunView, TraceEntry, TraceNodeId } from "../../src/trace/index.ts";
-import { Entry, standingOf } from "../shared/log-row.tsx";
+import { standingOf } from "../shared/log-entry.ts";
+import { Entry } from "../shared/log-row.tsx";
 import { termColour } from "../shared/term-colour.ts";
 
 export interface LogsProps {

@@ -1,7 +1,8 @@
 // What a lesson is: a run with moments at which it asks first, and then shows.
 import { defaultSettings, type Scenario } from "../../../src/simulator/index.ts";
-import { type Act, parseAct } from "../acts.ts";
 import { type Plan, scenarioFor } from "../plan.ts";
+
+export { actsFrom } from "../acts.ts";
 
 export interface Lesson {
   /** In the address: "#lesson=split-vote". */
@@ -22,15 +23,6 @@ export interface LessonQuestion {
   readonly reason: string;
   /** Where the paper says so. */
   readonly rule: string;
-}
-
-/** Acts as a link writes them, separated by spaces. Throws when one is no act. */
-export function actsFrom(text: string): readonly Act[] {
-  return text.split(" ").map((each) => {
-    const act = parseAct(each);
-    if (act === undefined) throw new RangeError(`${each} is no act`);
-    return act;
-  });
 }
 
 /** Five members whose messages carry one entry at most, so that one can see how far each entry is. */

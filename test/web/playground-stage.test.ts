@@ -1,0 +1,86 @@
+// The playground's drawing and words, held against the runs that they show.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { headline, Recording, textOf } from "../../src/explain/index.ts";
+import { defaultSettings, SteppedRun } from "../../src/simulator/index.ts";
+import { actsFrom } from "../../web/playground/acts.ts";
+import { answersAt } from "../../web/playground/checked.ts";
+import { columnsFor, numbersOf } from "../../web/playground/log-columns.ts";
+import { type Moment, momentAt } from "../../web/playground/moment.ts";
+import { type Plan, scenarioFor } from "../../web/playground/plan.ts";
+import { Readings } from "../../web/playground/readings.ts";
+import { requestsAt } from "../../web/playground/requests.ts";
+import { actsOn, suggestionsFor } from "../../web/playground/suggestions.ts";
+
+function planOf(acts: string): Plan {
+  return { seed: "1", size: 5, acts: actsFrom(acts) };
+}
+
+function shown(plan: Plan, at: number): { readonly recording: Recording; readonly moment: Moment } {
+  const [recording, readings] = [new Recording(), new Readings()];
+  new SteppedRun(
+    scenarioFor(plan, at),
+    (event) => recording.add(event),
+    (reading) => readings.add(reading),
+  ).runTo(at);
+  return { recording, moment: momentAt(recording, at, readings) };
+}
+
+test("housekeeping entries have no column, and the others keep their indexes", () => {
+  const { view } = shown(planOf("put:a3:k0:fig@1500 put:a3:k0:kiwi@1600 put:a3:k0:lime@1700"), 1900).moment;
+  const numbers = (width: number) =>
+    columnsFor(Object.values(view.replicas), { width, isNarrow: false }).map(numbersOf);
+  assert.equal(view.replicas["a3"]?.log?.entries.find(({ text }) => text === "put k0=fig")?.index, 9);
+  assert.deepEqual(numbers(1000), ["1", "9", "10", "11"]);
+  assert.deepEqual(numbers(200), ["1–9", "10", "11"]);
+});
+
+test("a spare machine is drawn only once it is a member", () => {
+  const settings = { ...defaultSettings, nodes: ["n1", "n2", "n3", "n4", "n5"] };
+  const decisions = [
+    { type: "campaign", at: 100, node: "n1" },
+    { type: "membership", at: 500, node: "n1", changes: [{ type: "add-learner", id: "n5" }] },
+  ] as const;
+  const plan = { seed: "1", size: 3, acts: [], opened: { seed: "1", settings, liveness: false, decisions } };
+  assert.deepEqual(shown(plan, 400).moment.members, ["n1", "n2", "n3"]);
+  assert.deepEqual(shown(plan, 600).moment.members, ["n1", "n2", "n3", "n5"]);
+});
+
+test("a lost disk holds no log, and the suggestions lead back to five voters", () => {
+  let plan = planOf("wipe:a1@1500");
+  assert.equal(shown(plan, 1500).moment.view.replicas["a1"]?.log, undefined);
+  const labels = [2000, 2500, 4000].map((at) => {
+    const { recording, moment } = shown(plan, at);
+    const [first] = suggestionsFor(moment, { recording, chips: [], acts: plan.acts });
+    plan = { ...plan, acts: [...plan.acts, ...(first?.acts ?? [])] };
+    return first?.label;
+  });
+  assert.deepEqual(labels, ["Remove a1", "Add a6 in place of a1", "Promote a6"]);
+  assert.deepEqual(shown(plan, 4500).moment.voters.toSorted(), ["a2", "a3", "a4", "a5", "a6"]);
+});
+
+test("the loss of a disk is refused with a reason where the simulator would pass over it", () => {
+  for (const acts of ["wipe:a1@1500", "wipe:a1@1500 wipe:a2@1600"]) {
+    const plan = planOf(acts);
+    const wipe = actsOn("a3", shown(plan, 2000).moment, plan.acts).find(({ label }) => label === "Lose its disk");
+    const { readings } = shown(planOf(`${acts} wipe:a3@2000`), 2000).moment;
+    assert.equal(wipe?.refusal === undefined, readings.of("a3", 2000)?.isDiskLost, acts);
+  }
+});
+
+test("a client that gave up has no answer", () => {
+  const { recording, moment } = shown(planOf("put:a3:k0:fig@900 cut:a3@1100 put:a3:k0:kiwi@1110"), 3000);
+  assert.deepEqual(
+    requestsAt(recording, moment.event).map(({ text, member, answer }) => [text, member, answer]),
+    [
+      ["put k0=fig", "a3", "written"],
+      ["put k0=kiwi", "a3", "outcome unknown"],
+    ],
+  );
+  assert.equal(answersAt(recording, moment.event), 1);
+});
+
+test("a paused member is not called down", () => {
+  const { recording, moment } = shown(planOf("pause:a3@1000 crash:a2@1000"), 3000);
+  assert.equal(textOf(headline(recording, moment.event).detail ?? []), "a2 is down. a3 is paused.");
+});

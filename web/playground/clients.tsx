@@ -1,0 +1,59 @@
+// Below the members: the clients, each with its latest request and the answer.
+import type { JSX } from "preact";
+import { useMemo } from "preact/hooks";
+import type { Recording } from "../../src/explain/index.ts";
+import type { Harm } from "./harm.ts";
+import { lockRemarksAt, type Request } from "./requests.ts";
+
+/** More would not fit; the oldest give way. */
+const SHOWN_MAX = 3;
+
+export function Clients({
+  recording,
+  event,
+  requests,
+  harms,
+}: {
+  readonly recording: Recording;
+  readonly event: number;
+  readonly requests: readonly Request[];
+  readonly harms: readonly Harm[];
+}): JSX.Element {
+  const remarks = useMemo(() => lockRemarksAt(recording, event).slice(-SHOWN_MAX), [recording, event]);
+  const harmTo = ({ operation }: Request) => harms.find((harm) => "operation" in harm && harm.operation === operation);
+  const shown = requests.slice(-SHOWN_MAX);
+  const earlier = requests.length - shown.length;
+  return (
+    <section class="clients" aria-label="Clients">
+      <span class="quiet">Clients</span>
+      <ul>
+        {shown.map((request) => (
+          <Client key={request.operation.invoked.client} request={request} harm={harmTo(request)} />
+        ))}
+        {remarks.map((remark) => (
+          <li key={remark}>{remark}</li>
+        ))}
+      </ul>
+      {earlier > 0 && <span class="quiet">and {earlier} earlier</span>}
+      {requests.length + remarks.length === 0 && <span class="quiet">no request yet</span>}
+    </section>
+  );
+}
+
+function Client({ request, harm }: { readonly request: Request; readonly harm: Harm | undefined }): JSX.Element {
+  const { operation, text, member, answer } = request;
+  return (
+    <li data-is-waiting={answer === undefined || undefined} data-is-harm={harm !== undefined || undefined}>
+      <span>
+        <strong>{operation.invoked.client}</strong>
+        {member !== undefined && ` → ${member}`}
+      </span>{" "}
+      <code>{text}</code>{" "}
+      <span class="answer">
+        {harm !== undefined && "✕ "}
+        {answer ?? "waiting"}
+        {harm?.kind === "lost-write" && ", then lost"}
+      </span>
+    </li>
+  );
+}

@@ -1,0 +1,38 @@
+// The headline of a moment: harm comes first, then a broken rule, then what is going on.
+import { useMemo } from "preact/hooks";
+import { type Headline, headline, type Story, story } from "../../src/explain/index.ts";
+import { type Harm, harmsOf } from "./harm.ts";
+import { withoutHousekeeping } from "./log-columns.ts";
+import type { Moment } from "./moment.ts";
+import type { Playground } from "./playground.ts";
+
+export interface Telling {
+  /** Undefined before the run has begun. */
+  readonly told: Headline | undefined;
+  /** "Lost write", "Rule broken: fresh reads": from the first broken rule on. */
+  readonly badge: string | undefined;
+  /** How a rule came to break, while that is the headline. */
+  readonly broken: Story | undefined;
+  /** The harm that has been done by this moment. */
+  readonly harms: readonly Harm[];
+}
+
+export function useTelling({ recording, violation: ending }: Playground, { event, at }: Moment): Telling {
+  const [first] = recording.violations;
+  const isBroken = first !== undefined && first.event <= event;
+  // Harm is never done without a broken rule.
+  const found = useMemo(
+    () => (isBroken ? { story: story(recording), harms: harmsOf(recording) } : undefined),
+    [recording, recording.eventCount, isBroken],
+  );
+  const said = useMemo(
+    () => (event === 0 ? undefined : withoutHousekeeping(headline(recording, event))),
+    [recording, event],
+  );
+  const harms = found?.harms.filter((each) => each.event <= event) ?? [];
+  const [harm] = harms;
+  if (harm !== undefined) return { told: harm, badge: harm.name, broken: undefined, harms };
+  const isNews = at === first?.violation.at || (ending !== undefined && at >= ending.at);
+  const broken = isNews ? found?.story : undefined;
+  return { told: broken ?? said, badge: found?.story?.badge, broken, harms };
+}

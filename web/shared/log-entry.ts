@@ -1,0 +1,32 @@
+// The standing and the text of an entry in a member's log.
+import type { ReplicaView, TraceEntry } from "../../src/trace/index.ts";
+
+/** How an entry stands in one member's log. */
+export interface EntryStanding {
+  readonly isCommitted: boolean;
+  /** Not on this member's disk yet. */
+  readonly isUnwritten: boolean;
+  /** The leader has another entry there. */
+  readonly isConflicting: boolean;
+}
+
+/** How an entry of `view` stands; `leader` is the log of the member that leads the highest term. */
+export function standingOf({ index, term }: TraceEntry, view: ReplicaView, leader?: ReplicaView): EntryStanding {
+  const { commitIndex = 0, durable } = view;
+  const ofLeader = leader?.log?.entries.find((entry) => entry.index === index);
+  return {
+    isCommitted: index <= commitIndex,
+    isUnwritten: durable?.lastIndex !== undefined && index > durable.lastIndex,
+    isConflicting: ofLeader !== undefined && ofLeader.term !== term,
+  };
+}
+
+/** "k1=8", "k1=…8" for an append, "term 3" for the first entry of a term. */
+export function textOfEntry({ kind, term, text }: TraceEntry): string {
+  if (kind === "noop") return `term ${term}`;
+  if (kind === "membership") return "members";
+  return (text ?? kind ?? "")
+    .replace(/^(?:txn )?put (?=\S+=)/, "")
+    .replace(/^append (\S+?)=/, "$1=…")
+    .replace(/^member-|-grant(?= )/, "");
+}
