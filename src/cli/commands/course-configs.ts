@@ -31,7 +31,7 @@ export function loadConfigs(names: readonly string[]): readonly LoadedConfig[] {
 function configFile(name: string): string {
   if (existsSync(name)) return name;
   const own = path.join(CONFIGS, `${path.basename(name, ".json")}.json`);
-  const isUsualPath = name === path.basename(name) || path.dirname(name) === "configs";
+  const isUsualPath = name === path.basename(name) || path.dirname(path.normalize(name)) === "configs";
   if (isUsualPath && existsSync(own)) return path.relative(process.cwd(), own);
   throw new ConfigError(`there is no config "${name}"; give a file, all, or one of ${ownConfigNames().join(", ")}`);
 }

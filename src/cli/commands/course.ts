@@ -1,10 +1,11 @@
 // `keelson course`: runs configs of the course with replicas in any language, and judges them.
 import { randomInt } from "node:crypto";
-import { accessSync, constants, existsSync, mkdirSync, statSync, writeFileSync } from "node:fs";
+import { accessSync, constants, existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { formatRun, formatSummary, REPORT_FORMATS, type ReportFormat } from "../../course/report/index.ts";
 import {
+  buildReplica,
   type CampaignDisplay,
   killAllReplicas,
   type LoadedConfig,
@@ -133,9 +134,12 @@ export async function makeRuns(
 /** Without a flag: the replica in the working directory, where the course wants it, or else our own. */
 export function findReplica(given: string | undefined): ReplicaCommand {
   const own = path.join(PACKAGE_ROOT, "3700kvstore");
-  const result = resolveReplica(given ?? (existsSync("3700kvstore") ? "./3700kvstore" : own));
+  const resolved = resolveReplica(given ?? (existsSync("3700kvstore") ? "./3700kvstore" : own));
+  const result = resolved.ok ? buildReplica(resolved.command) : resolved;
   if (!result.ok) throw new ConfigError(`--replica: ${result.problem}`);
-  return result.command;
+  // Our own is a shell script that finds its files by itself.
+  const isOwn = realpathSync(result.command.program) === realpathSync(own);
+  return isOwn ? { ...result.command, project: undefined } : result.command;
 }
 
 function addReport(text: string, earlier: readonly ReportRequest[] = []): readonly ReportRequest[] {

@@ -14,6 +14,7 @@ export {
   LOG_FILE,
   type LogOutput,
   type PrintedLine,
+  REPLICA_LOG,
   RunLogWriter,
   TRACE_FILE,
 } from "./run-log-writer.ts";

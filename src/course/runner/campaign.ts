@@ -7,6 +7,7 @@ import type { CourseConfig } from "./config.ts";
 import { ProcessRun } from "./process-host.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
 import type { RunResult } from "./result.ts";
+import { RESULT_FILE } from "./run-directory.ts";
 
 /** A config and where it came from. */
 export interface LoadedConfig {
@@ -98,8 +99,6 @@ async function makeRun(run: PlannedRun, { command, strict, producer, display }: 
   display.finished(run, result);
   return result;
 }
-
-const RESULT_FILE = "result.json";
 
 function planRuns({ plan, command, strict = true, outDirectory, traceFile, program }: CampaignOptions): PlannedRun[] {
   const names = new Set<string>();

@@ -3,6 +3,7 @@ export { type CampaignDisplay, type CampaignOptions, type LoadedConfig, runCampa
 export { type ConfigResult, type CourseConfig, parseConfig } from "./config.ts";
 export { killAllReplicas } from "./process-groups.ts";
 export { ProgressDisplay } from "./progress-display.ts";
+export { buildReplica } from "./replica-build.ts";
 export { type ReplicaCommand, resolveReplica } from "./replica-command.ts";
 export type { RunResult } from "./result.ts";
 export { RunDirectoryError } from "./run-directory.ts";

@@ -12,10 +12,11 @@ import type { CourseConfig } from "./config.ts";
 import type { Effect, Machine } from "./effects.ts";
 import { type Judgement, judge, verdictEventOf } from "./judgement.ts";
 import { killMarked, MARK_VARIABLE, runMark } from "./leftovers.ts";
+import { ProjectCopy } from "./project-copy.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
 import { type Ending, ReplicaProcess } from "./replica-process.ts";
 import type { RunResult } from "./result.ts";
-import { claimDirectory, inDirectory, releaseDirectory, STATE_FOLDER } from "./run-directory.ts";
+import { claimDirectory, inDirectory, noteLeftovers, releaseDirectory, STATE_FOLDER, throwAsDirectoryError } from "./run-directory.ts";
 import { runEventOf } from "./run-event.ts";
 import { RunRecorder } from "./run-recorder.ts";
 import { readSocketLosses } from "./socket-losses.ts";
@@ -98,6 +99,7 @@ export class ProcessRun {
 
   /** Runs from start to end. Ends whatever the replicas do, at most some seconds after the config's time. */
   async run(): Promise<RunResult> {
+    const tidy = await this.#furnish().catch(throwAsDirectoryError);
     const finished = this.#nextFinish();
     await this.#start();
     await finished;
@@ -108,11 +110,29 @@ export class ProcessRun {
     await Promise.all(this.#endings);
     killMarked(this.#mark);
     for (const replica of this.#replicas.values()) replica.close();
+    await tidy();
     const judgement = judge(this.#options.config, this.#world.outcome());
     this.#recorder.close(verdictEventOf(judgement, { at: this.#now(), endedAt: durationMs }));
     releaseDirectory(this.#options.directory);
     this.#reportRecorderFailure(durationMs);
     return this.#result({ ...judgement, verdicts: this.#world.verdicts.list() }, durationMs);
+  }
+
+  /** Puts into the run's directory what the replicas need. Gives the function that tidies it after them. */
+  async #furnish(): Promise<() => Promise<void>> {
+    const { directory, command } = this.#options;
+    const { project } = command;
+    const replicas = this.#world.fleet.ids;
+    for (const id of replicas) mkdirSync(this.#stateDirectory(id), { recursive: true });
+    const before = readdirSync(directory);
+    const copy = project === undefined ? undefined : new ProjectCopy({ project, directory, replicas });
+    // Noted first, because an interrupted run leaves its copy behind.
+    if (project !== undefined) noteLeftovers(directory, { names: readdirSync(project), before });
+    await copy?.make();
+    return async () => {
+      await copy?.remove();
+      inDirectory(() => noteLeftovers(directory, { names: readdirSync(directory), before }));
+    };
   }
 
   #nextFinish(): Promise<void> {
@@ -150,11 +170,9 @@ export class ProcessRun {
 
   #open(id: Address): Promise<ReplicaProcess> {
     const { seed, directory, command } = this.#options;
-    const stateDirectory = this.#stateDirectory(id);
-    inDirectory(() => mkdirSync(stateDirectory, { recursive: true }));
     const others = this.#world.fleet.ids.filter((other) => other !== id);
     const environment = {
-      KEELSON_STATE_DIR: stateDirectory,
+      KEELSON_STATE_DIR: this.#stateDirectory(id),
       [MARK_VARIABLE]: this.#mark,
       KEELSON_TRACE: "1",
     };

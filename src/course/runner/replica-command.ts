@@ -1,6 +1,12 @@
-// Turns what the user gave as --replica into a program that can be started. Process shell: looks at files.
+// The replica's command: from the text of --replica to a program that can be started in a run's directory. Process shell: looks at files.
+//
+// Replicas run in the run's directory, so that the files they write stay apart. The command's paths are relative to the project, the
+// directory in which it was typed. `python3 kv.py` names all its paths, and they are made absolute. `python3 -m kv`, `make run` or a
+// shell script look for files in their working directory, so they get a copy of the project there (project-copy.ts).
 import { accessSync, constants, existsSync, statSync } from "node:fs";
+import { homedir } from "node:os";
 import path from "node:path";
+import { isShell, isShellScript, scriptProblem } from "./script-file.ts";
 
 /** A program and its first arguments; port and ids follow. */
 export interface ReplicaCommand {
@@ -8,6 +14,8 @@ export interface ReplicaCommand {
   readonly args: readonly string[];
   /** As the user gave it. */
   readonly text: string;
+  /** The directory whose files the program expects in its working directory, if any. */
+  readonly project?: string | undefined;
 }
 
 /** A command, or in one line why it cannot be started. */
@@ -15,36 +23,73 @@ export type ReplicaCommandResult =
   | { readonly ok: true; readonly command: ReplicaCommand }
   | { readonly ok: false; readonly problem: string };
 
-/**
- * Reads a replica's command: the path of an executable, or a program with arguments, separated by spaces ("python3 kv.py");
- * a word with spaces in it stands in quotes.
- * Paths are made absolute, because replicas run in the run's own directory.
- */
+/** Programs that read a project's description from their working directory. */
+const BUILD_TOOLS = new Set(["cargo", "dotnet", "go", "gradle", "make", "mvn", "npm", "pnpm", "yarn"]);
+
+/** Options of the JVM's languages whose value is a list of paths, as in `-cp out:lib/*`. */
+const PATH_LIST_OPTION = /^(?:-cp|-classpath|--class-path|--module-path)$/;
+
+/** Reads a replica's command: the path of an executable, or a program with arguments, quoted as in a shell ("python3 kv.py"). */
 export function resolveReplica(text: string): ReplicaCommandResult {
-  if (existsSync(text)) return commandOf({ program: text, args: [], text });
-  const [program = "", ...args] = wordsOf(text);
-  if (program === "") return problem("the replica's command is empty");
-  const found = program.includes("/") ? program : onPath(program);
-  if (found === undefined) return problem(`"${program}" is neither a file here nor a program on the PATH`);
-  if (!existsSync(found)) return problem(`there is no file "${program}"`);
-  const missing = args.find((arg) => looksLikeSource(arg) && !existsSync(arg));
-  if (missing !== undefined) return problem(`there is no file "${missing}"`);
-  const absolute = args.map((arg) => (existsSync(arg) ? path.resolve(arg) : arg));
-  return commandOf({ program: found, args: absolute, text });
+  const [name = "", ...args] = existsSync(text) ? [text.includes("/") ? text : `./${text}`] : wordsOf(text);
+  if (name === "") return problem("the replica's command is empty");
+  const program = name.includes("/") ? name : onPath(name);
+  if (program === undefined) return problem(`"${name}" is neither a file here nor a program on the PATH`);
+  const fault = programProblem(program) ?? argumentProblem(name, args);
+  if (fault !== undefined) return problem(fault);
+  const project = needsProject(name, args) ? process.cwd() : undefined;
+  // In `make run` and `java -cp out Replica` the last word is no path, even if a file has that name.
+  const hasNames = project !== undefined || args.some((_, at) => isPathList(args, at));
+  const absolute = args.map((arg, at) => {
+    if (isPathList(args, at)) return arg.split(path.delimiter).map((entry) => path.resolve(entry)).join(path.delimiter);
+    if (!existsSync(arg) || (hasNames && !/[./]/.test(arg))) return arg;
+    return project !== undefined && isFolderOfProject(arg) ? arg : path.resolve(arg);
+  });
+  return { ok: true, command: { program: path.resolve(program), args: absolute, text, project } };
 }
 
+/** Splits at spaces outside quotes. `--class-path=out` becomes two words, and leading assignments become a call of env. */
 function wordsOf(text: string): string[] {
-  return [...text.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map((match) => match[1] ?? match[2] ?? match[3] ?? "");
+  const words = (text.match(/(?:"[^"]*"|'[^']*'|\\ |\S)+/g) ?? [])
+    .map((word) => word.replace(/^~(?=\/)/, homedir).replace(/"([^"]*)"|'([^']*)'|\\( )/g, "$1$2$3"))
+    .flatMap((word) => /^(--(?:class|module)-path)=(.*)$/.exec(word)?.slice(1) ?? [word]);
+  return /^\w+=/.test(words[0] ?? "") ? ["env", ...words] : words;
 }
 
-function commandOf({ program, args, text }: ReplicaCommand): ReplicaCommandResult {
-  if (statSync(program).isDirectory()) return problem(`"${program}" is a directory; give the replica's program`);
-  if (!isExecutable(program)) {
-    return problem(
-      `"${program}" is not executable; run chmod +x on it, or name its interpreter: --replica "python3 ${program}"`,
-    );
-  }
-  return { ok: true, command: { program: path.resolve(program), args, text } };
+function programProblem(program: string): string | undefined {
+  if (!existsSync(program)) return `there is no file "${program}"`;
+  if (statSync(program).isDirectory()) return `"${program}" is a directory; give the replica's program`;
+  if (isExecutable(program)) return scriptProblem(program);
+  return `"${program}" is not executable; run chmod +x on it, or name its interpreter: --replica "python3 ${program}"`;
+}
+
+function argumentProblem(program: string, args: readonly string[]): string | undefined {
+  const isSource = (arg: string, at: number): boolean =>
+    /^[^-].*\.(py|js|mjs|ts|rb|jar|lua|pl|sh)$/.test(arg) && !arg.includes("=") && !isPathList(args, at) && args[at - 1] !== "-m";
+  const [first = ""] = args;
+  if (isShell(program) && existsSync(first)) return scriptProblem(first, { shell: true });
+  const missing = args.find((arg, at) => isSource(arg, at) && !existsSync(arg));
+  if (missing !== undefined) return `there is no file "${missing}"`;
+  const hasEntry = (list: string): boolean => list.split(path.delimiter).some((entry) => existsSync(path.resolve(entry.replace(/\*$/, ""))));
+  const empty = args.find((arg, at) => isPathList(args, at) && !hasEntry(arg));
+  return empty === undefined ? undefined : `nothing on the class path "${empty}" exists; compile the replica first`;
+}
+
+/** Whether the command looks for files in its working directory that its arguments do not name. */
+function needsProject(program: string, args: readonly string[]): boolean {
+  const name = path.basename(program);
+  if (BUILD_TOOLS.has(name) || isShell(name) || name === "env") return true;
+  if (/^(?:python|pypy)/.test(name) && args.includes("-m")) return true;
+  if (program.includes("/") && name !== "java") return isShellScript(program);
+  return !args.some((arg, at) => isPathList(args, at) || (existsSync(arg) && (name !== "java" || arg.includes("."))));
+}
+
+function isPathList(args: readonly string[], at: number): boolean {
+  return PATH_LIST_OPTION.test(args[at - 1] ?? "");
+}
+
+function isFolderOfProject(file: string): boolean {
+  return statSync(file).isDirectory() && !path.normalize(file).startsWith("..");
 }
 
 function isExecutable(file: string): boolean {
@@ -61,10 +106,6 @@ function onPath(program: string): string | undefined {
     .split(path.delimiter)
     .map((folder) => path.join(folder, program))
     .find((file) => existsSync(file) && statSync(file).isFile() && isExecutable(file));
-}
-
-function looksLikeSource(argument: string): boolean {
-  return !argument.startsWith("-") && /\.(py|js|mjs|ts|rb|jar|lua|pl|sh)$/.test(argument);
 }
 
 function problem(text: string): ReplicaCommandResult {

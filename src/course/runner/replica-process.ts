@@ -7,6 +7,7 @@ import { StringDecoder } from "node:string_decoder";
 import type { Address } from "../protocol.ts";
 import { addGroup, dissolveGroup, signalGroup } from "./process-groups.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
+import { CRLF_CURE, showsCrlf } from "./script-file.ts";
 
 /** What a replica's process tells its host. */
 export interface ReplicaListener {
@@ -201,10 +202,14 @@ export class ReplicaProcess {
     child.stderr?.destroy();
     if (this.#child !== child) return;
     this.#child = undefined;
-    const lastLine = this.#lastWords.trimEnd().split("\n").at(-1) ?? "";
-    if (this.#ending === undefined)
-      this.#options.listener.died(lastLine === "" ? how : `${how}; its last output: ${lastLine}`);
+    if (this.#ending === undefined) this.#options.listener.died(withLastWords(how, this.#lastWords));
   }
+}
+
+function withLastWords(how: string, stderr: string): string {
+  if (showsCrlf(stderr)) return `${how}; a script that it starts has Windows line endings (CRLF): ${CRLF_CURE}`;
+  const lastLine = stderr.trimEnd().split("\n").at(-1) ?? "";
+  return lastLine === "" ? how : `${how}; its last output: ${lastLine}`;
 }
 
 function hasEnded(child: ChildProcess): boolean {

@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { appendFileSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, truncateSync, utimesSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { after, test } from "node:test";
+import { ProjectCopy } from "./project-copy.ts";
+import { claimDirectory, noteLeftovers, releaseDirectory } from "./run-directory.ts";
+
+const root = realpathSync(mkdtempSync(path.join(tmpdir(), "keelson-copy-")));
+after(() => rmSync(root, { recursive: true }));
+
+test("replicas write into the copy, and only what they wrote remains of it", async () => {
+  const { project, directory, copy } = projectWith(["kv.py", "lib/a.py", "data/log.json"]);
+  utimesSync(path.join(project, "kv.py"), 1000, 1000);
+  await copy.make();
+  assert.equal(readFileSync(path.join(directory, "lib/a.py"), "utf8"), "lib/a.py");
+  assert.equal(lstatSync(path.join(directory, "kv.py")).mtimeMs, 1_000_000);
+  appendFileSync(path.join(directory, "data/log.json"), "!");
+  writeFileSync(path.join(directory, "data/new"), "");
+  await copy.remove();
+  assert.deepEqual(entriesOf(directory), ["data", "data/log.json", "data/new"]);
+  assert.deepEqual(entriesOf(path.join(project, "data")), ["log.json"]);
+  assert.equal(readFileSync(path.join(project, "data/log.json"), "utf8"), "data/log.json");
+});
+
+test("files of other runs are left out; dependencies, hidden and large files are linked", async () => {
+  const leftOut = ["0001", "state-0000.json", "result.json", "runs/a/x", "old/run.log", "old/result.json", ".git/HEAD"];
+  const { project, directory, copy } = projectWith([...leftOut, "node_modules/a", ".env", "videos/large", "v10001.py"]);
+  truncateSync(path.join(project, "videos/large"), 65 * 1024 * 1024);
+  await copy.make();
+  const entries = readdirSync(directory).map((name) => [name, lstatSync(path.join(directory, name)).isSymbolicLink()]);
+  assert.deepEqual(Object.fromEntries(entries), { ".env": true, node_modules: true, "v10001.py": false, videos: true });
+  await copy.remove();
+  assert.deepEqual(entriesOf(directory), []);
+  assert.deepEqual(entriesOf(path.join(project, "node_modules")), ["a"]);
+});
+
+test("the next run in a directory finds no file of earlier replicas, and the user's files are kept", () => {
+  const { directory } = projectWith([]);
+  for (const name of ["notes.txt", "store.json"]) writeFileSync(path.join(directory, name), "");
+  noteLeftovers(directory, { names: readdirSync(directory), before: ["notes.txt"] });
+  claimDirectory(directory);
+  releaseDirectory(directory);
+  assert.deepEqual(entriesOf(directory), [".replica-files", "notes.txt"]);
+});
+
+function projectWith(files: readonly string[]) {
+  const project = mkdtempSync(path.join(root, "project-"));
+  for (const name of files) {
+    mkdirSync(path.dirname(path.join(project, name)), { recursive: true });
+    writeFileSync(path.join(project, name), name);
+  }
+  const directory = path.join(project, "runs", "simple-1-1");
+  mkdirSync(directory, { recursive: true });
+  return { project, directory, copy: new ProjectCopy({ project, directory, replicas: ["0000", "0001"] }) };
+}
+
+function entriesOf(directory: string): string[] {
+  return readdirSync(directory, { recursive: true, encoding: "utf8" }).toSorted();
+}

@@ -1,0 +1,58 @@
+// A replica's script: its interpreter, and what an editor on Windows may have done to it. Process shell: reads files.
+import { closeSync, openSync, readSync } from "node:fs";
+import path from "node:path";
+
+/** The cure for Windows line endings. */
+export const CRLF_CURE = "save it with LF, or run dos2unix on it";
+
+const HEAD_BYTES = 4096;
+const UTF8_BOM = "\xef\xbb\xbf";
+
+/** Whether a program's name or path is that of a shell. */
+export function isShell(program: string): boolean {
+  return /^(?:ba|da|k|z)?sh$/.test(path.basename(program));
+}
+
+/** Whether a shell runs this executable: its #! line names one, or it is a text without such a line. */
+export function isShellScript(file: string): boolean {
+  const head = headOf(file).replace(UTF8_BOM, "");
+  if (!head.startsWith("#!")) return head !== "" && !head.includes("\0");
+  return firstLine(head).slice(2).split(/\s+/).some(isShell);
+}
+
+/** Why the file cannot run as it was saved; undefined if it can. `shell`: a shell is told to read it, whatever its first line says. */
+export function scriptProblem(file: string, { shell = isShellScript(file) } = {}): string | undefined {
+  const head = headOf(file);
+  if (/^(?:\xff\xfe|\xfe\xff)/.test(head)) return `"${file}" is saved as UTF-16; save it as UTF-8`;
+  const line = firstLine(head);
+  // A shell reports the first line and carries on.
+  if (line.startsWith(`${UTF8_BOM}#!`) && !shell) {
+    return `"${file}" begins with a byte order mark, which hides its #! line; save it as UTF-8 without BOM`;
+  }
+  // Perl, Ruby and `env -S` take a CR after their options for a space.
+  const isBroken = line.endsWith("\r") && (shell || (line.startsWith("#!") && !/(?:perl|ruby) +-|env +-S/.test(line)));
+  return isBroken ? `"${file}" has Windows line endings (CRLF); ${CRLF_CURE}` : undefined;
+}
+
+/** Whether a program's stderr shows that it could not start a script with CRLF: the CR is part of a name that was not found. */
+export function showsCrlf(stderr: string): boolean {
+  return /(?:\\r|\r|\^M)['’"]?: (?:No such file|not found|command not found|bad interpreter)/.test(stderr);
+}
+
+function firstLine(text: string): string {
+  return text.split("\n", 1)[0] ?? "";
+}
+
+/** The file's first bytes, one character each; empty if it cannot be read. */
+function headOf(file: string): string {
+  let descriptor: number | undefined;
+  try {
+    descriptor = openSync(file, "r");
+    const bytes = Buffer.alloc(HEAD_BYTES);
+    return bytes.toString("latin1", 0, readSync(descriptor, bytes));
+  } catch {
+    return "";
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
+  }
+}

@@ -1,0 +1,69 @@
+// A student's project, started as the course says: `python ./run CONFIG`, with commands whose paths are relative to the project.
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { describe, test } from "node:test";
+import { configText, temporaryDirectory } from "./runs.ts";
+
+const ROOT = path.join(import.meta.dirname, "../..");
+
+/** Notes its id in a file that the project has too, and exits: one line shows where and how it was started. */
+const REPLICA = `import os, sys
+with open("data/started", "a") as file: file.write(sys.argv[2] + "\\n")
+sys.exit("started in " + os.path.basename(os.getcwd()))
+`;
+
+describe("a project with a link to run", { concurrency: true }, () => {
+  for (const [name, command] of Object.entries({
+    "python3 ./run with a wrapper script": ["python3", "./run"],
+    "./run with a module": ["./run", "--replica", "python3 -m mymod"],
+  })) {
+    test(`${name}: the replicas start, and write only into the run's directory`, async () => {
+      const project = makeProject();
+      const stdout = await run(project, [...command, "./short.json"]);
+      assert.match(stdout, /Replica 0002\]: started in short-1$/m);
+      const directory = path.join(project, "runs/short-1");
+      const started = readFileSync(path.join(directory, "data/started"), "utf8");
+      assert.deepEqual(started.trim().split("\n").toSorted(), ["0000", "0001", "0002"]);
+      assert.equal(readFileSync(path.join(project, "data/started"), "utf8"), "");
+      assert.ok(!readdirSync(directory).includes("mymod"));
+    });
+  }
+
+  test("a script with CRLF that a wrapper starts is named as such", async () => {
+    const project = makeProject();
+    writeFileSync(path.join(project, "kv.py"), "#!/usr/bin/env python3\r\n", { mode: 0o755 });
+    writeFileSync(path.join(project, "3700kvstore"), '#!/bin/sh\n./kv.py "$@"\n');
+    assert.match(await run(project, ["./run", "-s", "short.json"]), /has Windows line endings \(CRLF\)/);
+  });
+
+  test("`go run` is compiled once, and its binary gets the remaining arguments", async () => {
+    const project = makeProject();
+    const go = `#!/bin/sh
+echo "$1 $2 $3 $6" >> built
+printf '#!/bin/sh\\necho "binary $1 $3"' > "$5" && chmod +x "$5"
+`;
+    writeFileSync(path.join(project, "go"), go, { mode: 0o755 });
+    const stdout = await run(project, ["./run", "-r", "./go run -tags x . --fast", "short.json"]);
+    assert.match(stdout, /Replica 0001\]: binary --fast 0001$/m);
+    assert.equal(readFileSync(path.join(project, "built"), "utf8"), "build -tags x .\n");
+  });
+});
+
+function makeProject(): string {
+  const project = path.join(temporaryDirectory(), "my project");
+  for (const folder of ["mymod", "data"]) mkdirSync(path.join(project, folder), { recursive: true });
+  writeFileSync(path.join(project, "mymod/__main__.py"), REPLICA);
+  writeFileSync(path.join(project, "data/started"), "");
+  writeFileSync(path.join(project, "3700kvstore"), '#!/bin/sh\npython3 mymod/__main__.py "$@"\n', { mode: 0o755 });
+  // The run ends when the last replica has exited, long before a client asks.
+  writeFileSync(path.join(project, "short.json"), configText({ seed: 1, start_wait: 60 }));
+  symlinkSync(path.join(ROOT, "run"), path.join(project, "run"));
+  return project;
+}
+
+/** The standard output, followed by the errors. */
+function run(cwd: string, [program = "", ...args]: readonly string[]): Promise<string> {
+  return new Promise((resolve) => execFile(program, args, { cwd }, (_, stdout, stderr) => resolve(stdout + stderr)));
+}
