@@ -48,8 +48,8 @@ export class TraceWriter {
     return this.#lastAt;
   }
 
-  /** Writes one event. Throws RangeError when a trace does not begin with its `run` event, or has a second one. */
-  write(event: TraceEvent): void {
+  /** Writes one event, and gives it as it was written. Throws RangeError when a trace does not begin with its `run` event, or has a second one. */
+  write(event: TraceEvent): TraceEvent {
     if ((this.#events === 0) !== (event.type === "run")) {
       throw new RangeError(`a trace begins with its one run event, got ${event.type} as event ${this.#events + 1}`);
     }
@@ -63,6 +63,7 @@ export class TraceWriter {
     this.#sink(line);
     this.#state.apply(timed);
     if (this.#eventsSinceKeyframe >= this.#keyframeEvents) this.#considerKeyframe();
+    return timed;
   }
 
   #considerKeyframe(): void {

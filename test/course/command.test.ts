@@ -129,6 +129,7 @@ test("runs, reports, traces: all is written, and a failing run gives exit status
     failed.stdout,
     /keelson course .*short\.json --seed 6 --replica '.*faulty\.ts" answers-after-redirect' --lenient/,
   );
+  assert.match(failed.stdout, /^See why: .* trace view .*short-6.*\nWith --view, /m);
   const report = JSON.parse(readFileSync(path.join(directory, "json"), "utf8"));
   assert.deepEqual(
     report.runs.map((one: { seed: string }) => one.seed),

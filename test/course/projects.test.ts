@@ -23,6 +23,7 @@ describe("a project with a link to run", { concurrency: true }, () => {
       const project = makeProject();
       const stdout = await run(project, [...command, "./short.json"]);
       assert.match(stdout, /Replica 0002\]: started in short-1$/m);
+      assert.match(stdout, /^what failed:\n- .*exit status 1.*\nWith --view, /ms);
       const directory = path.join(project, "runs/short-1");
       const started = readFileSync(path.join(directory, "data/started"), "utf8");
       assert.deepEqual(started.trim().split("\n").toSorted(), ["0000", "0001", "0002"]);

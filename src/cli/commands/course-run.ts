@@ -9,13 +9,14 @@ import {
 } from "../../course/report/index.ts";
 import type { CampaignDisplay, RunResult } from "../../course/runner/index.ts";
 import { wantsColors } from "../../course/terminal/index.ts";
-import { endReplicasOnSignals, findReplica, makeRuns } from "./course.ts";
+import { conclude, endReplicasOnSignals, findReplica, makeRuns } from "./course.ts";
 import { COURSE_CONFIGS, loadConfigs } from "./course-configs.ts";
 
 interface CourseRunOptions {
   readonly replica?: string;
   readonly silence?: boolean;
   readonly config_directory: string;
+  readonly view?: boolean;
 }
 
 /** The command `keelson course run`. */
@@ -23,16 +24,17 @@ export function courseRunCommand(): Command {
   return new Command("run")
     .description(
       "Runs one config, or all of the course's, and prints what the course's own simulator prints: the output of the\n" +
-        "replicas while it runs, then statistics, checks and tiers. If the run failed, its causes follow.",
+        "replicas while it runs, then statistics, checks and tiers. If the run failed, its diagnosis follows.",
     )
     .argument("<test>", "path of a config, or all")
     .option("-r, --replica <path>", "path of the replica (default: ./3700kvstore)")
     .option("-s, --silence", "hide what the replicas print")
     .option("-c, --config_directory <path>", "directory of the configs that all runs", "configs/")
+    .option("--view", "show the runs in the browser when they have ended")
     .action(async (test: string, options: CourseRunOptions) => run(test, options));
 }
 
-async function run(test: string, { replica, silence = false, config_directory }: CourseRunOptions): Promise<void> {
+async function run(test: string, { replica, silence = false, config_directory, view = false }: CourseRunOptions): Promise<void> {
   const command = findReplica(replica);
   const isAll = test === "all";
   const configs = loadConfigs(
@@ -54,7 +56,7 @@ async function run(test: string, { replica, silence = false, config_directory }:
   }
   const passes = results.filter(({ passed }) => passed).length;
   if (isAll) print(`Passed ${passes} out of ${results.length} tests`);
-  if (passes < results.length) process.exitCode = 1;
+  await conclude(results, { view });
 }
 
 function displayOf({ silence }: { readonly silence: boolean }): CampaignDisplay {

@@ -75,7 +75,7 @@ const HELP = `
 Each run creates a directory runs/CONFIG-SEED with result.json, one log per replica,
 and run.log, the merged output of all replicas. \`keelson course log DIRECTORY\` prints
 it in columns. A seed determines requests, crashes, partitions and lost messages.
-A report ends with the causes of a failure, and the command that shows them.
+A report ends with what failed the run and why; guesses are marked as such.
 
 Exit status: 0 all runs passed, 1 at least one failed, 2 invalid flags or configs
 Configs, extra faults and verdicts: ${manualPage("course-runner")}`;
@@ -96,12 +96,19 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
     results.length === 1 && only !== undefined ? formatRun(only, { colors }) : formatSummary(results, { colors });
   process.stdout.write(`${text}\n`);
   for (const { format, file } of reports) writeFileSync(file, REPORT_FORMATS[format](results));
+  await conclude(results, options);
+}
+
+/** Sets the exit status. Shows the runs in the browser, or after a failure offers to. */
+export async function conclude(results: readonly RunResult[], { view }: Pick<CourseOptions, "view">): Promise<void> {
   const failed = results.filter(({ passed }) => !passed);
   if (failed.length > 0) process.exitCode = 1;
   const traces = (runs: readonly RunResult[]) => tracesIn(runs.map(({ directory }) => directory));
-  if (options.view === true) return showSite({ page: "trace.html", files: traces(results), open: true });
+  if (view === true) return showSite({ page: "trace.html", files: traces(results), open: true });
   const [first] = traces(failed);
-  if (first !== undefined) process.stdout.write(`\nSee why: ${programName()} trace view ${shellWords([first])}\n`);
+  if (first === undefined) return;
+  process.stdout.write(`\nSee why: ${programName()} trace view ${shellWords([first])}\n`);
+  process.stdout.write("With --view, runs open in the browser when they end.\n");
 }
 
 /** Configs with a seed of their own keep it, unless --seed says otherwise. */

@@ -1,8 +1,8 @@
 // `keelson trace why`: explains a run, or a moment of it, in words.
 import { Command } from "commander";
-import { Recording, story } from "../../explain/index.ts";
+import { Recording } from "../../explain/index.ts";
 import { ConfigError, integer } from "../flags.ts";
-import { momentText, runText, storyText } from "../trace/explained.ts";
+import { momentText, runText } from "../trace/explained.ts";
 import { time } from "../trace/flags.ts";
 import { readTrace } from "../trace/open-trace.ts";
 import { requireNodes } from "../trace/selected-events.ts";
@@ -17,8 +17,8 @@ interface TraceWhyOptions {
 export function traceWhyCommand(): Command {
   return new Command("why")
     .description(
-      "Explains a run in words. Without options: what a broken rule or a wrong answer comes down to, what led to it, and\n" +
-        "what to change. With --at or --event: what is going on at that moment, what happens around it, and why.",
+      "Explains a run in words. Without options: whether it passed, what failed it, what the trace proves about that,\n" +
+        "and what to change. With --at or --event: what is going on at that moment, what happens around it, and why.",
     )
     .argument("<file>", "trace file, plain or gzipped, or the directory of a run; - for standard input")
     .option("--at <time>", "explain this time, for example 12.5 (seconds) or 800ms", time)
@@ -45,10 +45,7 @@ async function explain(file: string, { at, event, member }: TraceWhyOptions): Pr
   if (event !== undefined && event > recording.eventCount) {
     throw new ConfigError(`--event ${event}: the trace has ${recording.eventCount} events`);
   }
-  if (at === undefined && event === undefined && member === undefined) {
-    const told = story(recording);
-    return told === undefined ? runText(recording) : storyText(told);
-  }
+  if (at === undefined && event === undefined && member === undefined) return runText(recording);
   const moment = event ?? recording.eventAt(at ?? recording.endMs);
   return momentText(recording, { event: moment, replica: member, withEvent: event !== undefined });
 }

@@ -1,5 +1,8 @@
 // Explanations of src/explain as text for terminals and logs.
+import { diagnosisLines } from "../../course/report/index.ts";
+import { paintFor } from "../../course/terminal/index.ts";
 import {
+  diagnose,
   type Explanation,
   type Happening,
   happenings,
@@ -62,11 +65,31 @@ export function momentText(
   ].join("\n");
 }
 
-/** A run in which nothing is broken: how it ends, and times worth a look. */
+/** A whole run: its name and verdict, then its diagnosis, or the story of its broken rule, or how it ends. */
 export function runText(recording: Recording): string {
+  const { verdict, failures, causes } = diagnose(recording);
+  const heading = `${recording.run?.name}, seed ${recording.run?.seed}: ${VERDICTS[verdict]}`;
+  const diagnosed = { passed: verdict === "passed", failures, causes };
+  const lines = [heading, ...diagnosisLines(diagnosed, paintFor({ colors: false }))];
+  const told = story(recording);
+  const [cause] = causes;
+  if (cause === undefined) {
+    if (told !== undefined) return [heading, storyText(told)].join("\n");
+    return [...lines, endText(recording)].join("\n");
+  }
+  return [
+    ...lines,
+    ...(cause.steps.length === 0 ? [] : ["", cause.title, ...cause.steps.map(stepText)]),
+    ...(told?.order === undefined ? [] : ["", orderText(told.order)]),
+  ].join("\n");
+}
+
+const VERDICTS = { passed: "passed", failed: "FAILED", "not recorded": "the trace has no verdict" } as const;
+
+/** How a run ends, and times worth a look. */
+function endText(recording: Recording): string {
   const { title, detail } = headline(recording, recording.eventCount);
   return [
-    "No rule is broken in this trace.",
     `At its end: ${textOf(title)}${detail === undefined ? "" : ` ${textOf(detail)}`}`,
     ...section("Worth a look", worthALook(recording)),
   ].join("\n");

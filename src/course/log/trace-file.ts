@@ -42,9 +42,9 @@ export class TraceFile {
     return this.#writer.eventCount;
   }
 
-  /** Writes an event. Throws RangeError as TraceWriter does. */
-  write(event: TraceEvent): void {
-    this.#writer.write(event);
+  /** Writes an event as TraceWriter does. */
+  write(event: TraceEvent): TraceEvent {
+    return this.#writer.write(event);
   }
 
   /** Writes what is left and the index, and closes the file. Nothing may be written afterwards. */

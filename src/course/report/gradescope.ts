@@ -1,6 +1,7 @@
 // The report for Gradescope's autograder: results.json. Pure.
 
 import type { Metric, RunResult, Tier } from "../runner/result.ts";
+import { labelledLines } from "./diagnosis-lines.ts";
 import { formatMetric, METRIC_NAMES } from "./figures.ts";
 import { failureReason } from "./summary.ts";
 
@@ -48,7 +49,7 @@ function correctnessTest(runs: readonly RunResult[]): GradescopeTest {
     maximum: CORRECTNESS_POINTS,
     lines: runs.flatMap((run) => [
       `seed ${run.seed}: ${run.passed ? "passed" : `failed, ${failureReason(run)}`}`,
-      ...(run.causes ?? []).map(({ text }) => `  why: ${text}`),
+      ...labelledLines(run, "  "),
     ]),
   });
 }

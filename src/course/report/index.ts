@@ -5,6 +5,7 @@ import { formatGradescope } from "./gradescope.ts";
 import { formatJson } from "./json.ts";
 import { formatJUnit } from "./junit.ts";
 
+export { diagnosisLines } from "./diagnosis-lines.ts";
 export type { JsonReport } from "./json.ts";
 export { formatOriginalHeading, formatOriginalLine, formatOriginalRow, formatOriginalRun } from "./original.ts";
 export {

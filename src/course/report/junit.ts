@@ -1,6 +1,7 @@
 // The report for continuous integration: JUnit XML, a test suite for each config, a test case for each check and each metric. Pure.
 
 import type { Check, RunResult, Score } from "../runner/result.ts";
+import { labelledLines } from "./diagnosis-lines.ts";
 import { formatMetric, formatThreshold, METRIC_NAMES } from "./figures.ts";
 
 /**
@@ -31,8 +32,7 @@ function testCases(run: RunResult): readonly string[] {
 function checkCase(run: RunResult, { name, passed, detail }: Check): string {
   const head = caseAttributes(run, name);
   if (passed) return `    <testcase${head}>${output(detail)}</testcase>`;
-  const causes = (run.causes ?? []).map(({ text }) => `why: ${text}`);
-  const text = [detail, ...causes, ...(run.replay === undefined ? [] : [`again: ${run.replay}`])].join("\n");
+  const text = [detail, ...labelledLines(run), ...(run.replay === undefined ? [] : [`again: ${run.replay}`])].join("\n");
   const failure = attributes({ message: detail.split("\n")[0] ?? "", type: "check" });
   return `    <testcase${head}><failure${failure}>${escapeXml(text)}</failure></testcase>`;
 }

@@ -40,7 +40,7 @@ Median Response Latency to Clients: 0.00182 < 0.005, Full credit`,
   );
 });
 
-test("a run that failed: its errors, then its causes and the command that shows the first", () => {
+test("a run that failed: its errors, what failed it, its causes and the command that shows the first", () => {
   const text = formatOriginalRun(FAILED, plain);
   const end = text.slice(text.indexOf("## Correctness Checks"));
   assert.equal(
@@ -51,10 +51,15 @@ Error: >0 replicas died unexpectedly (1 of at most 0)
 
 ## Correctness Checks Failed, Skipping Performance Tests
 
-## Why
-- 0003 crashed at 5.1 s: KeyError
-- 2 of 2 unanswered puts went to 0003
-See: keelson course log runs/43 --from 4.6 --to 5.2 --replica 0003`,
+## Diagnosis
+what failed:
+- 0003 exited with status 1.
+- A get returned a stale value.
+why:
+1. 0003 crashed at 5.1 s: KeyError
+   Guess: a missing key
+2. 2 of 2 unanswered puts went to 0003
+see: keelson course log runs/43 --from 4.6 --to 5.2 --replica 0003`,
   );
 });
 

@@ -5,6 +5,7 @@ import { escapeControls, logEventOf } from "../log/index.ts";
 import type { CourseConfig } from "../runner/config.ts";
 import type { Metric, RunResult, Score, Tier } from "../runner/result.ts";
 import { type Paint, paintFor } from "../terminal/index.ts";
+import { diagnosisLines } from "./diagnosis-lines.ts";
 import type { TableOptions } from "./tables.ts";
 
 /** A line for what a replica prints, or for what befalls the replicas; undefined for everything else. */
@@ -135,11 +136,9 @@ function scoreLine({ metric, value, tier, thresholds }: Score, paint: Paint): st
   }
 }
 
-function causeLines({ causes = [] }: RunResult, paint: Paint): readonly string[] {
-  const [first] = causes;
-  if (first === undefined) return [];
-  const command = first.command === undefined ? [] : [`See: ${first.command}`];
-  return ["", paint("strong", "## Why"), ...causes.map(({ text }) => `- ${escapeControls(text)}`), ...command];
+function causeLines(run: RunResult, paint: Paint): readonly string[] {
+  const lines = diagnosisLines(run, paint);
+  return lines.length === 0 ? [] : ["", paint("strong", "## Diagnosis"), ...lines];
 }
 
 /** "5% drops, 2 hard partitions and 1 leader failure, 20% read". */

@@ -54,8 +54,12 @@ test("one run: statistics, scores, checks, verdicts, and how to run it again", (
 └───────────────────┴────────┴─────────────────────────────────────────────┘
 failure 0003 at 5.123 s: exit status 1 (2 times)
 warning at 0.000 s: unused setting
+what failed:
+- 0003 exited with status 1.
+- A get returned a stale value.
 why:
 1. 0003 crashed at 5.1 s: KeyError
+   Guess: a missing key
 2. 2 of 2 unanswered puts went to 0003
 see: keelson course log runs/43 --from 4.6 --to 5.2 --replica 0003
 logs: runs/43
@@ -75,7 +79,10 @@ test("many runs: one row for each config, then the seeds that failed, and each k
 └──────────┴────────┴───────────┴─────────────┴──────────┴────────────┴───────────┴────────┘
 2 of 3 runs passed. Counts are means, latencies medians, tiers the worst of all runs.
 failed crash-3 seed 43: linearizable: key "K": get("K") -> "stale" by 0015 cannot be placed (and 1 more)
+  - 0003 exited with status 1.
+  - A get returned a stale value.
   why: 0003 crashed at 5.1 s: KeyError
+       Guess: a missing key
   again: keelson course configs/crash-3.json --seed 43
 warning crash-3 in 1 of 2 runs, first seed 43: unused setting`,
   );

@@ -22,6 +22,8 @@ export interface FailedRun {
   readonly seed: string;
   /** The first check that failed, in one line. */
   readonly reason: string;
+  /** The facts that failed the run; empty when it was not diagnosed. */
+  readonly failures: readonly string[];
   /** The most important cause, where one is known. */
   readonly cause: string | undefined;
   readonly replay: string | undefined;
@@ -99,7 +101,8 @@ function summarizeWarnings(runs: readonly RunResult[]): WarningSummary[] {
 }
 
 function failedRun(run: RunResult): FailedRun {
-  return { seed: run.seed, reason: failureReason(run), cause: run.causes?.[0]?.text, replay: run.replay };
+  const { seed, failures = [], causes, replay } = run;
+  return { seed, reason: failureReason(run), failures, cause: causes?.[0]?.text, replay };
 }
 
 /** Why a run failed, in one line: its first failed check, and how many more there are. */

@@ -3,6 +3,7 @@
 import Table from "cli-table3";
 import { METRICS, type Metric, type RunResult, type Score, type Statistics } from "../runner/result.ts";
 import { type Paint, paintFor } from "../terminal/index.ts";
+import { diagnosisLines, hanging } from "./diagnosis-lines.ts";
 import {
   formatCount,
   formatMetric,
@@ -37,7 +38,7 @@ export function formatRun(run: RunResult, { colors }: TableOptions): string {
     scoresTable(run.scores, paint),
     checksTable(run, paint),
     ...verdictLines(run, paint),
-    ...causeLines(run, paint),
+    ...diagnosisLines(run, paint),
     ...(run.directory === undefined ? [] : [`logs: ${run.directory}`]),
     ...(run.replay === undefined ? [] : [`again: ${run.replay}`]),
   ].join("\n");
@@ -80,9 +81,10 @@ function summaryRow(summary: ConfigSummary, metrics: readonly Metric[], paint: P
 }
 
 function failureLines({ config, failed }: ConfigSummary, paint: Paint): readonly string[] {
-  return failed.flatMap(({ seed, reason, cause, replay }) => [
+  return failed.flatMap(({ seed, reason, failures, cause, replay }) => [
     `${paint("bad", "failed")} ${config} seed ${seed}: ${printable(reason)}`,
-    ...(cause === undefined ? [] : [`  why: ${printable(cause)}`]),
+    ...failures.map((failure) => hanging("  - ", failure)),
+    ...(cause === undefined ? [] : [hanging("  why: ", cause)]),
     ...(replay === undefined ? [] : [`  again: ${replay}`]),
   ]);
 }
@@ -162,17 +164,6 @@ function verdictLines({ verdicts }: RunResult, paint: Paint): readonly string[] 
     const label = paint(severity === "failure" ? "bad" : "fair", severity);
     return `${label}${where} at ${(at / 1000).toFixed(3)} s: ${printable(text)}${often}`;
   });
-}
-
-/** What went wrong, and the command that shows the first of it. */
-function causeLines({ causes = [], passed }: RunResult, paint: Paint): readonly string[] {
-  const [first] = causes;
-  if (first === undefined) return [];
-  return [
-    paint("strong", passed ? "to improve:" : "why:"),
-    ...causes.map(({ text }, index) => `${index + 1}. ${printable(text)}`),
-    ...(first.command === undefined ? [] : [`see: ${first.command}`]),
-  ];
 }
 
 /** A table whose only colours are those of its texts. */

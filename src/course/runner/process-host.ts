@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { Prng } from "../../base/index.ts";
 import { Explainer } from "../../explain/course/index.ts";
+import { diagnose, Recording } from "../../explain/index.ts";
 import type { TraceEvent } from "../../trace/index.ts";
 import type { LogRole } from "../log/index.ts";
 import { type Address, parseDatagram, replicaIds } from "../protocol.ts";
@@ -56,6 +57,8 @@ export class ProcessRun {
   readonly #world: World<Buffer>;
   readonly #recorder: RunRecorder;
   readonly #explainer: Explainer;
+  /** The events of the trace file, so that a reader of the file comes to the same diagnosis. */
+  readonly #recording = new Recording();
   readonly #replicas = new Map<Address, ReplicaProcess>();
   readonly #endings: Promise<void>[] = [];
   readonly #arrivals = new Arrivals<Datagram>();
@@ -80,7 +83,8 @@ export class ProcessRun {
       this.#explainer.observe(event);
       options.observe(event);
     };
-    const recorder = inDirectory(() => new RunRecorder({ directory, traceFile, roleOf, tell }));
+    const traced = (event: TraceEvent): void => this.#recording.add(event);
+    const recorder = inDirectory(() => new RunRecorder({ directory, traceFile, roleOf, tell, traced }));
     this.#recorder = recorder;
     this.#world = new World({
       config,
@@ -327,6 +331,7 @@ export class ProcessRun {
       seed,
       replica: command.text,
       ...judgement,
+      failures: diagnose(this.#recording).failures,
       causes: this.#explainer.causes({ ...judgement, logCommand }),
       durationMs,
       directory,

@@ -23,6 +23,8 @@ export interface RunResult {
   readonly durationMs: number;
   /** Where log, trace and results were written, if anywhere. */
   readonly directory?: string;
+  /** The facts that failed the run, one sentence each, from the diagnosis. Reports show them before any cause. */
+  readonly failures?: readonly string[];
   /** Why it failed, or lost a tier, as far as that can be told; the most important first. */
   readonly causes?: readonly Cause[];
   /** The command that runs the same schedule and link fates again. */

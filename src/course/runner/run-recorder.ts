@@ -1,7 +1,7 @@
 // Writes what happens in a run to its directory: the merged log and the trace. Process shell: owns files.
 import { rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
-import { parseReplicaLine, type SendEvent, type TraceEvent, type VerdictEvent } from "../../trace/index.ts";
+import { type JsonValue, parseReplicaLine, type TraceEvent, type VerdictEvent } from "../../trace/index.ts";
 import {
   GZIPPED_TRACE_FILE,
   type LogRole,
@@ -13,9 +13,12 @@ import {
   verdictText,
 } from "../log/index.ts";
 import type { Address } from "../protocol.ts";
+import { TracedErrors } from "./traced-errors.ts";
 
 /** Of longer messages, a trace that nobody asked for keeps only the plain fields: some replicas send their whole log each time. */
 const BODY_BYTES_MAX = 2000;
+const PLAIN_CHARACTERS_MAX = 200;
+const PLAIN_DEPTH_MAX = 4;
 
 /** The files of one run. */
 export class RunRecorder {
@@ -23,28 +26,34 @@ export class RunRecorder {
   readonly #trace: TraceFile;
   readonly #keepsAllBodies: boolean;
   readonly #tell: (event: TraceEvent) => void;
+  readonly #traced: (event: TraceEvent) => void;
+  readonly #errors = new Map<Address, TracedErrors>();
   readonly #roleOf: (replica: Address) => LogRole;
   /** Replicas that tell their own state, so that what others say about them is not needed. */
   readonly #tellers = new Set<string>();
   #isProbing = false;
 
   /**
-   * `roleOf` gives a replica's role at the moment of the call; `tell` gets every event, the replicas' lines included. Without a
-   * `traceFile` the trace is in the directory only. Throws the file system's error when a file cannot be made.
+   * `roleOf` gives a replica's role at the moment of the call; `tell` gets every event, the replicas' lines included, and `traced`
+   * those of the trace, as its file has them. Without a `traceFile` the trace is in the directory only.
+   * Throws the file system's error when a file cannot be made.
    */
   constructor({
     directory,
     traceFile: wanted,
     roleOf,
     tell,
+    traced,
   }: {
     directory: string;
     traceFile: string | undefined;
     roleOf: (replica: Address) => LogRole;
     tell: (event: TraceEvent) => void;
+    traced: (event: TraceEvent) => void;
   }) {
     this.#roleOf = roleOf;
     this.#tell = tell;
+    this.#traced = traced;
     this.#keepsAllBodies = wanted !== undefined;
     this.#log = new RunLogWriter({ directory, divert: (line) => this.#told(line) });
     for (const name of [TRACE_FILE, GZIPPED_TRACE_FILE]) rmSync(path.join(directory, name), { force: true });
@@ -64,7 +73,8 @@ export class RunRecorder {
   /** Takes an event of the world that is no message. */
   event(event: TraceEvent): void {
     this.#tell(event);
-    if (event.type !== "state" || !this.#tellers.has(event.replica)) this.#trace.write(event);
+    if (event.type === "crash") this.#write(...this.#errorsOf(event.replica).takeLast());
+    if (event.type !== "state" || !this.#tellers.has(event.replica)) this.#write(event);
     const told = logEventOf(event);
     if (told !== undefined) this.#log.event(told);
   }
@@ -73,7 +83,7 @@ export class RunRecorder {
   message(event: TraceEvent): void {
     this.#tell(event);
     const isTooLong = !this.#keepsAllBodies && event.type === "send" && (event.bytes ?? 0) > BODY_BYTES_MAX;
-    this.#trace.write(isTooLong ? withPlainFields(event) : event);
+    this.#write(isTooLong ? { ...event, body: plainFieldsOf(event.body ?? {}) } : event);
   }
 
   /** Takes what a replica printed. Lines that tell its inner state go into the trace, and not into the logs. */
@@ -105,12 +115,22 @@ export class RunRecorder {
     this.#trace.close();
   }
 
+  #write(...events: readonly TraceEvent[]): void {
+    for (const event of events) this.#traced(this.#trace.write(event));
+  }
+
+  #errorsOf(replica: Address): TracedErrors {
+    const errors = this.#errors.get(replica) ?? new TracedErrors();
+    this.#errors.set(replica, errors);
+    return errors;
+  }
+
   /** Whether a line told the replica's inner state; then it is in the trace. */
   #told({ replica, stream, text, at }: PrintedLine): boolean {
     const line = parseReplicaLine(text, { replica, at });
     if (this.#isProbing) return line?.kind === "event";
     if (line?.kind === "error") {
-      this.#trace.write({
+      this.#write({
         type: "annotation",
         at,
         replica,
@@ -121,19 +141,28 @@ export class RunRecorder {
       return false;
     }
     if (line?.kind !== "event") {
-      this.#tell({ type: "replica-output", at, replica, stream, text });
+      const printed = { type: "replica-output", at, replica, stream, text } as const;
+      this.#tell(printed);
+      if (stream === "stderr") this.#write(...this.#errorsOf(replica).take(printed));
       return false;
     }
     // What arrives after its end was printed before it.
     if (this.#roleOf(replica) === "dead") return true;
     if (line.event.type === "state") this.#tellers.add(replica);
     this.#tell(line.event);
-    this.#trace.write(line.event);
+    this.#write(line.event);
     return true;
   }
 }
 
-function withPlainFields(event: SendEvent): TraceEvent {
-  const fields = Object.entries(event.body ?? {}).filter(([, value]) => typeof value !== "object");
-  return { ...event, body: Object.fromEntries(fields) };
+/** An object without its lists and long texts, and without objects that are large all the same, such as a whole store. */
+function plainFieldsOf(object: JsonValue, depth = 1): JsonValue {
+  const fields = Object.entries(object ?? {}).flatMap(([name, value]) => {
+    if (typeof value === "string") return value.length > PLAIN_CHARACTERS_MAX ? [] : [[name, value]];
+    if (typeof value !== "object" || value === null) return [[name, value]];
+    if (Array.isArray(value) || depth === PLAIN_DEPTH_MAX) return [];
+    const plain = plainFieldsOf(value, depth + 1);
+    return JSON.stringify(plain).length > BODY_BYTES_MAX ? [] : [[name, plain]];
+  });
+  return Object.fromEntries(fields);
 }

@@ -80,9 +80,10 @@ export const FAILED: RunResult = {
     { severity: "warning", code: "nothing-to-kill", at: 0, text: "unused setting", times: 1 },
   ],
   directory: "runs/43",
+  failures: ["0003 exited with status 1.", "A get returned a stale value."],
   causes: [
     {
-      text: "0003 crashed at 5.1 s: KeyError",
+      text: "0003 crashed at 5.1 s: KeyError\nGuess: a missing key",
       command: "keelson course log runs/43 --from 4.6 --to 5.2 --replica 0003",
     },
     { text: "2 of 2 unanswered puts went to 0003" },
