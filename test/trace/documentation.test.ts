@@ -73,6 +73,6 @@ test("the page says how often keyframes come", () => {
   assert.match(page, new RegExp(`after at least ${lines.indexOf(true)} events`));
 });
 
-test("ShiViz's expression on the page is the one that is written", () => {
-  assert.ok(page.includes(SHIVIZ_EXPRESSION));
+test("ShiViz's expression in the manual is the one that is written", () => {
+  assert.ok(readFileSync(new URL("../../docs/trace-commands.md", import.meta.url), "utf8").includes(SHIVIZ_EXPRESSION));
 });
