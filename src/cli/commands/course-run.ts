@@ -34,7 +34,10 @@ export function courseRunCommand(): Command {
     .action(async (test: string, options: CourseRunOptions) => run(test, options));
 }
 
-async function run(test: string, { replica, silence = false, config_directory, view = false }: CourseRunOptions): Promise<void> {
+async function run(
+  test: string,
+  { replica, silence = false, config_directory, view = false }: CourseRunOptions,
+): Promise<void> {
   const command = findReplica(replica);
   const isAll = test === "all";
   const configs = loadConfigs(

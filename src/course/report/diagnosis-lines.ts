@@ -28,5 +28,11 @@ export function labelledLines({ failures = [], causes = [] }: Diagnosed, indent 
 
 /** A text behind a label, with its further lines indented as far. Replicas choose parts of it, so control characters are escaped. */
 export function hanging(label: string, text: string): string {
-  return label + text.split("\n").map(escapeControls).join(`\n${" ".repeat(label.length)}`);
+  return (
+    label +
+    text
+      .split("\n")
+      .map(escapeControls)
+      .join(`\n${" ".repeat(label.length)}`)
+  );
 }

@@ -32,7 +32,9 @@ function testCases(run: RunResult): readonly string[] {
 function checkCase(run: RunResult, { name, passed, detail }: Check): string {
   const head = caseAttributes(run, name);
   if (passed) return `    <testcase${head}>${output(detail)}</testcase>`;
-  const text = [detail, ...labelledLines(run), ...(run.replay === undefined ? [] : [`again: ${run.replay}`])].join("\n");
+  const text = [detail, ...labelledLines(run), ...(run.replay === undefined ? [] : [`again: ${run.replay}`])].join(
+    "\n",
+  );
   const failure = attributes({ message: detail.split("\n")[0] ?? "", type: "check" });
   return `    <testcase${head}><failure${failure}>${escapeXml(text)}</failure></testcase>`;
 }

@@ -17,7 +17,14 @@ import { ProjectCopy } from "./project-copy.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
 import { type Ending, ReplicaProcess } from "./replica-process.ts";
 import type { RunResult } from "./result.ts";
-import { claimDirectory, inDirectory, noteLeftovers, releaseDirectory, STATE_FOLDER, throwAsDirectoryError } from "./run-directory.ts";
+import {
+  claimDirectory,
+  inDirectory,
+  noteLeftovers,
+  releaseDirectory,
+  STATE_FOLDER,
+  throwAsDirectoryError,
+} from "./run-directory.ts";
 import { runEventOf } from "./run-event.ts";
 import { RunRecorder } from "./run-recorder.ts";
 import { readSocketLosses } from "./socket-losses.ts";

@@ -31,7 +31,9 @@ function buildGo(command: ReplicaCommand, args: readonly string[]): ReplicaComma
   // One package, or a list of files.
   let end = target + 1;
   while (args[target]?.endsWith(".go") && args[end]?.endsWith(".go")) end++;
-  const sources = args.slice(target, end).flatMap((arg) => (arg.includes("*") && !existsSync(arg) ? globSync(arg) : [arg]));
+  const sources = args
+    .slice(target, end)
+    .flatMap((arg) => (arg.includes("*") && !existsSync(arg) ? globSync(arg) : [arg]));
   const directory = mkdtempSync(path.join(tmpdir(), "keelson-replica-"));
   process.on("exit", () => rmSync(directory, { recursive: true, force: true }));
   const program = path.join(directory, "replica");

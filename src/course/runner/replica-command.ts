@@ -41,7 +41,11 @@ export function resolveReplica(text: string): ReplicaCommandResult {
   // In `make run` and `java -cp out Replica` the last word is no path, even if a file has that name.
   const hasNames = project !== undefined || args.some((_, at) => isPathList(args, at));
   const absolute = args.map((arg, at) => {
-    if (isPathList(args, at)) return arg.split(path.delimiter).map((entry) => path.resolve(entry)).join(path.delimiter);
+    if (isPathList(args, at))
+      return arg
+        .split(path.delimiter)
+        .map((entry) => path.resolve(entry))
+        .join(path.delimiter);
     if (!existsSync(arg) || (hasNames && !/[./]/.test(arg))) return arg;
     return project !== undefined && isFolderOfProject(arg) ? arg : path.resolve(arg);
   });
@@ -65,12 +69,16 @@ function programProblem(program: string): string | undefined {
 
 function argumentProblem(program: string, args: readonly string[]): string | undefined {
   const isSource = (arg: string, at: number): boolean =>
-    /^[^-].*\.(py|js|mjs|ts|rb|jar|lua|pl|sh)$/.test(arg) && !arg.includes("=") && !isPathList(args, at) && args[at - 1] !== "-m";
+    /^[^-].*\.(py|js|mjs|ts|rb|jar|lua|pl|sh)$/.test(arg) &&
+    !arg.includes("=") &&
+    !isPathList(args, at) &&
+    args[at - 1] !== "-m";
   const [first = ""] = args;
   if (isShell(program) && existsSync(first)) return scriptProblem(first, { shell: true });
   const missing = args.find((arg, at) => isSource(arg, at) && !existsSync(arg));
   if (missing !== undefined) return `there is no file "${missing}"`;
-  const hasEntry = (list: string): boolean => list.split(path.delimiter).some((entry) => existsSync(path.resolve(entry.replace(/\*$/, ""))));
+  const hasEntry = (list: string): boolean =>
+    list.split(path.delimiter).some((entry) => existsSync(path.resolve(entry.replace(/\*$/, ""))));
   const empty = args.find((arg, at) => isPathList(args, at) && !hasEntry(arg));
   return empty === undefined ? undefined : `nothing on the class path "${empty}" exists; compile the replica first`;
 }

@@ -34,7 +34,10 @@ export function isRunDirectory(directory: string): boolean {
 }
 
 /** Notes `names` for the next run to delete, except the runner's and those that were there `before` the replicas started. */
-export function noteLeftovers(directory: string, { names, before }: Record<"names" | "before", readonly string[]>): void {
+export function noteLeftovers(
+  directory: string,
+  { names, before }: Record<"names" | "before", readonly string[]>,
+): void {
   const leftovers = names.filter((name) => !before.includes(name) && !isRunnersFile(name));
   const list = path.join(directory, LEFTOVERS_FILE);
   if (leftovers.length > 0) writeFileSync(list, leftovers.join("\n"));

@@ -11,7 +11,8 @@ const replica = "0000";
 test("the trace has a replica's first errors and those before its crash, and no other output", () => {
   const events = record((recorder) => {
     recorder.output({ replica, stream: "stdout", text: "hello\n", at: 1 });
-    for (let line = 1; line <= 1000; line++) recorder.output({ replica, stream: "stderr", text: `${line}\n`, at: line });
+    for (let line = 1; line <= 1000; line++)
+      recorder.output({ replica, stream: "stderr", text: `${line}\n`, at: line });
     recorder.event({ type: "crash", at: 1001, replica, detail: "exit status 1" });
   });
   const texts = events.map((event) => (event.type === "replica-output" ? event.text : event.type));
