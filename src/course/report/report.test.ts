@@ -78,7 +78,7 @@ test("many runs: one row for each config, then the seeds that failed, and each k
 │ simple-1 │ 1/1    │ 21..100 % │ 1972 bonus  │ 0 full   │ 12 none    │ 1.82 full │ 1.90   │
 └──────────┴────────┴───────────┴─────────────┴──────────┴────────────┴───────────┴────────┘
 2 of 3 runs passed. Counts are means, latencies medians, tiers the worst of all runs.
-failed crash-3 seed 43: linearizable: key "K": get("K") -> "stale" by 0015 cannot be placed (and 1 more)
+failed crash-3 seed 43
   - 0003 exited with status 1.
   - A get returned a stale value.
   why: 0003 crashed at 5.1 s: KeyError

@@ -82,7 +82,7 @@ function summaryRow(summary: ConfigSummary, metrics: readonly Metric[], paint: P
 
 function failureLines({ config, failed }: ConfigSummary, paint: Paint): readonly string[] {
   return failed.flatMap(({ seed, reason, failures, cause, replay }) => [
-    `${paint("bad", "failed")} ${config} seed ${seed}: ${printable(reason)}`,
+    `${paint("bad", "failed")} ${config} seed ${seed}${failures.length === 0 ? `: ${printable(reason)}` : ""}`,
     ...failures.map((failure) => hanging("  - ", failure)),
     ...(cause === undefined ? [] : [hanging("  why: ", cause)]),
     ...(replay === undefined ? [] : [`  again: ${replay}`]),

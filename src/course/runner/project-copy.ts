@@ -48,7 +48,8 @@ export class ProjectCopy {
     const out = path.dirname(await realpath(this.#directory));
     const total = { ...TOTAL_MAX };
     for (const entry of await readdir(this.#project, { withFileTypes: true })) {
-      if (isRunnersFile(entry.name)) continue;
+      // The file `run` is the simulator. In the copy it would make `make run` say that its target is up to date.
+      if (isRunnersFile(entry.name) || (entry.name === "run" && !entry.isDirectory())) continue;
       const allowed = { files: Math.min(ENTRY_MAX.files, total.files), bytes: Math.min(ENTRY_MAX.bytes, total.bytes) };
       const left = { ...allowed };
       const items = await this.#plan(entry, { left, out }).catch(() => undefined);
