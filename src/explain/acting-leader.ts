@@ -1,7 +1,6 @@
 // Who behaves like a leader, where no member tells its role: it sends entries and heartbeats, and the others don't.
 import type { TraceNodeId } from "../trace/index.ts";
 import { heardAt } from "./election.ts";
-import { meaningOf } from "./message-meaning.ts";
 import type { Recording } from "./recording.ts";
 
 /** Heartbeats come several times in this time. */
@@ -22,7 +21,7 @@ export function actingLeader(recording: Recording, event: number): ActingLeader 
     const each = recording.event(number);
     if (each.at < end - RECENT_MS) break;
     if (each.type !== "send") continue;
-    const { kind, isAnswer } = meaningOf(each);
+    const { kind, isAnswer } = recording.meaningOf(each);
     if (kind !== "append" || isAnswer || (replica !== undefined && each.from !== replica)) continue;
     replica = each.from;
     to.add(each.to);
@@ -36,7 +35,7 @@ export function lastVoteFor(recording: Recording, replica: TraceNodeId, event: n
     const each = recording.event(number);
     if (each.type !== "deliver" || each.to !== replica) continue;
     const sent = heardAt(recording, number)?.sent;
-    const meaning = sent && meaningOf(sent);
+    const meaning = sent && recording.meaningOf(sent);
     if (meaning?.kind === "vote" && meaning.isYes === true) return number;
   }
   return undefined;

@@ -1,7 +1,6 @@
 // From an event back to the one that made it happen: what its replica had just received, or what a timer, a client or a fault began.
 import type { TraceEvent, TraceNodeId } from "../trace/index.ts";
 import { heardAt } from "./election.ts";
-import { meaningOf } from "./message-meaning.ts";
 import type { Recording } from "./recording.ts";
 
 /** A real replica answers within this time, so its answer belongs to the last question. */
@@ -62,7 +61,7 @@ function questionOf(recording: Recording, number: number): number | undefined {
   const event = recording.event(number);
   if (event.type !== "send") return undefined;
   const isToClient = recording.run?.clients.includes(event.to) ?? false;
-  if (!isToClient && !meaningOf(event).isAnswer) return undefined;
+  if (!isToClient && !recording.meaningOf(event).isAnswer) return undefined;
   return lastBefore(
     recording,
     number,

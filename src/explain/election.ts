@@ -1,6 +1,6 @@
 // How a replica came to lead, or to ask for votes: the messages and timers of one election.
 import type { SendEvent, TraceEvent, TraceNodeId } from "../trace/index.ts";
-import { type MessageKind, meaningOf } from "./message-meaning.ts";
+import type { MessageKind } from "./message-meaning.ts";
 import type { Recording } from "./recording.ts";
 
 /** An election is looked for no further back than this. */
@@ -45,7 +45,7 @@ export function electionOf(recording: Recording, candidate: TraceNodeId, event: 
     if (dead !== undefined)
       return { votes, preVotes, handover, timer: undefined, news: { event: number, at: each.at, dead }, asked };
     if (each.type === "send" && each.from === candidate) {
-      const { kind, isAnswer } = meaningOf(each);
+      const { kind, isAnswer } = recording.meaningOf(each);
       if (kind === "vote" && !isAnswer) asked = { event: number, at: each.at };
       // What it said before it asked for votes belongs to no election.
       else if (asked !== undefined && asked.at !== each.at && kind !== "pre-vote") break;
@@ -53,7 +53,7 @@ export function electionOf(recording: Recording, candidate: TraceNodeId, event: 
     if (each.type !== "deliver" || each.to !== candidate) continue;
     const heard = heardAt(recording, number);
     if (heard === undefined) continue;
-    const { kind, isYes, isAnswer } = meaningOf(heard.sent);
+    const { kind, isYes, isAnswer } = recording.meaningOf(heard.sent);
     if (isVote("vote", { kind, isYes })) add(votes, heard.heard);
     else if (isVote("pre-vote", { kind, isYes })) add(preVotes, heard.heard);
     else if (kind === "handover" && !isAnswer) {

@@ -1,7 +1,6 @@
 // What happens between two events, one line each, folded so that people can follow.
 import type { SendEvent, StateEvent, TimerEvent, TraceEvent, TraceNodeId } from "../trace/index.ts";
-import { cutWords } from "./cut-words.ts";
-import { meaningOf } from "./message-meaning.ts";
+import { eventText } from "./event-text.ts";
 import { FATE } from "./messages.ts";
 import { code, type Phrase, say, strong } from "./phrase.ts";
 import type { Recording } from "./recording.ts";
@@ -78,19 +77,13 @@ export function happenings(
 function linesOf(recording: Recording, event: TraceEvent, number: number): readonly Line[] {
   switch (event.type) {
     case "kill":
-      return [{ text: () => say`${event.replica} crashes` }];
     case "crash":
-      return [{ text: () => say`${event.replica} exits: ${event.detail}` }];
     case "restart":
-      return [{ text: () => say`${event.replica} restarts${event.wiped === true ? " with an empty disk" : ""}` }];
     case "pause":
-      return [{ text: () => say`${event.replica} is paused` }];
     case "resume":
-      return [{ text: () => say`${event.replica} resumes` }];
     case "partition":
-      return [{ text: () => cutWords(event, recording.replicas) }];
     case "heal":
-      return [{ text: () => say`all links work again` }];
+      return [{ text: () => eventText(recording, number) }];
     case "timer":
       return timerLines(recording, event, number);
     case "state":
@@ -190,7 +183,7 @@ function roleLines(recording: Recording, { replica, role, term }: StateEvent, nu
 
 function sendLines(recording: Recording, event: SendEvent): readonly Line[] {
   const { from, to, term } = event;
-  const { kind, isAnswer, isYes } = meaningOf(event);
+  const { kind, isAnswer, isYes } = recording.meaningOf(event);
   if (kind === "append" && !isAnswer) return carriedLines(recording, event);
   if (kind === "vote" && !isAnswer) {
     return [

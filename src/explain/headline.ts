@@ -3,6 +3,7 @@ import type { ReplicaView, RunView, TraceEntry, TraceNodeId } from "../trace/ind
 import { actingLeader } from "./acting-leader.ts";
 import { endingBefore, endingOf } from "./endings.ts";
 import { holdersOf } from "./holders.ts";
+import type { LaneSpan } from "./lanes.ts";
 import { code, type Phrase, say } from "./phrase.ts";
 import { canDecide, majorityOf, sideOf, votersOf } from "./reach.ts";
 import type { Recording } from "./recording.ts";
@@ -53,11 +54,16 @@ class Moment {
 
   withRole(role: ReplicaView["role"]): readonly TraceNodeId[] {
     const replicas = Object.entries(this.view.replicas);
-    return replicas.filter(([, view]) => view.status === "up" && view.role === role).map(([id]) => id);
+    const roleOf = (id: TraceNodeId) => (this.#inferred(id) ?? this.replica(id)).role;
+    return replicas.filter(([id, view]) => view.status === "up" && roleOf(id) === role).map(([id]) => id);
   }
 
   termOf(id: TraceNodeId): number {
-    return this.replica(id).term ?? 0;
+    return (this.#inferred(id) ?? this.replica(id)).term ?? 0;
+  }
+
+  #inferred(id: TraceNodeId): LaneSpan | undefined {
+    return this.recording.isInferred(id) ? this.recording.lane(id).at(this.at) : undefined;
   }
 
   /** The voters that live and can exchange messages with a replica; itself included. */

@@ -9,6 +9,7 @@ export { eventText } from "./event-text.ts";
 export { type Happening, happenings } from "./happenings.ts";
 export { type Headline, headline } from "./headline.ts";
 export type { Lane, LaneSpan } from "./lanes.ts";
+export { meaningOf } from "./message-meaning.ts";
 export { FATE, type Messages } from "./messages.ts";
 export type { Operation, Operations } from "./operations.ts";
 export { code, type Phrase, type PhrasePart, say, textOf } from "./phrase.ts";

@@ -1,5 +1,6 @@
 // What each replica was, from when to when.
-import type { RunState, TraceNodeId, TraceRole } from "../trace/index.ts";
+import type { TraceRole } from "../trace/index.ts";
+import { countUntil } from "./search.ts";
 
 /** A time in which a replica's role and term stayed the same. */
 export interface LaneSpan {
@@ -15,12 +16,7 @@ export interface LaneSpan {
 
 /** Follows one replica. */
 export class Lane {
-  readonly #replica: TraceNodeId;
   readonly #spans: LaneSpan[] = [];
-
-  constructor(replica: TraceNodeId) {
-    this.#replica = replica;
-  }
 
   /** Without gaps, in order of time. */
   get spans(): readonly LaneSpan[] {
@@ -34,18 +30,11 @@ export class Lane {
 
   /** The place of the span that a time is in; -1 before the first. */
   placeAt(ms: number): number {
-    let [low, high] = [0, this.#spans.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.#spans[middle]?.from ?? 0) <= ms) low = middle + 1;
-      else high = middle;
-    }
-    return low - 1;
+    return countUntil(this.#spans, ({ from }) => from <= ms) - 1;
   }
 
-  /** Looks at the replica after an event. */
-  look(state: RunState, { event, at }: { readonly event: number; readonly at: number }): void {
-    const [role, term] = [state.roleOf(this.#replica), state.termOf(this.#replica)];
+  /** Takes the replica's role and term after an event. */
+  set({ event, at, role, term }: Pick<LaneSpan, "event" | "role" | "term"> & { readonly at: number }): void {
     const last = this.#spans.at(-1);
     if (last !== undefined && last.role === role && last.term === term) return;
     if (last !== undefined) {

@@ -1,4 +1,4 @@
-// What a message between replicas means, however its program calls it: "RequestVote", "vote", "request_vote".
+// The meaning of a single message between replicas, read from the names of its type and fields. dialect.ts corrects it by behaviour.
 import type { JsonValue, SendEvent } from "../trace/index.ts";
 
 export type MessageKind = "pre-vote" | "vote" | "append" | "snapshot" | "handover" | "read" | "other";
@@ -9,7 +9,11 @@ export interface MessageMeaning {
   readonly isAnswer: boolean;
   /** The yes or no in an answer; undefined where it can't be told. */
   readonly isYes: boolean | undefined;
+  readonly term: number | undefined;
 }
+
+/** The fields of a message that are not lists, by path: "term", "payload.term". */
+export type Fields = ReadonlyMap<string, JsonValue>;
 
 const KINDS: readonly (readonly [RegExp, MessageKind])[] = [
   [/pre[-_ ]?(?:vote|elect|candidate)/i, "pre-vote"],
@@ -20,23 +24,63 @@ const KINDS: readonly (readonly [RegExp, MessageKind])[] = [
   [/^read/i, "read"],
 ];
 const ANSWER = /(?:response|reply|result|ack|resp|answer|voted|appended|granted)$/i;
-const VERDICT = /vote|grant|success|accept|agree|approve|^(?:ok|yes|result)$/i;
+const PRE_VOTE = /^(?:is_?)?pre(?:_?vote)?$/i;
+const YES = /grant|success|accept|agree|approve|^(?:ok|yes|true|voted)$/i;
+const NO = /reject|refus|den[iy]|fail|nack|disagree|not_?(?:grant|ok|accept)|unsuccess|^(?:no|false)$/i;
+const VERDICT = /(?:^|\.)(?:vote|result|status)$/i;
+/** "term", "currentTerm", "payload.term_number"; not "lastLogTerm" or "entry.term". */
+const TERM =
+  /^(?!.*(?:last|prev|entry|log|conflict))(?:.*\.)?(?:cur+(?:ent)?|leader|candidate|my)?_?term_?(?:id|num|number)?$/i;
 
-export function meaningOf({ message, summary, body }: SendEvent): MessageMeaning {
-  const kind = KINDS.find(([name]) => name.test(message))?.[1] ?? "other";
-  const verdict = verdictIn(body);
+type Message = Pick<SendEvent, "message" | "summary" | "term"> & { readonly body?: JsonValue | undefined };
+
+export function meaningOf({ message, summary, body, term }: Message): MessageMeaning {
+  const fields = fieldsOf(body);
+  const isPreVote = [...fields].some(([name, value]) => value === true && PRE_VOTE.test(name));
+  const kind = isPreVote ? "pre-vote" : (KINDS.find(([name]) => name.test(message))?.[1] ?? "other");
+  const verdict = verdictIn(fields) ?? verdictOfWord(message);
   const isAnswer = ANSWER.test(message) || verdict !== undefined;
-  return { kind, isAnswer, isYes: isAnswer ? (verdict ?? verdictOfWords(message, summary)) : undefined };
+  const isYes = isAnswer ? (verdict ?? verdictOfSummary(summary)) : undefined;
+  return { kind, isAnswer, isYes, term: term ?? numberIn(fields, TERM) };
 }
 
-function verdictIn(body: JsonValue | undefined): boolean | undefined {
-  const fields = typeof body === "object" && body !== null ? Object.entries(body) : [];
-  const verdict = fields.find(([name, value]) => typeof value === "boolean" && VERDICT.test(name))?.[1];
-  return typeof verdict === "boolean" ? verdict : undefined;
+export function fieldsOf(body: JsonValue | undefined, prefix = "", into = new Map<string, JsonValue>()): Fields {
+  if (typeof body !== "object" || body === null || Array.isArray(body)) return into;
+  for (const [name, value] of Object.entries(body)) {
+    if (typeof value !== "object" || value === null) into.set(prefix + name, value ?? null);
+    else if (prefix === "") fieldsOf(value, `${name}.`, into);
+  }
+  return into;
 }
 
-function verdictOfWords(message: string, summary: string | undefined): boolean | undefined {
-  if (summary !== undefined && /^(?:granted|yes|holds|installed)/.test(summary)) return true;
-  if (summary !== undefined && /^(?:refuse|no\b|denied)/.test(summary)) return false;
-  return /^(?:voted|granted)$/i.test(message) ? true : undefined;
+/** The first whole number among the fields with such a name. */
+export function numberIn(fields: Fields, name: RegExp): number | undefined {
+  for (const [path, value] of fields) if (Number.isSafeInteger(value) && name.test(path)) return Number(value);
+  return undefined;
+}
+
+/** One field at the top of a message's body. */
+export function fieldOf(body: JsonValue | undefined, name: string): JsonValue | undefined {
+  const isObject = typeof body === "object" && body !== null && !Array.isArray(body);
+  return isObject ? (body as Readonly<Record<string, JsonValue>>)[name] : undefined;
+}
+
+/** `voteGranted: true`, `rejected: false`, `status: "denied"`. */
+function verdictIn(fields: Fields): boolean | undefined {
+  for (const [path, value] of fields) {
+    const meansYes = verdictOfWord(path.slice(path.indexOf(".") + 1)) ?? (VERDICT.test(path) || undefined);
+    const says = typeof value === "string" ? verdictOfWord(value) : value;
+    if (meansYes !== undefined && typeof says === "boolean") return says === meansYes;
+  }
+  return undefined;
+}
+
+function verdictOfWord(word: string): boolean | undefined {
+  if (NO.test(word)) return false;
+  return YES.test(word) || undefined;
+}
+
+function verdictOfSummary(summary = ""): boolean | undefined {
+  if (/^(?:granted|yes|holds|installed)/.test(summary)) return true;
+  return /^(?:refuse|no\b|denied)/.test(summary) ? false : undefined;
 }

@@ -1,6 +1,6 @@
 // What a message carries, in words that fit after "sends" and before "arrives".
-import type { JsonValue, SendEvent, TraceNodeId } from "../trace/index.ts";
-import { meaningOf } from "./message-meaning.ts";
+import type { SendEvent, TraceNodeId } from "../trace/index.ts";
+import { fieldOf } from "./message-meaning.ts";
 import { code, type Phrase, say } from "./phrase.ts";
 import type { Recording } from "./recording.ts";
 import { count, requestText } from "./words.ts";
@@ -9,7 +9,7 @@ import { count, requestText } from "./words.ts";
 export function cargoOf(recording: Recording, event: SendEvent, { isQuiet }: { readonly isQuiet: boolean }): Phrase {
   const ofClient = clientCargo(recording, event);
   if (ofClient !== undefined) return ofClient;
-  const { kind, isAnswer, isYes } = meaningOf(event);
+  const { kind, isAnswer, isYes } = recording.meaningOf(event);
   switch (kind) {
     case "vote":
       if (!isAnswer) return say`a request for a vote`;
@@ -33,7 +33,7 @@ export function cargoOf(recording: Recording, event: SendEvent, { isQuiet }: { r
 function appendCargo({ summary = "", body }: SendEvent, isQuiet: boolean): Phrase {
   const { from, to } = /entries (?<from>\d+)\.\.(?<to>\d+)/.exec(summary)?.groups ?? {};
   if (from !== undefined && to !== undefined) return from === to ? say`entry ${from}` : say`entries ${from} to ${to}`;
-  const entries = field(body, "entries");
+  const entries = fieldOf(body, "entries");
   if (Array.isArray(entries) && entries.length > 0) return say`${count(entries.length, "entry")}`;
   return isQuiet ? say`a heartbeat` : say`its log's end`;
 }
@@ -50,7 +50,7 @@ function clientCargo(recording: Recording, event: SendEvent): Phrase | undefined
   const operation = event.operation === undefined ? undefined : recording.operations.of(event.operation)?.invoked;
   if (isClient(event.from)) {
     if (operation === undefined) {
-      const [key, value] = [field(event.body, "key"), field(event.body, "value")];
+      const [key, value] = [fieldOf(event.body, "key"), fieldOf(event.body, "value")];
       if (typeof key !== "string") return say`${code(event.message)}`;
       return say`${code(requestText({ name: event.message, key, ...(value !== undefined && { value }) }))}`;
     }
@@ -59,9 +59,4 @@ function clientCargo(recording: Recording, event: SendEvent): Phrase | undefined
   if (!isClient(event.to)) return undefined;
   if (/refused|redirect/.test(`${event.summary} ${event.message}`)) return say`the word to ask another member`;
   return say`its answer`;
-}
-
-function field(body: JsonValue | undefined, name: string): JsonValue | undefined {
-  const isObject = typeof body === "object" && body !== null && !Array.isArray(body);
-  return isObject ? (body as Readonly<Record<string, JsonValue>>)[name] : undefined;
 }

@@ -1,18 +1,26 @@
 // A whole run, to be looked at: every event, and the way to any moment. Events are added as they come, and what is there can be used at once.
 import {
+  type ProbeEvent,
   type RunEvent,
   RunState,
   type RunView,
+  type SendEvent,
   type TraceEvent,
   type TraceNodeId,
+  type VerdictEvent,
   type ViolationEvent,
 } from "../trace/index.ts";
 import { Cuts } from "./cuts.ts";
+import { learnDialect } from "./dialect.ts";
 import { Entries } from "./entries.ts";
+import { inferLanes, type LifeEvent } from "./inferred-lanes.ts";
 import { Lane } from "./lanes.ts";
 import { Memberships } from "./memberships.ts";
+import { fieldOf, type MessageMeaning, meaningOf } from "./message-meaning.ts";
 import { Messages } from "./messages.ts";
 import { Operations } from "./operations.ts";
+import { type PeerMessage, peerMessagesOf } from "./peer-messages.ts";
+import { countUntil } from "./search.ts";
 import { standingOf, Turns } from "./turns.ts";
 
 /** A state is kept after so many events at least, and only when they are many times what it holds: so states take little room and time. */
@@ -21,6 +29,12 @@ const EVENTS_PER_ITEM = 8;
 
 /** What can change a replica's role, term or leader. */
 const TURNING: ReadonlySet<string> = new Set(["state", "kill", "crash", "restart", "pause", "resume"]);
+
+interface RecordingOptions {
+  readonly isOfVisitor?: boolean;
+  /** Leaves out the messages of a request that is redirected again and again. Event numbers then differ from the trace's. */
+  readonly skipsRetries?: boolean;
+}
 
 /** Events have numbers from 1 on, as in `keelson trace print`. */
 export class Recording {
@@ -32,26 +46,42 @@ export class Recording {
   readonly turns = new Turns();
   /** The broken rules that the trace names, in order of time. */
   readonly violations: { readonly event: number; readonly violation: ViolationEvent }[] = [];
+  readonly probes: ProbeEvent[] = [];
+  /** The topics of the annotations: the codes of the runner's warnings. */
+  readonly warnings = new Set<string>();
+  readonly lifeEvents: LifeEvent[] = [];
   readonly #events: TraceEvent[] = [];
   readonly #state = new RunState();
   readonly #kept: { readonly event: number; readonly view: RunView }[] = [];
   #nextKept = EVENTS_BETWEEN_STATES;
   readonly #lanes = new Map<TraceNodeId, Lane>();
   readonly #places = new Map<TraceNodeId, number>();
+  readonly #skipsRetries: boolean;
   #run: RunEvent | undefined;
+  #verdict: VerdictEvent | undefined;
+  #peers: readonly PeerMessage[] = [];
+  #inferredLanes: ReadonlyMap<TraceNodeId, Lane> = new Map();
+  /** The number of events when `complete` last ran. */
+  #completed = 0;
   /** Where the last question about a state ended: the next one is often a step further. */
   #reached: { event: number; state: RunState } | undefined;
 
   /** Faults are the acts of the person who looks at the run, as in the playground: explanations say "you". */
   readonly isOfVisitor: boolean;
 
-  constructor({ isOfVisitor = false }: { readonly isOfVisitor?: boolean } = {}) {
+  constructor({ isOfVisitor = false, skipsRetries = false }: RecordingOptions = {}) {
+    this.#skipsRetries = skipsRetries;
     this.isOfVisitor = isOfVisitor;
   }
 
   /** The run's first event; undefined before it. */
   get run(): RunEvent | undefined {
     return this.#run;
+  }
+
+  /** The producer's verdict; undefined in a trace without one. */
+  get verdict(): VerdictEvent | undefined {
+    return this.#verdict;
   }
 
   get eventCount(): number {
@@ -77,19 +107,59 @@ export class Recording {
 
   /** The last event at or before a time; 1 before all others. */
   eventAt(ms: number): number {
-    let [low, high] = [0, this.#events.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.#events[middle]?.at ?? 0) <= ms) low = middle + 1;
-      else high = middle;
-    }
-    return Math.max(1, low);
+    return Math.max(
+      1,
+      countUntil(this.#events, ({ at }) => at <= ms),
+    );
   }
 
+  /** Whether the run follows the course's protocol: its config or its first message says so. */
+  get isOfCourse(): boolean {
+    const first = this.messages.count === 0 ? undefined : this.event(this.messages.sent.values[0] ?? 0);
+    if (first?.type !== "send") return fieldOf(this.#run?.config, "lifetimeMs") !== undefined;
+    return ["src", "dst", "leader"].every((name) => fieldOf(first.body, name) !== undefined);
+  }
+
+  /** Learns the dialect of a course run, for `peers`, `meaningOf` and the lanes. Call it after the last event. */
+  complete(): void {
+    if (this.#completed === this.eventCount || !this.isOfCourse) return;
+    this.#completed = this.eventCount;
+    this.#peers = peerMessagesOf(this);
+    learnDialect(this.#peers, this.operations.all);
+    this.#inferredLanes = inferLanes(this.replicas, this.#peers, this.lifeEvents);
+  }
+
+  /** The messages between the replicas of a completed course run, in the order of sending. */
+  get peers(): readonly PeerMessage[] {
+    return this.#peers;
+  }
+
+  /** The meaning of a message: in the run's dialect once that is learned, else by its names. */
+  meaningOf(send: SendEvent): MessageMeaning {
+    const sent = this.messages.sent.values[this.messages.rowOf(send.id) ?? -1] ?? 0;
+    const peer = this.#peers[countUntil(this.#peers, ({ event }) => event < sent)];
+    return peer?.event === sent ? peer : meaningOf(send);
+  }
+
+  /** Roles and terms as the replica reported them; if it reported no term, as its messages show them. */
   lane(replica: TraceNodeId): Lane {
+    return this.isInferred(replica) ? this.inferredLane(replica) : this.#reportedLane(replica);
+  }
+
+  /** Whether `lane` comes from messages. The roles in `turns` and `stateAfter` are then only the runner's belief. */
+  isInferred(replica: TraceNodeId): boolean {
+    return this.#inferredLanes.has(replica) && this.turns.of(replica).every(({ after }) => after.term === undefined);
+  }
+
+  /** Roles and terms by the messages alone. */
+  inferredLane(replica: TraceNodeId): Lane {
+    return this.#inferredLanes.get(replica) ?? new Lane();
+  }
+
+  #reportedLane(replica: TraceNodeId): Lane {
     const known = this.#lanes.get(replica);
     if (known !== undefined) return known;
-    const lane = new Lane(replica);
+    const lane = new Lane();
     this.#lanes.set(replica, lane);
     return lane;
   }
@@ -104,8 +174,11 @@ export class Recording {
 
   /** Takes the next event. */
   add(event: TraceEvent): void {
+    const number = this.#events.length + 1;
+    const isRetry = event.type === "send" && this.operations.send(event, number) === "retry";
+    const isOrphan = event.type === "deliver" && this.messages.rowOf(event.id) === undefined;
+    if (this.#skipsRetries && (isRetry || isOrphan)) return;
     this.#events.push(event);
-    const number = this.#events.length;
     const replica = TURNING.has(event.type) && "replica" in event ? event.replica : undefined;
     const before = replica === undefined ? undefined : standingOf(this.#state.replica(replica));
     this.#state.apply(event);
@@ -133,12 +206,17 @@ export class Recording {
     return from.state.view();
   }
 
+  #look(replica: TraceNodeId, event: number): void {
+    const [role, term] = [this.#state.roleOf(replica), this.#state.termOf(replica)];
+    this.#reportedLane(replica).set({ event, at: this.event(event).at, role, term });
+  }
+
   #note(event: TraceEvent, number: number): void {
     switch (event.type) {
       case "run":
         this.#run = event;
         for (const name of [...event.replicas, ...event.clients]) this.placeOf(name);
-        for (const replica of event.replicas) this.lane(replica).look(this.#state, { event: number, at: event.at });
+        for (const replica of event.replicas) this.#look(replica, number);
         return;
       case "send":
         return this.messages.send(event, { number, from: this.placeOf(event.from), to: this.placeOf(event.to) });
@@ -152,6 +230,15 @@ export class Recording {
       case "violation":
         this.violations.push({ event: number, violation: event });
         return;
+      case "annotation":
+        if (event.topic !== undefined) this.warnings.add(event.topic);
+        return;
+      case "probe":
+        this.probes.push(event);
+        return;
+      case "verdict":
+        this.#verdict = event;
+        return;
       case "partition":
         return this.cuts.cut(event, number, this.memberships.at(event.at));
       case "heal":
@@ -159,13 +246,14 @@ export class Recording {
       case "state":
         this.memberships.look(this.#state, event);
         this.entries.look(this.#state, { event, number });
-        return this.lane(event.replica).look(this.#state, { event: number, at: event.at });
+        return this.#look(event.replica, number);
       case "kill":
       case "crash":
       case "restart":
       case "pause":
       case "resume":
-        return this.lane(event.replica).look(this.#state, { event: number, at: event.at });
+        this.lifeEvents.push({ event: number, at: event.at, replica: event.replica, type: event.type });
+        return this.#look(event.replica, number);
       default:
         return;
     }

@@ -1,5 +1,6 @@
 // What a broken rule or a wrong answer comes down to.
-import { accountOf, findingStory, noLeaderStory, wrongGetStory } from "./course/index.ts";
+import { diagnose } from "./course/index.ts";
+import { wrongGetsOf } from "./course/wrong-gets.ts";
 import { legalOrder } from "./legal-order.ts";
 import { code, say } from "./phrase.ts";
 import type { Recording } from "./recording.ts";
@@ -8,22 +9,11 @@ import { violationStory } from "./violation/violation-story.ts";
 
 /** Undefined when nothing is broken. */
 export function story(recording: Recording): Story | undefined {
-  const told = isOfCourse(recording)
+  const told = recording.isOfCourse
     ? courseStory(recording)
     : (violationStory(recording) ?? wrongAnswerStory(recording));
   if (told === undefined || recording.turns.all.some(({ after }) => after.term !== undefined)) return told;
   return { ...told, toSeeMore: TO_SEE_MORE };
-}
-
-/** Whether messages have the fields of the course's protocol: they tell more than their names. */
-function isOfCourse(recording: Recording): boolean {
-  for (let number = 1; number <= recording.eventCount; number++) {
-    const event = recording.event(number);
-    if (event.type !== "send") continue;
-    const { body } = event;
-    return typeof body === "object" && body !== null && "src" in body && "dst" in body && "leader" in body;
-  }
-  return false;
 }
 
 /** Of a program that checks no answers itself: the first one that fits nowhere. */
@@ -39,12 +29,24 @@ function wrongAnswerStory(recording: Recording): Story | undefined {
   return violationStory(recording, { event: returnedEvent, violation });
 }
 
+/** The first cause of a course run that did not pass. Advice that rests on a guess says so. */
 function courseStory(recording: Recording): Story | undefined {
-  const account = accountOf(recording);
-  const wrong = wrongGetStory(recording, account);
-  if (wrong === undefined) return noLeaderStory(recording, account) ?? findingStory(recording, account);
-  const order = legalOrder(recording, wrong.key);
-  return { ...wrong.story, ...(order && { order }) };
+  const { verdict, causes } = diagnose(recording);
+  const [cause] = causes;
+  if (verdict === "passed" || cause === undefined) return undefined;
+  const { title, proof, steps, guess, advice } = cause;
+  const wrong = wrongGetsOf(recording).find(({ get }) => steps.some(({ event }) => event === get.ok.event));
+  const order = wrong && legalOrder(recording, wrong.get.invoked.key);
+  const condition = guess === undefined ? "" : `A guess: ${guess.mistake}. If so: `;
+  return {
+    badge: verdict === "failed" ? "Failed" : "No verdict",
+    title: say`${title}`,
+    detail: say`${proof}`,
+    question: say`What does the trace show?`,
+    steps,
+    ...(advice && { toChange: { ...advice, text: say`${condition}${advice.text}` } }),
+    ...(order && { order }),
+  };
 }
 
 /** It checks all answers, and notes what it finds. */
@@ -54,6 +56,6 @@ const SIMULATOR = "keelson simulator";
 const CHECKED_MAX = 5000;
 
 const TO_SEE_MORE: NonNullable<Story["toSeeMore"]> = {
-  text: say`This trace has only messages. Print a line when the state changes, and terms and logs are shown, too: ${code("docs/trace-format.md")}.`,
+  text: say`This trace has only messages. Print a line when the state changes to see logs and commit indexes, too: ${code("docs/trace-format.md")}.`,
   program: 'print(json.dumps({"keelson": "state", "role": role, "term": term}), flush=True)',
 };

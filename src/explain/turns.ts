@@ -1,5 +1,6 @@
 // The moments at which a replica's role, term or leader changed: what most questions are about.
 import type { TraceNodeId, TraceRole, VisibleReplica } from "../trace/index.ts";
+import { countUntil } from "./search.ts";
 
 /** What a replica is, as far as the trace has told. "dead" and "paused" are roles here. */
 export interface Standing {
@@ -73,11 +74,5 @@ export class Turns {
 
 /** The place of the last turn at or before an event; -1 without one. */
 function placeOf(turns: readonly Turn[], event: number): number {
-  let [low, high] = [0, turns.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((turns[middle]?.event ?? 0) <= event) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
+  return countUntil(turns, (turn) => turn.event <= event) - 1;
 }

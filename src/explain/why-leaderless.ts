@@ -2,7 +2,6 @@
 import type { TraceNodeId } from "../trace/index.ts";
 import { heardAt } from "./election.ts";
 import { endingOf } from "./endings.ts";
-import { meaningOf } from "./message-meaning.ts";
 import { say } from "./phrase.ts";
 import type { Explanation, Step } from "./question.ts";
 import type { Recording } from "./recording.ts";
@@ -27,7 +26,7 @@ function ownStep(recording: Recording, { event, at, replica, before, after }: Tu
   const heard = event > 1 ? heardAt(recording, event - 1) : undefined;
   const term = after.term ?? "?";
   if (heard?.sent.to !== replica) return { event, at, text: say`it entered term ${term}, and knows no leader of it` };
-  const { kind, isAnswer } = meaningOf(heard.sent);
+  const { kind, isAnswer } = recording.meaningOf(heard.sent);
   const text =
     kind === "vote" && !isAnswer
       ? say`${heard.sent.from} asked for its vote in term ${term}`

@@ -16,7 +16,8 @@ export function whyRole(
   { replica, event }: { readonly replica: TraceNodeId; readonly event: number },
 ): Explanation | undefined {
   const turn = lastChange(recording, { replica, event });
-  if (turn === undefined) return whyActing(recording, { replica, event });
+  const isDown = turn?.after.role === "dead" || turn?.after.role === "paused";
+  if (turn === undefined || (recording.isInferred(replica) && !isDown)) return whyActing(recording, { replica, event });
   switch (turn.after.role) {
     case "leader":
       return { question: say`Why does ${replica} lead?`, steps: electionSteps(recording, turn, { isWon: true }) };
@@ -57,7 +58,10 @@ function whyActing(
   recording: Recording,
   { replica, event }: { readonly replica: TraceNodeId; readonly event: number },
 ): Explanation | undefined {
-  if (recording.turns.all.length > 0 || actingLeader(recording, event)?.replica !== replica) return undefined;
+  const isActing = recording.isInferred(replica)
+    ? recording.lane(replica).at(recording.event(event).at)?.role === "leader"
+    : recording.turns.all.length === 0 && actingLeader(recording, event)?.replica === replica;
+  if (!isActing) return undefined;
   const vote = lastVoteFor(recording, replica, event);
   if (vote === undefined) return undefined;
   const unknown = { role: undefined, term: undefined, leader: undefined };

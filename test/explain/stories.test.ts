@@ -33,91 +33,27 @@ const CUT = {
   ],
 } as const;
 
-test("a write that was confirmed too early, and lost", () => {
+test("the story of a course run is its first cause, and marks advice that rests on a guess", () => {
   const run = new Run().elect(1, "0000", ["0001", "0002"], { term: 1 }).event({ ...CUT, at: 2 });
-  run.ask(3, "put", { to: "0000", value: "v" })(3.001);
+  const answer = run.ask(3, "put", { to: "0000", value: "v" });
+  run.replicate(3.001, "0000", ["0001"], { value: "v" });
+  answer(3.002);
   run.elect(4, "0002", ["0003", "0004"], { term: 2 }).event({ type: "heal", at: 5 });
   run.ask(6, "get", { to: "0002" })(6.002, { returns: "", isWrong: true });
   const told = storyOf(run);
-  assert.equal(told?.badge, "Wrong answer");
-  assert.equal(textOf(told.title), "Your replica confirmed a write, then lost it");
-  assert.equal(
-    textOf(told.detail ?? []),
-    "0000 answered “ok” to a put before any other replica had confirmed the entry.",
-  );
-  assert.deepEqual(told.steps.map(lineOf), [
-    "2.000 A partition left 0000 with only 0001.",
-    "3.001 0000 got the put and answered ok after 1 ms. No other replica had confirmed the entry yet; 3 of 5 must hold it.",
-    "4.002 0002 became the leader.",
-    "4.002 0000 gave up leadership. 0002, the new leader, did not have the put.",
-    "6.002 0002 answered a get of that key with nothing.",
+  assert.equal(textOf(told?.title ?? []), "0000 acknowledged a put before a majority had confirmed it");
+  assert.deepEqual(told?.steps.map(lineOf), [
+    "2.000 A partition cut 0000 off from the majority at 2.000 s.",
+    "3.002 0000 acknowledged the put #M001 at 3.002 s, when only 0001 can have confirmed it.",
+    "6.002 0002 answered the get #M002 at 6.002 s with an empty value.",
   ]);
   assert.deepEqual(
     told.steps.map(({ isBroken }) => isBroken === true),
-    [false, true, false, false, false],
+    [false, true, false],
   );
-  assert.equal(textOf(told.toChange?.text ?? []), "Answer a put once it is committed.");
+  assert.match(textOf(told.toChange?.text ?? []), /^A guess: the leader commits an entry that only a minority/);
   assert.equal(textOf(told.order?.reason ?? []), "fits nowhere: v was written before");
   assert.ok(told.toSeeMore);
-});
-
-test("of several wrong gets, one that began after the put; of a long wait, only its end is shown", () => {
-  const run = new Run().elect(1, "0000", ["0001", "0002"], { term: 1 }).event({ ...CUT, at: 2 });
-  const overlapping = run.ask(2.5, "get", { to: "0002" });
-  run.ask(3, "put", { to: "0000", value: "v" })(3.001);
-  run.elect(4, "0002", ["0003", "0004"], { term: 2 }).event({ type: "heal", at: 5 });
-  const later = run.ask(5.5, "get", { to: "0002" });
-  overlapping(6, { returns: "", isWrong: true });
-  later(8, { returns: "", isWrong: true });
-  const last = storyOf(run)?.steps.at(-1);
-  assert.equal(last && lineOf(last), "8.000 0002 answered a get of that key with nothing.");
-  assert.equal(last?.from, 7895);
-});
-
-test("an old value from a leader that was cut off", () => {
-  const run = new Run().elect(1, "0000", ["0001", "0002"], { term: 1 });
-  const first = run.ask(1.5, "put", { to: "0000", value: "old" });
-  run.replicate(1.501, "0000", ["0001", "0002"]);
-  first(1.502);
-  run.event({ ...CUT, at: 2 }).elect(3, "0002", ["0003", "0004"], { term: 2 });
-  const second = run.ask(4, "put", { to: "0002", value: "new" });
-  run.replicate(4.001, "0002", ["0003", "0004"], { term: 2 });
-  second(4.002);
-  run.ask(5, "get", { to: "0000" })(5.001, { returns: "old", isWrong: true });
-  const told = storyOf(run);
-  assert.equal(textOf(told?.title ?? []), "Your replica returned an old value");
-  assert.deepEqual(told?.steps.map(lineOf), [
-    "2.000 A partition left 0000 with only 0001.",
-    "3.002 0002 became the leader.",
-    "4.002 0002 answered “ok” to the put of K=new.",
-    "5.001 0000 answered the get with old, without asking a majority.",
-  ]);
-  assert.equal(told?.toChange?.rule, "Raft §8");
-});
-
-test("a replica that votes twice breaks a rule, even if no answer is wrong", () => {
-  const run = new Run();
-  for (const candidate of ["0001", "0002"]) {
-    run.peer(1, "0000", candidate, {
-      leader: "FFFF",
-      type: "RequestVoteResponse",
-      term: 3,
-      more: { voteGranted: true },
-    });
-  }
-  const told = storyOf(run);
-  assert.equal(textOf(told?.title ?? []), "0000 voted twice in term 3");
-  assert.equal(textOf(told?.toChange?.text ?? []), "A replica has one vote in a term.");
-});
-
-test("replicas that never lead, though a majority votes for them", () => {
-  const run = new Run().elect(1, "0000", ["0001", "0002"], { term: 1, leads: false });
-  run.ask(2, "get", { to: "0000" });
-  const told = storyOf(run);
-  assert.equal(textOf(told?.title ?? []), "Your replicas never elected a leader");
-  assert.deepEqual(told?.steps.map(lineOf), [
-    "1.000 0000 asked for votes in term 1; 0001 and 0002 voted for it: 3 of 5 with its own, and it did not lead.",
-  ]);
 });
 
 test("nothing is told of a run in which nothing is broken", () => {

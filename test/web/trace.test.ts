@@ -218,11 +218,11 @@ test("a student's failing run opens at its cause, and says what to change", { sk
   run.elect(4, "0002", ["0003", "0004"], { term: 2 }).event({ type: "heal", at: 5 });
   run.ask(6, "get", { to: "0002" })(6.002, { returns: "", isWrong: true });
   const { page, errors } = await open([courseTrace("student.jsonl", run)]);
-  await title(page, "Your replica confirmed a write, then lost it");
-  await page.getByText("Answer a put once it is committed.").waitFor();
+  await title(page, "0000 acknowledged a put before a majority had confirmed it");
+  await page.getByText("Answer a put once it is committed and applied.").waitFor();
   await page.getByText("fits nowhere: v was written before").waitFor();
   await keepPicture(page, "trace-student");
-  await page.locator(".causes [data-broken]").getByText("0000 got the put and answered ok after 1 ms").click();
+  await page.locator(".causes [data-broken]").getByText("0000 acknowledged the put #M001").click();
   await page.getByRole("heading", { name: "What changed at 3.001 s" }).waitFor();
   assert.deepEqual(errors, []);
 });

@@ -3,11 +3,10 @@ import { isUtf8 } from "node:buffer";
 import { mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { Prng } from "../../base/index.ts";
-import { Explainer } from "../../explain/course/index.ts";
-import { diagnose, Recording } from "../../explain/index.ts";
+import { type Cause, diagnose, Recording } from "../../explain/index.ts";
 import type { TraceEvent } from "../../trace/index.ts";
 import type { LogRole } from "../log/index.ts";
-import { type Address, parseDatagram, replicaIds } from "../protocol.ts";
+import { type Address, parseDatagram } from "../protocol.ts";
 import { Arrivals } from "./arrivals.ts";
 import type { CourseConfig } from "./config.ts";
 import type { Effect, Machine } from "./effects.ts";
@@ -63,9 +62,8 @@ export class ProcessRun {
   readonly #options: ProcessRunOptions;
   readonly #world: World<Buffer>;
   readonly #recorder: RunRecorder;
-  readonly #explainer: Explainer;
   /** The events of the trace file, so that a reader of the file comes to the same diagnosis. */
-  readonly #recording = new Recording();
+  readonly #recording = new Recording({ skipsRetries: true });
   readonly #replicas = new Map<Address, ReplicaProcess>();
   readonly #endings: Promise<void>[] = [];
   readonly #arrivals = new Arrivals<Datagram>();
@@ -84,14 +82,11 @@ export class ProcessRun {
     const { config, seed, strict, directory, traceFile } = options;
     this.#mark = runMark(path.resolve(directory));
     claimDirectory(directory);
-    this.#explainer = new Explainer(replicaIds(config.replicas));
     const roleOf = (id: Address): LogRole => this.#roleOf(id);
-    const tell = (event: TraceEvent): void => {
-      this.#explainer.observe(event);
-      options.observe(event);
-    };
     const traced = (event: TraceEvent): void => this.#recording.add(event);
-    const recorder = inDirectory(() => new RunRecorder({ directory, traceFile, roleOf, tell, traced }));
+    const recorder = inDirectory(
+      () => new RunRecorder({ directory, traceFile, roleOf, tell: options.observe, traced }),
+    );
     this.#recorder = recorder;
     this.#world = new World({
       config,
@@ -332,19 +327,30 @@ export class ProcessRun {
 
   #result(judgement: Judgement, durationMs: number): RunResult {
     const { config, configPath, seed, command, directory, replay, logCommand } = this.#options;
+    const { failures, causes } = diagnose(this.#recording);
     return {
       config: config.name,
       configPath,
       seed,
       replica: command.text,
       ...judgement,
-      failures: diagnose(this.#recording).failures,
-      causes: this.#explainer.causes({ ...judgement, logCommand }),
+      failures,
+      causes: causes.map((cause) => reported(cause, logCommand)),
       durationMs,
       directory,
       replay,
     };
   }
+}
+
+/** A cause as results hold it, with the command that shows it in the run's log. */
+function reported(
+  { kind, certainty, text, show }: Cause,
+  logCommand: string,
+): NonNullable<RunResult["causes"]>[number] {
+  const replicas = show.replicas.length === 0 ? "" : ` --replica ${show.replicas.join()}`;
+  const range = `--from ${Math.floor(show.from / 100) / 10} --to ${Math.ceil(show.to / 100) / 10}`;
+  return { kind, certainty, text, command: `${logCommand} ${range}${replicas}` };
 }
 
 function utf8Text(bytes: Buffer): string | undefined {

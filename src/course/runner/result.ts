@@ -1,4 +1,5 @@
 // What a run gives: the facts, the judgements on them, and the history of the clients' operations. Plain JSON values only.
+import type { CauseKind } from "../../explain/index.ts";
 import type { Address } from "../protocol.ts";
 
 /** Everything known about one finished run of one config with one seed. */
@@ -33,6 +34,9 @@ export interface RunResult {
 
 /** Something that went wrong and what it led to, in words for people. */
 export interface Cause {
+  /** Stable names for programs; absent in results of version 0.1. */
+  readonly kind?: CauseKind;
+  readonly certainty?: "proven" | "guess" | "unknown";
   readonly text: string;
   /** The command that shows it in the run's log. */
   readonly command?: string;

@@ -1,22 +1,91 @@
-// One thing that went wrong, as the parts of the explainer find it.
+// The result of one rule of the diagnosis, and its form as a cause.
+import { say } from "../phrase.ts";
+import type { Recording } from "../recording.ts";
+import type { StoryStep } from "../story-parts.ts";
+import type { Cause } from "./diagnosis.ts";
+import { type CauseKind, isMistake, type MistakeKind, mistakeOf } from "./mistakes.ts";
 
-/** The metrics that the course grades, as its configs call them. */
-export type Metric = "total_msgs" | "failures" | "duplicates" | "median_latency";
-
-/** A cause before it is weighed against the others. */
+/** `title`, `proof` and `steps` must hold for every replica that can have produced the trace. All else goes into `evidence`. */
 export interface Finding {
-  /** It in a few words; `text` has the rest. */
+  readonly kind: CauseKind;
   readonly title: string;
+  readonly proof: string;
+  readonly steps: readonly (Moment | undefined)[];
+  /** Makes `kind` a guess: the reason to prefer it to the `candidates`. */
+  readonly evidence?: string;
+  readonly candidates?: readonly MistakeKind[];
+  /** The replicas whose log shows it; all, if absent. */
+  readonly replicas?: readonly string[];
+}
+
+export interface Moment {
+  readonly event: number;
+  readonly name: string;
   readonly text: string;
-  /** What to change, where `text` doesn't end with a rule. */
-  readonly toChange?: string;
-  /** Where to look in the run's log: times in ms. */
-  readonly show: { readonly from: number; readonly to: number; readonly replicas: readonly string[] };
-  /**
-   * What it costs a run that passes: a tier of this metric; luck, because it breaks Raft; or time, in which clients waited for an answer.
-   * undefined: nothing.
-   */
-  readonly costs?: Metric | "luck" | "time";
-  /** The messages suggest it, but do not prove it: it comes after all that they prove. */
-  readonly isProbable?: boolean;
+  readonly isBroken?: boolean;
+}
+
+const STEPS_MAX = 5;
+
+/** The time shown around a step, and around a cause in the log. */
+const STEP_MS = 15;
+const LOG_MS = 300;
+
+export function causeOf(recording: Recording, finding: Finding): Cause {
+  const { kind, title, proof, evidence, replicas = [] } = finding;
+  const steps = finding.steps
+    .filter((moment) => moment !== undefined)
+    .toSorted((one, other) => one.event - other.event)
+    .filter(({ event }, place, all) => event !== all[place + 1]?.event)
+    .slice(-STEPS_MAX)
+    .map((moment) => stepOf(recording, moment));
+  const known = isMistake(kind) ? mistakeOf(kind) : undefined;
+  const guess = known && evidence !== undefined ? { mistake: known.mistake, evidence } : undefined;
+  const candidates = (finding.candidates ?? []).map((other) => {
+    const { mistake, check } = mistakeOf(other);
+    return { kind: other, mistake, check };
+  });
+  const advice = known && { text: known.advice, ...(known.rule && { rule: `Raft ${known.rule}` }) };
+  const lines = [
+    `${title}. ${proof}`,
+    guess && `Guess: ${guess.mistake}. ${guess.evidence} To check, ${known?.check}.`,
+    kind === "unknown" && "The messages don't show why.",
+    ...candidates.map(
+      ({ mistake, check }) => `${guess ? "Also possible" : "Possible"}: ${mistake}. To check, ${check}.`,
+    ),
+    advice &&
+      `${guess ? "If the guess is right" : "To change"}: ${advice.text}${advice.rule ? ` (${advice.rule})` : ""}`,
+  ];
+  const { at } = steps.find(({ isBroken }) => isBroken) ?? steps.at(-1) ?? { at: 0 };
+  return {
+    kind,
+    certainty: kind === "unknown" ? "unknown" : guess ? "guess" : "proven",
+    title,
+    proof,
+    steps,
+    ...(guess && { guess }),
+    candidates,
+    ...(advice && { advice }),
+    text: lines.filter((line) => typeof line === "string").join("\n"),
+    show: { from: Math.max(0, at - LOG_MS), to: at + LOG_MS, replicas: [...new Set(replicas)].sort() },
+  };
+}
+
+function stepOf(recording: Recording, { text, ...moment }: Moment): StoryStep {
+  const event = recording.event(moment.event);
+  const { at } = event;
+  const row = "id" in event ? recording.messages.rowOf(event.id) : undefined;
+  return {
+    ...moment,
+    ...(row !== undefined && { messages: [row] }),
+    at,
+    text: say`${text}`,
+    from: Math.max(0, at - STEP_MS),
+    to: at + STEP_MS,
+  };
+}
+
+/** The largest group of items with the same key; of equal ones the first. */
+export function mostCommon<T>(items: readonly T[], keyOf: (item: T) => unknown): readonly T[] {
+  return [...Map.groupBy(items, keyOf).values()].toSorted((one, other) => other.length - one.length)[0] ?? [];
 }

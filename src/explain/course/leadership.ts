@@ -1,67 +1,101 @@
-// Who led when, as the `leader` field of the replicas' messages tells it.
+// Campaigns and reigns, read from the messages of a recording.
+import { isAppend, isVoteRequest, type PeerMessage } from "../peer-messages.ts";
+import { majorityOf, sideOf } from "../reach.ts";
+import type { Recording } from "../recording.ts";
+import { countUntil } from "../search.ts";
+import { seconds } from "../words.ts";
+import type { Moment } from "./finding.ts";
 
-/** A time in which a replica named itself as the leader, and was not alone with that. */
+/** A time in which a replica sent appends in one term, and nothing that shows another role. */
 export interface Reign {
   readonly leader: string;
+  readonly term: number | undefined;
+  /** Its first append. */
+  readonly event: number;
   readonly from: number;
-  /** When another replica named it too, or it answered a client: a candidate does not. */
-  readonly acceptedAt: number;
-  /** When it named another, or ended; infinite while it goes on. */
   readonly to: number;
+  /** Its first vote request in that term. */
+  readonly campaign: PeerMessage | undefined;
 }
 
-/** The same while it may still change; infinite `acceptedAt`: it is a candidate, as far as anybody knows. */
-type Claim = { -readonly [field in keyof Reign]: Reign[field] };
-
-/** The claims to leadership in a run. */
-export class Leadership {
-  readonly #claims: Claim[] = [];
-  readonly #open = new Map<string, Claim>();
-
-  /** A replica sent a message that names a leader. `serves`: it is an `ok` to a client. */
-  hear({
-    at,
-    from,
-    leader,
-    serves,
-  }: {
-    readonly at: number;
-    readonly from: string;
-    readonly leader: string;
-    readonly serves: boolean;
-  }): void {
-    const own = this.#open.get(from);
-    if (from !== leader) {
-      this.end(from, at);
-      accept(this.#open.get(leader), at);
-    } else if (own === undefined) {
-      const acceptedAt = serves ? at : Number.POSITIVE_INFINITY;
-      const claim = { leader, from: at, acceptedAt, to: Number.POSITIVE_INFINITY };
-      this.#open.set(from, claim);
-      this.#claims.push(claim);
-    } else if (serves) {
-      accept(own, at);
-    }
-  }
-
-  /** The replica leads no longer. */
-  end(replica: string, at: number): void {
-    const claim = this.#open.get(replica);
-    if (claim !== undefined) claim.to = at;
-    this.#open.delete(replica);
-  }
-
-  /** All reigns by their beginning. */
-  get reigns(): readonly Reign[] {
-    return this.#claims.filter(({ acceptedAt }) => Number.isFinite(acceptedAt));
-  }
-
-  /** The replica's reign at a time. */
-  reignOf(replica: string, at: number): Reign | undefined {
-    return this.reigns.findLast(({ leader, from, to }) => leader === replica && from <= at && at < to);
-  }
+/** In order of time. */
+export function reignsOf(recording: Recording): readonly Reign[] {
+  const campaigns = new Map(campaignsOf(recording).map((request) => [`${request.from}/${request.term}`, request]));
+  const reigns = recording.replicas.flatMap((leader) =>
+    recording.inferredLane(leader).spans.flatMap(({ role, term, event, from, to }) => {
+      const campaign = term === undefined ? undefined : campaigns.get(`${leader}/${term}`);
+      const isNew = role === "leader" && recording.event(event).type === "send";
+      return isNew ? [{ leader, term, event, from, to, campaign }] : [];
+    }),
+  );
+  return reigns.toSorted((one, other) => one.event - other.event);
 }
 
-function accept(claim: Claim | undefined, at: number): void {
-  if (claim !== undefined) claim.acceptedAt = Math.min(claim.acceptedAt, at);
+/** The first vote request of each candidate in each term. */
+export function campaignsOf({ peers }: Recording): readonly PeerMessage[] {
+  const byCampaign = Map.groupBy(peers.filter(isVoteRequest), ({ from, term }) => `${from}/${term}`);
+  return [...byCampaign.values()].flatMap((requests) => requests.slice(0, 1));
+}
+
+/** The replicas whose messages can have been votes for a candidate before an event, itself included. */
+export function possibleVoters(recording: Recording, campaign: PeerMessage, until: number): readonly string[] {
+  // A vote that the candidate counted may have been sent for an earlier campaign, so all that arrived since this one count.
+  const heard = recording.peers.filter(
+    ({ to, arrived }) => to === campaign.from && arrived > campaign.event && arrived < until,
+  );
+  const votes = heard.filter((one) => one.isYes !== false && !isVoteRequest(one) && !isAppend(one));
+  return [...new Set([campaign.from, ...votes.map(({ from }) => from)])].sort();
+}
+
+/** The replica that leads at a time and can reach a majority; of several, the latest. */
+export function leaderAt(recording: Recording, at: number): string | undefined {
+  const spans = recording.replicas.flatMap((replica) => {
+    const span = recording.inferredLane(replica).at(at);
+    return span?.role === "leader" && hasMajority(recording, replica, at) ? [{ replica, ...span }] : [];
+  });
+  return spans.toSorted((one, other) => (other.term ?? 0) - (one.term ?? 0) || other.from - one.from)[0]?.replica;
+}
+
+export function isRunning(recording: Recording, replica: string, at: number): boolean {
+  const role = recording.inferredLane(replica).at(at)?.role;
+  return role !== "dead" && role !== "paused";
+}
+
+/** Whether a replica runs, and is connected to enough running replicas to form a majority. */
+export function hasMajority(recording: Recording, replica: string, at: number): boolean {
+  const side = sideOf(recording.cuts.at(at), replica, recording.replicas).filter((id) => isRunning(recording, id, at));
+  return side.includes(replica) && side.length >= majorityOf(recording.replicas.length);
+}
+
+/** The messages sent after one event and before another. */
+export function messagesBetween({ peers }: Recording, after: number, before: number): readonly PeerMessage[] {
+  const first = countUntil(peers, ({ event }) => event <= after);
+  return peers.slice(
+    first,
+    countUntil(peers, ({ event }) => event < before),
+  );
+}
+
+/** The end of the run, before any probes. */
+export function endOf({ verdict, endMs }: Recording): number {
+  return verdict?.endedAt ?? endMs;
+}
+
+export function inTerm({ term }: { readonly term: number | undefined }): string {
+  return term === undefined ? "" : ` in term ${term}`;
+}
+
+export function reignMoment(reign: Reign): Moment {
+  return { event: reign.event, name: "New leader", text: `${reign.leader} began to lead${inTerm(reign)}.` };
+}
+
+/** The partition that leaves a replica without a majority at a time. */
+export function cutMoment({ cuts }: Recording, replica: string, at: number): Moment | undefined {
+  const cut = cuts.at(at);
+  if (cut?.withoutMajority.has(replica) !== true) return undefined;
+  return {
+    event: cut.event,
+    name: "Cut",
+    text: `A partition cut ${replica} off from the majority at ${seconds(cut.from)}.`,
+  };
 }

@@ -213,3 +213,7 @@ export type CauseKind = MistakeKind | "crash" | "silent-replica" | "protocol" | 
 export function mistakeOf(kind: MistakeKind): Mistake {
   return MISTAKES[kind];
 }
+
+export function isMistake(kind: CauseKind): kind is MistakeKind {
+  return kind in MISTAKES;
+}

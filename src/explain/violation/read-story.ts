@@ -3,7 +3,6 @@ import type { TraceEntry, TraceNodeId } from "../../trace/index.ts";
 import { cutWords } from "../cut-words.ts";
 import { electionOf, heardAt } from "../election.ts";
 import type { EntryCommit } from "../entries.ts";
-import { meaningOf } from "../message-meaning.ts";
 import type { Operation } from "../operations.ts";
 import { code, type Phrase, say, strong } from "../phrase.ts";
 import { majorityOf, sideOf } from "../reach.ts";
@@ -139,7 +138,7 @@ function confirmationSteps(
   for (let number = event; number > (operation?.event ?? event); number--) {
     const heard = recording.event(number).type === "deliver" ? heardAt(recording, number) : undefined;
     if (heard?.sent.to !== replica) continue;
-    const { kind, isAnswer } = meaningOf(heard.sent);
+    const { kind, isAnswer } = recording.meaningOf(heard.sent);
     const { index } = / at (?<index>\d+)$/.exec(heard.sent.summary ?? "")?.groups ?? {};
     if (kind !== "read" || !isAnswer || index === undefined) continue;
     const { from, at } = heard.sent;

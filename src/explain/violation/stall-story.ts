@@ -2,7 +2,6 @@
 import type { TraceNodeId } from "../../trace/index.ts";
 import { heardAt } from "../election.ts";
 import { headline } from "../headline.ts";
-import { meaningOf } from "../message-meaning.ts";
 import { say, strong } from "../phrase.ts";
 import type { Recording } from "../recording.ts";
 import { duration, entryName, list } from "../words.ts";
@@ -54,7 +53,7 @@ function campaignSteps(recording: Recording, { since, until }: { since: number; 
     }
     if (event.type !== "deliver") continue;
     const sent = heardAt(recording, number)?.sent;
-    const meaning = sent && meaningOf(sent);
+    const meaning = sent && recording.meaningOf(sent);
     const isVote = meaning?.kind === "vote" || meaning?.kind === "pre-vote";
     if (isVote && meaning.isYes === false) asked.get(event.to)?.refusedBy.add(event.from);
   }

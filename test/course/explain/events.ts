@@ -1,31 +1,31 @@
-// Writes down a run as trace events, for tests of the explainer, and explains it: times in seconds, five replicas.
+// Writes down a run as trace events, for tests of the diagnosis: times in seconds, five replicas.
 
-import type { Cause, Score } from "../../../src/course/runner/result.ts";
-import { Explainer } from "../../../src/explain/course/index.ts";
-import type { JsonValue, TraceEvent } from "../../../src/trace/index.ts";
+import { type Diagnosis, diagnose, Recording } from "../../../src/explain/index.ts";
+import type { JsonValue, TraceEvent, VerdictEvent } from "../../../src/trace/index.ts";
 
 export const REPLICAS: readonly string[] = ["0000", "0001", "0002", "0003", "0004"];
 export const OTHERS = REPLICAS.slice(1);
 
-/** The causes of a run, as its report names them. */
-export function explain(
-  run: Run,
-  { passed = false, scores = [] }: { passed?: boolean; scores?: readonly Score[] } = {},
-): readonly Cause[] {
-  const explainer = new Explainer(REPLICAS);
-  for (const event of run.events) explainer.observe(event);
-  return explainer.causes({ passed, scores, logCommand: "keelson course log runs/x" });
+/** The recording of a run, and of its verdict if it has one. */
+export function recorded(events: readonly TraceEvent[], verdict?: Omit<VerdictEvent, "type" | "at">): Recording {
+  const recording = new Recording();
+  const names = { producer: "test", name: "test", seed: "1", replicas: REPLICAS, clients: ["0015"] };
+  recording.add({ type: "run", at: 0, format: "keelson-trace", version: 1, ...names });
+  for (const event of events) recording.add(event);
+  if (verdict !== undefined) recording.add({ type: "verdict", at: recording.endMs, ...verdict });
+  return recording;
 }
 
-/** The causes of a run that failed, or passed by luck. */
-export function causesOf(run: Run, judged?: { readonly passed: boolean }): readonly string[] {
-  return explain(run, judged).map(({ text }) => text);
+/** The diagnosis of a run that failed these checks; without any, it passed. */
+export function diagnosisOf(run: Run, ...checks: readonly string[]): Diagnosis {
+  const failed = checks.map((name) => ({ name, detail: "too many" }));
+  return diagnose(recorded(run.events, { passed: checks.length === 0, failed }));
 }
 
 /** A put that 0000 replicates to `followers` and acknowledges. */
 export function storedPut(run: Run, at: number, { value = "v", key = "K", followers = OTHERS.slice(0, 2) } = {}): void {
   const answer = run.ask(at, "put", { to: "0000", key, value });
-  run.replicate(at + 0.001, "0000", followers);
+  run.replicate(at + 0.001, "0000", followers, { value });
   answer(at + 0.002);
 }
 
@@ -50,8 +50,9 @@ export class Run {
   }
 
   /** A leader appends to followers, and they answer. */
-  replicate(at: number, leader: string, followers: readonly string[], { term = 1 } = {}): this {
-    for (const follower of followers) this.peer(at, leader, follower, { term });
+  replicate(at: number, leader: string, followers: readonly string[], { term = 1, value = "" } = {}): this {
+    const more = { entries: value === "" ? [] : [{ value }] };
+    for (const follower of followers) this.peer(at, leader, follower, { term, more });
     for (const follower of followers) this.peer(at, follower, leader, { type: "appended", leader, term });
     return this;
   }

@@ -30,17 +30,10 @@ const OUTDATED_MINORITY = [
 const POWER_FAILURE = [...IDS.map((replica) => ({ type: "kill", time: 3, replica })), { type: "restart", time: 3.5 }];
 
 const MISTAKES = {
-  "outdated-vote": {
-    events: OUTDATED_MINORITY,
-    named: /was lost when \d+ became the leader at .* without having it: voters must reject a candidate/,
-  },
-  "stubborn-leader": { events: ISOLATION, named: /a leader that cannot reach a majority must step down/ },
-  "early-answer": { events: ISOLATION, named: /answer a put once it is committed/ },
-  forgetful: { events: POWER_FAILURE, named: /was lost in the restart of .*: term, vote and log must be on disk/ },
-  "rare-exception": {
-    events: ISOLATION,
-    named: /crashed at .*, after append of .*: KeyError: .*raft\.py, line \d+, in on_append/,
-  },
+  "outdated-vote": { events: OUTDATED_MINORITY, named: /^vote-without-log-check: / },
+  "early-answer": { events: ISOLATION, named: /^answer-before-commit: / },
+  forgetful: { events: POWER_FAILURE, named: /^state-lost-in-restart: / },
+  "rare-exception": { events: ISOLATION, named: /^crash: .*KeyError: .*raft\.py, line \d+, in on_append/ },
 } as const;
 
 /** The same replica without a mistake. */
@@ -74,7 +67,8 @@ describe("a replica in Python with a planted mistake", { skip: !hasPython }, () 
     test(`without one it is accused of nothing when ${name}`, () => {
       const { failed, result } = outcomes.get(name) ?? assert.fail(`${name} has not run`);
       assert.deepEqual(failed, []);
-      for (const { text } of result.causes ?? []) assert.match(text, /unanswered|second answer|heartbeats/);
+      for (const { kind = "", text } of result.causes ?? [])
+        assert.match(kind, /^(?:unknown|duplicate|too-many)/, text);
     });
   }
 });
@@ -82,7 +76,7 @@ describe("a replica in Python with a planted mistake", { skip: !hasPython }, () 
 /** Whether the run has failed, and says why. */
 function isNamed(outcome: CaseResult | undefined, named: RegExp): boolean {
   if (outcome === undefined || outcome.failed.length === 0) return false;
-  return outcome.result.causes?.slice(0, 2).some(({ text }) => named.test(text)) ?? false;
+  return outcome.result.causes?.slice(0, 1).some(({ kind, text }) => named.test(`${kind}: ${text}`)) ?? false;
 }
 
 function raft(mistake: string, events: readonly object[]): Case {

@@ -1,14 +1,12 @@
-// A sound replica in the course's configs and in worlds full of faults: the explainer must accuse it of no broken rule.
+// A sound replica in the course's configs and in worlds full of faults: the diagnosis must accuse it of no broken rule.
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { runOwnReplica } from "../../../src/course/distribution/index.ts";
-import { replicaIds } from "../../../src/course/protocol.ts";
-import { type CourseConfig, parseConfig } from "../../../src/course/runner/index.ts";
-import type { Cause } from "../../../src/course/runner/result.ts";
-import { Explainer } from "../../../src/explain/course/index.ts";
+import { type CourseConfig, parseConfig, runEventOf } from "../../../src/course/runner/index.ts";
+import { diagnose, Recording } from "../../../src/explain/index.ts";
 import { harshWorld } from "../virtual/harsh-worlds.ts";
 
 const folder = fileURLToPath(new URL("../../../configs/", import.meta.url));
@@ -33,9 +31,12 @@ for (const kills of ["nobody", "anybody"] as const) {
   });
 }
 
-/** What the report would say of a run that lost no tier. */
-function accusations(config: CourseConfig, seed: string): readonly Cause[] {
-  const explainer = new Explainer(replicaIds(config.replicas));
-  runOwnReplica(config, { seed, observe: (event) => explainer.observe(event) });
-  return explainer.causes({ passed: true, scores: [], logCommand: undefined });
+/** The proven mistakes in a run, apart from those that only cost a tier. */
+function accusations(config: CourseConfig, seed: string): readonly string[] {
+  const recording = new Recording();
+  recording.add(runEventOf(config, { seed, producer: "test" }));
+  runOwnReplica(config, { seed, observe: (event) => recording.add(event) });
+  return diagnose(recording)
+    .causes.filter(({ certainty, kind }) => certainty === "proven" && !/^(?:too-many|duplicate)/.test(kind))
+    .map(({ text }) => text);
 }

@@ -1,5 +1,6 @@
 // Makes the entries of messages: a broadcast is one entry, and an arrival stands beside its sending when it follows at once. Pure; it
 // takes event by event and holds little back, so that traces of any length pass through.
+import { meaningOf } from "../../../explain/index.ts";
 import type { DropReason, JsonValue, TraceEvent } from "../../../trace/index.ts";
 import type { Entry, EntryCell } from "./entries.ts";
 
@@ -157,11 +158,8 @@ function noteOf(body: JsonValue | undefined, summary: string | undefined): strin
 
 /** The term of a message between replicas, and whether it refuses a vote or entries: " t5 refused". */
 function electionMark(body: JsonValue | undefined): string {
-  if (typeof body !== "object" || body === null || Array.isArray(body)) return "";
-  const fields = Object.entries(body);
-  const terms = fields.filter(([name, value]) => /^(current_?)?term$/i.test(name) && Number.isSafeInteger(value));
-  const refuses = fields.some(([name, value]) => /grant|success|accept|vote/i.test(name) && value === false);
-  return `${terms.map(([, term]) => ` t${term}`).join("")}${refuses ? " refused" : ""}`;
+  const { term, isYes } = meaningOf({ message: "", body });
+  return `${term === undefined ? "" : ` t${term}`}${isYes === false ? " refused" : ""}`;
 }
 
 /** The beginning of the MID that tells which request a client's message is, or an answer is to; empty for other messages. */

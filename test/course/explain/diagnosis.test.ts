@@ -1,0 +1,264 @@
+// The diagnosis of short, hand-written runs. Each mistake has a twin that looks similar and must not get the same cause.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Diagnosis, diagnose, Recording } from "../../../src/explain/index.ts";
+import { diagnosisOf, OTHERS, REPLICAS, Run, recorded, storedPut } from "./events.ts";
+
+const WRONG = "incorrect answers";
+const STALLED = "unanswered puts";
+const SPLIT = { type: "partition", groups: [REPLICAS.slice(0, 3), REPLICAS.slice(3)] } as const;
+
+/** "kind" for a proven cause, "kind?" for a guess. */
+function kindsOf({ causes }: Diagnosis): readonly string[] {
+  return causes.map(({ kind, certainty }) => (certainty === "guess" ? `${kind}?` : kind));
+}
+
+function led(): Run {
+  return new Run().elect(3, "0000", OTHERS, { term: 1 });
+}
+
+/** 0000 acknowledges a put and is killed; 0001 has received it, is elected, and misses it in a get. */
+function missedByNewLeader({ heartbeats }: { readonly heartbeats: number }): Run {
+  const run = led();
+  storedPut(run, 5);
+  for (let beat = 1; beat <= heartbeats; beat++) run.replicate(5 + beat / 10, "0000", OTHERS);
+  run.event({ type: "kill", at: 7, replica: "0000" }).elect(7.5, "0001", ["0002", "0003"], { term: 2 });
+  run.ask(8, "get", { to: "0001" })(8.1, { isWrong: true });
+  return run;
+}
+
+test("the verdict is the recorded one, and every failed check is a failure", () => {
+  const run = led();
+  storedPut(run, 5);
+  assert.deepEqual(diagnosisOf(run), { verdict: "passed", failures: [], causes: [] });
+  assert.equal(diagnose(recorded(run.events)).verdict, "not recorded");
+  const failed = diagnosisOf(run, "conduct", "linearizable");
+  assert.deepEqual(failed.failures, [
+    "Failed the check “conduct”: too many.",
+    "Failed the check “linearizable”: too many.",
+  ]);
+  assert.deepEqual(kindsOf(failed), ["unknown"]);
+});
+
+test("a put that the new leader had received is not called lost, and each level has a line of its own", () => {
+  const [cause] = diagnosisOf(missedByNewLeader({ heartbeats: 0 }), WRONG).causes;
+  assert.deepEqual(
+    cause?.text.split("\n").map((line) => line.slice(0, 60)),
+    [
+      "0001 returned no value for a key that was written. 0001 answ",
+      "Guess: a new leader answers gets before it has committed an ",
+      "Also possible: followers don't apply committed entries, so a",
+      "If the guess is right: Append an empty entry after winning a",
+    ],
+  );
+  assert.match(cause.proof, /The put #M001 had reached 0001 at 5\.001 s\./);
+  assert.doesNotMatch(cause.text, /lost/);
+});
+
+test("a put whose commit the new leader could have known for long was not applied", () => {
+  assert.deepEqual(kindsOf(diagnosisOf(missedByNewLeader({ heartbeats: 10 }), WRONG)), ["entries-not-applied?"]);
+});
+
+test("a probe proves that a value was not lost, but never that it was", () => {
+  const proofAfter = (value: string, acknowledged: string): string => {
+    const probe = { type: "probe", at: 9, key: "K", outcome: "ok", replica: "0001", value, acknowledged } as const;
+    return diagnosisOf(missedByNewLeader({ heartbeats: 0 }).event(probe), WRONG).causes[0]?.proof ?? "";
+  };
+  assert.match(proofAfter("v", "v"), /was not lost: 0001 returned it to a probe after the run\.$/);
+  assert.match(proofAfter("", "v"), /did not get the expected value from 0001 either\.$/);
+  assert.doesNotMatch(proofAfter("later", "later"), /probe/);
+});
+
+test("a leader that never received an acknowledged put points to the voters", () => {
+  const run = led().event({ ...SPLIT, at: 4 });
+  storedPut(run, 5);
+  run.event({ type: "kill", at: 7, replica: "0000" }).event({ type: "heal", at: 7 });
+  run.elect(7.5, "0003", ["0001", "0004"], { term: 2 }).ask(8, "get", { to: "0003" })(8.1, { isWrong: true });
+  const diagnosis = diagnosisOf(run, WRONG);
+  assert.deepEqual(kindsOf(diagnosis), ["vote-without-log-check?"]);
+  assert.equal(diagnosis.causes[0]?.guess?.evidence, "0001, which had received the put, voted for 0003.");
+  assert.deepEqual(kindsOf(diagnosisOf(run)), ["unknown"], "a passed run gets the facts without the guess");
+});
+
+test("a newer value is not called old", () => {
+  const run = led();
+  const first = run.ask(5, "put", { to: "0000", value: "first" });
+  run.replicate(5.001, "0000", OTHERS, { value: "first" });
+  storedPut(run, 5.1, { value: "second" });
+  first(5.2);
+  run.ask(6, "get", { to: "0000" })(6.1, { returns: "second", isWrong: true });
+  const diagnosis = diagnosisOf(run, WRONG);
+  assert.deepEqual(kindsOf(diagnosis), ["answers-out-of-order?"]);
+  assert.doesNotMatch(diagnosis.causes[0]?.text ?? "", /\bold/);
+});
+
+test("an unacknowledged value is uncommitted only if no majority can have it", () => {
+  const read = (followers: readonly string[]): readonly string[] => {
+    const run = led();
+    run.ask(5, "put", { to: "0000", value: "new" });
+    run.replicate(5.1, "0000", followers, { value: "new" });
+    run.ask(6, "get", { to: "0000" })(6.1, { returns: "new", isWrong: true });
+    return kindsOf(diagnosisOf(run, WRONG));
+  };
+  assert.deepEqual([read(["0001"]), read(OTHERS)], [["apply-before-commit"], ["apply-before-commit?"]]);
+});
+
+test("answers to heartbeats don't confirm a put, but a message that the trace has cut may", () => {
+  const acknowledged = (bytes: number): readonly string[] => {
+    const run = led();
+    storedPut(run, 4, { value: "earlier" });
+    const answer = run.ask(5, "put", { to: "0000", value: "v" });
+    const first = run.events.length;
+    run.replicate(5.001, "0000", OTHERS);
+    for (const event of run.events.slice(first)) Object.assign(event, { bytes });
+    answer(5.002);
+    return kindsOf(diagnosisOf(run));
+  };
+  assert.deepEqual([acknowledged(100), acknowledged(3000)], [["answer-before-commit"], []]);
+});
+
+test("a stale read between clients needs no violation in the trace; a concurrent read is not stale", () => {
+  const read = (askedAt: "before" | "after"): readonly string[] => {
+    const run = led();
+    storedPut(run, 5, { value: "old" });
+    const early = askedAt === "before" ? run.ask(5.9, "get", { to: "0000" }) : undefined;
+    storedPut(run, 6, { value: "new" });
+    (early ?? run.ask(7, "get", { to: "0000" }))(7.1, { returns: "old" });
+    return kindsOf(diagnose(recorded(run.events)));
+  };
+  assert.deepEqual([read("after"), read("before")], [["wrong-store?"], []]);
+});
+
+test("a follower's get is unsafe unless it asked the leader", () => {
+  const read = (asks: boolean): readonly string[] => {
+    const run = led();
+    const answer = run.ask(5, "get", { to: "0003" });
+    if (asks)
+      run.peer(5.01, "0003", "0000", { type: "read", leader: "0000" }).peer(5.02, "0000", "0003", { type: "read" });
+    answer(5.1, { leader: "0000" });
+    return kindsOf(diagnosisOf(run));
+  };
+  assert.deepEqual([read(false), read(true)], [["read-at-follower"], []]);
+});
+
+test("two votes in a term are a mistake; two pre-votes are not", () => {
+  const twice = (type: string): readonly string[] => {
+    const run = new Run();
+    for (const [index, candidate] of ["0000", "0001"].entries()) {
+      run.peer(3 + index, candidate, "0002", { type, leader: "FFFF", term: 4 });
+      run.peer(3 + index, "0002", candidate, {
+        type: `${type}Reply`,
+        leader: "FFFF",
+        term: 4,
+        more: { granted: true },
+      });
+    }
+    return kindsOf(diagnosisOf(run));
+  };
+  assert.deepEqual([twice("Vote"), twice("PreVote")], [["double-vote"], []]);
+});
+
+test("voters whose answer has an unknown name and no boolean are not called candidates", () => {
+  const run = new Run();
+  run.ask(0.5, "put", { to: "0000", value: "v" });
+  for (let term = 1; term <= 10; term++) {
+    for (const voter of OTHERS) run.peer(term, "0000", voter, { type: "request_vote", leader: "FFFF", term });
+    for (const voter of OTHERS) run.peer(term + 0.001, voter, "0000", { type: "my_vote", leader: "FFFF", term });
+  }
+  const [cause] = diagnosisOf(run, STALLED).causes;
+  assert.equal(cause?.kind, "votes-not-counted");
+  const recording = recorded(run.events);
+  recording.complete();
+  const roles = (replica: string) => new Set(recording.lane(replica).spans.map(({ role }) => role));
+  assert.deepEqual([roles("0000"), roles("0001")], [new Set(["follower", "candidate"]), new Set(["follower"])]);
+});
+
+test("needless elections: a timer that appends don't reset, no heartbeats, or a short timeout", () => {
+  const churn = (heartbeats: readonly number[], electionAfter: number): string | undefined => {
+    const run = new Run();
+    for (let term = 1; term <= 10; term++) {
+      const [leader = "", at] = [REPLICAS[term % 5], 4 + term * electionAfter];
+      const followers = REPLICAS.filter((id) => id !== leader);
+      run.elect(at, leader, followers, { term });
+      for (const after of heartbeats) run.replicate(at + after, leader, followers, { term });
+    }
+    run.ask(20, "put", { to: "0000", value: "v" });
+    return kindsOf(diagnosisOf(run, STALLED))[0];
+  };
+  assert.equal(churn([0.1, 0.2, 0.3], 0.32), "timer-not-reset?");
+  assert.equal(churn([], 0.32), "no-heartbeats?");
+  assert.equal(churn([], 0.04), "timeout-too-short?");
+});
+
+test("an entry that was lost and never sent again is named; one that was sent again is not", () => {
+  const lose = ({ resends }: { readonly resends: boolean }): boolean => {
+    const run = led();
+    run.ask(5, "put", { to: "0000", value: "v" });
+    run.peer(5.001, "0000", "0001", { lost: true, more: { entries: [{ value: "v" }] } });
+    for (let beat = 1; beat <= 30; beat++)
+      run.replicate(5 + beat / 10, "0000", OTHERS, { value: resends && beat === 2 ? "v" : "" });
+    return kindsOf(diagnosisOf(run, STALLED))[0] === "no-retransmission?";
+  };
+  assert.deepEqual([lose({ resends: false }), lose({ resends: true })], [true, false]);
+});
+
+test("a follower that refuses for seconds is named, unless the leader is still going back", () => {
+  const refuse = (step: number): boolean => {
+    const run = led();
+    for (let beat = 0; beat < 40; beat++) {
+      run.peer(5 + beat / 10, "0000", "0003", { more: { prevLogIndex: 50 - beat * step } });
+      run.peer(5 + beat / 10, "0003", "0000", { type: "appended", leader: "0000", more: { success: false } });
+    }
+    return kindsOf(diagnosisOf(run, STALLED)).includes("no-backtracking?");
+  };
+  assert.deepEqual([refuse(0), refuse(1)], [true, false]);
+});
+
+test("a crash is named with its exception and place; a message that is too long has a kind of its own", () => {
+  const crash = (exception: string) => {
+    const run = led();
+    for (const text of ["Traceback (most recent call last):", '  File "/x/kv.py", line 93, in on_append', exception]) {
+      run.event({ type: "replica-output", at: 6, replica: "0002", stream: "stderr", text });
+    }
+    run.event({ type: "crash", at: 6.1, replica: "0002", detail: "exit status 1" });
+    return diagnosisOf(run, "replicas died").causes[0];
+  };
+  assert.equal(
+    crash("KeyError: 'K'")?.text,
+    "0002 crashed. 0002 exited at 6.100 s: KeyError: 'K' (kv.py, line 93, in on_append).",
+  );
+  assert.equal(crash("OSError: [Errno 90] Message too long")?.kind, "oversized-datagram");
+});
+
+test("lanes show a cut-off leader as a leader of its own term, whatever the runner believes", () => {
+  const run = led().event({ type: "state", at: 4, replica: "0000", role: "follower" });
+  run.elect(5, "0003", ["0002", "0004"], { term: 2 });
+  const recording = recorded(
+    run.events.filter((event) => event.at < 5000 || !("from" in event) || ![event.from, event.to].includes("0000")),
+  );
+  recording.complete();
+  const standing = (replica: string) =>
+    `${recording.lane(replica).at(6000)?.role} ${recording.lane(replica).at(6000)?.term}`;
+  assert.deepEqual(["0000", "0002", "0003"].map(standing), ["leader 1", "follower 2", "leader 2"]);
+});
+
+test("a recording that skips retries stays small in a redirect loop, and gives the same diagnosis", () => {
+  const run = led();
+  run.ask(5, "put", { to: "0001", value: "v" });
+  for (let hop = 1; hop <= 2000; hop++) {
+    const at = 5 + hop / 1000;
+    if (hop % 100 === 1) run.replicate(at, "0000", OTHERS);
+    const redirect = { src: "0001", dst: "0015", leader: "0001", MID: hop === 1 ? "M001" : `R${hop - 1}` };
+    run.event({ type: "send", at, id: 1e5 + hop, from: "0001", to: "0015", message: "redirect", body: redirect });
+    run.event({ type: "send", at, id: 2e5 + hop, from: "0015", to: "0001", message: "put", body: { MID: `R${hop}` } });
+  }
+  const full = recorded(run.events, { passed: false, failed: [{ name: STALLED, detail: "1" }] });
+  const lean = new Recording({ skipsRetries: true });
+  for (let number = 1; number <= full.eventCount; number++) lean.add(full.event(number));
+  assert.ok(lean.eventCount < 500, `${lean.eventCount} events`);
+  assert.equal(diagnose(lean).causes[0]?.kind, "wrong-redirect");
+  assert.deepEqual(
+    diagnose(lean).causes.map(({ text }) => text),
+    diagnose(full).causes.map(({ text }) => text),
+  );
+});
