@@ -178,17 +178,6 @@ test("a link of another version says so, also on a phone, and runs only if the v
   await page.context().close();
 });
 
-test("a lesson asks before it shows", { skip }, async () => {
-  const page = await visit("#lesson=figure-8");
-  await page.getByText(/Is it committed\?/).waitFor();
-  await page.getByRole("button", { name: "Yes: 4 of 5 are a majority" }).click();
-  await page.getByText(/A leader counts copies only for entries of its own term/).waitFor();
-  await keepPicture(page, "playground-lesson");
-  await page.getByRole("button", { name: "Next question" }).click();
-  await page.getByText(/Can it win\?/).waitFor();
-  await page.context().close();
-});
-
 const row = (page: Page, name: string) => page.locator(`[data-row="${name}"]`);
 
 test("each planted bug ends in harm that is marked on the stage, and a switch shows the run without it", {

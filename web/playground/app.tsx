@@ -13,8 +13,9 @@ import { Controls } from "./controls.tsx";
 import { demonstrationOf } from "./demonstrations.ts";
 import { orderFile, planOf, save } from "./files.ts";
 import { KEYS, press } from "./keys.ts";
-import { LessonPanel } from "./lesson-panel.tsx";
-import { type Lesson, lessons } from "./lessons/index.ts";
+import { LessonList, Welcome } from "./lesson-list.tsx";
+import { LessonHeadline, LessonPanel } from "./lesson-panel.tsx";
+import { LessonRun } from "./lessons/index.ts";
 import { formatLink, readLink } from "./link.ts";
 import { chipsAt, momentAt } from "./moment.ts";
 import { Playground } from "./playground.ts";
@@ -26,27 +27,31 @@ import type { Selection } from "./suggestions.ts";
 import { useTelling } from "./telling.ts";
 import type { RunFiles } from "./this-run.tsx";
 import { VersionDialog, type VersionQuestion } from "./version-dialog.tsx";
-import type { News, Order } from "./worker.ts";
 import { script } from "./worker.ts?script";
+import type { News, Order } from "./worker-messages.ts";
 
 /** With reduced motion, play shows an event for so long. */
 const EVENT_MS = 700;
-/** For visitors who have not done anything yet. */
-const INTRODUCTION = ["A simulated cluster. Crash a member or cut a link, and see how the others go on."];
 /** The address follows the page this often. */
 const LINK_EVERY_MS = 300;
 
 export function App(): JSX.Element {
   const { playground, files } = usePlayground();
   const [panel, setPanel] = useState<"lessons" | "break" | undefined>(undefined);
-  const [lesson, setLesson] = useState<Lesson>();
+  const lesson = LessonRun.of(playground);
   const closePanel = () => setPanel(undefined);
   const [selection, select] = useState<Selection>();
   const [showsKeys, setShowsKeys] = useState(false);
-  const { link, question } = useLink(playground, files, (named) => {
-    setLesson(named);
-    setPanel("lessons");
-  });
+  const { link, question } = useLink(playground, files);
+  const togglePanel = (name: "lessons" | "break") => {
+    lesson?.end();
+    setPanel(panel === name ? undefined : name);
+  };
+  useLayoutEffect(() => {
+    if (lesson === undefined) return;
+    closePanel();
+    select(undefined);
+  }, [lesson]);
   usePlay(playground);
   const { recording, readings, at, plan, notice } = playground;
   const moment = useMemo(() => momentAt(recording, at, readings), [recording, recording.eventCount, at]);
@@ -59,7 +64,7 @@ export function App(): JSX.Element {
   const demonstration = demonstrationOf(plan);
   useEffect(() => demonstration && setPanel("break"), [demonstration]);
   const isUntouched = panel === undefined && plan.acts.length === 0 && plan.opened === undefined;
-  const detail = told?.detail ?? (isUntouched ? INTRODUCTION : undefined);
+  const detail = told?.detail;
   const beforeRun = question === undefined ? `Simulating ${plan.size} members` : "The run has not started";
   useKeys((event) => {
     return press(event, { playground, members, selection, select, toggleHelp: () => setShowsKeys((shows) => !shows) });
@@ -76,10 +81,7 @@ export function App(): JSX.Element {
             type="button"
             class="button plain"
             aria-pressed={panel === "lessons"}
-            onClick={() => {
-              setLesson(undefined);
-              setPanel(panel === "lessons" ? undefined : "lessons");
-            }}
+            onClick={() => togglePanel("lessons")}
           >
             Lessons
           </button>
@@ -87,7 +89,7 @@ export function App(): JSX.Element {
             type="button"
             class="button plain"
             aria-pressed={panel === "break"}
-            onClick={() => setPanel(panel === "break" ? undefined : "break")}
+            onClick={() => togglePanel("break")}
           >
             Break it
           </button>
@@ -95,23 +97,27 @@ export function App(): JSX.Element {
         <input class="link" readOnly aria-label="Link to this moment" value={link} onFocus={selectAll} />
         <CopyButton link={link} />
       </TopBar>
-      <main>
-        <header class="headline">
-          <div>
-            <h1 aria-live={playground.isPlaying ? "off" : "polite"}>
-              {told === undefined ? beforeRun : <Words phrase={told.title} />}
-            </h1>
-            <p class="second" data-is-notice={notice !== undefined || undefined}>
-              {notice ?? (detail === undefined ? "" : <Words phrase={detail} />)}
-            </p>
-          </div>
-          {badge === undefined ? <Verdict {...{ recording }} event={moment.event} /> : <p class="badge">✕ {badge}</p>}
-        </header>
+      <main data-lesson={lesson?.phase}>
+        {lesson !== undefined ? (
+          <LessonHeadline run={lesson} notice={notice} />
+        ) : (
+          <header class="headline">
+            <div>
+              <h1 aria-live={playground.isPlaying ? "off" : "polite"}>
+                {told === undefined ? beforeRun : <Words phrase={told.title} />}
+              </h1>
+              <p class="second" data-is-notice={notice !== undefined || undefined}>
+                {notice ?? (detail === undefined ? "" : <Words phrase={detail} />)}
+              </p>
+            </div>
+            {badge === undefined ? <Verdict {...{ recording }} event={moment.event} /> : <p class="badge">✕ {badge}</p>}
+          </header>
+        )}
         <div class="middle">
           <div class="scene">
             <Stage
               {...{ moment, chips, requests, harms, selection, select }}
-              hidesVerdicts={playground.isFutureHidden}
+              hidesVerdicts={lesson?.hasOpenQuestion === true}
               cutLink={({ isNext, ...cut }) => {
                 const act = cutAt(moment, cut);
                 if (act === undefined) return;
@@ -120,15 +126,23 @@ export function App(): JSX.Element {
               }}
             />
             <Clients {...{ recording, requests, harms }} event={moment.event} />
-            <Acting {...{ playground, moment, chips, selection }} clear={() => select(undefined)} />
+            {(lesson === undefined || lesson.phase === "left" || selection !== undefined) && (
+              <Acting {...{ playground, moment, chips, selection }} clear={() => select(undefined)} />
+            )}
           </div>
-          <SidePanel {...{ playground, moment, selection, files, broken }}>
-            {panel === "lessons" ? (
-              <LessonPanel {...{ playground, close: closePanel }} first={lesson} />
-            ) : panel === "break" ? (
-              <BreakPanel playground={playground} close={closePanel} />
-            ) : undefined}
-          </SidePanel>
+          {lesson !== undefined ? (
+            <LessonPanel run={lesson} />
+          ) : (
+            <SidePanel {...{ playground, moment, selection, files, broken }}>
+              {panel === "lessons" ? (
+                <LessonList playground={playground} close={closePanel} />
+              ) : panel === "break" ? (
+                <BreakPanel playground={playground} close={closePanel} />
+              ) : isUntouched && plan.hasWriter === true ? (
+                <Welcome playground={playground} showAll={() => setPanel("lessons")} />
+              ) : undefined}
+            </SidePanel>
+          )}
         </div>
         <footer class="timeline">
           <Controls playground={playground} />
@@ -233,7 +247,6 @@ function usePlayground(): {
 function useLink(
   playground: Playground,
   files: RunFiles,
-  teach: (lesson: Lesson) => void,
 ): { readonly link: string; readonly question: VersionQuestion | undefined } {
   const [link, setLink] = useState("#");
   const [question, setQuestion] = useState<VersionQuestion>();
@@ -255,17 +268,18 @@ function useLink(
         await files.open(new File([await response.text()], file.replace(/.*\//s, "")));
         return;
       }
-      const lesson = lessons.find(({ name }) => hash === `#lesson=${name}`);
-      if (lesson !== undefined) {
-        playground.open(lesson.plan, lesson.questions[0]?.at ?? 0);
-        teach(lesson);
-        return;
-      }
-      const { plan, at, version, misread } = await readLink(hash);
+      const { plan, at, progress, version, misread } = await readLink(hash);
       if (version !== undefined && version !== KEELSON_VERSION && !(await ask(version))) return show("");
-      playground.open(plan, at);
-      if (misread.length > 0) playground.notice = `This link has parts that mean nothing here: ${misread.join(", ")}`;
-      playground.isPlaying = hash === "";
+      if (progress === undefined) {
+        playground.follow(undefined);
+        playground.open(plan, at);
+        playground.isPlaying = hash === "";
+      } else LessonRun.resume(playground, progress, { plan, at });
+      if (misread.length > 0) {
+        // Playing would clear the notice.
+        playground.isPlaying = false;
+        playground.say(`This link has parts that mean nothing here: ${misread.join(", ")}`);
+      }
     };
     const open = async () => {
       const { hash } = location;
@@ -284,7 +298,8 @@ function useLink(
     const timer = setInterval(async () => {
       const { hash } = location;
       if (playground.reachedMs === 0 || hash !== own.current) return;
-      const made = await formatLink(playground, KEELSON_VERSION);
+      const { plan, at } = playground;
+      const made = await formatLink({ plan, at, progress: LessonRun.of(playground)?.progress }, KEELSON_VERSION);
       if (made === written || hash !== location.hash) return;
       written = made;
       history.replaceState(null, "", made);
@@ -304,6 +319,7 @@ function usePlay(playground: Playground): void {
     if (!isPlaying || !hasRun) return undefined;
     if (matchMedia("(prefers-reduced-motion: reduce)").matches) {
       const timer = setInterval(() => {
+        if (playground.guide?.momentAfter(EVENT_MS) !== undefined) return playground.pass(EVENT_MS);
         playground.step(1);
         playground.isPlaying = true;
       }, EVENT_MS);

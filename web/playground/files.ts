@@ -3,7 +3,7 @@ import type { Scenario } from "../../src/simulator/index.ts";
 import { formatLink, readLink } from "./link.ts";
 import { type Plan, scenarioFor } from "./plan.ts";
 import type { Playground } from "./playground.ts";
-import type { News, Order } from "./worker.ts";
+import type { News, Order } from "./worker-messages.ts";
 
 /** The first line of a saved file leads back to the page, with the visitor's acts as he made them. */
 const REMARK = "Playground: ";

@@ -1,140 +1,159 @@
-// Lessons: each asks first. Then the run shows what happens, and the panel says why.
+// A lesson's headline and side panel. They replace the playground's own, whose sentences would give the answers away.
 import type { JSX } from "preact";
-import { useLayoutEffect, useState } from "preact/hooks";
-import { type Lesson, type LessonQuestion, lessons } from "./lessons/index.ts";
-import type { Playground } from "./playground.ts";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { type LessonRun, lessons } from "./lessons/index.ts";
 
-interface PanelProps {
-  readonly playground: Playground;
-  readonly close: () => void;
+interface LessonProps {
+  readonly run: LessonRun;
 }
 
-export function LessonPanel({
-  playground,
-  close,
-  first,
-}: PanelProps & { readonly first: Lesson | undefined }): JSX.Element {
-  const [lesson, setLesson] = useState(first);
-  const begin = (next: Lesson) => {
-    setLesson(next);
-    playground.isPlaying = false;
-    playground.open(next.plan, next.questions[0]?.at ?? 0);
-  };
-  if (lesson !== undefined) {
-    const next = lessons[lessons.indexOf(lesson) + 1];
-    return <Questions key={lesson.name} {...{ playground, lesson, close }} goOn={next && (() => begin(next))} />;
-  }
+export function LessonHeadline({ run, notice }: LessonProps & { readonly notice: string | undefined }): JSX.Element {
+  const { lesson, question } = run.progress;
   return (
-    <section class="lessons">
-      <h2>Lessons</h2>
-      <p class="quiet">Each asks what will happen, and then shows it.</p>
-      <ol>
-        {lessons.map((each, place) => (
-          <li key={each.name}>
-            <button type="button" class="happening" onClick={() => begin(each)}>
-              <span class="at">{place + 1}</span>
-              <span>{each.title}</span>
-            </button>
-          </li>
-        ))}
-      </ol>
-      <button type="button" class="button" onClick={close}>
-        Close
+    <header class="lesson-headline">
+      <p class="second">
+        Lesson {lessons.indexOf(lesson) + 1} of {lessons.length}: {lesson.title}
+        <span class="quiet">
+          {" · "}Question {question + 1} of {lesson.questions.length}
+        </span>
+      </p>
+      <SkipOrReplay run={run} />
+      <button type="button" class="button plain" aria-label="Leave the lesson" onClick={() => run.end()}>
+        Leave
       </button>
-    </section>
+      <h1 aria-live="polite">{titleOf(run)}</h1>
+      {notice !== undefined && <p class="second">{notice}</p>}
+    </header>
   );
 }
 
-function Questions({
-  playground,
-  lesson,
-  close,
-  goOn,
-}: PanelProps & { readonly lesson: Lesson; readonly goOn: (() => void) | undefined }): JSX.Element | null {
-  const [place, setPlace] = useState(0);
-  const [answer, setAnswer] = useState<string>();
-  const question = lesson.questions[place];
-  const next = lesson.questions[place + 1];
-  const isShown = answer !== undefined && question !== undefined && playground.at >= question.until;
-  // The future would give the answers away.
-  const isOver = isShown && next === undefined;
+/** Not in the panel: there, a click on it could hit an answer that has just appeared. */
+function SkipOrReplay({ run }: LessonProps): JSX.Element | null {
+  const { phase, question } = run;
+  if (phase === "left" || (phase === "question" && question.story.length === 0)) return null;
+  return phase === "story" || phase === "outcome" ? (
+    <button type="button" class="button" onClick={() => run.skip()}>
+      Skip<span class="more"> to the {phase === "story" ? "question" : "answer"}</span>
+    </button>
+  ) : (
+    <button type="button" class="button plain" onClick={() => run.replay()}>
+      Replay
+    </button>
+  );
+}
+
+function titleOf({ phase, caption, question, progress }: LessonRun): string {
+  if (phase === "left") return "This run has left the lesson.";
+  return phase === "story" ? (caption?.text ?? progress.lesson.title) : question.question;
+}
+
+export function LessonPanel({ run }: LessonProps): JSX.Element {
+  const { phase, storySoFar } = run;
+  const panel = useRef<HTMLElement>(null);
+  // The panel takes the focus when it waits for the visitor, unless the visitor is working on the stage or the time axis.
   useLayoutEffect(() => {
-    playground.hideFuture(!isOver);
-    return () => playground.hideFuture(false);
-  }, [playground, isOver]);
-  if (question === undefined) return null;
-  const choose = (given: string) => {
-    setAnswer(given);
-    playground.goTo(question.at);
-    playground.show(question.until);
-  };
-  const ask = () => {
-    setAnswer(undefined);
-    setPlace(place + 1);
-    if (next !== undefined) playground.goTo(next.at);
-  };
+    if (phase === "story" || phase === "outcome" || document.activeElement?.closest(".scene, .timeline")) return;
+    panel.current?.focus({ preventScroll: true });
+  }, [run, phase]);
   return (
-    <section class="lesson" aria-label={`Lesson: ${lesson.title}`}>
-      <div class="place">
-        <span class="quiet">
-          {lesson.title}, {place + 1} of {lesson.questions.length}
-        </span>
-        {!isOver && (
-          <button type="button" class="leave" aria-label="Leave the lesson" title="Leave the lesson" onClick={close}>
-            ×
-          </button>
-        )}
-      </div>
-      <h2>{question.question}</h2>
-      <div class="answers">
-        {mixed(question).map((each) => (
+    <aside class="panel lesson" aria-label="Lesson">
+      <section class="lesson-task" ref={panel} tabIndex={-1}>
+        {phase === "left" ? <WayBack run={run} /> : phase !== "story" && <Answers run={run} />}
+      </section>
+      {phase !== "left" && storySoFar.length > 0 && (
+        <section class="lesson-story">
+          <h2>The story so far</h2>
+          <ol>
+            {storySoFar.map(({ at, text }) => (
+              <li key={at}>{text}</li>
+            ))}
+          </ol>
+        </section>
+      )}
+    </aside>
+  );
+}
+
+function Answers({ run }: LessonProps): JSX.Element {
+  const { phase, question } = run;
+  const { answer } = run.progress;
+  const isExplained = phase === "explanation";
+  return (
+    <>
+      <div class="lesson-answers">
+        {question.answers.map((text, index) => (
           <button
-            key={each}
+            key={text}
             type="button"
             class="button"
             disabled={answer !== undefined}
-            aria-pressed={each === answer}
-            data-is-right={(isShown && each === question.answers[0]) || undefined}
-            onClick={() => choose(each)}
+            aria-pressed={index === answer}
+            data-is-correct={(isExplained && index === question.correct) || undefined}
+            onClick={() => run.answer(index)}
           >
-            {each}
+            {text}
           </button>
         ))}
       </div>
       <div aria-live="polite">
-        {isShown && (
+        {phase === "outcome" && <p>Watch what happens.</p>}
+        {isExplained && (
           <p>
-            <strong>{answer === question.answers[0] ? "Correct." : "No, that is not what happens."}</strong>{" "}
+            <strong>
+              {answer === question.correct ? "Correct." : `The answer is “${question.answers[question.correct]}”.`}
+            </strong>{" "}
             {question.reason} <span class="quiet">{question.rule}</span>
           </p>
         )}
-        {answer !== undefined && !isShown && <p class="quiet">Watch what happens.</p>}
       </div>
-      {isShown && (
-        <div class="choices">
-          {next !== undefined && (
-            <button type="button" class="button main" onClick={ask}>
-              Next question
-            </button>
-          )}
-          {isOver && goOn !== undefined && (
-            <button type="button" class="button main" onClick={goOn}>
-              Next lesson
-            </button>
-          )}
-          {isOver && (
-            <button type="button" class="button" onClick={close}>
-              Try it yourself
-            </button>
-          )}
+      {isExplained && (
+        <div class="lesson-steps">
+          <Onward run={run} />
         </div>
       )}
-    </section>
+    </>
   );
 }
 
-/** The right answer isn't always the first. */
-function mixed({ answers, at }: LessonQuestion): readonly string[] {
-  const first = Math.floor(at / 5) % answers.length;
-  return [...answers.slice(first), ...answers.slice(0, first)];
+function Onward({ run }: LessonProps): JSX.Element {
+  const next = lessons[lessons.indexOf(run.progress.lesson) + 1];
+  if (!run.isLastQuestion) {
+    return (
+      <button type="button" class="button main" onClick={() => run.nextQuestion()}>
+        Next question
+      </button>
+    );
+  }
+  return (
+    <>
+      {next !== undefined && (
+        <button type="button" class="button main" onClick={() => run.continueWith(next)}>
+          Next lesson
+        </button>
+      )}
+      <button type="button" class="button" onClick={() => run.end()}>
+        Explore this run
+      </button>
+    </>
+  );
+}
+
+function WayBack({ run }: LessonProps): JSX.Element {
+  const { changes } = run;
+  return (
+    <>
+      <p>
+        {changes.length > 0 && <strong>You changed the run: {changes.join(", ")}. </strong>}
+        The lesson's questions and answers describe the original run, and may not hold for this one.
+      </p>
+      <div class="lesson-steps">
+        <button type="button" class="button main" onClick={() => run.goBack()}>
+          Back to the lesson
+        </button>
+        <button type="button" class="button" onClick={() => run.end()}>
+          Keep this run
+        </button>
+      </div>
+    </>
+  );
 }

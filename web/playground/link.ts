@@ -1,7 +1,8 @@
 // The address of a moment: seed, size, the visitor's own acts and the time. Short ones can be read and typed; long ones are compressed.
 import type { Scenario } from "../../src/simulator/index.ts";
 import { formatAct, parseAct } from "./acts.ts";
-import { FIRST_PLAN, type Plan, SIZES } from "./plan.ts";
+import { lessons, type Progress } from "./lessons/index.ts";
+import { FIRST_PLAN, keyOf, type Plan, SIZES } from "./plan.ts";
 import { plantedBugs } from "./planted-bugs.ts";
 
 /** What a link leads to. */
@@ -9,6 +10,8 @@ export interface Place {
   readonly plan: Plan;
   /** Virtual ms. */
   readonly at: number;
+  /** The visitor's position in a lesson. */
+  readonly progress?: Progress | undefined;
 }
 
 /** What was read from a link. */
@@ -21,9 +24,16 @@ export interface ReadLink extends Place {
 
 /** Longer lists of acts are compressed. */
 const READABLE_MAX = 1000;
+/** A lesson's link with any of these describes a run that the visitor has changed. */
+const RUN_FIELDS = ["seed", "members", "writer", "bug", "do", "z"];
 
 /** "#seed=112&at=3010&do=crash:a1@1060,...": everything behind the page's address. */
-export async function formatLink({ plan, at }: Place, version: string): Promise<string> {
+export async function formatLink({ plan, at, progress }: Place, version: string): Promise<string> {
+  const moment = `at=${Math.round(at * 1000) / 1000}`;
+  const inLesson = progress === undefined ? [] : fieldsOf(progress);
+  // The name stands for the lesson's run in every version.
+  if (progress !== undefined && keyOf(plan) === keyOf(progress.lesson.plan))
+    return `#${[...inLesson, moment].join("&")}`;
   const { seed, size, acts, hasWriter, opened, bug } = plan;
   const done = acts.map(formatAct).join(",");
   const isReadable = opened === undefined && done.length <= READABLE_MAX;
@@ -33,9 +43,10 @@ export async function formatLink({ plan, at }: Place, version: string): Promise<
     ...(size === FIRST_PLAN.size || opened !== undefined ? [] : [`members=${size}`]),
     ...(hasWriter === true ? ["writer=1"] : []),
     ...(bug === undefined ? [] : [`bug=${encodeURIComponent(bug)}`]),
-    `at=${Math.round(at * 1000) / 1000}`,
+    moment,
     ...(isReadable && done !== "" ? [`do=${done}`] : []),
     ...(isReadable ? [] : [`z=${await compressed(JSON.stringify({ done, opened }))}`]),
+    ...inLesson,
     `v=${version}`,
   ];
   return `#${fields.join("&")}`;
@@ -63,19 +74,50 @@ export async function readLink(hash: string): Promise<ReadLink> {
   const asked = SIZES.find((known) => `${known}` === fields.get("members")) ?? FIRST_PLAN.size;
   const size = opened?.settings.voters.length ?? asked;
   const bug = plantedBugs.find(({ name }) => name === fields.get("bug"))?.name;
+  const progress = progressIn(fields, misread);
+  const isLessonRun = progress !== undefined && !RUN_FIELDS.some((field) => fields.has(field));
   return {
-    plan: {
-      seed: decoded(fields.get("seed") ?? FIRST_PLAN.seed),
-      size,
-      acts,
-      ...((fields.size === 0 || fields.has("writer")) && { hasWriter: true }),
-      ...(opened && { opened }),
-      ...(bug && { bug }),
-    },
+    plan: isLessonRun
+      ? progress.lesson.plan
+      : {
+          seed: decoded(fields.get("seed") ?? FIRST_PLAN.seed),
+          size,
+          acts,
+          ...((fields.size === 0 || fields.has("writer")) && { hasWriter: true }),
+          ...(opened && { opened }),
+          ...(bug && { bug }),
+        },
     at: Number.isFinite(at) && at > 0 ? at : 0,
+    progress,
     version: fields.get("v"),
     misread,
   };
+}
+
+/** Questions and answers count from 1, as on the screen. */
+function fieldsOf({ lesson, question, answer }: Progress): readonly string[] {
+  return [
+    `lesson=${lesson.name}`,
+    `question=${question + 1}`,
+    ...(answer === undefined ? [] : [`answer=${answer + 1}`]),
+  ];
+}
+
+function progressIn(fields: ReadonlyMap<string, string>, misread: string[]): Progress | undefined {
+  /** The index of a field's value among its possible values. */
+  const indexOf = (field: string, values: readonly string[]): number | undefined => {
+    const value = fields.get(field);
+    if (value === undefined) return undefined;
+    if (values.includes(value)) return values.indexOf(value);
+    misread.push(`${field}=${value}`);
+    return undefined;
+  };
+  const numbers = (list: readonly unknown[] = []) => list.map((_, index) => `${index + 1}`);
+  const names = lessons.map(({ name }) => name);
+  const lesson = lessons[indexOf("lesson", names) ?? -1];
+  if (lesson === undefined) return undefined;
+  const question = indexOf("question", numbers(lesson.questions)) ?? 0;
+  return { lesson, question, answer: indexOf("answer", numbers(lesson.questions[question]?.answers)) };
 }
 
 async function unpacked(

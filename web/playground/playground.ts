@@ -8,7 +8,7 @@ import { type Goal, momentOf, stepFrom } from "./moments.ts";
 import { FIRST_PLAN, keyOf, type Plan, scenarioFor } from "./plan.ts";
 import { Readings } from "./readings.ts";
 import { keptDiskText } from "./suggestions.ts";
-import type { News, Order } from "./worker.ts";
+import type { News, Order } from "./worker-messages.ts";
 
 /** The time axis shows at least so much from the beginning, and this much of the future; of a long run the last ten seconds. */
 const STRIP_MS = 4000;
@@ -45,6 +45,16 @@ export interface Branch {
   readonly outcome?: string | undefined;
 }
 
+/** A lesson's control of time. */
+export interface Guide {
+  /** No later moment can be shown. */
+  readonly horizonMs: number;
+  /** The moment to show after `realMs` of playing; undefined: the visitor's speed applies. */
+  momentAfter(realMs: number): number | undefined;
+  /** Called when the horizon is shown. */
+  arrive(): void;
+}
+
 /** How the worker is reached; tests have their own. */
 export interface Simulator {
   order(order: Order): void;
@@ -59,8 +69,7 @@ export class Playground {
   /** A lesson shows a part of the run: then time stops. */
   #show: { readonly until: number; readonly speed: number } | undefined;
   branches: readonly Branch[] = [];
-  /** A lesson asks what will happen: then only what has happened is shown. */
-  isFutureHidden = false;
+  guide: Guide | undefined;
   /** Something that the visitor should know once. */
   notice: string | undefined;
   readonly #simulator: Simulator;
@@ -95,6 +104,11 @@ export class Playground {
     return this.#shown.violation;
   }
 
+  /** A lesson asks what will happen, so only the past is shown. */
+  get isFutureHidden(): boolean {
+    return this.guide !== undefined;
+  }
+
   /** A time that is still being simulated; undefined: everything that is shown is there. */
   get simulatingMs(): number | undefined {
     if (this.#next !== undefined) return this.#next.reachedMs;
@@ -110,7 +124,7 @@ export class Playground {
   /** Shows a run from here on; a run that was shown before stays in the list of branches. */
   open(plan: Plan, at: number): void {
     this.plan = plan;
-    this.at = at;
+    this.at = Math.min(at, this.#horizonMs);
     this.#goal = undefined;
     this.#show = undefined;
     this.notice = undefined;
@@ -193,8 +207,10 @@ export class Playground {
   /** Virtual time passes. */
   pass(realMs: number): void {
     const { until, speed } = this.#show ?? { until: Number.POSITIVE_INFINITY, speed: this.#pace };
-    this.#moveTo(Math.min(this.at + realMs * speed, this.#endMs, until));
-    if (this.at >= until) {
+    // A story waits for its run.
+    if (this.guide !== undefined && this.#next !== undefined) return;
+    this.#moveTo(Math.min(this.guide?.momentAfter(realMs) ?? this.at + realMs * speed, this.#endMs, until));
+    if (this.at >= Math.min(until, this.#horizonMs)) {
       this.isPlaying = false;
       this.#show = undefined;
     }
@@ -222,6 +238,7 @@ export class Playground {
     const found = momentOf(this.recording, { at: this.at, direction, goal });
     if (found !== undefined) this.goTo(found);
     else if (direction === -1) this.say(`No ${goal} before this moment.`);
+    else if (Number.isFinite(this.#horizonMs)) this.goTo(this.#horizonMs);
     else if (this.violation !== undefined) this.say(`No ${goal} after this moment.`);
     else {
       this.#goal = { goal, limitMs: this.at + SEARCH_MS };
@@ -230,8 +247,10 @@ export class Playground {
     }
   }
 
-  hideFuture(isHidden: boolean): void {
-    this.isFutureHidden = isHidden;
+  /** Hands the control of time to a lesson and plays, or takes it back and pauses. */
+  follow(guide: Guide | undefined): void {
+    this.guide = guide;
+    this.isPlaying = guide !== undefined;
     this.#changed();
   }
 
@@ -248,6 +267,10 @@ export class Playground {
     return isQuiet ? Math.max(this.speed, Math.min(1, this.speed * QUIET_TIMES)) : this.speed;
   }
 
+  get #horizonMs(): number {
+    return this.guide?.horizonMs ?? Number.POSITIVE_INFINITY;
+  }
+
   get #endMs(): number {
     return this.violation?.at ?? this.reachedMs;
   }
@@ -258,7 +281,8 @@ export class Playground {
   }
 
   #moveTo(ms: number): void {
-    this.at = Math.max(0, Math.min(ms, this.#next === undefined ? this.#endMs : ms));
+    this.at = Math.max(0, Math.min(ms, this.#next === undefined ? this.#endMs : ms, this.#horizonMs));
+    if (this.at === this.#horizonMs) this.guide?.arrive();
     this.notice = undefined;
     this.branches = this.branches.map((branch) => (branch.plan === this.plan ? { ...branch, at: this.at } : branch));
     this.#need(this.strip.to + 500);

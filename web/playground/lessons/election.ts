@@ -1,31 +1,36 @@
-// How a cluster gets its first leader.
+// The first election of a cluster.
+import { actsFrom } from "../acts.ts";
 import type { Lesson } from "./lesson.ts";
 
 export const election: Lesson = {
   name: "election",
   title: "Electing a leader",
-  plan: { seed: "1", size: 5, acts: [] },
+  // Two votes are late, so that a3 visibly wins without them.
+  plan: { seed: "1", size: 5, acts: actsFrom("delay:a4>a3*2:60@618 delay:a5>a3*2:60@618") },
   questions: [
     {
-      at: 530,
-      question: "There is no leader yet, and every member has an election timer. Why don't all of them fire at once?",
-      answers: [
-        "Each member draws a random timeout",
-        "They fire in the order of the list",
-        "The members agree on who is first",
+      story: [
+        { at: 0, text: "Five servers, the members, must agree on one log. For that they need a leader." },
+        { at: 250, text: "Each member waits to hear from a leader, while its election timer runs down." },
       ],
-      until: 600,
+      at: 530,
+      question: "The timer of a3 is about to run out. What does a3 do?",
+      answers: ["It declares itself the leader", "It asks the others for votes", "It waits for a1, the first member"],
+      correct: 1,
+      until: 596,
       reason:
-        "Each member waits a random time for a leader, and a3 drew the shortest. It first asked whether the others would vote for it (the pre-vote), and now stands for election in term 1.",
+        "Timeouts are random, and a3 drew the shortest. It first asks whether the others would vote for it (the pre-vote). Then it starts term 1 as a candidate, and requests their votes.",
       rule: "Raft §5.2",
     },
     {
-      at: 600,
-      question: "a3 has voted for itself. When does it lead?",
-      answers: ["With the votes of 2 others", "With the votes of all 4 others", "As soon as one other agrees"],
+      story: [],
+      at: 596,
+      question: "a3 has voted for itself. How many more votes does it need to lead?",
+      answers: ["One more", "Two more", "All four"],
+      correct: 1,
       until: 640,
       reason:
-        "Three of five are a majority. Any two majorities share a member, and each member votes only once per term. So a term can't have two leaders.",
+        "With the votes of a1 and a2, a3 has three of five, a majority, and doesn't wait for the rest. Any two majorities share a member, and each member votes only once per term. So a term can't have two leaders.",
       rule: "Raft §5.2",
     },
   ],

@@ -1,9 +1,10 @@
-// A lock whose holder stood still: it wakes up and believes that it still holds the lock.
-import { actsFrom, type Lesson } from "./lesson.ts";
+// Fencing: the holder of a lock stalls, loses the lock, and writes late.
+import { actsFrom } from "../acts.ts";
+import type { Lesson } from "./lesson.ts";
 
 export const fencing: Lesson = {
   name: "fencing",
-  title: "A lock whose holder was paused",
+  title: "A lock whose holder stalls",
   plan: {
     seed: "1",
     size: 5,
@@ -13,23 +14,34 @@ export const fencing: Lesson = {
   },
   questions: [
     {
+      story: [
+        { at: 890, text: "A worker takes lease 1, and must renew it within 2 s." },
+        { at: 990, text: "It takes a lock: it creates the key job under its lease, at revision 2 of the store." },
+      ],
       at: 1100,
-      question:
-        "A worker holds the lock job, with a lease of 2 s. Now it is paused, and doesn't renew the lease. What happens?",
-      answers: ["The lock becomes free", "The lock waits for the worker", "The leader steps down"],
-      until: 3000,
+      question: "The worker stalls, and doesn't renew lease 1. What happens to the lock?",
+      answers: ["It becomes free", "It waits for the worker", "It passes to the leader"],
+      correct: 0,
+      until: 3070,
       reason:
-        "The lease expires, and the key job is deleted with it. Otherwise a worker that crashed would keep the lock forever. But this one is alive, and doesn't know that it lost the lock.",
-      rule: "Leases, as in Chubby and etcd",
+        "The leader revokes the expired lease, which deletes the key job. Otherwise a crashed worker would keep the lock forever. But this worker is alive, and doesn't know that it lost the lock.",
+      rule: "Leases, as in etcd",
     },
     {
+      story: [
+        { at: 3890, text: "A second worker takes lease 2, and locks job at revision 4." },
+        {
+          at: 4790,
+          text: "It writes file=new, on the condition that job still has the revision at which it locked it.",
+        },
+      ],
       at: 4990,
-      question:
-        "Another worker has the lock, and has written file=new. The first one wakes up and writes file=old. Does it succeed?",
-      answers: ["No: its lock has another revision", "Yes: it once held the lock", "Yes: the last write wins"],
-      until: 5060,
+      question: "The first worker wakes up, and writes file=old in the same way. What does file hold afterwards?",
+      answers: ["old", "new", "old on some members, new on others"],
+      correct: 1,
+      until: 5070,
       reason:
-        "Its write says: only if job still has the revision with which I got it. The entry is in the log, but changes nothing. Without this condition the old worker would overwrite the new one's file.",
+        "This worker locked job at revision 2, and job now has revision 4. The entry commits, but its condition fails: every member keeps file=new. A lock alone would not have stopped the write.",
       rule: "Fencing by revision",
     },
   ],

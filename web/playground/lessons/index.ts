@@ -7,6 +7,7 @@ import { logRepair } from "./log-repair.ts";
 import { splitVote } from "./split-vote.ts";
 import { staleRead } from "./stale-read.ts";
 
-export type { Lesson, LessonQuestion } from "./lesson.ts";
+export type { Lesson } from "./lesson.ts";
+export { LessonRun, type Progress } from "./lesson-run.ts";
 
-export const lessons: readonly Lesson[] = [election, splitVote, logRepair, figure8, staleRead, fencing];
+export const lessons: readonly [Lesson, ...Lesson[]] = [election, splitVote, logRepair, figure8, staleRead, fencing];

@@ -1,28 +1,37 @@
-// What a lesson is: a run with moments at which it asks first, and then shows.
+// The form of a lesson: a run with captions, and questions about its next moments. test/web/lessons.test.ts checks the texts against the run.
 import { defaultSettings, type Scenario } from "../../../src/simulator/index.ts";
 import { type Plan, scenarioFor } from "../plan.ts";
-
-export { actsFrom } from "../acts.ts";
 
 export interface Lesson {
   /** In the address: "#lesson=split-vote". */
   readonly name: string;
+  /** Shown beside the questions, so it names the situation and not the outcome. */
   readonly title: string;
   readonly plan: Plan;
-  readonly questions: readonly LessonQuestion[];
+  readonly questions: readonly [LessonQuestion, ...LessonQuestion[]];
 }
 
+/** Times are virtual ms, in this order: the story's captions, `at`, `until`. */
 export interface LessonQuestion {
-  /** The moment at which it is asked, virtual ms. */
+  /** The run plays through these up to the question. */
+  readonly story: readonly Caption[];
+  /** The run stops here until the visitor answers. */
   readonly at: number;
   readonly question: string;
-  /** The first one is right; the page mixes them. */
-  readonly answers: readonly [string, string, ...string[]];
-  /** The run is shown up to here; then comes the reason. */
+  readonly answers: readonly string[];
+  /** The index of the correct answer. */
+  readonly correct: number;
+  /** After the answer the run plays up to here, and the reason appears. */
   readonly until: number;
   readonly reason: string;
-  /** Where the paper says so. */
+  /** The source of the rule. */
   readonly rule: string;
+}
+
+/** A sentence about the run from `at` up to the next caption or the question. */
+export interface Caption {
+  readonly at: number;
+  readonly text: string;
 }
 
 /** Five members whose messages carry one entry at most, so that one can see how far each entry is. */

@@ -1,31 +1,41 @@
-// A leader that was cut off still has the old value. Nobody gets to read it.
-import { actsFrom, type Lesson } from "./lesson.ts";
+// A deposed leader still stores the old value, and doesn't serve it.
+import { actsFrom } from "../acts.ts";
+import type { Lesson } from "./lesson.ts";
 
 export const staleRead: Lesson = {
   name: "stale-read",
-  title: "The stale read that does not happen",
+  title: "Reading from an old leader",
   plan: {
     seed: "1",
     size: 5,
-    acts: actsFrom("put:a3:k0:fig@900 cut:a1+a3@1100 get:a3:k0@1300 put:a4:k0:lime@1900 get:a3:k0@2100"),
+    acts: actsFrom("put:a3:k0:fig@900 pause:a3@1100 cut:a3@1100 put:a4:k0:lime@1900 resume:a3@2100 get:a3:k0@2120"),
   },
   questions: [
     {
-      at: 1295,
-      question: "a3 leads, but is cut off from the majority. It has k0=fig. A client asks it for k0. What does a3 do?",
-      answers: ["It asks the others first, and waits", "It answers fig", "It answers that there is no such key"],
-      until: 1500,
+      story: [
+        { at: 890, text: "a3 leads term 1. A client writes k0=fig, and every member stores it." },
+        { at: 1100, text: "a3 is paused and cut off. The others elect a5 for term 2." },
+        { at: 1890, text: "A client writes k0=lime, and a5 commits it." },
+        { at: 2100, text: "a3 resumes. It has missed all of this, and still acts as the leader." },
+      ],
+      at: 2130,
+      question: "A client asks a3 for k0. What does a3 do?",
+      answers: ["It answers fig, from its store", "It forwards the request to a5", "It contacts the others first"],
+      correct: 2,
+      until: 2160,
       reason:
-        "Others may have elected a new leader, and written since. Before it answers, a leader makes sure that a majority still follows it. Only a1 answers.",
+        "A leader can't know whether it has been replaced. Before it answers a read, it sends heartbeats and waits until a majority confirms that it still leads.",
       rule: "Raft §8",
     },
     {
-      at: 2095,
-      question: "By now a5 leads, and k0 is lime. A client asks a3 again. What does it read in the end?",
-      answers: ["lime, from another member", "fig, from a3", "Nothing, ever"],
+      story: [],
+      at: 2160,
+      question: "The heartbeats of a3 reach no one. What does the client read in the end?",
+      answers: ["fig, from a3", "lime, from another member", "An empty value"],
+      correct: 1,
       until: 2760,
       reason:
-        "a3 stays silent. After half a second the client turns to another member, which asks a5 for the commit index, catches up to it, and answers lime.",
+        "a3 never answers, and steps down. After half a second the client retries at a4, which checks the commit index with a5 and answers lime. The stale value is never read.",
       rule: "Raft §8",
     },
   ],

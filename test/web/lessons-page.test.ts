@@ -1,0 +1,91 @@
+// The lessons in a browser: the way in from the first screen, what an open question leaves on the screen, and a visitor who interferes.
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { after, before, test } from "node:test";
+import { pathToFileURL } from "node:url";
+import type { Browser, BrowserContextOptions, Page } from "playwright-core";
+import { buildSite } from "../../scripts/build-site.ts";
+import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
+
+const directory = mkdtempSync(path.join(tmpdir(), "keelson-lessons-"));
+let browser: Browser;
+
+before(async () => {
+  if (skip !== false) return;
+  await buildSite({ outDirectory: directory });
+  browser = await openBrowser();
+});
+after(async () => {
+  await browser?.close();
+  rmSync(directory, { recursive: true });
+});
+
+async function visit(hash: string, options: BrowserContextOptions = {}): Promise<Page> {
+  const page = await newPage(browser, { viewport: { width: 1280, height: 720 }, ...options });
+  page.on("pageerror", (error) => assert.fail(String(error)));
+  await page.goto(pathToFileURL(path.join(directory, "index.html")).href + hash);
+  return page;
+}
+
+const headline = (page: Page, name: RegExp) => page.getByRole("heading", { level: 1, name }).waitFor();
+const click = (page: Page, name: string) => page.getByRole("button", { name }).click();
+
+test("the first screen leads to lesson 1, which notices a crash and survives a reload", { skip }, async () => {
+  const page = await visit("");
+  await page.getByRole("heading", { name: /This is Raft/ }).waitFor();
+  await click(page, "Start lesson 1");
+  await page.getByRole("listitem").filter({ hasText: "Five servers" }).waitFor();
+  await page.keyboard.press("e");
+  await headline(page, /What does a3 do\?/);
+
+  await page.locator('[data-member="a3"]').click();
+  await click(page, "Crash");
+  await headline(page, /has left the lesson/);
+  await page.getByText("You changed the run: crash a3.").waitFor();
+  assert.equal(await page.getByRole("button", { name: "It asks the others for votes" }).count(), 0);
+  await click(page, "Back to the lesson");
+
+  await click(page, "It asks the others for votes");
+  await page.getByText("Correct.").waitFor();
+  await page.waitForFunction("location.hash === '#lesson=election&question=1&answer=2&at=596'");
+  await page.reload();
+  await page.getByText("Correct.").waitFor();
+  await assertAccessible(page);
+  await click(page, "Next question");
+  await headline(page, /How many more votes/);
+  await page.context().close();
+});
+
+test("an open question has no suggestions, branches or verdicts around it", { skip }, async () => {
+  const page = await visit("#lesson=log-repair&question=2&at=3000");
+  await headline(page, /What happens to kiwi and plum/);
+  await page.locator(".entry", { hasText: "k0=kiwi" }).first().waitFor();
+  await keepPicture(page, "lesson-question");
+  assert.equal(await page.locator(".acting, .branches, .happenings, .verdict, [data-state~=conflicting]").count(), 0);
+  assert.equal(await page.getByText("not committed").count(), 0);
+  await page.evaluate("location.hash = '#lesson=election&question=2'");
+  await page.locator('[data-row="a3"]').getByText("1 vote", { exact: true }).waitFor();
+  await page.context().close();
+});
+
+test("the fencing lesson ends with the late write drawn as without effect", { skip }, async () => {
+  const page = await visit("#lesson=fencing&question=2&answer=2&at=5070");
+  await page.getByText("Correct.").waitFor();
+  await page.getByText("no effect", { exact: true }).first().waitFor();
+  assert.deepEqual(await page.locator("[data-is-ineffective] .entry").allInnerTexts(), Array(5).fill("file=old"));
+  assert.deepEqual(await page.locator(".store code", { hasText: "file" }).allInnerTexts(), Array(5).fill("file=new"));
+  await page.context().close();
+});
+
+test("on a phone with reduced motion, a lesson stops at its explanation", { skip }, async () => {
+  const phone = { viewport: { width: 390, height: 844 }, reducedMotion: "reduce" } as const;
+  const page = await visit("#lesson=figure-8&at=3010", phone);
+  await click(page, "Yes, 4 of 5 are a majority");
+  await page.getByText("The answer is “No, a majority isn't enough here”.").waitFor();
+  await page.getByRole("button", { name: "Play", exact: true }).waitFor();
+  await keepPicture(page, "lesson-narrow");
+  assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390);
+  await page.context().close();
+});

@@ -1,0 +1,35 @@
+// The messages between the page and its worker.
+import type { Reading, Scenario, Violation } from "../../src/simulator/index.ts";
+import type { TraceEvent } from "../../src/trace/index.ts";
+
+/** What the page asks for. A newer run takes the place of the one before. */
+export type Order =
+  | {
+      readonly type: "run";
+      readonly run: number;
+      readonly scenario: Scenario;
+      readonly untilMs: number;
+      readonly bug: string | undefined;
+    }
+  | { readonly type: "continue"; readonly run: number; readonly untilMs: number }
+  /** A file for `keelson replay`; `remark` becomes its first comment. */
+  | { readonly type: "write"; readonly scenario: Scenario; readonly remark: string }
+  | { readonly type: "read"; readonly text: string; readonly file: string };
+
+/** What the page is told. */
+export type News =
+  | {
+      readonly type: "events";
+      readonly run: number;
+      readonly events: readonly TraceEvent[];
+      readonly readings: readonly Reading[];
+      readonly reachedMs: number;
+      /** Nothing follows: a rule broke. With a planted bug the run goes on instead, and only its trace has the violation. */
+      readonly violation?: Violation;
+    }
+  /** The scenario as a file, and the hash that `keelson replay` prints for it. */
+  | { readonly type: "written"; readonly text: string; readonly traceHash: string }
+  | { readonly type: "read"; readonly scenario: Scenario; readonly remark: string }
+  | { readonly type: "unreadable"; readonly reason: string }
+  /** The simulator can't run this at all. */
+  | { readonly type: "failed"; readonly run: number; readonly reason: string };
