@@ -196,7 +196,7 @@ test("each planted bug ends in harm that is marked on the stage, and a switch sh
     await titleOf(page, title);
     assert.equal(await page.locator("[data-row]").count(), 5);
     assert.deepEqual(await page.locator(".row[data-is-harm] .name").allInnerTexts(), marked);
-    await panel.getByRole("button", { name: "Without it" }).click();
+    await panel.getByRole("button", { name: "Without it", exact: true }).click();
     await page.getByText("No rule broken").waitFor();
     assert.equal(await page.locator("[data-is-harm]").count(), 0);
     await panel.getByRole("button", { name: "Another bug" }).click();
@@ -215,6 +215,9 @@ test("a run with a planted bug survives a reload, and is saved without the bug",
   await page.getByRole("region", { name: "Clients" }).getByText("written, then lost").waitFor();
   await keepPicture(page, "playground-broken");
   await assertAccessible(page);
+  // Without the bug, this moment says that fig commits only with an entry of term 3.
+  await page.getByRole("button", { name: /copies fig to n3 and n4/ }).click();
+  await page.locator(".headline").getByText("copies fig to n3 and n4").waitFor();
   const { text, traceHash } = await savedFile(page);
   const { scenario, expect } = parseScenarioFile(text, "saved.scenario");
   assert.deepEqual([expect, runScenario(scenario).traceHash], ["passes", traceHash]);
@@ -222,10 +225,9 @@ test("a run with a planted bug survives a reload, and is saved without the bug",
 });
 
 test("the stage shows timers, votes, stored values, and a write without effect", { skip }, async () => {
-  const page = await visit("#seed=1&at=100&do=put:a3:k0:fig@1500,swap:a3:k0:plum:lime@1700");
+  const page = await visit("#seed=1&at=100");
   await row(page, "a3").getByText("450 ms").waitFor();
-  await page.keyboard.press("e");
-  await page.keyboard.press("ArrowLeft");
+  await page.evaluate("location.hash = '#seed=1&at=620'");
   await row(page, "a3").getByText("1 of 3 votes").waitFor();
   await row(page, "a1").getByText("voted for a3").waitFor();
   await page.evaluate("location.hash = '#seed=1&at=12000&do=put:a3:k0:fig@1500,swap:a3:k0:plum:lime@1700'");

@@ -1,7 +1,7 @@
 // "Break it": plants a famous bug, plays a run in which it does harm, and switches to the same run without it.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { type Demonstration, demonstrationOf, demonstrations, type Step } from "./demonstrations.ts";
+import { type Demonstration, demonstrationOf, demonstrations, endOf, type Step, stepsOf } from "./demonstrations.ts";
 import { plantedBugs } from "./planted-bugs.ts";
 import type { Playground } from "./playground.ts";
 
@@ -142,14 +142,6 @@ function play(playground: Playground, shown: Demonstration, { hasBug }: { readon
   playground.isPlaying = false;
   playground.open(hasBug ? { ...shown.plan, bug: shown.bug } : shown.plan, isStill ? end : 0);
   if (!isStill) playground.show(end);
-}
-
-function stepsOf({ steps, withBug, withoutBug }: Demonstration, hasBug: boolean): readonly Step[] {
-  return [...steps, ...(hasBug ? withBug : withoutBug)];
-}
-
-function endOf(shown: Demonstration, hasBug: boolean): number {
-  return stepsOf(shown, hasBug).at(-1)?.[0] ?? 0;
 }
 
 function bugOf({ bug }: Demonstration): (typeof plantedBugs)[number] | undefined {

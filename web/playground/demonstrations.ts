@@ -117,6 +117,15 @@ export function demonstrationOf(plan: Plan): Demonstration | undefined {
   return demonstrations.find((each) => keyOf(each.plan) === key && (bug === undefined || bug === each.bug));
 }
 
+export function stepsOf({ steps, withBug, withoutBug }: Demonstration, hasBug: boolean): readonly Step[] {
+  return [...steps, ...(hasBug ? withBug : withoutBug)];
+}
+
+/** The time of the last step. */
+export function endOf(shown: Demonstration, hasBug: boolean): number {
+  return stepsOf(shown, hasBug).at(-1)?.[0] ?? 0;
+}
+
 /** A message carries one entry, so that each can be followed. A node protects its leader for only 100 ms, which keeps the runs short. */
 function planOf(acts: string, patience?: { readonly attemptMs: number; readonly giveUpMs: number }): Plan {
   const { raft, network, process, clients } = defaultSettings;

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { termColour } from "../shared/term-colour.ts";
 import { type Arc, arcBetween, isCut, pathOf, pointOn } from "./links.ts";
-import { type Chip, isUp, type Moment } from "./moment.ts";
+import { type Chip, isUp, type Moment, roleOf } from "./moment.ts";
 import type { Selection } from "./suggestions.ts";
 
 export interface NetworkProps {
@@ -21,7 +21,8 @@ export interface NetworkProps {
 export function Network(props: NetworkProps): JSX.Element {
   const { moment, chips, selection, width, rowHeight, isNarrow } = props;
   const drawing = usePointer(props);
-  const { members, view, leader } = moment;
+  const { members, view } = moment;
+  const leads = (member: string) => roleOf(view.replicas[member]) === "leader";
   const edge = width - 12;
   const arcOf = (from: string, to: string): Arc =>
     arcBetween([members.indexOf(from), members.indexOf(to)], { width: edge, rowHeight, count: members.length });
@@ -49,9 +50,9 @@ export function Network(props: NetworkProps): JSX.Element {
           class="port"
           cx={edge}
           cy={(at + 0.5) * rowHeight}
-          r={member === leader ? 4.5 : 4}
+          r={leads(member) ? 4.5 : 4}
           data-colour={termColour(view.replicas[member]?.term)}
-          data-is-leader={member === leader || undefined}
+          data-is-leader={leads(member) || undefined}
         />
       ))}
       {chips.map((chip) => (

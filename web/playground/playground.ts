@@ -2,6 +2,7 @@
 import { Recording } from "../../src/explain/index.ts";
 import type { Scenario, Violation } from "../../src/simulator/index.ts";
 import type { Act } from "./acts.ts";
+import { demonstrationOf, endOf } from "./demonstrations.ts";
 import { harmsOf } from "./harm.ts";
 import { momentAt } from "./moment.ts";
 import { type Goal, momentOf, stepFrom } from "./moments.ts";
@@ -78,6 +79,7 @@ export class Playground {
   /** The run that takes the place of the shown one as soon as it has come as far. */
   #next: Run | undefined;
   #runs = 0;
+  #stripMs = STRIP_MS;
   #askedMs = 0;
   #goal: { readonly goal: Goal; readonly limitMs: number } | undefined;
 
@@ -117,7 +119,7 @@ export class Playground {
 
   /** The part of the run on the time axis. */
   get strip(): { readonly from: number; readonly to: number } {
-    const to = Math.max(STRIP_MS, this.at + STRIP_FUTURE_MS);
+    const to = Math.max(this.#stripMs, this.at + STRIP_FUTURE_MS);
     return { from: Math.max(0, to - STRIP_MAX_MS), to };
   }
 
@@ -128,6 +130,9 @@ export class Playground {
     this.#goal = undefined;
     this.#show = undefined;
     this.notice = undefined;
+    // A prepared run is short, and gets the whole axis.
+    const prepared = demonstrationOf(plan);
+    this.#stripMs = prepared === undefined ? STRIP_MS : endOf(prepared, false) + STRIP_FUTURE_MS;
     const known = this.branches
       .filter((branch) => keyOf(branch.plan) !== keyOf(plan))
       .map((branch) => ({ ...branch, outcome: this.outcomeOf(branch) }));

@@ -7,6 +7,7 @@ import { laneY, paintLanes } from "../shared/timeline/lanes.ts";
 import { font } from "../shared/timeline/shapes.ts";
 import { msAt, type TimeScale, xAt } from "../shared/timeline/time-scale.ts";
 import { type Act, formatAct, wordsOf } from "./acts.ts";
+import { demonstrationOf } from "./demonstrations.ts";
 import type { Playground } from "./playground.ts";
 
 /** Names of members stand before the lanes. */
@@ -119,13 +120,14 @@ function Labels({ playground, scale }: { readonly playground: Playground; readon
   const end = scale.left + scale.width + EDGE;
   // Of acts at the same moment each stays visible.
   const places: number[] = [];
+  const heading = demonstrationOf(plan) === undefined ? "You changed" : "Script";
   for (const act of shown) {
     places.push(Math.max(xAt(scale, act.at), (places.at(-1) ?? Number.NEGATIVE_INFINITY) + LABEL_MIN + 3));
   }
   return (
-    <ol class="labels" aria-label="You changed">
+    <ol class="labels" aria-label={heading}>
       <span class="quiet" aria-hidden="true">
-        You changed
+        {heading}
       </span>
       {shown.map((act, place) => {
         const x = places[place] ?? 0;

@@ -1,9 +1,11 @@
 // The headline of a moment: harm comes first, then a broken rule, then what is going on.
 import { useMemo } from "preact/hooks";
 import { type Headline, headline, type Story, story } from "../../src/explain/index.ts";
+import { demonstrationOf, stepsOf } from "./demonstrations.ts";
 import { type Harm, harmsOf } from "./harm.ts";
 import { withoutHousekeeping } from "./log-columns.ts";
 import type { Moment } from "./moment.ts";
+import type { Plan } from "./plan.ts";
 import type { Playground } from "./playground.ts";
 
 export interface Telling {
@@ -17,7 +19,7 @@ export interface Telling {
   readonly harms: readonly Harm[];
 }
 
-export function useTelling({ recording, violation: ending }: Playground, { event, at }: Moment): Telling {
+export function useTelling({ recording, plan, violation: ending }: Playground, { event, at }: Moment): Telling {
   const [first] = recording.violations;
   const isBroken = first !== undefined && first.event <= event;
   // Harm is never done without a broken rule.
@@ -34,5 +36,14 @@ export function useTelling({ recording, violation: ending }: Playground, { event
   if (harm !== undefined) return { told: harm, badge: harm.name, broken: undefined, harms };
   const isNews = at === first?.violation.at || (ending !== undefined && at >= ending.at);
   const broken = isNews ? found?.story : undefined;
-  return { told: broken ?? said, badge: found?.story?.badge, broken, harms };
+  return { told: broken ?? (said && withStep(said, plan, at)), badge: found?.story?.badge, broken, harms };
+}
+
+/** The usual second line says what correct Raft does next, which is untrue of a planted bug. A prepared run names its current step instead. */
+function withStep(said: Headline, plan: Plan, at: number): Headline {
+  const hasBug = plan.bug !== undefined;
+  const prepared = demonstrationOf(plan);
+  const [, step] = (prepared && stepsOf(prepared, hasBug).findLast(([from]) => from <= at)) ?? [];
+  if (step !== undefined) return { title: said.title, detail: [step] };
+  return hasBug ? { title: said.title } : said;
 }
