@@ -116,6 +116,7 @@ const raft = z.strictObject({
   replication: z.enum(["eager", "thrifty"]).optional(),
   transport: z.enum(["datagram", "stream"]).optional(),
   leaseReads: z.boolean().optional(),
+  leaseTicks: count.optional(),
   clockDriftMax: z.number().optional(),
   entriesPerMessageMax: count.optional(),
   messageBytesMax: count.optional(),
