@@ -192,6 +192,8 @@ test("--tls creates certificates, and the commands that it prints use them; the 
   const { dev } = await startDev("--tls");
   await using _ = dev;
   await dev.says(/Ctrl-C stops/);
+  const [, forBrowser = "false"] = /\/ui\/\n.*must first trust \S+ca\.crt.*\n +(openssl .*)/.exec(dev.output) ?? [];
+  assert.equal(spawnSync("sh", ["-c", `${forBrowser} && test -s root.p12`], { cwd: dev.directory }).status, 0);
   const printed = dev.output.matchAll(/(ETCDCTL_\w+)=(\S+)/g);
   const env = { ...process.env, ...Object.fromEntries(Array.from(printed, ([, name, value]) => [name, value])) };
   const run = (...words: readonly string[]) => spawnSync(PROGRAM, words, { env, encoding: "utf8" });

@@ -16,7 +16,7 @@ export function whatToTry(plan: ClusterPlan, pids: readonly (number | undefined)
     ({ name, clientPort }, at) => `  ${name}  ${urlAt(plan, clientPort).padEnd(23)}  process ${pids[at] ?? "?"}`,
   );
   return `  See the cluster:  ${pageUrl(plan)}
-
+${hasTls ? browserCertificate(plan) : ""}
 ${table.join("\n")}
 
 Try in another terminal. With all three endpoints, commands work while any one member is down:
@@ -33,6 +33,15 @@ Ctrl-C stops all members. The next start continues with their data.`;
 /** The page of the first member. */
 function pageUrl(plan: ClusterPlan): string {
   return `${urlAt(plan, plan.members[0]?.clientPort ?? 0)}/ui/`;
+}
+
+/** The members refuse a browser without a client certificate, and browsers import only PKCS #12. */
+function browserCertificate({ directory }: ClusterPlan): string {
+  const { caFile, certFile, keyFile } = certificateFiles(directory);
+  const command = ["openssl", "pkcs12", "-export", "-passout", "pass:", "-in", certFile, "-inkey", keyFile];
+  return `  The browser must first trust ${shellWords([caFile])} and import root.p12 (empty password):
+    ${shellWords([...command, "-out", "root.p12"])}
+`;
 }
 
 /** For a terminal in any directory. */
