@@ -1,11 +1,13 @@
 // The events of the access log: one for each call and each watcher, with its user, its keys and its outcome.
 import type { Signer } from "../auth/index.ts";
+import { clientOf } from "./connection-failure.ts";
+import type { HttpRequest } from "./http-exchange.ts";
 import { hasWrite, summaryOf } from "./request-summary.ts";
 import { type RpcCode, RpcError } from "./rpc-error.ts";
 import type { BoundMethod, Call } from "./service.ts";
 
 export interface AccessEvent {
-  /** "KV/Put". */
+  /** "KV/Put", or the path of a route. */
   readonly call: string;
   /** Undefined: no user signed in, or authentication is off. */
   readonly user: string | undefined;
@@ -14,7 +16,7 @@ export interface AccessEvent {
   /** "indeterminate": the write may or may not have been applied. */
   readonly outcome: "ok" | "indeterminate" | RpcCode | "internal";
   readonly ms: number;
-  /** See request-summary.ts. Undefined: the request was refused before it was decoded. */
+  /** See request-summary.ts. Undefined: the request was refused before it was decoded, or is a GET. */
   readonly request: object | undefined;
   /** The call may have changed something, so its line takes precedence when the log is slow. */
   readonly isWrite: boolean;
@@ -55,12 +57,39 @@ export function recorded(method: BoundMethod, record: (event: AccessEvent) => vo
       user: nameOf(call.signer),
       client: call.client,
       outcome,
-      ms: Math.round(1000 * (performance.now() - startedAt)) / 1000,
+      ms: msSince(startedAt),
       request: request && summaryOf(request, { isComplete: isWrite }),
       isWrite,
     });
   };
   return withRefusedCallers(withCalls(method, note), note);
+}
+
+/** The event of a GET beside the API that reads keys. `startedAt` is by `performance.now()`. */
+export function routeEvent(
+  path: string,
+  { socket }: HttpRequest,
+  {
+    signer,
+    startedAt,
+    error,
+  }: { readonly signer: Signer | undefined; readonly startedAt: number; readonly error: unknown },
+): AccessEvent {
+  const outcome = outcomeOf(error, { canWrite: false });
+  const client = socket && clientOf(socket);
+  return {
+    call: path,
+    user: nameOf(signer),
+    client,
+    outcome,
+    ms: msSince(startedAt),
+    request: undefined,
+    isWrite: false,
+  };
+}
+
+function msSince(startedAt: number): number {
+  return Math.round(1000 * (performance.now() - startedAt)) / 1000;
 }
 
 type Note = (call: Call, event: { request?: object; startedAt: number; error?: unknown }) => void;

@@ -2,7 +2,7 @@
 //
 // Users can change during every `await`. So the check before a handler only keeps strangers out. A command is checked again when it is applied,
 // and a handler that reads calls `requirePermission` or `requireNeed` in the turn in which it reads.
-import type { Access, AuthRefusal } from "../auth/index.ts";
+import type { Access, AuthRefusal, Signer } from "../auth/index.ts";
 import { requireCaughtUp } from "./admission.ts";
 import { type Caller, type CallerOptions, currentSigner, INVALID_TOKEN, identify, isByCertificate } from "./caller.ts";
 import type { Member } from "./member.ts";
@@ -112,20 +112,21 @@ function requiring(method: BoundMethod, need: Need, options: CallerOptions): Bou
   }
 }
 
-/** For what is served beside the API: rejects with RpcError if there are users, and these headers are of none. */
+/** For what is served beside the API: resolves with the user of these headers, if any. Rejects with RpcError if one is needed and missing. */
 export async function requireUser(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,
   options: CallerOptions,
-): Promise<void> {
+): Promise<Signer | undefined> {
   const { member } = options;
-  if (isOpen(member)) return;
+  if (isOpen(member)) return undefined;
   const metadata = (name: string): string | undefined => headers[name]?.toString();
   const call: Call = { requestBytes: 0, metadata, onCancel: () => undefined };
-  if (member.leader !== 0n || member.isCatchingUp) return authorize(call, "user", options);
+  if (member.leader !== 0n || member.isCatchingUp) return authorize(call, "user", options).then(() => call.signer);
   // Nothing newer can be learned now: a refusal must not wait until that has taken too long.
   const signer = await identify(call, options);
   const refusal = member.auth.refusalOf(signer, []);
   if (refusal !== undefined) throw authError(refusal);
+  return signer;
 }
 
 /** Whether calls need no check. Once there are users, authentication may be on before this member has applied that. */

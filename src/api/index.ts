@@ -1,5 +1,5 @@
 // The etcd v3 API of a member.
-export type { AccessEvent } from "./access-log.ts";
+export { type AccessEvent, routeEvent } from "./access-log.ts";
 export { ApiServer, type ApiServerOptions, type ClientObserver } from "./api-server.ts";
 export { authError, isAuthRefusal, requireUser } from "./authorization.ts";
 export { gatewayPathOf } from "./gateway-paths.ts";

@@ -91,7 +91,7 @@ export class AuthState {
   /** Why this user may not do this with keys; undefined: it may, or authentication is off. */
   refusalOf(signer: Signer | undefined, accesses: Iterable<Access>): AuthRefusal | undefined {
     return this.#refusalUnless(signer, (user) => {
-      const grants = this.#grantsOf(user);
+      const grants = this.grantsOf(user);
       for (const access of accesses) if (!this.#isWithin(grants[access.mode], access)) return false;
       return true;
     });
@@ -116,21 +116,8 @@ export class AuthState {
     return { type: "auth" };
   }
 
-  #refusalUnless(signer: Signer | undefined, isAllowed: (user: User) => boolean): AuthRefusal | undefined {
-    if (!this.isEnabled || signer === "cluster") return undefined;
-    if (signer === undefined) return "not-signed-in";
-    const user = this.#users.get(signer.name);
-    if (user === undefined && signer.since === NO_SUCH_USER) return "permission-denied";
-    if (user?.since !== signer.since) return "signature-old";
-    return user.roles.includes(ROOT) || isAllowed(user) ? undefined : "permission-denied";
-  }
-
-  #isWithin(allowed: KeySet, access: Access): boolean {
-    if ("keys" in access) return allowed.includes(access.keys);
-    return allowed.includesAll((from) => this.#store.leaseKeyFrom(access.lease, from));
-  }
-
-  #grantsOf({ roles }: User): Grants {
+  /** The keys that the roles of a user cover. The role root covers none: it needs no permission. */
+  grantsOf({ roles }: User): Grants {
     const list = JSON.stringify(roles);
     const known = this.#grants.get(list);
     if (known !== undefined) return known;
@@ -144,6 +131,20 @@ export class AuthState {
     const grants = { read: setOf("read"), write: setOf("write") };
     this.#grants.set(list, grants);
     return grants;
+  }
+
+  #refusalUnless(signer: Signer | undefined, isAllowed: (user: User) => boolean): AuthRefusal | undefined {
+    if (!this.isEnabled || signer === "cluster") return undefined;
+    if (signer === undefined) return "not-signed-in";
+    const user = this.#users.get(signer.name);
+    if (user === undefined && signer.since === NO_SUCH_USER) return "permission-denied";
+    if (user?.since !== signer.since) return "signature-old";
+    return user.roles.includes(ROOT) || isAllowed(user) ? undefined : "permission-denied";
+  }
+
+  #isWithin(allowed: KeySet, access: Access): boolean {
+    if ("keys" in access) return allowed.includes(access.keys);
+    return allowed.includesAll((from) => this.#store.leaseKeyFrom(access.lease, from));
   }
 
   /** The record after a change; the same one if it changes nothing. */

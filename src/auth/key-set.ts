@@ -5,11 +5,11 @@ type Span = ReturnType<typeof spanOf>;
 
 export class KeySet {
   /** Apart from each other, in order. */
-  readonly #spans: readonly Span[];
+  readonly spans: readonly Span[];
 
   constructor(ranges: Iterable<KeyRange>) {
     const spans = [...ranges].map(spanOf).filter(({ from, end }) => from < end);
-    this.#spans = joined(spans.sort((a, b) => (a.from < b.from ? -1 : 1)));
+    this.spans = joined(spans.sort((a, b) => (a.from < b.from ? -1 : 1)));
   }
 
   /** Whether every key of a range is in the set, also one that doesn't exist. */
@@ -34,14 +34,14 @@ export class KeySet {
 
   /** The last span that begins at `key` or before. */
   #lastFrom(key: Span["from"]): Span | undefined {
-    let [low, high] = [0, this.#spans.length]; // the spans before `low` begin at `key` or before, those from `high` on after it
+    let [low, high] = [0, this.spans.length]; // the spans before `low` begin at `key` or before, those from `high` on after it
     while (low < high) {
       const middle = (low + high) >>> 1;
-      const span = this.#spans[middle];
+      const span = this.spans[middle];
       if (span !== undefined && span.from <= key) low = middle + 1;
       else high = middle;
     }
-    return this.#spans[low - 1];
+    return this.spans[low - 1];
   }
 }
 

@@ -67,6 +67,20 @@ export class Lessor {
     return [...this.#leases.values()].map(({ lease }) => lease);
   }
 
+  /** The ids in the same order, to be read in steps. Leases that are granted or revoked meanwhile may be missing. */
+  ids(): Iterable<LeaseId> {
+    return this.#leases.keys();
+  }
+
+  /** All attached keys with their leases, sorted. Takes constant time; later changes don't affect the result. */
+  attachments(): Iterable<readonly [KeyText, LeaseId]> {
+    return this.#leaseOf.clone().entries();
+  }
+
+  keyCount(id: LeaseId): number {
+    return this.#leases.get(id)?.keys.size ?? 0;
+  }
+
   /** The first key of a lease that isn't below `from`. */
   keyFrom(id: LeaseId, from: KeyText): KeyText | undefined {
     return this.#leases.get(id)?.keys.getPairOrNextHigher(from)?.[0];

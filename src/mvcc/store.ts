@@ -292,6 +292,21 @@ export class Store {
     return this.#state.lessor.leases();
   }
 
+  /** See Lessor.ids. */
+  leaseIds(): Iterable<LeaseId> {
+    return this.#state.lessor.ids();
+  }
+
+  /** See Lessor.attachments. */
+  leasedKeys(): Iterable<readonly [KeyText, LeaseId]> {
+    assert(!this.#isApplying, "a command is read as a whole");
+    return this.#state.lessor.attachments();
+  }
+
+  leaseKeyCount(id: LeaseId): number {
+    return this.#state.lessor.keyCount(id);
+  }
+
   /** The first key of a lease that isn't below `from`. A replaced store doesn't know, and answers as if the lease had every key. */
   leaseKeyFrom(id: LeaseId, from: KeyRange["from"]): KeyRange["from"] | undefined {
     if (this.#state.isReplaced) return from < END_OF_KEYS ? from : undefined;

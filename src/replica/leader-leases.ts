@@ -101,6 +101,11 @@ export class LeaderLeases {
     return true;
   }
 
+  /** When each lease expires; undefined while inactive. */
+  get expiries(): Pick<LeaseClock, "expiryOf"> | undefined {
+    return this.#clock;
+  }
+
   /** Follows the commands that are applied. */
   applied(command: MemberCommand, result: MemberCommandResult, now: number): void {
     if (this.#clock === undefined) return;

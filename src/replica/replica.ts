@@ -257,6 +257,11 @@ export class Replica {
     return this.#leases.questions.ask("time-to-live", lease);
   }
 
+  /** When each lease expires; undefined unless this replica leads. For display only: a deposed leader may still answer. */
+  get leaseExpiries(): Leases["leader"]["expiries"] {
+    return this.#leases.leader.expiries;
+  }
+
   abandonLease(id: RequestId): void {
     this.#leases.questions.abandon(id);
   }

@@ -155,7 +155,7 @@ export class ClientApi {
     if (this.#served === undefined) return sendNotYet(response, this.#starting);
     const { member, view } = this.#served;
     const requireSignIn = ({ headers }: HttpRequest) => requireUser(headers, { member, ...this.#tokens });
-    await serveUi({ view, requireUser: requireSignIn }, url, { request, response });
+    await serveUi({ view, requireUser: requireSignIn, accessed: this.#parts.accessed }, url, { request, response });
   }
 }
 

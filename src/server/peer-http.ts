@@ -36,7 +36,7 @@ export interface GuardOptions {
   readonly secret: PeerAccess["secret"];
   readonly refused: (address: string, reason: string) => void;
   /** What the cluster page asks, as JSON; undefined: it asks something else, or this member is still starting. */
-  readonly shown: (url: URL) => string | undefined;
+  readonly shown: (url: URL) => Promise<string> | string | undefined;
   /** Does what another member asks for with a POST, and returns the answer as JSON; undefined as above. */
   readonly posted: (url: URL) => string | undefined;
 }
@@ -92,6 +92,7 @@ function answer(
     response.writeHead(200, { "content-type": "application/json", connection: "close", ...proof(body) }).end(body);
   if (url === MEMBERS_PATH && known === undefined) response.writeHead(503).end("this member is starting; retry\n");
   else if (url === MEMBERS_PATH && known !== undefined) json(remoteMemberText(known));
+  else if (forMembers instanceof Promise) void forMembers.then(json);
   else if (forMembers) json(forMembers);
   else if (url === "/version") json(JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: CLUSTER_VERSION }));
   else response.writeHead(404).end("404 page not found\n");

@@ -33,7 +33,7 @@ export interface PeerListener {
   /** This member has promised nothing yet: no vote, no entry of the log. */
   readonly isBlank: () => boolean;
   /** See GuardOptions.shown. */
-  readonly shown: (url: URL) => string | undefined;
+  readonly shown: (url: URL) => Promise<string> | string | undefined;
   /** See Replica.transferLeadership; undefined: this member has stopped. */
   readonly handOver: (target: bigint) => TransferOutcome | undefined;
   /** See Replica.stateHashes. */

@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import * as z from "zod";
 import { addressOf } from "../../adapters/index.ts";
 import { inTurns } from "../../api/index.ts";
+import type { Signer } from "../../auth/index.ts";
 import type { Replica } from "../../replica/index.ts";
 import { ask, type PeerAccess } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
@@ -12,8 +13,9 @@ import { monotonicMs } from "../member/clock.ts";
 import type { ReplicatedMember } from "../member/replicated-member.ts";
 import type { Activity } from "./activity.ts";
 import { type Recorded, traceOf } from "./cluster-trace.ts";
-import type { ClusterFigures, ListedMember, MemberFigures } from "./figures.ts";
+import type { ClusterFigures, ListedMember, MemberFigures, Rights } from "./figures.ts";
 import { lastOf, secondsMissing, withEarlier } from "./known-seconds.ts";
+import { EXPIRING_PATH, LeaseView } from "./lease-view.ts";
 import type { MemberRecording, Recorder } from "./recorder.ts";
 
 /** The paths on the peer port. */
@@ -47,6 +49,7 @@ interface Known {
 }
 
 export class ClusterView {
+  readonly #leases: LeaseView;
   readonly #parts: ViewParts;
   readonly #run = randomUUID();
   readonly #others = new Map<bigint, Known>();
@@ -55,10 +58,26 @@ export class ClusterView {
 
   constructor(parts: ViewParts) {
     this.#parts = parts;
+    this.#leases = new LeaseView({ ...parts, askLeader: (path) => this.#askLeader(path) });
+  }
+
+  /** Undefined: without the JSON gateway, the page gets no keys. */
+  get leases(): LeaseView | undefined {
+    return this.#parts.config.jsonGateway ? this.#leases : undefined;
+  }
+
+  rightsOf(signer: Signer | undefined): Rights {
+    const { auth } = this.#parts.member;
+    if (auth.refusalOfRootWork(signer) === undefined) return { isRoot: true, read: [], write: [] };
+    const user = typeof signer === "object" ? auth.user(signer.name) : undefined;
+    const grants = user && auth.grantsOf(user);
+    return { isRoot: false, read: grants?.read.spans ?? [], write: grants?.write.spans ?? [] };
   }
 
   /** What other members ask on the peer port; undefined: it is none of it. */
-  answer({ pathname, searchParams }: URL): string | undefined {
+  answer({ pathname, searchParams }: URL): Promise<string> | string | undefined {
+    if (pathname === EXPIRING_PATH)
+      return this.#leases.expiring(searchParams.get("user") ?? undefined).then((ids) => JSON.stringify(ids));
     if (pathname === FIGURES_PATH) return JSON.stringify(this.ownFigures(Number(searchParams.get("seconds")) || 0));
     return pathname === RECORDING_PATH ? JSON.stringify(this.#parts.recorder.recording()) : undefined;
   }
@@ -187,6 +206,13 @@ export class ClusterView {
     const text = await this.#askAt(peerUrls, `${FIGURES_PATH}?seconds=${seconds}`);
     const answer = text === undefined ? undefined : parsed(text);
     return figuresSchema.safeParse(answer).success ? (answer as MemberFigures) : undefined;
+  }
+
+  async #askLeader(path: string): Promise<unknown> {
+    const { member } = this.#parts;
+    const leader = member.cluster.members().find(({ id }) => id === member.leader);
+    const text = await this.#askAt(leader?.peerUrls ?? [], path);
+    return text === undefined ? undefined : parsed(text);
   }
 
   /** The first answer from a member's peer URLs. */

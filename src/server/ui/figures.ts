@@ -1,4 +1,4 @@
-// What the cluster page learns from GET /ui/figures. Types only: the page in web/ uses them, too.
+// The answers to GET /ui/figures, /ui/rights and /ui/leases. Types only: the page in web/ uses them, too.
 
 /** Times are in ms on the clock of the member that tells them: only differences count. */
 export interface ClusterFigures {
@@ -80,4 +80,59 @@ export interface Second {
   readonly latencies: readonly (readonly [ms: number, count: number])[];
   /** The average sync of the log; absent if there was none. */
   readonly syncMs?: number;
+}
+
+/** The permissions of the user who asks. */
+export interface Rights {
+  /** It may do everything, and the lists are empty. Also true while authentication is off. */
+  readonly isRoot: boolean;
+  /** Sorted and disjoint. */
+  readonly read: readonly KeySpan[];
+  readonly write: readonly KeySpan[];
+}
+
+/** Keys have one character per byte. `end` is excluded; U+FFFF is above all keys. */
+export interface KeySpan {
+  readonly from: string;
+  readonly end: string;
+}
+
+/** The counts cover all leases that the user may see; the lists are bounded. */
+export interface LeaseFigures {
+  /** False: no majority has confirmed this member's state, which may be old. */
+  readonly isCurrent: boolean;
+  /** The user may not read all keys, so there may be more than is counted. */
+  readonly isRestricted: boolean;
+  readonly contestCount: number;
+  /** Those with the longest queues, by name. */
+  readonly contests: readonly Contest[];
+  readonly leaseCount: number;
+  /** The first ones in `order`. */
+  readonly leases: readonly ListedLease[];
+  /** "ttl": by the granted TTL, because the leader did not report the expiries. */
+  readonly order: "expiry" | "ttl";
+  /** By lease, as far as the leader has answered. */
+  readonly times: Readonly<Record<string, { readonly remainingSeconds: number; readonly grantedSeconds: number }>>;
+}
+
+/** A lock or an election. It has either a holder or `blockedBy`. */
+export interface Contest {
+  readonly name: Excerpt;
+  readonly waiting: number;
+  readonly holder?: { readonly lease: string; readonly value: Excerpt };
+  /** An older key under the same prefix that is no entrant. All entrants wait until it is deleted. */
+  readonly blockedBy?: Excerpt;
+}
+
+export interface ListedLease {
+  readonly id: string;
+  /** How many keys are attached, and the first of them. */
+  readonly keys: number;
+  readonly key?: Excerpt;
+}
+
+/** A key or value, or its beginning, with one character per byte. */
+export interface Excerpt {
+  readonly bytes: string;
+  readonly isCut: boolean;
 }

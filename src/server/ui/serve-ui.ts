@@ -1,19 +1,37 @@
 // GET /ui and all below it: the pages, and the figures that they show.
-import { type HttpRequest, type HttpResponse, RpcError } from "../../api/index.ts";
+import {
+  type AccessEvent,
+  type HttpRequest,
+  type HttpResponse,
+  type RpcCode,
+  RpcError,
+  routeEvent,
+} from "../../api/index.ts";
+import type { Signer } from "../../auth/index.ts";
 import type { ClusterView } from "./cluster-view.ts";
+import { leaseIdOf } from "./lease-view.ts";
 import { servePage } from "./pages.ts";
 
 /** More than a member keeps. */
 const SECONDS_MAX = 600;
+/** Leases whose time one request may ask for. */
+const TIMED_MAX = 300;
 
+const LEASES_PATH = "/ui/leases";
+const RIGHTS_PATH = "/ui/rights";
 const TRACE_PATH = "/ui/last-30-s.jsonl";
 /** The paths below /ui that are not files of the site. */
-export const UI_DATA_PATHS: readonly string[] = ["/ui/figures", TRACE_PATH];
+export const UI_DATA_PATHS: readonly string[] = ["/ui/figures", LEASES_PATH, RIGHTS_PATH, TRACE_PATH];
+
+/** All other errors refuse the caller. */
+const STATUS_BY_CODE: Partial<Record<RpcCode, number>> = { "out-of-range": 400, "not-found": 404, unavailable: 503 };
 
 export interface UiOptions {
   readonly view: ClusterView;
   /** Rejects with RpcError if the cluster has users, and the request is of none. */
-  readonly requireUser: (request: HttpRequest) => Promise<void>;
+  readonly requireUser: (request: HttpRequest) => Promise<Signer | undefined>;
+  /** The access log. It gets the requests that read keys. */
+  readonly accessed: ((event: AccessEvent) => void) | undefined;
 }
 
 /** Answers a GET or HEAD that was admitted. */
@@ -24,15 +42,34 @@ export async function serveUi(
 ) {
   const { request, response } = exchange;
   if (!UI_DATA_PATHS.includes(url.pathname)) return servePage(url.pathname, request, response);
+  const { view, accessed } = options;
+  const startedAt = performance.now();
+  let signer: Signer | undefined;
+  let failure: unknown;
   try {
-    await options.requireUser(request);
+    signer = await options.requireUser(request);
     if (url.pathname === TRACE_PATH)
-      send(response, { status: 200, type: "application/jsonl", text: await options.view.trace() });
-    else json(response, 200, await options.view.clusterFigures(secondsIn(url)));
+      send(response, { status: 200, type: "application/jsonl", text: await view.trace() });
+    else if (url.pathname === RIGHTS_PATH) json(response, 200, view.rightsOf(signer));
+    else if (url.pathname === LEASES_PATH) json(response, 200, await leasesFor(signer, view, url));
+    else json(response, 200, await view.clusterFigures(secondsIn(url)));
   } catch (error) {
+    failure = error;
     if (!(error instanceof RpcError)) throw error;
-    json(response, error.code === "unavailable" ? 503 : 401, { error: error.message });
+    json(response, STATUS_BY_CODE[error.code] ?? 401, { error: error.message });
+  } finally {
+    if (url.pathname === LEASES_PATH)
+      accessed?.(routeEvent(LEASES_PATH, request, { signer, startedAt, error: failure }));
   }
+}
+
+function leasesFor(signer: Signer | undefined, { leases }: ClusterView, { searchParams }: URL): Promise<object> {
+  if (leases === undefined) throw new RpcError("not-found", "this member runs with --enable-grpc-gateway=false");
+  const asked = searchParams.getAll("time");
+  const timed = asked.flatMap(leaseIdOf);
+  if (timed.length < asked.length || timed.length > TIMED_MAX)
+    throw new RpcError("out-of-range", `"time" takes a hexadecimal lease id, at most ${TIMED_MAX} times`);
+  return leases.figures(signer, timed);
 }
 
 /** The number of seconds that a question asks for. */

@@ -44,7 +44,10 @@ export const TRANSPORTS: readonly Transport[] = [
 /** Who may GET each path. Undefined: the path is new, and the test doesn't know yet. */
 export function routeExpectation(path: string): Expectation | undefined {
   if (/^\/(health|version|metrics|debug\/vars|ui\/?|(livez|readyz)(\/\w+)?)$/.test(path)) return { needs: "nothing" };
-  return ["/ui/figures", "/ui/last-30-s.jsonl"].includes(path) ? { needs: "user", isLocal: true } : undefined;
+  if (path === "/ui/leases") return { needs: "user", isLocal: true, shows: ["election value"], isFiltered: true };
+  return ["/ui/figures", "/ui/rights", "/ui/last-30-s.jsonl"].includes(path)
+    ? { needs: "user", isLocal: true }
+    : undefined;
 }
 
 export const ROUTES: readonly string[] = [...ENDPOINT_PATHS, ...UI_DATA_PATHS, "/ui", "/ui/"];
@@ -84,7 +87,12 @@ function routeCalls(transport: Transport): readonly Call[] {
 function peerCalls(transport: Transport, { follower }: Targets): readonly Call[] {
   const call = { transport, headers: {}, expectation: NOT_SERVED, method: undefined };
   return [
-    ...[MEMBERS_PATH, "/figures", "/recording"].map((path) => ({ ...call, name: path, path, body: undefined })),
+    ...[MEMBERS_PATH, "/figures", "/recording", "/expiring-leases"].map((path) => ({
+      ...call,
+      name: path,
+      path,
+      body: undefined,
+    })),
     { ...call, name: "/leader", path: `/leader?to=${follower.toString(16)}`, body: "" },
   ];
 }

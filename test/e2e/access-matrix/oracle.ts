@@ -18,11 +18,11 @@ export function faultsOf(
   answer: Answer,
   { caller, call, subject }: { readonly caller: Caller; readonly call: Call; readonly subject: Subject },
 ): readonly string[] {
-  const { isLocal, fails, shows } = call.expectation;
+  const { isLocal, fails, shows, isFiltered } = call.expectation;
   const isAllowed = isPermitted(caller, call);
   // A member that hasn't applied the caller's loss of rights may still answer, but with nothing that was written after the loss.
   const isAllowedByLag = isLocal === true && subject.lagsAt !== undefined && subject.lagsAt <= caller.permittedUntil;
-  const mayRead = isAllowedByLag || (isAllowed && shows !== undefined);
+  const mayRead = isAllowedByLag || (isAllowed && shows !== undefined && (!isFiltered || caller.has === "permission"));
   const faults = answer.secrets
     .filter(({ stage }) => !mayRead || stage === undefined || stage > caller.permittedUntil)
     .map((secret) => `reveals ${nameOf(secret)}`);

@@ -15,6 +15,8 @@ export interface Expectation {
   readonly isLocal?: true;
   /** The secrets in the answer to root. */
   readonly shows?: readonly DataKind[];
+  /** Every user gets an answer, but only "permission" may see the secrets. */
+  readonly isFiltered?: true;
   /** It changes the cluster when it is accepted. */
   readonly changes?: true;
   /** It is refused for root, too. */

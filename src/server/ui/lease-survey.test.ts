@@ -1,0 +1,73 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { finish, MemoryEngine, type Steps, Store } from "../../mvcc/index.ts";
+import { CONTESTS_LISTED_MAX, describeLease, LEASES_LISTED_MAX, rankLeases, surveyContests } from "./lease-survey.ts";
+
+function put(store: Store, key: string, lease: bigint, value = ""): void {
+  if (lease !== 0n && store.lease(lease) === undefined) store.apply({ type: "lease-grant", id: lease, ttlSeconds: 60 });
+  store.apply({ type: "put", request: { key: Buffer.from(key), value: Buffer.from(value), lease } });
+}
+
+function enter(store: Store, name: string, ...leases: readonly bigint[]): void {
+  for (const lease of leases) put(store, `${name}/${lease.toString(16)}`, lease);
+}
+
+function contestsIn(store: Store, mayRead: Parameters<typeof surveyContests>[1] = () => true): readonly string[] {
+  return finish(surveyContests(store, mayRead)).listed.map(
+    ({ name, holder, blockedBy, waiting }) => `${name.bytes}: ${holder?.lease ?? blockedBy?.bytes} +${waiting}`,
+  );
+}
+
+function counting<Result>(work: Steps<Result>): { readonly result: Result; readonly steps: number } {
+  for (let steps = 1; ; steps++) {
+    const step = work.next();
+    if (step.done === true) return { result: step.value, steps };
+  }
+}
+
+test("among 100,000 leases, the last lock and the next to end are found, in many steps", () => {
+  const store = new Store(new MemoryEngine());
+  for (let id = 1n; id < 100_000n; id++) put(store, `services/host-${id}`, id);
+  enter(store, "zzz/deploy", 100_000n);
+  const contests = counting(surveyContests(store, () => true));
+  assert.deepEqual([contests.result.count, contests.result.listed[0]?.holder?.lease], [1, "186a0"]);
+  const leases = counting(rankLeases(store, { isShown: () => true, rankOf: (id) => (Number(id) * 7919) % 100_000 }));
+  assert.equal(leases.result.count, 100_000);
+  const ranks = leases.result.ids.map((id) => (Number(id) * 7919) % 100_000);
+  assert.deepEqual(ranks, [...Array(LEASES_LISTED_MAX).keys()]);
+  assert.ok(contests.steps >= 100 && leases.steps >= 100);
+});
+
+test("the oldest key holds a lock, also with nested names and negative lease ids", () => {
+  const store = new Store(new MemoryEngine());
+  enter(store, "a", 9n, 1n, -2n);
+  enter(store, "a/5", 3n, 4n);
+  put(store, "b/7", 8n);
+  put(store, "c/settings", 0n);
+  enter(store, "c", 1n);
+  assert.deepEqual(contestsIn(store), ["a: 9 +2", "a/5: 3 +1", "c: c/settings +1"]);
+});
+
+test("of many locks, all are counted and the longest queues are listed", () => {
+  const store = new Store(new MemoryEngine());
+  for (let id = 1n; id <= 200n; id++) enter(store, `lock-${id}`, id);
+  enter(store, "wanted", 1n, 2n);
+  const { count, listed } = finish(surveyContests(store, () => true));
+  assert.deepEqual([count, listed.length, listed.at(-1)?.name.bytes], [201, CONTESTS_LISTED_MAX, "wanted"]);
+});
+
+test("what the user may not read is neither listed nor counted", () => {
+  const store = new Store(new MemoryEngine());
+  enter(store, "mine", 1n);
+  enter(store, "theirs", 2n);
+  const found = finish(surveyContests(store, (what) => "keys" in what && what.keys.from === "mine/"));
+  assert.deepEqual([found.count, found.listed.map(({ name }) => name.bytes)], [1, ["mine"]]);
+  assert.deepEqual(finish(rankLeases(store, { isShown: (id) => id === 1n, rankOf: Number })), { count: 1, ids: [1n] });
+});
+
+test("a long key is cut, and marked so", () => {
+  const store = new Store(new MemoryEngine());
+  put(store, "k".repeat(5000), 1n);
+  put(store, "other", 1n);
+  assert.deepEqual(describeLease(store, 1n), { id: "1", keys: 2, key: { bytes: "k".repeat(1024), isCut: true } });
+});

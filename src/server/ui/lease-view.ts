@@ -1,0 +1,148 @@
+// The answer to GET /ui/leases: the locks, elections and leases that one user may see.
+//
+// Keys and holders come from this member's store, so they are available without a majority. Only the leader measures time: it is asked on its
+// peer port which leases expire next, and through the replica how long the listed ones have left.
+import * as z from "zod";
+import { authError, inTurns, type Member, RpcError } from "../../api/index.ts";
+import type { Signer } from "../../auth/index.ts";
+import { keyRange, type LeaseId } from "../../mvcc/index.ts";
+import type { Replica } from "../../replica/index.ts";
+import type { LeaseFigures } from "./figures.ts";
+import { describeLease, LEASES_LISTED_MAX, type MayRead, rankLeases, surveyContests } from "./lease-survey.ts";
+
+/** The path on the peer port. Its answer has lease ids only. */
+export const EXPIRING_PATH = "/expiring-leases";
+
+/** A leader that takes longer has probably lost its majority. The page then gets what this member knows. */
+const LEADER_MS_MAX = 2000;
+const EVERY_KEY = keyRange(Uint8Array.of(0), Uint8Array.of(0));
+
+export interface LeaseViewParts {
+  readonly member: Member;
+  readonly replica: Pick<Replica, "leaseExpiries">;
+  /** The parsed answer of the leader's peer port; undefined: there is none. */
+  readonly askLeader: (path: string) => Promise<unknown>;
+}
+
+type Survey = Omit<LeaseFigures, "times">;
+
+export class LeaseView {
+  readonly #parts: LeaseViewParts;
+  /** In progress, by user. Concurrent requests of one user share a survey. */
+  readonly #surveys = new Map<string, Promise<Survey>>();
+
+  constructor(parts: LeaseViewParts) {
+    this.#parts = parts;
+  }
+
+  /** `timed`: more leases whose time is wanted. As with LeaseTimeToLive, any user may ask for that. Rejects with RpcError. */
+  async figures(signer: Signer | undefined, timed: readonly LeaseId[]): Promise<LeaseFigures> {
+    const { member } = this.#parts;
+    const isCurrent = member.leader !== 0n && (await inTime(member.linearize().then(() => true))) === true;
+    const users = versionOf(member.auth);
+    const { store } = member.watchable;
+    const user = JSON.stringify([signer, users, isCurrent]);
+    const shared = this.#surveys.get(user) ?? this.#survey(signer, isCurrent).finally(() => this.#surveys.delete(user));
+    this.#surveys.set(user, shared);
+    const survey = await shared;
+    const listed = [
+      ...survey.leases.map(({ id }) => id),
+      ...survey.contests.flatMap(({ holder }) => holder?.lease ?? []),
+    ];
+    const times = isCurrent ? await this.#timesOf(new Set([...listed.flatMap(leaseIdOf), ...timed])) : {};
+    const refusal = member.auth.refusalOf(signer, []);
+    if (refusal !== undefined) throw authError(refusal);
+    // Permissions were checked over many turns.
+    if (store.isReplaced || versionOf(member.auth) !== users)
+      throw new RpcError("unavailable", "the users or the store changed while the leases were read; retry");
+    return { ...survey, times };
+  }
+
+  /** The leader's answer on its peer port: the leases that expire next, of those that `user` may see. Null: this member doesn't lead. */
+  async expiring(user: string | undefined): Promise<readonly string[] | null> {
+    const { member, replica } = this.#parts;
+    const expiries = replica.leaseExpiries;
+    if (expiries === undefined) return null;
+    const signer = user === undefined ? "cluster" : { name: user, since: member.auth.user(user)?.since ?? 0 };
+    // A lease without an expiry is being revoked.
+    const ranking = { isShown: this.#sightOf(signer).isShown, rankOf: (id: LeaseId) => expiries.expiryOf(id) ?? 0 };
+    const { ids } = await inTurns(rankLeases(member.watchable.store, ranking));
+    return ids.map((id) => id.toString(16));
+  }
+
+  async #survey(signer: Signer | undefined, isCurrent: boolean): Promise<Survey> {
+    const { store } = this.#parts.member.watchable;
+    const { mayRead, isShown, isRestricted } = this.#sightOf(signer);
+    const user = isRestricted && typeof signer === "object" ? signer.name : undefined;
+    const expiring = isCurrent ? await this.#expiringAtLeader(user) : undefined;
+    const contests = await inTurns(surveyContests(store, mayRead));
+    const rankOf = (id: LeaseId): number => store.lease(id)?.ttlSeconds ?? 0;
+    const shortest = await inTurns(rankLeases(store, { isShown, rankOf }));
+    const ids = (expiring ?? shortest.ids).filter((id) => store.lease(id) !== undefined && isShown(id));
+    return {
+      isCurrent,
+      isRestricted,
+      contestCount: contests.count,
+      contests: contests.listed,
+      leaseCount: shortest.count,
+      leases: ids.map((id) => describeLease(store, id)),
+      order: expiring === undefined ? "ttl" : "expiry",
+    };
+  }
+
+  /** A restricted user sees a lease if it has keys, and the user may read all of them. */
+  #sightOf(signer: Signer | undefined) {
+    const { auth, watchable } = this.#parts.member;
+    const { store } = watchable;
+    const isPermitted: MayRead = (what) => auth.refusalOf(signer, [{ mode: "read", ...what }]) === undefined;
+    const isRestricted = !isPermitted({ keys: EVERY_KEY });
+    const mayRead: MayRead = isRestricted ? isPermitted : () => true;
+    const isShown = (lease: LeaseId): boolean =>
+      !isRestricted || (store.leaseKeyCount(lease) > 0 && mayRead({ lease }));
+    return { mayRead, isShown, isRestricted };
+  }
+
+  /** Undefined: the leader doesn't answer, or its version doesn't know the question. */
+  async #expiringAtLeader(user: string | undefined): Promise<readonly LeaseId[] | undefined> {
+    const { member, askLeader } = this.#parts;
+    const path = user === undefined ? EXPIRING_PATH : `${EXPIRING_PATH}?${new URLSearchParams({ user })}`;
+    const answer = await (member.leader === member.memberId ? this.expiring(user) : askLeader(path));
+    return expiringSchema.safeParse(answer).data?.flatMap(leaseIdOf);
+  }
+
+  async #timesOf(ids: ReadonlySet<LeaseId>): Promise<LeaseFigures["times"]> {
+    const { leases } = this.#parts.member;
+    const times = await inTime(Promise.all([...ids].map((id) => leases.timeToLive(id))));
+    const known = (times ?? []).filter((time) => time !== undefined);
+    return Object.fromEntries(known.map(({ id, ...time }) => [id.toString(16), time]));
+  }
+}
+
+/** Turning authentication on doesn't raise the revision. */
+function versionOf({ revision, isEnabled }: Member["auth"]): string {
+  return `${revision} ${isEnabled}`;
+}
+
+const expiringSchema = z.array(z.string()).max(LEASES_LISTED_MAX);
+
+/** The lease with this hexadecimal id, which may be negative. Empty: the text is no id. */
+export function leaseIdOf(text: string): readonly LeaseId[] {
+  const [, sign, digits] = /^(-?)([0-9a-f]{1,16})$/.exec(text) ?? [];
+  if (digits === undefined) return [];
+  const id = sign === "" ? BigInt(`0x${digits}`) : -BigInt(`0x${digits}`);
+  return BigInt.asIntN(64, id) === id ? [id] : [];
+}
+
+/** Undefined: the request to the leader has failed, or takes too long. */
+async function inTime<Result>(request: Promise<Result>): Promise<Result | undefined> {
+  const late = Promise.withResolvers<undefined>();
+  const timer = setTimeout(late.resolve, LEADER_MS_MAX, undefined);
+  try {
+    return await Promise.race([request, late.promise]);
+  } catch (error) {
+    if (error instanceof RpcError) return undefined;
+    throw error;
+  } finally {
+    clearTimeout(timer);
+  }
+}
