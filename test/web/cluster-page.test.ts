@@ -9,12 +9,15 @@ import { after, before, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
 import { buildSite } from "../../scripts/build-site.ts";
+import { Prng } from "../../src/base/index.ts";
 import { Client } from "../../src/client/index.ts";
 import { freePortPairs } from "../etcd/cluster/ports.ts";
-import { keepPicture, newPage, openBrowser, skip } from "./browser.ts";
+import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 import { DevCluster, startMember, startServe } from "./dev-cluster.ts";
+import { generatedValue } from "./generated-values.ts";
 
 const directory = mkdtempSync(path.join(tmpdir(), "keelson-page-"));
+const accessLog = path.join(directory, "access.log");
 const keelson = path.join(import.meta.dirname, "../../bin/keelson");
 let browser: Browser;
 let cluster: DevCluster;
@@ -23,7 +26,7 @@ let errors: string[] = [];
 before(async () => {
   if (skip !== false) return;
   await buildSite();
-  cluster = await DevCluster.start(directory, await freePortPairs(3));
+  cluster = await DevCluster.start(directory, await freePortPairs(3), [`--access-log=${accessLog}`]);
   browser = await openBrowser();
 });
 after(async () => {
@@ -112,6 +115,80 @@ test("keys and values are text, never markup; other bytes are shown as such", { 
   await page.close();
 });
 
+test("an edit keeps every other byte, and the key's lease", { skip }, async () => {
+  await using client = new Client({ endpoints: cluster.endpoints });
+  const { id } = await client.grantLease(3600);
+  const random = new Prng(1);
+  const generated = Array.from({ length: 12 }, () => generatedValue(random)).join("");
+  const page = await openPage();
+  for (const [place, value] of ["a=1\r\nb=2\r\n", "\xef\xbb\xbfa\r\nb\nc\r", generated].entries()) {
+    const key = `edited-${place}`;
+    await client.put(key, Buffer.from(value, "latin1"), { lease: id });
+    await page.goto(`${cluster.endpoints[0]}/ui/#${new URLSearchParams({ key: btoa(key) })}`);
+    await page.getByRole("heading", { name: key }).waitFor();
+    await page.getByRole("button", { name: "Edit", exact: true }).press("Enter");
+    await page.keyboard.press("ControlOrMeta+End");
+    await page.keyboard.type("!");
+    await keepPicture(page, `cluster-edit-${place}`);
+    await page.getByRole("button", { name: "Save" }).press("Enter");
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+    const saved = await client.getKey(key);
+    assert.deepEqual([Buffer.from(saved?.value ?? []).toString("latin1"), saved?.lease], [`${value}!`, id]);
+  }
+  await page.close();
+  await client.revokeLease(id);
+});
+
+test("binary and long keys can be distinguished, and JSON is shown as it was written", { skip }, async () => {
+  await using client = new Client({ endpoints: cluster.endpoints });
+  const long = `odd/${"long".repeat(750)}`;
+  await client.put(`odd/${"tenant/".repeat(5)}\0\x01`, "a=1\r\nb=2");
+  await client.put(`${long}-1`, `{"price":1.10,"big":1e400,"a":1,"a":2,"2":[${"0,".repeat(40)}0],"1":0}`);
+  await client.put(`${long}-2`, "two  spaces");
+  const page = await openPage(0, { width: 1280, height: 720 });
+  await page.getByRole("searchbox").fill("odd/");
+  await page.getByRole("button", { name: "tenant/\\x00\\x01" }).waitFor();
+  await page.getByRole("button", { name: /long-1$/ }).click();
+  const shown = (await page.locator("pre.value-shown").textContent()) ?? "";
+  assert.match(shown.replace(/\s/g, ""), /^{"price":1.10,"big":1e400,"a":1,"a":2,"2":.*,"1":0}$/);
+  const edit = await page.getByRole("button", { name: "Edit", exact: true }).boundingBox();
+  assert.ok(edit !== null && edit.y + edit.height <= 720, "Edit is on the screen");
+  await assertAccessible(page);
+  await keepPicture(page, "cluster-odd-keys");
+  await page.getByRole("searchbox").fill(`odd/${"tenant/".repeat(5)}\\x00`);
+  await page.getByText("1 key at revision").waitFor();
+  await page.close();
+  await client.delete("odd/", { prefix: true });
+});
+
+test("a long list is one tab stop, and the focus survives saving, deleting and closing", { skip }, async () => {
+  await using client = new Client({ endpoints: cluster.endpoints });
+  await Promise.all(Array.from({ length: 100 }, (_, number) => client.put(`list/${100 + number}`, "v")));
+  const page = await openPage();
+  const focused = (name: string) =>
+    page.getByRole("button", { name, exact: true }).and(page.locator(":focus")).waitFor();
+  const press = async (...keys: readonly string[]): Promise<void> => {
+    for (const key of keys) await page.keyboard.press(key);
+  };
+  await page.getByRole("searchbox").fill("list/");
+  await page.getByText("100 keys at revision").waitFor();
+  await press("ArrowDown", "ArrowDown", "Enter");
+  await focused("list/101");
+  await page.getByRole("button", { name: "Edit", exact: true }).waitFor();
+  // The name, "Show as", Close, the value, Edit.
+  await press("Tab", "Tab", "Tab", "Tab", "Tab");
+  await focused("Edit");
+  await press("Enter", "w", "Tab", "Enter");
+  await focused("Edit");
+  await page.getByRole("slider").waitFor();
+  await press("Tab", "Enter", "Enter");
+  await focused("Create again");
+  await page.getByRole("button", { name: "Close" }).press("Enter");
+  await page.locator(".keys .row:focus").waitFor();
+  await page.close();
+  await client.delete("list/", { prefix: true });
+});
+
 test("a watch shows the changes below its prefix, newest first, and no others", { skip }, async () => {
   await using client = new Client({ endpoints: cluster.endpoints });
   const page = await openPage();
@@ -179,6 +256,26 @@ test("a lock shows its holder and its waiter, and a lease its time left", { skip
   await held.release();
   await (await waiting).release();
   await client.revokeLease(lease.id);
+});
+
+test("behind 250 leases, every member shows the lock, and the lease that ends next", { skip }, async () => {
+  await using client = new Client({ endpoints: cluster.endpoints });
+  const leases = await Promise.all(Array.from({ length: 250 }, () => client.grantLease(7200)));
+  const next = await client.grantLease(3600);
+  await client.put("ends-next", "", { lease: next.id });
+  const held = await client.lock("locks/deploy", { ttlSeconds: 9000 });
+  const page = await openPage();
+  for (const endpoint of cluster.endpoints) {
+    await page.goto(`${endpoint}/ui/`);
+    await page.locator(".contests li").filter({ hasText: "locks/deploy" }).waitFor();
+    await page.getByRole("heading", { name: "Leases 252, next to end first" }).waitFor();
+    await page.locator(".lease-list li:first-child").filter({ hasText: "ends-next" }).waitFor();
+    await page.getByText("and 222 more").waitFor();
+  }
+  await page.close();
+  assert.equal((await fetch(`${cluster.endpoints[0]}/ui/leases?time=xyz`)).status, 400);
+  await held.release();
+  await Promise.all([next, ...leases].map(({ id }) => client.revokeLease(id)));
 });
 
 /** Refusals that mean that an earlier call took effect, although it timed out. */
@@ -295,6 +392,25 @@ test("from a follower's page: add a member, give it a vote, remove it, hand lead
   await page.close();
 });
 
+test("without a majority: the last known locks, and no offer to write", { skip }, async () => {
+  await using client = new Client({ endpoints: cluster.endpoints });
+  const { id } = await client.grantLease(3600);
+  await client.put(`locks/backup/${id.toString(16)}`, "", { lease: id });
+  const page = await openPage();
+  await page.getByText("can write").waitFor();
+  await page.locator(".contests li").getByText("min left").waitFor();
+  await cluster.whileSuspended(["m2", "m3"], async () => {
+    await page.getByRole("banner").getByText("no majority").waitFor();
+    await page.getByText("No majority confirms this.").waitFor();
+    assert.equal(await page.locator(".contests li").textContent(), `locks/backupheld by lease ${id.toString(16)}`);
+    assert.equal(await page.getByRole("button", { name: /New key|Add a member/ }).count(), 0);
+    await keepPicture(page, "cluster-no-majority");
+  });
+  await page.getByText("can write").waitFor();
+  await page.locator(".contests li").getByText("min left").waitFor();
+  await page.close();
+});
+
 test("a killed member is named, and what still works; the last seconds open as a trace", { skip }, async () => {
   const page = await openPage(1);
   await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
@@ -325,6 +441,13 @@ test("with users: nothing without signing in, and then what the user may see", {
   await client.auth.addRole("app");
   await client.auth.grant("app", "read", "config/", { prefix: true });
   await client.auth.grantRole("ann", "app");
+  await client.auth.grant("app", "readwrite", "shared");
+  const [own, mixed] = [await client.grantLease(3600), await client.grantLease(3600)];
+  await client.put(`config/leader/${own.id.toString(16)}`, "ann's", { lease: own.id });
+  for (const key of ["config/mixed", "hidden"]) await client.put(key, "", { lease: mixed.id });
+  await client.put(`locks/audit/${mixed.id.toString(16)}`, "", { lease: mixed.id });
+  for (const key of ["config/limits", "shared"]) await client.put(key, '{"perMinute":120}');
+  await client.grantLease(3600);
   await client.auth.enable();
   const page = await openPage(2);
   await page.getByRole("textbox", { name: "Name" }).fill("ann");
@@ -334,9 +457,27 @@ test("with users: nothing without signing in, and then what the user may see", {
   await keepPicture(page, "cluster-sign-in");
   await page.getByRole("textbox", { name: "Password" }).fill("word");
   await page.getByRole("button", { name: "Sign in" }).click();
-  await page.getByRole("button", { name: "config/" }).click();
-  await page.getByRole("button", { name: "config/limits" }).waitFor();
+  const survey = await page.waitForResponse((response) => response.url().includes("/ui/leases") && response.ok());
+  assert.doesNotMatch(await survey.text(), new RegExp(`locks/|hidden|${mixed.id.toString(16)}`));
+  await page.getByRole("heading", { name: "Locks and elections 1" }).waitFor();
+  await page.getByRole("heading", { name: "Leases 1, next to end first" }).waitFor();
+  await page.getByText("4 keys that you may read").waitFor();
+  await page.getByRole("button", { name: "shared" }).click();
+  await page.getByRole("button", { name: "Edit" }).waitFor();
+  await page.getByRole("button", { name: "limits" }).click();
+  await page.locator("pre", { hasText: "perMinute" }).waitFor();
+  assert.equal(await page.getByRole("button", { name: /Edit|Delete|Back up|Add a member|^m\d/ }).count(), 0);
   await keepPicture(page, "cluster-user");
+
+  await page.getByRole("button", { name: "Sign out" }).click();
+  await page.waitForResponse((response) => response.url().includes("/ui/figures") && response.status() === 401);
+  assert.doesNotMatch(`${await page.content()} ${page.url()}`, /config\/|#key/);
+  await page.keyboard.type("root");
+  await page.getByRole("textbox", { name: "Password" }).fill("secret");
+  await page.keyboard.press("Enter");
+  await page.getByRole("button", { name: "Back up" }).waitFor();
+  await page.locator(".contests li").filter({ hasText: "locks/audit" }).waitFor();
+  assert.match(readFileSync(accessLog, "utf8"), /"call":"\/ui\/leases","user":"ann","client":"127.*"outcome":"ok"/);
   await page.close();
 });
 

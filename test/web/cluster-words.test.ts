@@ -8,6 +8,7 @@ import { changesBetween } from "../../web/cluster/difference.ts";
 import { headlineOf } from "../../web/cluster/headline.ts";
 import { readLevel } from "../../web/cluster/key-tree.ts";
 import type { KeyValue, MemberCalls, RangeQuestion } from "../../web/cluster/member-calls.ts";
+import { mayChange, mayReadPrefix, permittedKeys } from "../../web/cluster/rights.ts";
 
 /** "L" leads, "F" follows, "-" doesn't answer, "l" is a learner. */
 function said(members: string): string {
@@ -61,10 +62,12 @@ test("a difference names the fields that changed, or the place in a text", () =>
   assert.deepEqual(changes("on", "off"), [{ field: "", before: "on", after: "off" }]);
   const text = "a long line of text that says little, ";
   assert.deepEqual(changes(`${text}one more time`, `${text}two more time`), [
-    { field: "", before: "…le, one mor…", after: "…le, two mor…" },
+    { field: "", before: bytesOf("…le, one mor…"), after: bytesOf("…le, two mor…") },
   ]);
-  assert.deepEqual(changes("\u{1f6a2}", "\u{1f6a3}"), [{ field: "", before: "\u{1f6a2}", after: "\u{1f6a3}" }]);
-  assert.deepEqual(changesBetween("\x89\x50", "\x89\x50\x4e"), [{ field: "", before: "2 bytes", after: "3 bytes" }]);
+  assert.deepEqual(changes("\u{1f6a2}", "\u{1f6a3}"), [
+    { field: "", before: bytesOf("\u{1f6a2}"), after: bytesOf("\u{1f6a3}") },
+  ]);
+  assert.deepEqual(changesBetween("\x89\x50", "\x89\x50\x4e"), [{ field: "", before: "\x89P", after: "\x89PN" }]);
   assert.deepEqual(changes("same", "same"), []);
 });
 
@@ -109,6 +112,29 @@ test("a level of the tree passes over large groups, and ends after a hundred row
   assert.deepEqual([inside.rows.length, inside.next], [2, undefined]);
   const all = await readLevel(calls, "", 400);
   assert.deepEqual([all.rows.length, all.remaining], [304, 0]);
+});
+
+test("a restricted user's tree has every key of its ranges, and no other", async () => {
+  const many = Array.from({ length: 150 }, (_, number) => `b/${100 + number}`);
+  const read = [
+    { from: "a/one", end: "a/one\0" },
+    { from: "b/110", end: "b/240" },
+    { from: "y", end: "\uffff" },
+  ];
+  const rights = { isRoot: false, read, write: [{ from: "a/", end: "a0" }] };
+  const keys = permittedKeys(store(["a/one", "a/two", ...many, "c", "z"]).calls, rights);
+  const top = await readLevel(keys, "");
+  const rows = top.rows.map((row) => (row.type === "group" ? `${row.prefix} ${row.count}` : row.key));
+  assert.deepEqual([top.count, rows], [132, ["a/one", "b/ 130", "z"]]);
+  assert.equal((await readLevel(keys, "b/", 200)).rows.length, 130);
+  assert.deepEqual(
+    ["a/one", "a/two", "z"].map((key) => mayChange(rights, key)),
+    [true, false, false],
+  );
+  assert.deepEqual(
+    ["", "b/", "b/12", "z"].map((prefix) => mayReadPrefix(rights, prefix)),
+    [false, false, true, true],
+  );
 });
 
 test("the end of a prefix", () => {

@@ -63,9 +63,20 @@ export class DevCluster {
     return cluster;
   }
 
+  /** Suspends members that were not restarted yet, during `look`. */
+  async whileSuspended(members: readonly string[], look: () => Promise<void>): Promise<void> {
+    const pids = members.map((member) => this.#pidOf(member));
+    try {
+      for (const pid of pids) process.kill(pid, "SIGSTOP");
+      await look();
+    } finally {
+      for (const pid of pids) process.kill(pid, "SIGCONT");
+    }
+  }
+
   /** Kills a member that was not restarted yet. `keelson dev` is suspended during `look`, so the restart waits for it. */
   async whileKilled(member: string, look: () => Promise<void>): Promise<void> {
-    const pid = Number(new RegExp(`^ +${member} .*process (\\d+)$`, "m").exec(this.#output)?.[1]);
+    const pid = this.#pidOf(member);
     this.#child.kill("SIGSTOP");
     try {
       process.kill(pid, "SIGKILL");
@@ -80,5 +91,9 @@ export class DevCluster {
     const ended = once(this.#child, "exit");
     this.#child.kill("SIGINT");
     await ended;
+  }
+
+  #pidOf(member: string): number {
+    return Number(new RegExp(`^ +${member} .*process (\\d+)$`, "m").exec(this.#output)?.[1]);
   }
 }

@@ -1,4 +1,4 @@
-// What the bar offers: the last seconds as a trace, a backup, and another member.
+// What the bar offers: the last seconds as a trace, a backup, another member, and the sign-out.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ClusterState } from "./cluster-state.ts";
@@ -13,22 +13,34 @@ interface ActsProps {
   readonly state: ClusterState;
 }
 
-export function Acts({ calls, state }: ActsProps): JSX.Element {
+interface Offers {
+  readonly mayAdd: boolean;
+  readonly mayBackUp: boolean;
+  /** Undefined: no user is signed in. */
+  readonly signOut: (() => void) | undefined;
+}
+
+export function Acts({ calls, state, mayAdd, mayBackUp, signOut }: ActsProps & Offers): JSX.Element {
   const [open, setOpen] = useState<"backup" | "member">();
   const close = (): void => setOpen(undefined);
   return (
     <>
-      {state.answer?.isWritable && (
+      {mayAdd && (
         <button type="button" class="button" onClick={() => setOpen("member")}>
           Add a member
         </button>
       )}
-      {state.answer?.hasGateway && (
+      {mayBackUp && (
         <button type="button" class="button" onClick={() => setOpen("backup")}>
           Back up
         </button>
       )}
       <TraceButton calls={calls} />
+      {signOut !== undefined && (
+        <button type="button" class="button" onClick={signOut}>
+          Sign out
+        </button>
+      )}
       {open === "backup" && <Backup calls={calls} state={state} close={close} />}
       {open === "member" && <AddMember calls={calls} state={state} close={close} />}
     </>
@@ -63,7 +75,7 @@ function Backup({ calls, state, close }: OpenProps): JSX.Element {
   const run = (): Promise<void> =>
     saveSnapshot(calls, { name: `${own?.name ?? "keelson"}-${own?.figures?.revision ?? 0}.db`, received: setBytes });
   return (
-    <Dialog title="Back up the data" close={close} act={{ label: "Download", run }}>
+    <Dialog title="Back up the data" close={close} act={{ label: "Download", run, isRead: true }}>
       <p>
         A snapshot of {counted(own?.figures?.keys ?? 0, "key")} as {own?.name} has them, in etcd's format. It contains
         users and the hashes of their passwords.

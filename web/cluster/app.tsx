@@ -1,29 +1,29 @@
 // The cluster page: what the cluster is doing, its keys, and what clients hold.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { ClusterFigures } from "../../src/server/ui/figures.ts";
 import { type KeyList, KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { Acts } from "./acts.tsx";
-import type { Bytes } from "./bytes.ts";
 import { Charts } from "./charts-panel.tsx";
 import { ClusterState } from "./cluster-state.ts";
-import { headlineOf } from "./headline.ts";
-import { History } from "./history.tsx";
-import { Keys } from "./keys.tsx";
+import { Data } from "./data.tsx";
+import { accessOf, headlineOf, isMajorityUp } from "./headline.ts";
 import { pausesOf } from "./lanes.ts";
-import { LeasesPanel, useLeases } from "./leases-panel.tsx";
-import { Live } from "./live.tsx";
 import { CallError, MemberCalls } from "./member-calls.ts";
 import { Members } from "./members.tsx";
 import { ago, counted } from "./numbers.ts";
 import { SignIn } from "./sign-in.tsx";
+import { usePolled } from "./use-polled.ts";
 
 /** A killed member must show within a second. */
 const POLL_MS = 400;
 
 const KEYS: KeyList = [
   ["/", "search"],
-  ["↑ ↓", "go through the keys"],
+  ["↑ ↓", "go through a list; from the search to the keys"],
+  ["Home End", "first and last row"],
+  ["Tab", "leave a list"],
   ["→ ←", "open and close a group of keys"],
   ["P", "larger type, for projectors"],
   ["?", "this list"],
@@ -39,10 +39,10 @@ interface Feed {
 }
 
 /** Asks for the figures again and again, while the page can be seen. */
-function useFeed(calls: MemberCalls): Feed & { readonly ask: () => void } {
+function useFeed(calls: MemberCalls): Feed & { readonly ask: () => Promise<void> } {
   const [state] = useState(() => new ClusterState());
   const [feed, setFeed] = useState<Feed>({ state, now: performance.now(), trouble: undefined });
-  const again = useRef<() => void>(() => undefined);
+  const again = useRef(async (): Promise<void> => undefined);
   useEffect(() => {
     let timer = 0;
     let isOver = false;
@@ -69,7 +69,7 @@ function useFeed(calls: MemberCalls): Feed & { readonly ask: () => void } {
       if (!document.hidden) timer = window.setTimeout(ask, POLL_MS);
     };
     const shown = (): void => void (document.hidden || ask());
-    again.current = () => void ask();
+    again.current = ask;
     document.addEventListener("visibilitychange", shown);
     void ask();
     return () => {
@@ -83,29 +83,63 @@ function useFeed(calls: MemberCalls): Feed & { readonly ask: () => void } {
 
 export function App(): JSX.Element {
   const [calls] = useState(() => new MemberCalls());
-  const { state, now, trouble, ask } = useFeed(calls);
-  const [selected, select] = useSelection();
-  const [search, setSearch] = useState("");
+  const { ask, ...feed } = useFeed(calls);
   const { areKeysShown, hideKeys } = usePageKeys();
-  const leases = useLeases(calls, trouble === undefined && state.answer?.hasGateway === true);
-  const { answer } = state;
-  if (trouble === "signed out")
+  const [hasSignedOut, setSignedOut] = useState(false);
+  const { state, trouble } = feed;
+  const signOut = (): void => {
+    calls.signOut();
+    history.replaceState(undefined, "", "#");
+    setSignedOut(true);
+    void ask();
+  };
+  const signedIn = async (): Promise<void> => {
+    await ask();
+    setSignedOut(false);
+  };
+  if (trouble === "signed out" || hasSignedOut)
     return (
       <>
         <Bar facts={[]} />
-        <SignIn calls={calls} done={ask} wasSignedIn={calls.user !== undefined} />
+        <SignIn calls={calls} done={signedIn} wasSignedIn={calls.user !== undefined} />
       </>
     );
-  if (answer === undefined) return <Starting isSilent={trouble === "no answer"} />;
-  const pauses = pausesOf(state, now);
-  const { first, second } = trouble === undefined ? headlineOf(state.members, { pauses, now }) : silence(state, now);
-  const revision = Math.max(...state.members.map(({ figures }) => figures?.revision ?? 0));
-  const own = answer.members.find(({ id }) => id === answer.self);
-  const facts = [counted(answer.members.length, "member"), answer.isWritable ? "can write" : "read-only"];
+  if (state.answer === undefined) return <Starting isSilent={trouble === "no answer"} />;
   return (
     <>
-      <Bar facts={calls.user === undefined ? facts : [...facts, calls.user]}>
-        <Acts calls={calls} state={state} />
+      <Cluster calls={calls} answer={state.answer} signOut={signOut} {...feed} />
+      {areKeysShown && <KeysDialog keys={KEYS} onClose={hideKeys} />}
+    </>
+  );
+}
+
+interface ClusterProps extends Feed {
+  readonly calls: MemberCalls;
+  readonly answer: ClusterFigures;
+  readonly signOut: () => void;
+}
+
+function Cluster({ calls, answer, state, now, trouble, signOut }: ClusterProps): JSX.Element {
+  const { answer: rights } = usePolled(() => calls.rights());
+  const { members } = state;
+  const pauses = pausesOf(state, now);
+  const { first, second } = trouble === undefined ? headlineOf(members, { pauses, now }) : silence(state, now);
+  const isAnswering = trouble === undefined;
+  const hasMajority = isAnswering && isMajorityUp(members);
+  const isWritable = answer.isWritable && hasMajority;
+  const isRoot = rights?.isRoot === true;
+  const access = accessOf(members, { isAnswering, isWritable: answer.isWritable, rights });
+  const facts = [counted(members.length, "member"), access, calls.user].filter((fact) => fact !== undefined);
+  return (
+    <>
+      <Bar facts={facts}>
+        <Acts
+          calls={calls}
+          state={state}
+          mayAdd={isWritable && isRoot && answer.hasGateway}
+          mayBackUp={isAnswering && isRoot && answer.hasGateway}
+          signOut={calls.user === undefined ? undefined : signOut}
+        />
       </Bar>
       <main>
         <section class="overview" aria-label="The cluster">
@@ -113,41 +147,24 @@ export function App(): JSX.Element {
             <h1>{first}</h1>
             <p class="second">{second}</p>
           </div>
-          {trouble === "no answer" && <OtherPages state={state} />}
-          <Members calls={calls} state={state} now={now} />
+          {!isAnswering && <OtherPages state={state} />}
+          <Members calls={calls} state={state} now={now} mayChange={isWritable && isRoot && answer.hasGateway} />
           <Charts state={state} now={now} />
         </section>
-        {answer.hasGateway ? (
-          <section class="data" aria-label="Data">
-            <Keys
-              calls={calls}
-              revision={own?.figures?.revision ?? revision}
-              isWritable={answer.isWritable}
-              selected={selected}
-              select={select}
-              leases={leases instanceof CallError ? undefined : leases}
-              now={now}
-              search={search}
-              setSearch={setSearch}
-            />
-            {selected === undefined ? (
-              <Live calls={calls} prefix={search} select={select} />
-            ) : (
-              <History
-                key={selected}
-                calls={calls}
-                selected={selected}
-                select={select}
-                isWritable={answer.isWritable}
-              />
-            )}
-            <LeasesPanel leases={leases} now={now} select={select} />
-          </section>
-        ) : (
+        {!answer.hasGateway && (
           <p class="hint">Keys are not shown: this member runs with --enable-grpc-gateway=false.</p>
         )}
+        {answer.hasGateway && rights !== undefined && (
+          <Data
+            calls={calls}
+            rights={rights}
+            revision={members.find(({ id }) => id === answer.self)?.figures?.revision ?? 0}
+            isWritable={isWritable}
+            hasMajority={hasMajority}
+            now={now}
+          />
+        )}
       </main>
-      {areKeysShown && <KeysDialog keys={KEYS} onClose={hideKeys} />}
     </>
   );
 }
@@ -202,29 +219,6 @@ function OtherPages({ state }: { readonly state: ClusterState }): JSX.Element {
       ))}
     </p>
   );
-}
-
-/** The selected key is part of the address. */
-function useSelection(): [Bytes | undefined, (key: Bytes | undefined) => void] {
-  const read = (): Bytes | undefined => {
-    const text = new URLSearchParams(location.hash.slice(1)).get("key");
-    try {
-      return text === null ? undefined : atob(text);
-    } catch {
-      return undefined;
-    }
-  };
-  const [selected, setSelected] = useState(read);
-  useEffect(() => {
-    const changed = (): void => setSelected(read());
-    addEventListener("hashchange", changed);
-    return () => removeEventListener("hashchange", changed);
-  }, []);
-  const select = (key: Bytes | undefined): void => {
-    history.replaceState(undefined, "", key === undefined ? "#" : `#${new URLSearchParams({ key: btoa(key) })}`);
-    setSelected(key);
-  };
-  return [selected, select];
 }
 
 /** P enlarges everything, for projectors; ? lists the keys. */

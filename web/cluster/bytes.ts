@@ -39,11 +39,6 @@ export function hexOf(bytes: Bytes, count = bytes.length): string {
   return shown.join(" ") + (bytes.length > count ? " …" : "");
 }
 
-/** A key as people write it. */
-export function nameOf(key: Bytes): string {
-  return textOf(key) ?? hexOf(key, 32);
-}
-
 /** The first key after all that begin with `prefix`; "\0" stands for the end of all keys. */
 export function endOf(prefix: Bytes): Bytes {
   for (let at = prefix.length - 1; at >= 0; at--) {

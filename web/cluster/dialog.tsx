@@ -4,11 +4,19 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { CallError } from "./member-calls.ts";
 import { wordsOf } from "./refusals.ts";
 
+const INDETERMINATE = "No answer arrived. The change may or may not have been applied: check before you retry.";
+
 export interface DialogProps {
   readonly title: string;
   readonly close: () => void;
   /** Absent: there is nothing to do but to read. */
-  readonly act?: { readonly label: string; readonly run: () => Promise<void>; readonly isDisabled?: boolean };
+  readonly act?: {
+    readonly label: string;
+    readonly run: () => Promise<void>;
+    readonly isDisabled?: boolean;
+    /** It changes nothing. */
+    readonly isRead?: true;
+  };
   readonly children: ComponentChildren;
 }
 
@@ -19,8 +27,13 @@ export function Dialog({ title, close, act, children }: DialogProps): JSX.Elemen
   // Before the next frame: what is typed at once belongs to the dialog.
   useLayoutEffect(() => {
     const before = document.activeElement;
-    element.current?.showModal();
-    return () => before instanceof HTMLElement && before.focus();
+    const dialog = element.current;
+    dialog?.showModal();
+    return () => {
+      // Nothing outside of an open modal dialog can take the focus.
+      dialog?.close();
+      if (before instanceof HTMLElement) before.focus();
+    };
   }, []);
   const run = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
@@ -32,12 +45,12 @@ export function Dialog({ title, close, act, children }: DialogProps): JSX.Elemen
       close();
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      setProblem(wordsOf(error.message));
+      setProblem(error.isIndeterminate && !act.isRead ? INDETERMINATE : wordsOf(error.message));
       setRunning(false);
     }
   };
   return (
-    <dialog ref={element} aria-label={title} onClose={close}>
+    <dialog ref={element} aria-label={title} onClose={({ currentTarget }) => currentTarget.isConnected && close()}>
       <form onSubmit={run}>
         <h1>{title}</h1>
         {children}
@@ -46,7 +59,7 @@ export function Dialog({ title, close, act, children }: DialogProps): JSX.Elemen
         </p>
         <div class="buttons">
           {act !== undefined && (
-            <button type="submit" class="button main" disabled={isRunning || act.isDisabled}>
+            <button type="submit" class="button main" disabled={act.isDisabled} aria-disabled={isRunning}>
               {act.label}
             </button>
           )}

@@ -1,7 +1,9 @@
 // The sentences at the top of the page. The first one answers what an operator wants to know: how many more members may fail?
+import type { Rights } from "../../src/server/ui/figures.ts";
 import type { MemberState } from "./cluster-state.ts";
 import type { Pause } from "./lanes.ts";
 import { ago, counted, duration, inWords } from "./numbers.ts";
+import { mayChangeSomeKey } from "./rights.ts";
 
 export interface Headline {
   readonly first: string;
@@ -16,6 +18,32 @@ export function toleranceOf(voters: number): number {
   return Math.max(0, Math.floor((voters - 1) / 2));
 }
 
+export function isMajorityUp(members: readonly MemberState[]): boolean {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  return 2 * voters.filter(({ isUp }) => isUp).length > voters.length;
+}
+
+/** For the bar: whether this user can write through this page now. Undefined: not known yet. */
+export function accessOf(
+  members: readonly MemberState[],
+  page: { readonly isAnswering: boolean; readonly isWritable: boolean; readonly rights: Rights | undefined },
+): string | undefined {
+  if (!page.isAnswering) return "no answer";
+  if (!isMajorityUp(members)) return "no majority";
+  if (page.rights === undefined) return undefined;
+  if (!page.isWritable || !mayChangeSomeKey(page.rights)) return "read-only";
+  if (alarmIn(members) !== undefined) return "alarm";
+  if (leaderIn(members) === undefined) return "no leader";
+  return page.rights.isRoot ? "can write" : "can write some keys";
+}
+
+/** A member of an older version reports no role. Its followers name it. */
+export function leaderIn(members: readonly MemberState[]): MemberState | undefined {
+  const up = members.filter(({ isUp }) => isUp);
+  const isFollowed = (id: string): boolean => up.some(({ figures }) => figures?.standing.leader === id);
+  return up.find(({ id, figures }) => (figures === undefined ? isFollowed(id) : figures.standing.role === "leader"));
+}
+
 export function headlineOf(
   members: readonly MemberState[],
   { pauses, now }: { readonly pauses: readonly Pause[]; readonly now: number },
@@ -23,11 +51,10 @@ export function headlineOf(
   const voters = members.filter(({ isLearner }) => !isLearner);
   const down = voters.filter(({ isUp }) => !isUp);
   const majority = Math.floor(voters.length / 2) + 1;
-  const up = voters.length - down.length;
-  if (up < majority) return withoutMajority(voters, { down, majority });
+  if (!isMajorityUp(members)) return withoutMajority(voters, { down, majority });
   const alarm = alarmIn(members);
   if (alarm !== undefined) return alarm;
-  const leader = voters.find(({ isUp, figures }) => isUp && figures?.standing.role === "leader");
+  const leader = leaderIn(members);
   const { first, second } = health(voters, { down, majority });
   if (leader === undefined) {
     const since = pauses.at(-1)?.after === undefined ? pauses.at(-1)?.from : undefined;
@@ -80,14 +107,14 @@ function withoutMajority(voters: readonly MemberState[], { down, majority }: Vot
 }
 
 function alarmIn(members: readonly MemberState[]): Headline | undefined {
-  const alarms = members.flatMap(({ name, figures }) => (figures?.alarms ?? []).map((type) => ({ name, type })));
-  if (alarms.some(({ type }) => type === "corrupt"))
+  const alarms = members.flatMap(({ isUp, figures }) => (isUp ? (figures?.alarms ?? []) : []));
+  if (alarms.includes("corrupt"))
     return {
       first: "The members' data differ. Stop writing.",
       second:
         "The alarm CORRUPT says so. The manual's page on maintenance shows how to find and replace the damaged member.",
     };
-  if (alarms.some(({ type }) => type === "nospace"))
+  if (alarms.includes("nospace"))
     return {
       first: "The store is full. Writes are refused.",
       second: "Delete keys, compact and defragment, then disarm the alarm NOSPACE.",
@@ -101,7 +128,7 @@ function story(members: readonly MemberState[], pauses: readonly Pause[], now: n
     members.find((member) => member.id === id)?.name ?? "a removed member";
   const last = pauses.at(-1);
   if (last === undefined || last.after === undefined) {
-    const leader = members.find(({ figures }) => figures?.standing.role === "leader");
+    const leader = leaderIn(members);
     return leader === undefined ? "" : `${leader.name} leads.`;
   }
   const pause = last.to - last.from;

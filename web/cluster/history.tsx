@@ -1,15 +1,20 @@
 // One key: its value, and everything that has happened to it.
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
-import { type Bytes, bytesOf, hexOf, nameOf, textOf } from "./bytes.ts";
-import { Dialog } from "./dialog.tsx";
-import { type Change, changesBetween } from "./difference.ts";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { type Bytes, hexOf, textOf } from "./bytes.ts";
+import { Changes } from "./changes.tsx";
+import { boundaryAt, nameOf } from "./escapes.ts";
+import { useButtonList, useKeptFocus } from "./focus.ts";
+import { indentedJson } from "./json.ts";
+import { Delete, Edit } from "./key-acts.tsx";
 import { followKey, type KeyHistory, type Version } from "./key-history.ts";
-import { CallError, type KeyValue, type MemberCalls } from "./member-calls.ts";
+import { CallError, type MemberCalls } from "./member-calls.ts";
 import { count, counted, size } from "./numbers.ts";
-import { writeKey } from "./writes.ts";
+import { wordsOf } from "./refusals.ts";
+import { Escaped } from "./value.tsx";
 
-const VALUE_SHOWN_MAX = 50_000;
+const TEXT_SHOWN_MAX = 50_000;
+const BYTES_SHOWN_MAX = 4096;
 const LISTED_MAX = 100;
 /** After a failed watch. */
 const RETRY_MS = 2000;
@@ -37,7 +42,7 @@ function useHistory(calls: MemberCalls, key: Bytes) {
         await followKey(calls, key, { signal: end.signal, changed });
       } catch (error) {
         if (end.signal.aborted) return;
-        setProblem(error instanceof CallError ? error.message : "the connection was lost");
+        setProblem(error instanceof CallError ? wordsOf(error.message) : "the connection was lost");
       }
       if (!end.signal.aborted) timer = window.setTimeout(follow, RETRY_MS);
     };
@@ -54,7 +59,7 @@ export function History({ calls, selected, select, isWritable }: HistoryProps): 
   const { history, problem } = useHistory(calls, selected);
   /** The revision that is shown; undefined: always the newest. */
   const [chosen, choose] = useState<number>();
-  const [form, setForm] = useState<Form>("auto");
+  const [chosenForm, setForm] = useState<string>();
   const [act, setAct] = useState<"edit" | "delete">();
   const panel = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -65,24 +70,38 @@ export function History({ calls, selected, select, isWritable }: HistoryProps): 
   const shown = versions.find(({ revision }) => revision === chosen) ?? versions.at(-1);
   const newest = versions.at(-1);
   const show = (version: Version | undefined): void => choose(version === newest ? undefined : version?.revision);
+  const value = shown?.kv?.value;
+  const forms = useMemo(() => formsOf(value ?? ""), [value]);
+  const form = forms.find((one) => one === chosenForm) ?? forms[0] ?? "Text";
+  const name = useMemo(() => nameOf(selected), [selected]);
+  useKeptFocus(panel, () => panel.current?.querySelector<HTMLElement>(".buttons button"));
+  const close = (): void => setAct(undefined);
   return (
     <div class="history" ref={panel}>
       <div class="line">
-        <h2>
-          <code>{nameOf(selected)}</code>
+        {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a long name scrolls */}
+        <h2 tabIndex={0}>
+          <code>{name}</code>
         </h2>
-        {shown?.kv !== undefined && <FormChoice value={shown.kv.value} form={form} choose={setForm} />}
+        {value !== undefined && (
+          <select aria-label="Show as" value={form} onChange={({ currentTarget }) => setForm(currentTarget.value)}>
+            {forms.map((one) => (
+              <option key={one}>{one}</option>
+            ))}
+          </select>
+        )}
         <button type="button" class="plain close" aria-label="Close" onClick={() => select(undefined)}>
           ✕
         </button>
       </div>
-      {problem !== "" && <p class="quiet">{problem}</p>}
+      {problem !== "" && <p class="quiet">{history === undefined ? problem : `This may be out of date: ${problem}`}</p>}
+      {history !== undefined && newest === undefined && <p class="value-shown quiet">This key doesn't exist.</p>}
       {versions.length > 1 && <Slider versions={versions} shown={shown} show={show} />}
-      {shown !== undefined && <ShownValue kv={shown.kv} form={form} />}
-      {isWritable && newest !== undefined && (
+      {shown !== undefined && <ShownValue value={value} form={form} />}
+      {isWritable && newest !== undefined && (shown === newest || value !== undefined) && (
         <div class="buttons">
           <button type="button" class="button" onClick={() => setAct("edit")}>
-            {shown === newest ? "Edit" : "Restore this value"}
+            {shown !== newest ? "Restore this value" : value === undefined ? "Create again" : "Edit"}
           </button>
           {newest.kv !== undefined && shown === newest && (
             <button type="button" class="button" onClick={() => setAct("delete")}>
@@ -96,62 +115,37 @@ export function History({ calls, selected, select, isWritable }: HistoryProps): 
         <Edit
           calls={calls}
           name={selected}
-          newest={newest}
-          from={shown?.kv}
-          close={() => setAct(undefined)}
+          current={newest?.kv}
+          from={value ?? ""}
+          close={close}
           saved={() => choose(undefined)}
         />
       )}
-      {act === "delete" && <Delete calls={calls} name={selected} kv={newest?.kv} close={() => setAct(undefined)} />}
+      {act === "delete" && <Delete calls={calls} name={selected} current={newest?.kv} close={close} />}
     </div>
   );
 }
 
-type Form = "auto" | "text" | "bytes";
+type Form = "JSON" | "Text" | "Bytes";
 
-function FormChoice({
-  value,
-  form,
-  choose,
-}: {
-  readonly value: Bytes;
-  readonly form: Form;
-  readonly choose: (form: Form) => void;
-}): JSX.Element | null {
-  const text = textOf(value);
-  if (text === undefined) return <span class="quiet">{counted(value.length, "byte")}</span>;
-  const isJson = prettyJson(text) !== undefined;
-  return (
-    <select aria-label="Show as" value={form} onChange={({ currentTarget }) => choose(currentTarget.value as Form)}>
-      <option value="auto">{isJson ? "JSON" : "Text"}</option>
-      {isJson && <option value="text">Text</option>}
-      <option value="bytes">Bytes</option>
-    </select>
-  );
+/** The forms in which a value can be shown, the default first. */
+function formsOf(value: Bytes): readonly Form[] {
+  if (textOf(value) === undefined) return ["Bytes", "Text"];
+  return indentedJson(value) === undefined ? ["Text", "Bytes"] : ["JSON", "Text", "Bytes"];
 }
 
-/** Undefined: it isn't JSON, or has numbers that would come out changed. */
-function prettyJson(text: string): string | undefined {
-  if (!/^\s*[[{]/.test(text) || /\d{16}/.test(text)) return undefined;
-  try {
-    return JSON.stringify(JSON.parse(text), undefined, 2);
-  } catch {
-    return undefined;
-  }
-}
-
-function ShownValue({ kv, form }: { readonly kv: KeyValue | undefined; readonly form: Form }): JSX.Element {
-  if (kv === undefined) return <p class="value-shown quiet">deleted</p>;
-  const { value } = kv;
+function ShownValue({ value, form }: { readonly value: Bytes | undefined; readonly form: Form }): JSX.Element {
+  const whole = useMemo(() => (value && form === "JSON" ? indentedJson(value) : value), [value, form]);
+  if (value === undefined || whole === undefined) return <p class="value-shown quiet">deleted</p>;
   if (value === "") return <p class="value-shown quiet">empty</p>;
-  const text = form === "bytes" ? undefined : textOf(value);
-  const written = text === undefined ? hexOf(value, 4096) : form === "auto" ? (prettyJson(text) ?? text) : text;
+  const shown = whole.slice(0, form === "Bytes" ? BYTES_SHOWN_MAX : boundaryAt(whole, TEXT_SHOWN_MAX));
   return (
     <>
-      <pre class="value-shown">{written.slice(0, VALUE_SHOWN_MAX)}</pre>
-      {written.length > VALUE_SHOWN_MAX && (
-        <p class="quiet">The value has {size(value.length)}; this is its beginning.</p>
-      )}
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls */}
+      <pre class="value-shown" tabIndex={0}>
+        {form === "Bytes" ? hexOf(shown) : <Escaped bytes={shown} layout="lines" />}
+      </pre>
+      {shown.length < whole.length && <p class="quiet">The value has {size(value.length)}; this is its beginning.</p>}
     </>
   );
 }
@@ -226,12 +220,13 @@ function Versions({
   readonly shown: Version | undefined;
   readonly show: (version: Version) => void;
 }): JSX.Element | null {
+  const list = useButtonList<HTMLOListElement>();
   if (history === undefined) return null;
   const { versions, isCompacted, dropped } = history;
   const listed = versions.slice(-LISTED_MAX);
   const hidden = versions.length - listed.length + dropped;
   return (
-    <ol class="versions">
+    <ol class="versions" {...list}>
       {listed
         .map((version, place) => ({ version, before: versions[versions.length - listed.length + place - 1] }))
         .reverse()
@@ -241,7 +236,11 @@ function Versions({
               <span>{version.kv === undefined ? "" : `v${version.kv.version}`}</span>
               <span class="quiet">{count(version.revision)}</span>
               <span class="changes">
-                <Changes version={version} before={before} />
+                {version.kv === undefined ? (
+                  "deleted"
+                ) : (
+                  <Changes before={before?.kv?.value} after={version.kv.value} same="the same value again" />
+                )}
               </span>
             </button>
           </li>
@@ -249,129 +248,5 @@ function Versions({
       {hidden > 0 && <li class="quiet earlier">{counted(hidden, "earlier version")} not listed</li>}
       {isCompacted && hidden === 0 && <li class="quiet earlier">Earlier versions are compacted.</li>}
     </ol>
-  );
-}
-
-function Changes({
-  version: { kv },
-  before,
-}: {
-  readonly version: Version;
-  readonly before: Version | undefined;
-}): JSX.Element {
-  if (kv === undefined) return <>deleted</>;
-  const changes = changesBetween(before?.kv?.value, kv.value);
-  if (changes.length === 0)
-    return <span class="quiet">{before?.kv?.value === kv.value ? "the same value again" : "spaces only"}</span>;
-  return (
-    <>
-      {changes.map((change) => (
-        <ChangeText key={change.field} change={change} isFirst={before?.kv === undefined} />
-      ))}
-    </>
-  );
-}
-
-function ChangeText({
-  change: { field, before, after },
-  isFirst,
-}: {
-  readonly change: Change;
-  readonly isFirst: boolean;
-}): JSX.Element {
-  if (isFirst) return <span>{[field, after].filter(Boolean).join(" ") || "empty"}</span>;
-  if (before === undefined && after === undefined) return <span>{field}</span>;
-  if (before === undefined)
-    return (
-      <span>
-        + <ins>{[field, after].filter(Boolean).join(" ")}</ins>
-      </span>
-    );
-  if (after === undefined)
-    return (
-      <span>
-        − <del>{[field, before].filter(Boolean).join(" ")}</del>
-      </span>
-    );
-  return (
-    <span>
-      {field} <del>{before || "empty"}</del> → <ins>{after || "empty"}</ins>
-    </span>
-  );
-}
-
-interface EditProps {
-  readonly calls: MemberCalls;
-  readonly name: Bytes;
-  readonly newest: Version | undefined;
-  /** What the editor begins with. */
-  readonly from: KeyValue | undefined;
-  readonly close: () => void;
-  readonly saved: () => void;
-}
-
-function Edit({ calls, name, newest, from: shown, close, saved }: EditProps): JSX.Element {
-  // Kept, because the history is empty for a moment when its watch reconnects.
-  const [from] = useState(shown);
-  const begin = from === undefined ? "" : textOf(from.value);
-  const [text, setText] = useState(begin ?? "");
-  // What the user has seen: a change by someone else meanwhile must not be lost.
-  const [seen] = useState(newest);
-  const run = async (): Promise<void> => {
-    const value = begin === undefined ? (from?.value ?? "") : bytesOf(text);
-    await writeKey(calls, {
-      key: name,
-      value,
-      seenRevision: seen?.kv?.modRevision ?? 0,
-      ...(seen?.kv && { lease: seen.kv.lease }),
-    });
-    saved();
-  };
-  const changes = begin === undefined ? [] : changesBetween(seen?.kv?.value, bytesOf(text));
-  return (
-    <Dialog title={`Save ${nameOf(name)}`} close={close} act={{ label: "Save", run }}>
-      {begin === undefined ? (
-        <p>This puts back {counted(from?.value.length ?? 0, "byte")} that are not text.</p>
-      ) : (
-        <label>
-          Value
-          <textarea
-            class="code"
-            rows={10}
-            value={text}
-            onInput={({ currentTarget }) => setText(currentTarget.value)}
-            spellcheck={false}
-            autofocus
-          />
-        </label>
-      )}
-      <p class="changes">
-        {changes.map((change) => (
-          <ChangeText key={change.field} change={change} isFirst={seen?.kv === undefined} />
-        ))}
-      </p>
-      <p class="quiet">It is saved only if nobody has changed the key since revision {count(seen?.revision ?? 0)}.</p>
-    </Dialog>
-  );
-}
-
-function Delete({
-  calls,
-  name,
-  kv,
-  close,
-}: {
-  readonly calls: MemberCalls;
-  readonly name: Bytes;
-  readonly kv: KeyValue | undefined;
-  readonly close: () => void;
-}): JSX.Element {
-  const [seen] = useState(kv);
-  const run = (): Promise<void> =>
-    writeKey(calls, { key: name, value: undefined, seenRevision: seen?.modRevision ?? 0 });
-  return (
-    <Dialog title={`Delete ${nameOf(name)}?`} close={close} act={{ label: "Delete", run }}>
-      <p>Its history stays here until it is compacted, so the value can be put back.</p>
-    </Dialog>
   );
 }

@@ -28,6 +28,8 @@ export async function followKey(
 ): Promise<void> {
   let versions: readonly Version[] = [];
   let dropped = 0;
+  // The watch replays the past in portions. Until it has reached this revision, its newest version is not the key's value.
+  const current = (await calls.range({ from: key, keysOnly: true })).kvs[0]?.modRevision ?? 0;
   for (let from = 1; !signal.aborted; ) {
     const question = { create_request: { key: toBase64(key), start_revision: from } };
     let compacted = 0;
@@ -42,6 +44,7 @@ export async function followKey(
       versions = [...versions, ...fresh];
       dropped += Math.max(0, versions.length - VERSIONS_MAX);
       versions = versions.slice(-VERSIONS_MAX);
+      if ((versions.at(-1)?.revision ?? 0) < current && from <= current) continue;
       const first = versions.find(({ kv }) => kv !== undefined)?.kv;
       changed({ versions, dropped, isCompacted: dropped === 0 && first !== undefined && first.version > 1 });
     }

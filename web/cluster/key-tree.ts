@@ -1,6 +1,7 @@
 // Keys as a tree, read a hundred rows at a time: a group of a million keys costs no more than a count.
 import { type Bytes, endOf } from "./bytes.ts";
-import { CallError, type KeyValue, type MemberCalls } from "./member-calls.ts";
+import { CallError, type KeyValue } from "./member-calls.ts";
+import type { KeyReader } from "./rights.ts";
 
 /** Rows that are read at once. */
 export const ROWS = 100;
@@ -24,7 +25,7 @@ export interface Level {
 }
 
 /** Reads at least `rows` rows below a prefix, or all. Few keys are listed whole, many by their next part up to a slash. */
-export async function readLevel(calls: MemberCalls, prefix: Bytes, rows: number = ROWS): Promise<Level> {
+export async function readLevel(calls: KeyReader, prefix: Bytes, rows: number = ROWS): Promise<Level> {
   const first = await calls.range({ from: prefix, to: endOf(prefix), limit: ROWS, keysOnly: true });
   const { count, revision } = first;
   if (prefix !== "" && count <= ROWS) {
@@ -57,7 +58,7 @@ interface Grouped {
 
 /** The rows for consecutive keys. The last group may go on beyond them: then it is counted, and passed over. */
 async function groupsOf(
-  calls: MemberCalls,
+  calls: KeyReader,
   { kvs }: { readonly kvs: readonly KeyValue[] },
   prefix: Bytes,
 ): Promise<Grouped> {
@@ -94,7 +95,7 @@ async function groupsOf(
 }
 
 /** Reads the values of keys in order. Between them there may be others, so keys are read in runs. */
-async function withValues(calls: MemberCalls, kvs: readonly KeyValue[]): Promise<(Row & { type: "key" })[]> {
+async function withValues(calls: KeyReader, kvs: readonly KeyValue[]): Promise<(Row & { type: "key" })[]> {
   const [first, last] = [kvs[0], kvs.at(-1)];
   if (first === undefined || last === undefined) return [];
   const values = new Map<Bytes, KeyValue>();

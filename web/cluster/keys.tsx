@@ -1,15 +1,18 @@
 // The keys as a tree, with a search for prefixes.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type Bytes, bytesOf, nameOf, textOf } from "./bytes.ts";
+import type { Rights } from "../../src/server/ui/figures.ts";
+import type { Bytes } from "./bytes.ts";
+import { beginningOf, nameOf, unescaped } from "./escapes.ts";
+import { useButtonList } from "./focus.ts";
 import { type Level, ROWS, type Row, readLevel } from "./key-tree.ts";
-import type { Leases } from "./leases.ts";
-import { timeLeft } from "./leases-panel.tsx";
+import { type Leases, timeLeft } from "./leases.ts";
 import { CallError, type MemberCalls } from "./member-calls.ts";
 import { NewKey } from "./new-key.tsx";
 import { count, counted } from "./numbers.ts";
-import { OwnRanges } from "./own-ranges.tsx";
-import { Value } from "./value.tsx";
+import { wordsOf } from "./refusals.ts";
+import { type KeyReader, mayReadPrefix, permittedKeys } from "./rights.ts";
+import { KeyName, Value } from "./value.tsx";
 
 /** A busy cluster has a new revision each millisecond. */
 const REFRESH_MS = 2000;
@@ -18,13 +21,16 @@ interface KeysProps {
   readonly calls: MemberCalls;
   /** Keys are read again when it has grown. */
   readonly revision: number;
-  readonly isWritable: boolean;
+  readonly rights: Rights;
+  readonly mayCreate: boolean;
   readonly selected: Bytes | undefined;
   readonly select: (key: Bytes | undefined) => void;
   /** Undefined: not known. */
   readonly leases: Leases | undefined;
+  /** Receives the leases of the listed keys. */
+  readonly timed: { current: readonly string[] };
   readonly now: number;
-  /** A prefix. */
+  /** A prefix, with escapes. */
   readonly search: string;
   readonly setSearch: (search: string) => void;
 }
@@ -33,7 +39,7 @@ interface KeysProps {
 type Levels = ReadonlyMap<Bytes, Level | CallError>;
 
 /** Reads the open levels, and again when there is a new revision. */
-function useLevels(calls: MemberCalls, root: Bytes, revision: number) {
+function useLevels(calls: KeyReader, root: Bytes, revision: number) {
   const [levels, setLevels] = useState<Levels>(new Map());
   /** How many rows of each open level are wanted. */
   const wanted = useRef(new Map<Bytes, number>());
@@ -105,23 +111,32 @@ function firstOpened({ rows }: Level): readonly Bytes[] {
 }
 
 export function Keys(props: KeysProps): JSX.Element {
-  const { calls, revision, isWritable, selected, select, leases, now, search, setSearch } = props;
+  const { calls, rights, revision, mayCreate, selected, select, leases, timed, now, search, setSearch } = props;
   const [isCreating, setCreating] = useState(false);
-  const root = bytesOf(search);
-  const { levels, open, close } = useLevels(calls, root, revision);
+  const root = unescaped(search);
+  const { levels, open, close } = useLevels(permittedKeys(calls, rights), root, revision);
   const field = useRef<HTMLInputElement>(null);
   useSlash(field);
+  const list = useButtonList<HTMLTableSectionElement>(() => field.current?.focus());
+  const enterList = (event: KeyboardEvent): void => {
+    if (event.key !== "ArrowDown") return;
+    event.preventDefault();
+    list.ref.current?.querySelector("button")?.focus();
+  };
   const top = levels.get(root);
   const isEmpty = top !== undefined && !(top instanceof CallError) && top.rows.length === 0;
-  const isForbidden = top instanceof CallError && top.status === 403;
+  const isWhole = mayReadPrefix(rights, root);
+  const listedLeases = new Set<string>();
   const leftOf = (id = "0"): string => {
-    const lease = id === "0" ? undefined : leases?.byId.get(BigInt(id).toString(16));
-    return lease === undefined ? "" : timeLeft(lease, now);
+    if (id === "0") return "";
+    const lease = BigInt(id).toString(16);
+    listedLeases.add(lease);
+    return timeLeft(leases, lease, now) ?? "yes";
   };
   const show = (prefix: Bytes, depth: number): readonly JSX.Element[] => {
     const level = levels.get(prefix);
     if (level === undefined) return [<Note key={`${prefix}…`} depth={depth} text="Reading" />];
-    if (level instanceof CallError) return [<Note key={`${prefix}!`} depth={depth} text={level.message} />];
+    if (level instanceof CallError) return [<Note key={`${prefix}!`} depth={depth} text={wordsOf(level.message)} />];
     const rows = level.rows.flatMap((row): JSX.Element[] => {
       if (row.type === "key")
         return [
@@ -146,6 +161,8 @@ export function Keys(props: KeysProps): JSX.Element {
     const more = (): void => open(prefix, level.rows.length + ROWS);
     return [...rows, <MoreRow key={`${prefix}+`} depth={depth} remaining={level.remaining} more={more} />];
   };
+  const rows = top === undefined ? [] : show(root, 0);
+  timed.current = [...listedLeases];
   return (
     <div class="keys">
       <div class="search">
@@ -166,24 +183,28 @@ export function Keys(props: KeysProps): JSX.Element {
           autocapitalize="none"
           value={search}
           onInput={({ currentTarget }) => setSearch(currentTarget.value)}
+          onKeyDown={enterList}
         />
         <span class="quiet">
           {top !== undefined &&
             !(top instanceof CallError) &&
-            `${counted(top.count, "key")} at revision ${count(top.revision)}`}
+            (isWhole
+              ? `${counted(top.count, "key")} at revision ${count(top.revision)}`
+              : `${counted(top.count, "key")} that you may read`)}
         </span>
-        {isWritable && (
+        {mayCreate && (
           <button type="button" class="plain" onClick={() => setCreating(true)}>
             New key
           </button>
         )}
       </div>
-      {isCreating && <NewKey calls={calls} prefix={search} close={() => setCreating(false)} select={select} />}
-      {isEmpty && <Empty search={search} />}
-      {isForbidden && <OwnRanges calls={calls} search={setSearch} />}
-      {!isEmpty && !isForbidden && (
+      {isCreating && (
+        <NewKey calls={calls} rights={rights} prefix={search} close={() => setCreating(false)} select={select} />
+      )}
+      {isEmpty && <Empty prefix={root} isWhole={isWhole} />}
+      {!isEmpty && (
         <div class="scroll">
-          <table onKeyDown={walk}>
+          <table onKeyDown={toggleGroup}>
             <thead>
               <tr>
                 <th scope="col">Key</th>
@@ -196,7 +217,7 @@ export function Keys(props: KeysProps): JSX.Element {
                 </th>
               </tr>
             </thead>
-            <tbody>{top !== undefined && show(root, 0)}</tbody>
+            <tbody {...list}>{rows}</tbody>
           </table>
         </div>
       )}
@@ -204,12 +225,18 @@ export function Keys(props: KeysProps): JSX.Element {
   );
 }
 
-function Empty({ search }: { readonly search: string }): JSX.Element {
-  if (search !== "")
+function Empty({ prefix, isWhole }: { readonly prefix: Bytes; readonly isWhole: boolean }): JSX.Element {
+  if (prefix === "" && !isWhole)
+    return (
+      <div class="empty">
+        <p>There is no key that you may read.</p>
+      </div>
+    );
+  if (prefix !== "")
     return (
       <div class="empty">
         <p>
-          No key begins with <code>{search}</code>.
+          No key {!isWhole && "that you may read "}begins with <code>{nameOf(beginningOf(prefix, 200))}</code>.
         </p>
       </div>
     );
@@ -233,9 +260,9 @@ interface RowPlace {
 
 const indent = (depth: number) => ({ paddingLeft: `${depth * 1.375}rem` });
 
-/** What follows the prefix; all of it if that would cut a character. */
-function restOf(key: Bytes, below: Bytes): string {
-  return textOf(key.slice(below.length)) ?? nameOf(key);
+/** What follows the group's prefix; the whole key if nothing does. */
+function restOf(key: Bytes, { below, depth }: RowPlace): Bytes {
+  return (depth > 0 && key.slice(below.length)) || key;
 }
 
 function GroupRow({
@@ -254,7 +281,7 @@ function GroupRow({
       <td>
         <button type="button" class="row" aria-expanded={isOpen} style={indent(depth)} onClick={toggle}>
           <span class="twist" aria-hidden="true" />
-          {below.includes("/") || depth > 0 ? restOf(row.prefix, depth > 0 ? below : "") : nameOf(row.prefix)}
+          <KeyName bytes={restOf(row.prefix, { below, depth })} />
         </button>
       </td>
       <td class="quiet" colSpan={3}>
@@ -286,13 +313,13 @@ function KeyRow({
           class="row"
           aria-current={isSelected || undefined}
           style={indent(depth)}
-          title={nameOf(key)}
+          title={nameOf(beginningOf(key, 1000))}
         >
-          {depth > 0 ? restOf(key, below) : nameOf(key)}
+          <KeyName bytes={restOf(key, { below, depth })} />
         </button>
       </td>
       <td class="value">
-        {kv === undefined ? <span class="quiet">large: select it to read it</span> : <Value bytes={kv.value} />}
+        {kv === undefined ? <span class="quiet">not read: select it to see it</span> : <Value bytes={kv.value} />}
       </td>
       <td class="number quiet">{kv === undefined ? "" : count(kv.modRevision)}</td>
       <td class="number lease quiet">{left}</td>
@@ -330,20 +357,13 @@ function Note({ depth, text }: { readonly depth: number; readonly text: string }
   );
 }
 
-/** The arrow keys go from row to row; to the right and left they open and close a group. */
-function walk(event: KeyboardEvent): void {
-  const table = event.currentTarget as HTMLTableElement;
-  const rows = [...table.querySelectorAll<HTMLButtonElement>("button.row")];
-  const place = rows.indexOf(document.activeElement as HTMLButtonElement);
-  const button = rows[place];
-  if (button === undefined) return;
-  const isOpen = button.getAttribute("aria-expanded");
-  if (event.key === "ArrowDown") rows[place + 1]?.focus();
-  else if (event.key === "ArrowUp") rows[place - 1]?.focus();
-  else if ((event.key === "ArrowRight" && isOpen === "false") || (event.key === "ArrowLeft" && isOpen === "true"))
-    button.click();
-  else return;
+/** The right and left arrow keys open and close a group. */
+function toggleGroup(event: KeyboardEvent): void {
+  const button = event.target as HTMLButtonElement;
+  const opposite = { ArrowRight: "false", ArrowLeft: "true" }[event.key];
+  if (button.getAttribute("aria-expanded") !== opposite) return;
   event.preventDefault();
+  button.click();
 }
 
 /** The slash goes to the search, as everywhere in these pages. */

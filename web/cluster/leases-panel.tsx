@@ -1,139 +1,125 @@
-// What clients hold, and how long still.
+// Locks, elections and leases, with their holders and their time left.
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import { type Bytes, nameOf, textOf } from "./bytes.ts";
-import { type Contest, type Lease, type Leases, readLeases } from "./leases.ts";
-import { CallError, type MemberCalls } from "./member-calls.ts";
+import type { Contest, Excerpt, ListedLease } from "../../src/server/ui/figures.ts";
+import { type Bytes, bytesOf, textOf } from "./bytes.ts";
+import { beginningOf, nameOf } from "./escapes.ts";
+import { useButtonList } from "./focus.ts";
+import { type Leases, noneOf, secondsLeft, timeLeft } from "./leases.ts";
+import type { CallError } from "./member-calls.ts";
 import { count } from "./numbers.ts";
+import { wordsOf } from "./refusals.ts";
+import { Escaped, KeyName } from "./value.tsx";
 
-/** Clients renew their leases, so the page has to look again. */
-const READ_EVERY_MS = 4000;
-const SHOWN_MAX = 30;
+const HOLDER_BYTES_MAX = 80;
 
-/** Reads the leases again and again, while the page can be seen. */
-export function useLeases(calls: MemberCalls, isOn: boolean): Leases | CallError | undefined {
-  const [leases, setLeases] = useState<Leases | CallError>();
-  useEffect(() => {
-    if (!isOn) return undefined;
-    let timer = 0;
-    let isOver = false;
-    const read = async (): Promise<void> => {
-      if (!document.hidden) {
-        const found = await readLeases(calls).catch((error: unknown) => {
-          if (error instanceof CallError) return error;
-          throw error;
-        });
-        if (isOver) return;
-        setLeases(found);
-      }
-      timer = window.setTimeout(read, READ_EVERY_MS);
-    };
-    void read();
-    return () => {
-      isOver = true;
-      clearTimeout(timer);
-    };
-  }, [isOn]);
-  return leases;
-}
-
-interface LeasesProps {
-  readonly leases: Leases | CallError | undefined;
+interface Shown {
+  readonly leases: Leases;
   /** On the clock of the page. */
   readonly now: number;
   readonly select: (key: Bytes) => void;
 }
 
-export function LeasesPanel({ leases, now, select }: LeasesProps): JSX.Element {
-  if (leases === undefined)
-    return (
-      <div class="leases">
-        <h2>Locks and elections</h2>
-        <p class="quiet">Asking the leader. This needs a majority.</p>
-      </div>
-    );
-  if (leases instanceof CallError)
-    return (
-      <div class="leases">
-        <h2>Locks and leases</h2>
-        <p class="quiet">
-          {leases.status === 403 ? "Your user may not read all keys that have leases." : `Unknown: ${leases.message}`}
-        </p>
-      </div>
-    );
-  const { contests, others } = leases;
+type LeasesProps = Omit<Shown, "leases"> & {
+  readonly leases: Leases | undefined;
+  readonly error: CallError | undefined;
+};
+
+export function LeasesPanel({ leases, error, ...rest }: LeasesProps): JSX.Element {
   return (
-    <div class="leases">
-      <h2>Locks and elections</h2>
-      {contests.length === 0 && <p class="quiet">None is held.</p>}
-      <ul class="contests">
-        {contests.map((contest) => (
-          <ContestRow key={contest.name} contest={contest} now={now} />
-        ))}
-      </ul>
-      <h2>
-        Leases <span class="quiet">{others.length > 0 && `${count(leases.count)}, next to end first`}</span>
-      </h2>
-      {others.length === 0 && <p class="quiet">{leases.count === 0 ? "There are none." : "No others."}</p>}
-      <ul>
-        {others.slice(0, SHOWN_MAX).map((lease) => (
-          <LeaseRow key={lease.id} lease={lease} now={now} select={select} />
-        ))}
-      </ul>
-      {others.length > SHOWN_MAX && <p class="quiet">and {count(leases.count - SHOWN_MAX)} more</p>}
-    </div>
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and may have no button
+    <section class="leases" aria-label="Locks and leases" tabIndex={0}>
+      {leases === undefined ? (
+        <>
+          <h2>Locks and leases</h2>
+          <p class="quiet">{error === undefined ? "Reading" : `Unknown: ${wordsOf(error.message)}`}</p>
+        </>
+      ) : (
+        <>
+          {!leases.isCurrent && (
+            <p>No majority confirms this. It is what this member last knew, and the time left is unknown.</p>
+          )}
+          <Contests leases={leases} {...rest} />
+          <LeaseList leases={leases} {...rest} />
+        </>
+      )}
+    </section>
   );
 }
 
-function secondsLeft({ endsAt }: Lease, now: number): number {
-  return Math.max(0, Math.round((endsAt - now) / 1000));
-}
-
-export function timeLeft(lease: Lease, now: number): string {
-  const seconds = secondsLeft(lease, now);
-  return seconds < 600
-    ? `${seconds} s`
-    : seconds < 36_000
-      ? `${Math.round(seconds / 60)} min`
-      : `${Math.round(seconds / 3600)} h`;
+function Contests({ leases, now }: Shown): JSX.Element {
+  const { contests, contestCount, isRestricted } = leases;
+  return (
+    <>
+      <h2>
+        Locks and elections <span class="quiet">{contestCount > 0 && count(contestCount)}</span>
+      </h2>
+      {contestCount === 0 && <p class="quiet">{noneOf("contests", leases)}</p>}
+      {contestCount > 0 && isRestricted && <p class="quiet">Only those that you may read.</p>}
+      {contestCount > contests.length && (
+        <p class="quiet">These {contests.length} have the longest queues. Search the keys for the others.</p>
+      )}
+      <ul class="contests">
+        {contests.map((contest, place) => (
+          <ContestRow key={place} contest={contest} leases={leases} now={now} />
+        ))}
+      </ul>
+    </>
+  );
 }
 
 function ContestRow({
-  contest: { name, value, holder, waiting },
+  contest: { name, holder, blockedBy, waiting },
+  leases,
   now,
-}: {
-  readonly contest: Contest;
-  readonly now: number;
-}): JSX.Element {
-  const part =
-    holder.grantedSeconds === 0 ? 0 : Math.min(1, Math.max(0, (holder.endsAt - now) / 1000 / holder.grantedSeconds));
-  const holderName = holderIn(value);
-  const leader = holderName === undefined ? textOf(value) : undefined;
+}: Omit<Shown, "select"> & { readonly contest: Contest }): JSX.Element {
+  const lease = holder?.lease ?? "";
+  const granted = leases.times[lease]?.grantedSeconds;
+  const part = granted && Math.min(1, (secondsLeft(leases, lease, now) ?? 0) / granted);
   return (
     <li>
       <div class="line">
-        <code>{name}</code>
-        <span class="quiet">{waiting > 0 && `${waiting} waiting`}</span>
+        <code class="name" title={nameOf(shownOf(name))}>
+          <KeyName bytes={shownOf(name)} />
+        </code>
+        <span class="quiet">{waiting > 0 && `${count(waiting)} waiting`}</span>
       </div>
       <div class="line">
-        <span class="quiet">
-          {leader ? (
+        <span class="quiet holder">
+          {holder !== undefined && <Holder {...holder} />}
+          {blockedBy !== undefined && (
             <>
-              <span class="who">{leader}</span> leads
-            </>
-          ) : (
-            <>
-              held by {holderName === undefined && "lease "}
-              <code class="who">{holderName ?? holder.id.slice(-6)}</code>
+              blocked by the older key <code class="who">{nameOf(beginningOf(blockedBy.bytes, HOLDER_BYTES_MAX))}</code>
             </>
           )}
         </span>
-        <span class="quiet">{timeLeft(holder, now)} left</span>
+        <span class="quiet">{part !== undefined && `${timeLeft(leases, lease, now)} left`}</span>
       </div>
-      <div class="left" aria-hidden="true">
-        <div style={{ width: `${part * 100}%` }} />
-      </div>
+      {part !== undefined && (
+        <div class="left" aria-hidden="true">
+          <div style={{ width: `${part * 100}%` }} />
+        </div>
+      )}
     </li>
+  );
+}
+
+/** A candidate writes a value; a lock has none, or one that names its holder. */
+function Holder({ lease, value }: NonNullable<Contest["holder"]>): JSX.Element {
+  const name = holderIn(value.bytes);
+  if (name === undefined && value.bytes !== "")
+    return (
+      <>
+        <span class="who">
+          <Escaped bytes={beginningOf(value.bytes, HOLDER_BYTES_MAX)} />
+        </span>{" "}
+        leads
+      </>
+    );
+  return (
+    <>
+      held by {name === undefined && "lease "}
+      <code class="who">{name === undefined ? lease : nameOf(beginningOf(bytesOf(name), HOLDER_BYTES_MAX))}</code>
+    </>
   );
 }
 
@@ -147,31 +133,51 @@ function holderIn(value: Bytes): string | undefined {
   }
 }
 
+function LeaseList(shown: Shown): JSX.Element {
+  const { leases, leaseCount, order, isRestricted } = shown.leases;
+  const list = useButtonList<HTMLUListElement>();
+  const first = order === "expiry" ? "next to end first" : "shortest TTL first";
+  return (
+    <>
+      <h2>
+        Leases <span class="quiet">{leaseCount > 0 && `${count(leaseCount)}, ${first}`}</span>
+      </h2>
+      {leaseCount === 0 && <p class="quiet">{noneOf("leases", shown.leases)}</p>}
+      {leaseCount > 0 && isRestricted && <p class="quiet">Only those whose keys you may read.</p>}
+      <ul class="lease-list" {...list}>
+        {leases.map((lease) => (
+          <LeaseRow key={lease.id} lease={lease} {...shown} />
+        ))}
+      </ul>
+      {leaseCount > leases.length && <p class="quiet">and {count(leaseCount - leases.length)} more</p>}
+    </>
+  );
+}
+
 function LeaseRow({
-  lease,
+  lease: { id, key, keys },
+  leases,
   now,
   select,
-}: {
-  readonly lease: Lease;
-  readonly now: number;
-  readonly select: (key: Bytes) => void;
-}): JSX.Element {
-  const [key] = lease.keys;
+}: Shown & { readonly lease: ListedLease }): JSX.Element {
   return (
     <li class="line">
-      {key === undefined ? (
+      {key === undefined || key.isCut ? (
         <span class="quiet">
-          no key, lease <code>{lease.id.slice(-6)}</code>
+          {key === undefined ? "no key" : "a long key"}, <code>{id}</code>
         </span>
       ) : (
-        <button type="button" class="plain code" title={nameOf(key)} onClick={() => select(key)}>
-          {nameOf(key)}
+        <button type="button" class="plain code" title={nameOf(key.bytes)} onClick={() => select(key.bytes)}>
+          <KeyName bytes={key.bytes} />
         </button>
       )}
       <span class="quiet">
-        {lease.keys.length > 1 && `+${lease.keys.length - 1}  `}
-        {timeLeft(lease, now)}
+        {[keys > 1 && `${count(keys)} keys`, timeLeft(leases, id, now)].filter(Boolean).join(", ")}
       </span>
     </li>
   );
+}
+
+function shownOf({ bytes, isCut }: Excerpt): Bytes {
+  return isCut ? beginningOf(bytes, bytes.length - 1) : bytes;
 }

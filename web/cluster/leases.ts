@@ -1,100 +1,26 @@
-// Leases, and the locks and elections that clients build on them: keys that end with the id of their lease.
-import { type Bytes, fromBase64, nameOf } from "./bytes.ts";
-import { CallError, type KeyValue, type MemberCalls } from "./member-calls.ts";
+// The member's survey of leases, locks and elections, with times on the page's clock.
+import type { LeaseFigures } from "../../src/server/ui/figures.ts";
 
-export interface Lease {
-  /** Hexadecimal. */
-  readonly id: string;
-  readonly grantedSeconds: number;
-  /** When it ends, on the page's clock. */
-  readonly endsAt: number;
-  readonly keys: readonly Bytes[];
+export interface Leases extends LeaseFigures {
+  readonly receivedAt: number;
 }
 
-/** A lock or an election: who came first holds it. */
-export interface Contest {
-  readonly name: string;
-  /** What the holder wrote; empty for locks. */
-  readonly value: Bytes;
-  readonly holder: Lease;
-  readonly waiting: number;
+/** Undefined: the leader has not reported it. */
+export function secondsLeft({ times, receivedAt }: Leases, lease: string, now: number): number | undefined {
+  const time = times[lease];
+  return time && Math.max(0, Math.round(time.remainingSeconds - Math.max(0, now - receivedAt) / 1000));
 }
 
-export interface Leases {
-  /** Those that were read, by their ids. */
-  readonly byId: ReadonlyMap<string, Lease>;
-  readonly contests: readonly Contest[];
-  /** Those without locks, the next to end first. */
-  readonly others: readonly Lease[];
-  readonly count: number;
-  /** More than are read. */
-  readonly isCut: boolean;
+export function timeLeft(leases: Leases | undefined, lease: string, now: number): string | undefined {
+  const seconds = leases && secondsLeft(leases, lease, now);
+  if (seconds === undefined) return undefined;
+  if (seconds < 600) return `${seconds} s`;
+  return seconds < 36_000 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 }
 
-const LEASES_MAX = 200;
-const AT_ONCE = 4;
-
-export async function readLeases(calls: MemberCalls): Promise<Leases> {
-  const { leases = [] } = await calls.call<{ leases?: { ID: string }[] }>("lease/leases");
-  const read: Lease[] = [];
-  const queue = leases.slice(0, LEASES_MAX).map(({ ID }) => ID);
-  const readNext = async (): Promise<void> => {
-    for (let id = queue.shift(); id !== undefined; id = queue.shift()) {
-      const lease = await readLease(calls, id);
-      if (lease !== undefined) read.push(lease);
-    }
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, readNext));
-  const contests = await contestsOf(calls, read);
-  const isInContest = new Set(contests.flatMap(({ members }) => members));
-  const others = read.filter((lease) => !isInContest.has(lease)).sort((a, b) => a.endsAt - b.endsAt);
-  const byId = new Map(read.map((lease) => [lease.id, lease]));
-  return { byId, contests, others, count: leases.length, isCut: leases.length > LEASES_MAX };
-}
-
-async function readLease(calls: MemberCalls, id: string): Promise<Lease | undefined> {
-  try {
-    type Answer = { TTL?: string; grantedTTL?: string; keys?: string[] };
-    const {
-      TTL = "0",
-      grantedTTL = "0",
-      keys = [],
-    } = await calls.call<Answer>("lease/timetolive", { ID: id, keys: true });
-    if (Number(TTL) < 0) return undefined;
-    const endsAt = performance.now() + Number(TTL) * 1000;
-    return { id: BigInt(id).toString(16), grantedSeconds: Number(grantedTTL), endsAt, keys: keys.map(fromBase64) };
-  } catch (error) {
-    if (error instanceof CallError && error.status === 403) return undefined; // its keys are not this user's
-    throw error;
-  }
-}
-
-async function contestsOf(
-  calls: MemberCalls,
-  leases: readonly Lease[],
-): Promise<(Contest & { readonly members: readonly Lease[] })[]> {
-  const entrants = new Map<Bytes, { readonly lease: Lease; readonly key: Bytes }[]>();
-  for (const lease of leases) {
-    for (const key of lease.keys) {
-      if (!key.endsWith(`/${lease.id}`)) continue;
-      const name = key.slice(0, -lease.id.length - 1);
-      entrants.set(name, [...(entrants.get(name) ?? []), { lease, key }]);
-    }
-  }
-  const contests = await Promise.all(
-    [...entrants].map(async ([name, all]) => {
-      const ranges = await Promise.all(all.map(({ key }) => calls.range({ from: key })));
-      const created = ranges.map(({ kvs }, place): { kv: KeyValue | undefined; lease: Lease | undefined } => ({
-        kv: kvs[0],
-        lease: all[place]?.lease,
-      }));
-      const [first] = created.toSorted(
-        (a, b) => (a.kv?.createRevision ?? Infinity) - (b.kv?.createRevision ?? Infinity),
-      );
-      if (first?.lease === undefined || first.kv === undefined) return [];
-      const members = all.map(({ lease }) => lease);
-      return [{ name: nameOf(name), value: first.kv.value, holder: first.lease, waiting: all.length - 1, members }];
-    }),
-  );
-  return contests.flat().sort((a, b) => (a.name < b.name ? -1 : 1));
+/** The sentence for an empty list. It claims no more than the survey has covered. */
+export function noneOf(what: "contests" | "leases", { isCurrent, isRestricted }: LeaseFigures): string {
+  const among = isRestricted ? " among the keys that you may read" : "";
+  if (!isCurrent) return `This member knows of none${among}.`;
+  return what === "contests" ? `None is held${among}.` : `There are none${among}.`;
 }

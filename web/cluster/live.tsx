@@ -1,10 +1,13 @@
 // The changes of all keys with a prefix, as they come.
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { type Bytes, bytesOf, endOf, nameOf, toBase64 } from "./bytes.ts";
+import { type Bytes, endOf, toBase64 } from "./bytes.ts";
+import { beginningOf, nameOf } from "./escapes.ts";
+import { useButtonList } from "./focus.ts";
 import { CallError, type KeyValue, keyValueOf, type MemberCalls, resultsOf, type WatchResult } from "./member-calls.ts";
 import { count } from "./numbers.ts";
-import { Value } from "./value.tsx";
+import { wordsOf } from "./refusals.ts";
+import { KeyName, Value } from "./value.tsx";
 
 const SHOWN_MAX = 60;
 /** A busy cluster changes more often than anyone can read. */
@@ -12,7 +15,9 @@ const SHOW_EVERY_MS = 250;
 
 interface LiveProps {
   readonly calls: MemberCalls;
-  readonly prefix: string;
+  readonly prefix: Bytes;
+  /** The user may read every key with the prefix. */
+  readonly mayWatch: boolean;
   readonly select: (key: Bytes) => void;
 }
 
@@ -21,32 +26,43 @@ interface Happened {
   readonly isDeleted: boolean;
 }
 
-export function Live({ calls, prefix, select }: LiveProps): JSX.Element {
-  const [isOn, setOn] = useState(false);
+export function Live({ calls, prefix, mayWatch, select }: LiveProps): JSX.Element {
+  const [isWanted, setOn] = useState(false);
+  const isOn = isWanted && mayWatch;
+  const list = useButtonList<HTMLOListElement>();
   const { events, total, problem } = useChanges(calls, isOn ? prefix : undefined);
-  const where = prefix === "" ? "all keys" : prefix;
+  const where = prefix === "" ? "all keys" : nameOf(beginningOf(prefix, 28));
   return (
     <div class="history">
       <div class="line">
         <h2>{isOn ? "Changes as they come" : "No key is selected"}</h2>
-        {isOn && <span class="quiet">{count(total)}</span>}
+        {isOn && (
+          <span class="quiet">{total > events.length ? `last ${events.length} of ${count(total)}` : count(total)}</span>
+        )}
       </div>
       {!isOn && (
-        <p class="quiet">Select a key to see its value, and how it became what it is. Or watch what clients write.</p>
+        <p class="quiet">
+          Select a key to see its value, and how it became what it is.{" "}
+          {mayWatch ? "Or watch what clients write." : "To watch changes, search for a prefix that you may read."}
+        </p>
       )}
-      <div class="buttons">
-        <button type="button" class="button" aria-pressed={isOn} onClick={() => setOn(!isOn)}>
-          {isOn ? "Stop" : `Watch ${where}`}
-        </button>
-      </div>
+      {mayWatch && (
+        <div class="buttons">
+          <button type="button" class="button" aria-pressed={isOn} onClick={() => setOn(!isOn)}>
+            {isOn ? "Stop" : `Watch ${where}`}
+          </button>
+        </div>
+      )}
       {problem !== "" && <p class="quiet">{problem}</p>}
       {isOn && total === 0 && problem === "" && <p class="quiet">Nothing has changed yet.</p>}
-      <ol class="events">
+      <ol class="events" {...list}>
         {events.map(({ kv, isDeleted }) => (
           <li key={`${kv.modRevision} ${kv.key}`}>
             <button type="button" onClick={() => select(kv.key)}>
               <span class="line">
-                <code>{nameOf(kv.key)}</code>
+                <code>
+                  <KeyName bytes={kv.key} />
+                </code>
                 <span class="quiet">{count(kv.modRevision)}</span>
               </span>
               <span class="event-value">
@@ -61,7 +77,7 @@ export function Live({ calls, prefix, select }: LiveProps): JSX.Element {
 }
 
 /** The last changes, newest first, while there is a prefix. */
-function useChanges(calls: MemberCalls, prefix: string | undefined) {
+function useChanges(calls: MemberCalls, prefix: Bytes | undefined) {
   const [seen, setSeen] = useState<{ events: readonly Happened[]; total: number }>({ events: [], total: 0 });
   const [problem, setProblem] = useState("");
   useEffect(() => {
@@ -79,8 +95,7 @@ function useChanges(calls: MemberCalls, prefix: string | undefined) {
     };
     const timer = setInterval(show, SHOW_EVERY_MS);
     const watch = async (): Promise<void> => {
-      const key = bytesOf(prefix);
-      const range = { key: toBase64(key === "" ? "\0" : key), range_end: toBase64(endOf(key)) };
+      const range = { key: toBase64(prefix === "" ? "\0" : prefix), range_end: toBase64(endOf(prefix)) };
       for await (const result of resultsOf<WatchResult>(
         await calls.open("watch", { create_request: range }, end.signal),
       )) {
@@ -93,9 +108,13 @@ function useChanges(calls: MemberCalls, prefix: string | undefined) {
         ];
         fresh = fresh.slice(-SHOWN_MAX);
       }
+      throw new CallError(0, "the member has closed the connection");
     };
     watch().catch((error: unknown) => {
-      if (!end.signal.aborted) setProblem(error instanceof CallError ? error.message : "The connection was lost.");
+      if (!end.signal.aborted)
+        setProblem(
+          `The watch has ended: ${error instanceof CallError ? wordsOf(error.message) : "the connection was lost"}`,
+        );
     });
     return () => {
       clearInterval(timer);

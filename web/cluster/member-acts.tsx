@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ClusterState, MemberState } from "./cluster-state.ts";
 import { Dialog } from "./dialog.tsx";
-import { toleranceOf } from "./headline.ts";
+import { leaderIn, toleranceOf } from "./headline.ts";
 import type { MemberCalls } from "./member-calls.ts";
 import { counted, inWords } from "./numbers.ts";
 
@@ -20,7 +20,7 @@ export function MemberActs({ calls, state, member, close }: MemberActsProps): JS
   const { members } = state;
   const [chosen, choose] = useState<Act>();
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const leader = members.find(({ isUp, figures }) => isUp && figures?.standing.role === "leader");
+  const leader = leaderIn(members);
   const id = BigInt(`0x${member.id}`).toString();
   const name = member.name || "the new member";
   const mayLead = member.isUp && !member.isLearner && member.id !== leader?.id;

@@ -1,5 +1,5 @@
 // What the page asks the member that serves it: the JSON gateway of the API, and the figures of the cluster.
-import type { ClusterFigures } from "../../src/server/ui/figures.ts";
+import type { ClusterFigures, LeaseFigures, Rights } from "../../src/server/ui/figures.ts";
 import { type Bytes, fromBase64, toBase64 } from "./bytes.ts";
 
 /** The member has refused, or isn't there. */
@@ -12,6 +12,11 @@ export class CallError extends Error {
     this.status = status;
   }
 
+  /** A write that ends with this error may still take effect. */
+  get isIndeterminate(): boolean {
+    return this.status === 0 || /request timed out|leader changed|server stopped/.test(this.message);
+  }
+
   /** The user has to sign in, or to sign in again. */
   get isSignedOut(): boolean {
     return this.status === 401 || /user name is empty|invalid auth token/.test(this.message);
@@ -21,6 +26,9 @@ export class CallError extends Error {
 /** A larger answer is given up: a page of keys may have values of a megabyte each. */
 const ANSWER_BYTES_MAX = 8_000_000;
 const FIGURES_MS_MAX = 2500;
+const SURVEY_MS_MAX = 15_000;
+/** See src/server/ui/serve-ui.ts. */
+const TIMED_MAX = 300;
 
 export interface KeyValue {
   readonly key: Bytes;
@@ -89,10 +97,23 @@ export class MemberCalls {
     this.user = name;
   }
 
-  async figures(seconds: number): Promise<ClusterFigures> {
-    const signal = AbortSignal.timeout(FIGURES_MS_MAX);
-    const response = await reach(`figures?seconds=${seconds}`, { headers: this.#headers(), signal });
-    return (await response.json()) as ClusterFigures;
+  signOut(): void {
+    this.#token = undefined;
+    this.user = undefined;
+  }
+
+  figures(seconds: number): Promise<ClusterFigures> {
+    return this.#get(`figures?seconds=${seconds}`, FIGURES_MS_MAX);
+  }
+
+  rights(): Promise<Rights> {
+    return this.#get("rights", SURVEY_MS_MAX);
+  }
+
+  /** `timed`: more leases whose time is wanted, in hexadecimal. */
+  leases(timed: readonly string[]): Promise<LeaseFigures> {
+    const query = new URLSearchParams(timed.slice(0, TIMED_MAX).map((id): [string, string] => ["time", id]));
+    return this.#get(`leases?${query}`, SURVEY_MS_MAX);
   }
 
   /** The last seconds of the cluster as a trace. */
@@ -140,6 +161,11 @@ export class MemberCalls {
     return { kvs: kvs.map(keyValueOf), count: Number(count), revision: Number(header?.revision ?? 0) };
   }
 
+  async #get<Answer>(path: string, timeoutMs: number): Promise<Answer> {
+    const response = await reach(path, { headers: this.#headers(), signal: AbortSignal.timeout(timeoutMs) });
+    return (await response.json().catch(() => Promise.reject(noAnswer()))) as Answer;
+  }
+
   #headers(): Record<string, string> {
     return this.#token === undefined ? {} : { authorization: this.#token };
   }
@@ -151,11 +177,15 @@ async function reach(path: string, init: RequestInit): Promise<Response> {
     response = await fetch(path, init);
   } catch (error) {
     if (init.signal?.aborted && error instanceof DOMException && error.name === "AbortError") throw error;
-    throw new CallError(0, "this member does not answer");
+    throw noAnswer();
   }
   if (response.ok) return response;
   const text = await response.text();
   throw new CallError(response.status, reasonIn(text));
+}
+
+function noAnswer(): CallError {
+  return new CallError(0, "this member does not answer");
 }
 
 /** The gateway's errors are JSON, those of the guard plain text. */
@@ -184,7 +214,7 @@ async function* piecesOf(response: Response): AsyncGenerator<Uint8Array, void, u
   if (reader === undefined) return;
   try {
     for (;;) {
-      const { value, done } = await reader.read();
+      const { value, done } = await reader.read().catch(() => Promise.reject(noAnswer()));
       if (done) return;
       yield value;
     }

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { MemberLabel } from "../shared/member-label.tsx";
 import type { ClusterState, MemberState } from "./cluster-state.ts";
-import { lagOf } from "./headline.ts";
+import { lagOf, leaderIn } from "./headline.ts";
 import { MemberActs } from "./member-acts.tsx";
 import type { MemberCalls } from "./member-calls.ts";
 import { ago, count, short, size } from "./numbers.ts";
@@ -15,12 +15,13 @@ interface MembersProps {
   readonly calls: MemberCalls;
   readonly state: ClusterState;
   readonly now: number;
+  readonly mayChange: boolean;
 }
 
-export function Members({ calls, state, now }: MembersProps): JSX.Element {
-  const { members, answer } = state;
+export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Element {
+  const { members } = state;
   const [acting, setActing] = useState<string>();
-  const leader = members.find(({ isUp, figures }) => isUp && figures?.standing.role === "leader");
+  const leader = leaderIn(members);
   const chosen = members.find(({ id }) => id === acting);
   return (
     <div class="members">
@@ -40,7 +41,7 @@ export function Members({ calls, state, now }: MembersProps): JSX.Element {
           {members.map((member) => (
             <tr key={member.id}>
               <th scope="row">
-                {answer?.isWritable ? (
+                {mayChange ? (
                   <button
                     type="button"
                     class="act"
@@ -101,13 +102,14 @@ function Figures({
   readonly state: ClusterState;
 }): JSX.Element {
   const lag = lagOf(figures, leader);
+  const progress = lag > 50 ? `${count(lag)} behind` : "up to date";
   const syncs = (state.runsOf(id).at(-1)?.seconds ?? []).slice(-SPARK_SECONDS).map(({ syncMs }) => syncMs);
   const last = syncs.findLast((ms) => ms !== undefined);
   return (
     <>
       <td>
         {count(figures?.appliedIndex ?? 0)}
-        <div class="quiet">{leader === undefined ? "no leader" : lag > 50 ? `${count(lag)} behind` : "up to date"}</div>
+        <div class="quiet">{leader === undefined ? "no leader" : leader.figures && progress}</div>
       </td>
       <td>
         <div class="sync">

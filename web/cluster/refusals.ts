@@ -1,4 +1,4 @@
-// What the cluster says when it refuses a change, in the words of this page. etcd's own are made for programs.
+// The cluster's errors in the words of this page. etcd's own are made for programs.
 
 const WORDS: readonly (readonly [refusal: RegExp, words: string])[] = [
   [
@@ -10,6 +10,8 @@ const WORDS: readonly (readonly [refusal: RegExp, words: string])[] = [
   [/not enough started members/, "Too few running members would be left for a majority."],
   [/too many learner members/, "There is a learner already. Give it a vote or remove it first."],
   [/permission denied/, "Your user may not do this."],
+  [/request timed out/, "The cluster did not answer in time."],
+  [/no leader/, "The cluster has no leader."],
 ];
 
 export function wordsOf(refusal: string): string {

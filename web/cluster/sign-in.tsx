@@ -1,33 +1,38 @@
 // For clusters with users.
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { CallError, type MemberCalls } from "./member-calls.ts";
+import { wordsOf } from "./refusals.ts";
 
 export interface SignInProps {
   readonly calls: MemberCalls;
-  readonly done: () => void;
+  readonly done: () => Promise<void>;
   readonly wasSignedIn: boolean;
 }
 
 export function SignIn({ calls, done, wasSignedIn }: SignInProps): JSX.Element {
   const [problem, setProblem] = useState(wasSignedIn ? "You are no longer signed in." : "");
   const [isAsking, setAsking] = useState(false);
+  const name = useRef<HTMLInputElement>(null);
+  // `autofocus` works only once per document.
+  useLayoutEffect(() => name.current?.focus(), []);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
+    if (isAsking) return;
     const form = new FormData(event.currentTarget as HTMLFormElement);
     setAsking(true);
     try {
       await calls.signIn(String(form.get("name")), String(form.get("password")));
-      done();
+      await done();
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       setProblem(
         /authentication failed/.test(error.message)
           ? "There is no such user, or the password is wrong."
-          : error.message,
+          : wordsOf(error.message),
       );
-      setAsking(false);
     }
+    setAsking(false);
   };
   return (
     <main>
@@ -36,7 +41,7 @@ export function SignIn({ calls, done, wasSignedIn }: SignInProps): JSX.Element {
         <p class="second">Sign in to see what your user may see.</p>
         <label>
           Name
-          <input name="name" autocomplete="username" required autofocus spellcheck={false} autocapitalize="none" />
+          <input ref={name} name="name" autocomplete="username" required spellcheck={false} autocapitalize="none" />
         </label>
         <label>
           Password
@@ -45,7 +50,7 @@ export function SignIn({ calls, done, wasSignedIn }: SignInProps): JSX.Element {
         <p class="problem" role="alert">
           {problem}
         </p>
-        <button type="submit" class="button main" disabled={isAsking}>
+        <button type="submit" class="button main" aria-disabled={isAsking}>
           Sign in
         </button>
       </form>

@@ -8,17 +8,15 @@ export interface Write {
   readonly value: Bytes | undefined;
   /** The revision that made what is replaced; 0: the key doesn't exist. */
   readonly seenRevision: number;
-  /** The lease stays with the key. */
-  readonly lease?: string;
 }
 
-/** Rejects with CallError if the key has changed since. */
-export async function writeKey(calls: MemberCalls, { key, value, seenRevision, lease = "0" }: Write): Promise<void> {
+/** An existing key keeps its lease. Rejects with CallError if the key has changed since. */
+export async function writeKey(calls: MemberCalls, { key, value, seenRevision }: Write): Promise<void> {
   const name = toBase64(key);
   const write =
     value === undefined
       ? { request_delete_range: { key: name } }
-      : { request_put: { key: name, value: toBase64(value), lease } };
+      : { request_put: { key: name, value: toBase64(value), ignore_lease: seenRevision > 0 } };
   const { succeeded = false } = await calls.call<{ succeeded?: boolean }>("kv/txn", {
     compare: [{ key: name, target: "MOD", result: "EQUAL", mod_revision: seenRevision }],
     success: [write],

@@ -1,0 +1,96 @@
+// The lower half of the page: keys, the selected key, and leases. All of it belongs to one user, and is dropped at sign-out.
+import type { JSX } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { Rights } from "../../src/server/ui/figures.ts";
+import type { Bytes } from "./bytes.ts";
+import { unescaped } from "./escapes.ts";
+import { useKeptFocus } from "./focus.ts";
+import { History } from "./history.tsx";
+import { Keys } from "./keys.tsx";
+import { LeasesPanel } from "./leases-panel.tsx";
+import { Live } from "./live.tsx";
+import type { MemberCalls } from "./member-calls.ts";
+import { mayChange, mayChangeSomeKey, mayReadPrefix } from "./rights.ts";
+import { usePolled } from "./use-polled.ts";
+
+interface DataProps {
+  readonly calls: MemberCalls;
+  readonly rights: Rights;
+  readonly revision: number;
+  /** The member accepts writes from the page, and has a majority. */
+  readonly isWritable: boolean;
+  readonly hasMajority: boolean;
+  readonly now: number;
+}
+
+export function Data({ calls, rights, revision, isWritable, hasMajority, now }: DataProps): JSX.Element {
+  const [selected, select] = useSelection();
+  const [search, setSearch] = useState("");
+  const prefix = unescaped(search);
+  /** The leases of the listed keys. */
+  const timed = useRef<readonly string[]>([]);
+  const polled = usePolled(
+    async () => ({ ...(await calls.leases(timed.current)), receivedAt: performance.now() }),
+    hasMajority,
+  );
+  const leases = polled.error === undefined ? polled.answer : undefined;
+  const area = useRef<HTMLElement>(null);
+  // The middle panel is replaced when a key is selected in it, or closed.
+  useKeptFocus(area, () => {
+    const find = (selector: string) => area.current?.querySelector<HTMLElement>(selector);
+    return find(".history h2[tabindex]") ?? find('.keys .row[tabindex="0"]') ?? find(".search input");
+  });
+  return (
+    <section class="data" aria-label="Data" ref={area}>
+      <Keys
+        key={JSON.stringify([rights.isRoot, rights.read])}
+        calls={calls}
+        rights={rights}
+        revision={revision}
+        mayCreate={isWritable && mayChangeSomeKey(rights)}
+        selected={selected}
+        select={select}
+        leases={leases}
+        timed={timed}
+        now={now}
+        search={search}
+        setSearch={setSearch}
+      />
+      {selected === undefined ? (
+        <Live calls={calls} prefix={prefix} mayWatch={mayReadPrefix(rights, prefix)} select={select} />
+      ) : (
+        <History
+          key={selected}
+          calls={calls}
+          selected={selected}
+          select={select}
+          isWritable={isWritable && mayChange(rights, selected)}
+        />
+      )}
+      <LeasesPanel leases={leases} error={polled.error} now={now} select={select} />
+    </section>
+  );
+}
+
+/** The selected key is part of the address. */
+function useSelection(): [Bytes | undefined, (key: Bytes | undefined) => void] {
+  const read = (): Bytes | undefined => {
+    const text = new URLSearchParams(location.hash.slice(1)).get("key");
+    try {
+      return text === null ? undefined : atob(text);
+    } catch {
+      return undefined;
+    }
+  };
+  const [selected, setSelected] = useState(read);
+  useEffect(() => {
+    const changed = (): void => setSelected(read());
+    addEventListener("hashchange", changed);
+    return () => removeEventListener("hashchange", changed);
+  }, []);
+  const select = (key: Bytes | undefined): void => {
+    history.replaceState(undefined, "", key === undefined ? "#" : `#${new URLSearchParams({ key: btoa(key) })}`);
+    setSelected(key);
+  };
+  return [selected, select];
+}
