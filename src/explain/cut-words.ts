@@ -5,9 +5,13 @@ import { isCut } from "./reach.ts";
 import { list } from "./words.ts";
 
 /** "n1 and n2 are cut off" names those without a majority; a cut of single links, the replica that all of them lead to. */
-export function cutWords(partition: PartitionView, replicas: readonly TraceNodeId[]): Phrase {
+export function cutWords(
+  partition: PartitionView,
+  replicas: readonly TraceNodeId[],
+  voters: readonly TraceNodeId[],
+): Phrase {
   const { groups } = partition;
-  const small = groups.filter((group) => group.length * 2 <= replicas.length);
+  const small = groups.filter((group) => voters.filter((id) => group.includes(id)).length * 2 <= voters.length);
   if (groups.length > 1 && small.length < groups.length) {
     const off = small.flat();
     return say`${list(off)} ${off.length === 1 ? "is" : "are"} cut off`;

@@ -1,7 +1,7 @@
 // How a leadership ended, and so why an election began.
 import type { TraceNodeId } from "../trace/index.ts";
 import { type Phrase, say } from "./phrase.ts";
-import { majorityOf, sideOf } from "./reach.ts";
+import { reachesMajority } from "./reach.ts";
 import type { Recording } from "./recording.ts";
 import type { Turn } from "./turns.ts";
 import { seconds } from "./words.ts";
@@ -22,7 +22,7 @@ export function endingOf(
   recording: Recording,
   { event: until, at: untilAt, except }: { readonly event: number; readonly at: number; readonly except?: TraceNodeId },
 ): Ending | undefined {
-  const { turns, cuts, replicas, isOfVisitor } = recording;
+  const { turns, cuts, isOfVisitor } = recording;
   const won = turns.all.findLast(
     ({ event, replica, before, after }) =>
       event < until && after.role === "leader" && before.role !== "leader" && replica !== except,
@@ -45,7 +45,7 @@ export function endingOf(
     (each) =>
       each.from <= (end?.at ?? untilAt) &&
       each.to > won.at &&
-      sideOf(each, leader, replicas).length < majorityOf(replicas.length),
+      !reachesMajority(each, leader, recording.votersAt(each.from)),
   );
   const stepped = end === undefined || term === undefined ? "" : ` and stepped down at ${seconds(end.at)}`;
   if (cut !== undefined) {

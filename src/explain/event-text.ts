@@ -36,7 +36,7 @@ export function eventText(recording: Recording, number: number): Phrase {
     case "persist":
       return persistText(event);
     case "partition":
-      return cutWords(event, recording.replicas);
+      return cutWords(event, recording.replicas, recording.votersAt(event.at));
     case "heal":
       return say`all links work again`;
     default:

@@ -18,6 +18,15 @@ export function sideOf(
   return others.filter((other) => !isCut(partition, replica, other) && !isCut(partition, other, replica));
 }
 
+/** Whether a replica can exchange messages with a majority of `voters`. */
+export function reachesMajority(
+  partition: PartitionView,
+  replica: TraceNodeId,
+  voters: readonly TraceNodeId[],
+): boolean {
+  return sideOf(partition, replica, voters).length >= majorityOf(voters.length);
+}
+
 /** The members that decide, as `replica` knows them; all replicas that take part where the trace doesn't tell. */
 export function votersOf({ replicas }: RunView, replica?: TraceNodeId): readonly TraceNodeId[] {
   const told = replica === undefined ? Object.values(replicas) : [replicas[replica]];

@@ -98,6 +98,11 @@ export class Recording {
     return [...this.#lanes.keys()];
   }
 
+  /** The replicas that count towards a majority at a time: no learners, and no spare machines. */
+  votersAt(ms: number): readonly TraceNodeId[] {
+    return this.memberships.at(ms)?.voters ?? this.replicas;
+  }
+
   /** The event with this number. Throws RangeError when there is none. */
   event(number: number): TraceEvent {
     const event = this.#events[number - 1];

@@ -150,9 +150,10 @@ function attemptStep(recording: Recording, { event, sent, row, end: arrival, ans
   }
   if (answer !== undefined) return { ...base, text: say`it went to ${to}, which did not lead and sent it away` };
   const cut = recording.cuts.at(sent.at);
-  const side = sideOf(cut, to, recording.replicas).length;
-  if (side < majorityOf(recording.replicas.length)) {
-    return { ...base, text: say`it went to ${to}, which reached only ${side} of ${recording.replicas.length} members` };
+  const voters = recording.votersAt(sent.at);
+  const side = sideOf(cut, to, voters).length;
+  if (side < majorityOf(voters.length)) {
+    return { ...base, text: say`it went to ${to}, which reached only ${side} of ${voters.length} members` };
   }
   return { ...base, text: say`it went to ${to}, which gave no answer in time` };
 }

@@ -5,7 +5,7 @@ import { electionOf, heardAt } from "../election.ts";
 import type { EntryCommit } from "../entries.ts";
 import type { Operation } from "../operations.ts";
 import { code, type Phrase, say, strong } from "../phrase.ts";
-import { majorityOf, sideOf } from "../reach.ts";
+import { majorityOf, reachesMajority } from "../reach.ts";
 import type { Recording } from "../recording.ts";
 import type { Turn } from "../turns.ts";
 import { duration, entryName, list, seconds } from "../words.ts";
@@ -107,9 +107,7 @@ function overthrowSteps(recording: Recording, ruler: Turn, old: TraceNodeId): re
   const { replicas, cuts } = recording;
   const cut = cuts.all.findLast(
     (each) =>
-      each.from <= ruler.at + 1000 &&
-      each.to > ruler.at &&
-      sideOf(each, old, replicas).length < majorityOf(replicas.length),
+      each.from <= ruler.at + 1000 && each.to > ruler.at && !reachesMajority(each, old, recording.votersAt(each.from)),
   );
   const steps: ToldStep[] = [
     {
@@ -120,7 +118,12 @@ function overthrowSteps(recording: Recording, ruler: Turn, old: TraceNodeId): re
     },
   ];
   if (cut !== undefined) {
-    steps.push({ event: cut.event, at: cut.from, name: "Cut", text: say`a partition: ${cutWords(cut, replicas)}` });
+    steps.push({
+      event: cut.event,
+      at: cut.from,
+      name: "Cut",
+      text: say`a partition: ${cutWords(cut, replicas, recording.votersAt(cut.from))}`,
+    });
   }
   if (handover !== undefined) {
     const text = say`${handover.from} handed leadership to ${ruler.replica}`;
@@ -155,7 +158,8 @@ function confirmationSteps(
 function answerText(recording: Recording, { event }: Broken, { replica, operation, had, needed }: StaleRead): Phrase {
   const answered = strong(`${replica} answered from its own store`);
   const isLeader = recording.turns.standingAfter(replica, event).role === "leader";
-  if (isLeader && heardSince(recording, { replica, operation, event }) < majorityOf(recording.replicas.length)) {
+  const voters = recording.votersAt(recording.event(event).at);
+  if (isLeader && heardSince(recording, { replica, operation, event }) < majorityOf(voters.length)) {
     return say`${answered}, without asking a majority whether it still leads`;
   }
   return say`${answered} at entry ${had}, without waiting for entry ${needed}`;
