@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { checkRecorded, pictureOf, readHistory } from "../../src/checker/index.ts";
-import { layoutOf } from "../../web/trace/violation/layout.ts";
+import { layoutOf, timeTexts } from "../../web/trace/violation/layout.ts";
 
 test("operations are as wide as their words, and take effect in their order between call and return", () => {
   const calls = [
@@ -27,4 +27,32 @@ test("operations are as wide as their words, and take effect in their order betw
     else assert.ok(point !== undefined && point > last && point > from && point < to, operation.description);
     last = point ?? last;
   }
+});
+
+test("times are rounded, but never until two of them read the same", () => {
+  assert.deepEqual(timeTexts([5, 42.69151466974592]), ["5", "42.692"]);
+  assert.deepEqual(timeTexts([0.00011, 0.00012, 1 / 3]), ["0.00011", "0.00012", "0.33333"]);
+});
+
+test("a value is called never written only if no operation can have written it", () => {
+  const remarkOf = (...calls: readonly object[]): string | undefined => {
+    const timed = calls.map((call, place) => ({
+      process: "a",
+      key: "k",
+      call: 2 * place,
+      return: 2 * place + 1,
+      ...call,
+    }));
+    const read = readHistory(timed.map((call) => JSON.stringify(call)).join("\n"));
+    assert.ok(read.kind === "history");
+    const result = checkRecorded(read.history);
+    assert.ok(result.verdict === "not-linearizable" && result.violations[0] !== undefined);
+    return pictureOf(result.violations[0], result).remark;
+  };
+  const [write, get] = [(value: string) => ({ f: "put", value }), (output: string) => ({ f: "get", output })];
+  assert.equal(remarkOf(write("a"), get("b")), 'no operation ever wrote "b"');
+  assert.equal(remarkOf(write("a"), write("b"), get("a")), undefined);
+  assert.equal(remarkOf(write("a"), get("b"), write("b")), undefined);
+  assert.equal(remarkOf(write("a"), get("b"), { f: "cas", value: ["a", "b"] }), undefined);
+  assert.equal(remarkOf(write("a"), { f: "append", value: "b" }, write("c"), get("ab")), undefined);
 });

@@ -32,6 +32,7 @@ import {
   transactionOperation,
 } from "./operations.ts";
 import { unusedValues } from "./unused-values.ts";
+import { unwrittenValue } from "./unwritten-value.ts";
 import { isList, type ModelName, requireKnown, verbsOf } from "./verbs.ts";
 
 /** How to check a recorded history. */
@@ -79,6 +80,8 @@ export interface RecordedViolation {
   readonly operations: readonly { readonly operation: RecordedOperation; readonly description: string }[];
   /** Why the blocked operation is in no order, in a sentence. */
   readonly reason: string;
+  /** Of the first violation, a simpler fact behind the reason: "no operation ever wrote 7". */
+  readonly remark?: string;
   /** What the object held before the first operation, in words. */
   readonly initialState: string;
   /** All of it in words, several lines. */
@@ -133,7 +136,11 @@ function check(history: RecordedHistory, options: RecordedCheckOptions): Recorde
     if (best.verdict === "linearizable") break;
   }
   if (best === undefined) throw new RangeError("no initial value to check with");
-  return best.verdict === "malformed" ? best : { ...best, steps };
+  if (best.verdict === "malformed") return best;
+  if (best.verdict !== "not-linearizable") return { ...best, steps };
+  const [first, ...others] = best.violations;
+  const remark = first && unwrittenValue(first.blocked, all, best);
+  return { ...best, steps, ...(first && remark && { violations: [{ ...first, remark }, ...others] }) };
 }
 
 /** Whether a failure repeats its argument, and so gives no other reason for it. */

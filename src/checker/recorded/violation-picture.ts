@@ -20,7 +20,9 @@ export interface PicturedOperation {
 }
 
 /** The first violation of a history. */
-export interface ViolationPicture extends Placement, Pick<RecordedViolation, "part" | "reason" | "initialState"> {
+export interface ViolationPicture
+  extends Placement,
+    Pick<RecordedViolation, "part" | "reason" | "remark" | "initialState"> {
   readonly model: ModelName;
   /** How many operations the whole history has. */
   readonly historyLength: number;
@@ -54,8 +56,8 @@ export function pictureOf(
   violation: RecordedViolation,
   { model, operations: historyLength }: Pick<Extract<RecordedCheckResult, { model: unknown }>, "model" | "operations">,
 ): ViolationPicture {
-  const { part, reason, initialState } = violation;
-  return { model, historyLength, part, reason, initialState, ...placementOf(violation) };
+  const { part, reason, remark, initialState } = violation;
+  return { model, historyLength, part, reason, ...(remark && { remark }), initialState, ...placementOf(violation) };
 }
 
 /** Places the operations around the blocked one. */

@@ -2,7 +2,7 @@
 import type { CSSProperties, JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { PicturedOperation, ViolationPicture } from "../../../src/checker/index.ts";
-import { layoutOf } from "./layout.ts";
+import { layoutOf, timeTexts } from "./layout.ts";
 
 export interface HistoryProps {
   readonly picture: ViolationPicture;
@@ -65,8 +65,8 @@ function labelsOf(
   columns: readonly number[],
 ): readonly { readonly at: number; readonly text: string }[] {
   let free = 0;
-  return times.flatMap((time, column) => {
-    const [at = 0, text] = [columns[column], String(time)];
+  return timeTexts(times).flatMap((text, column) => {
+    const at = columns[column] ?? 0;
     if (at < free) return [];
     free = at + Math.max(text.length + 2, LABELS_APART);
     return [{ at, text }];

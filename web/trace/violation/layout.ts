@@ -55,3 +55,14 @@ function pointsOf(
   }
   return points;
 }
+
+const DECIMALS = { least: 3, most: 9 };
+
+/** Ascending times, rounded to the fewest decimals that keep them distinct: 42.69151466974592 reads "42.692". */
+export function timeTexts(times: readonly number[]): readonly string[] {
+  for (let decimals = DECIMALS.least; decimals <= DECIMALS.most; decimals++) {
+    const texts = times.map((time) => String(Number(time.toFixed(decimals))));
+    if (new Set(texts).size === times.length) return texts;
+  }
+  return times.map(String);
+}
