@@ -1,4 +1,4 @@
-// How long the trace viewer takes to open a trace, and how smoothly it moves: `node bench/viewer.ts [events...]`. docs/viewer.md quotes it.
+// How long the trace viewer takes to open a trace, and how smoothly it moves: `node bench/viewer.ts [events...]`.
 // Long traces are made of one real run, repeated with later times, terms and log entries.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -60,7 +60,7 @@ try {
     await page.goto(site.url);
     await page.getByRole("slider").waitFor({ timeout: 120_000 });
     const first = performance.now() - began;
-    await page.getByText("No rule broken", { exact: true }).waitFor({ timeout: 600_000 });
+    await page.locator(".failures .badge").waitFor({ timeout: 600_000 });
     const all = performance.now() - began;
     const whole = await frameTimes(page);
     await page.keyboard.press("e");

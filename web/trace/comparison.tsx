@@ -1,31 +1,38 @@
 // Two runs, one above the other, at the moment where they part.
 import type { CSSProperties, JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import type { Recording } from "../../src/explain/index.ts";
-import { MemberLabel } from "../shared/member-label.tsx";
 import type { Palette } from "../shared/term-colour.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
 import { Words } from "../shared/words.tsx";
-import { firstDifference } from "./difference.ts";
+import { firstDifference, shareStart } from "./difference.ts";
 import { lineOf, plainLine } from "./event-line.ts";
+import { LaneLabel, lanesOf } from "./members.tsx";
 import { MessageIndex } from "./message-index.ts";
 import { closeUp, within } from "./navigation.ts";
 import { OperationIndex } from "./operation-index.ts";
+import { diagnosisOf } from "./outcome.ts";
 import type { Source } from "./read/source.ts";
 import { Timeline } from "./timeline.tsx";
-import { useReading } from "./use-reading.ts";
+import { type Reading, useReading } from "./use-reading.ts";
+import { VerdictBadge } from "./verdict-badge.tsx";
+
+interface NamedRun {
+  readonly source: Source;
+  readonly name: string;
+}
 
 export interface ComparisonProps {
-  readonly sources: readonly [Source, Source];
+  readonly runs: readonly [NamedRun, NamedRun];
   readonly palette: Palette;
   readonly onClose: () => void;
 }
 
-export function Comparison({ sources: [one, other], palette, onClose }: ComparisonProps): JSX.Element {
-  const [first, second] = [useReading(one), useReading(other)];
+export function Comparison({ runs: [one, other], palette, onClose }: ComparisonProps): JSX.Element {
+  const [first, second] = [useReading(one.source), useReading(other.source)];
   const [range, setRange] = useState<TimeRange>();
   const isReady = [first, second].every((reading) => reading !== undefined && reading.progress.state !== "reading");
-  const runs = isReady && first !== undefined && second !== undefined ? [first.recording, second.recording] : [];
+  const readings = isReady && first !== undefined && second !== undefined ? [first, second] : [];
+  const runs = readings.map(({ recording }) => recording);
   const [left, right] = runs;
   const difference = useMemo(
     () => (left === undefined || right === undefined ? undefined : firstDifference(left, right)),
@@ -34,7 +41,8 @@ export function Comparison({ sources: [one, other], palette, onClose }: Comparis
   // A run that is the beginning of the other is shown at its last event.
   const counts = runs.map(({ eventCount }) => eventCount);
   const endsEarly = difference === undefined && counts[0] !== counts[1] && !counts.includes(0);
-  const event = endsEarly ? Math.min(...counts) : difference;
+  const areUnrelated = left !== undefined && right !== undefined && !shareStart(left, right);
+  const event = areUnrelated ? undefined : endsEarly ? Math.min(...counts) : difference;
   const whole = { from: 0, to: Math.max(1, ...runs.map(({ endMs }) => endMs)) };
   useEffect(() => {
     if (left !== undefined && event !== undefined) {
@@ -43,18 +51,21 @@ export function Comparison({ sources: [one, other], palette, onClose }: Comparis
   }, [left, event]);
   const at = event === undefined ? undefined : Math.min(...runs.map((run) => run.event(event).at));
   return (
-    <>
+    <main>
       <div class="headline">
         <div>
           <h1>
             {!isReady
               ? "Reading both runs"
-              : at === undefined
-                ? "The runs don't differ"
-                : endsEarly
-                  ? `One run ends at ${(at / 1000).toFixed(3)} s, and the other continues`
-                  : `The runs part at ${(at / 1000).toFixed(3)} s`}
+              : areUnrelated
+                ? "The runs differ from the start"
+                : at === undefined
+                  ? "The runs don't differ"
+                  : endsEarly
+                    ? `One run ends at ${(at / 1000).toFixed(3)} s, and the other continues`
+                    : `The runs part at ${(at / 1000).toFixed(3)} s`}
           </h1>
+          {areUnrelated && <p class="second">Both are shown whole, on the same time axis.</p>}
           {event !== undefined && (
             <p class="second">
               Up to there, their {(endsEarly ? event : event - 1).toLocaleString("en")} events are the same.
@@ -67,33 +78,32 @@ export function Comparison({ sources: [one, other], palette, onClose }: Comparis
           </button>
         </div>
       </div>
-      <main>
-        {runs.map((recording, place) => (
-          <Half
-            key={place}
-            {...{ recording, palette, event }}
-            name={place === 0 ? one.name : other.name}
-            range={range ?? whole}
-            onRange={(to) => setRange(within(whole, to))}
-          />
-        ))}
-      </main>
-    </>
+      {readings.map((reading, place) => (
+        <Half
+          key={place}
+          {...{ reading, palette, event }}
+          name={place === 0 ? one.name : other.name}
+          range={range ?? whole}
+          onRange={(to) => setRange(within(whole, to))}
+        />
+      ))}
+    </main>
   );
 }
 
-const HEIGHTS = { axis: 28, lane: 52, clients: 0, bar: 18 };
+const HEIGHTS = { axis: 28, lane: 48, clients: 0, bar: 18 };
 
 function Half({
-  recording,
+  reading: { recording, progress },
   name,
-  event = recording.eventCount,
+  event: parting,
   range,
   palette,
   onRange,
 }: {
-  readonly recording: Recording;
+  readonly reading: Reading;
   readonly name: string;
+  /** Where the runs part. */
   readonly event: number | undefined;
   readonly range: TimeRange;
   readonly palette: Palette;
@@ -103,15 +113,20 @@ function Half({
     () => [new MessageIndex(recording), new OperationIndex(recording)],
     [recording],
   );
+  const event = parting ?? recording.eventCount;
+  const members = useMemo(() => lanesOf(recording), [recording]);
+  const diagnosis = diagnosisOf(recording, progress);
+  const [cause] = diagnosis?.causes ?? [];
   const { sent } = recording.messages;
   const row = useMemo(() => sent.values.subarray(0, sent.length).indexOf(event), [recording, event]);
   const picture = {
     recording,
+    members,
     index,
     operationIndex,
     panels: [{ range }],
     heights: HEIGHTS,
-    cursorMs: recording.event(event).at,
+    cursorMs: parting === undefined ? undefined : recording.event(parting).at,
     highlights: new Map(row < 0 ? [] : [[row, { isBroken: false }]]),
     selectedOperation: undefined,
     brokenOperations: new Set<number>(),
@@ -123,32 +138,39 @@ function Half({
     <section class="run" style={heights} aria-label={name}>
       <div class="members">
         <div class="stepper" />
-        {recording.replicas.map((replica) => (
+        {members.map((replica) => (
           <div class="lane-label" key={replica}>
-            <MemberLabel name={replica} {...recording.turns.standingAfter(replica, event)} />
+            <LaneLabel {...{ recording, replica, event }} />
           </div>
         ))}
       </div>
       <Timeline
         {...{ picture, palette, event, onRange }}
         label={`Timeline of ${name}`}
-        text={plainLine(recording, event)}
+        text={parting === undefined ? "the whole run" : plainLine(recording, parting)}
         textOf={(target) =>
           target.kind === "message" ? plainLine(recording, sent.values[target.row] ?? 1) : undefined
         }
         onPick={() => {}}
       />
-      <aside>
+      <div class="side">
         <div class="explanations">
           <section>
             <h2>{name}</h2>
-            <p class="quiet">seed {recording.run?.seed}</p>
-            <p>
-              Event {event.toLocaleString("en")}: <Words phrase={lineOf(recording, event)} />
-            </p>
+            {diagnosis !== undefined && (
+              <p>
+                <VerdictBadge verdict={diagnosis.verdict} /> {progress.problem ?? diagnosis.failures.join(" ")}
+              </p>
+            )}
+            {cause !== undefined && <p>First cause: {cause.title}</p>}
+            {parting !== undefined && (
+              <p>
+                Event {parting.toLocaleString("en")}: <Words phrase={lineOf(recording, parting)} />
+              </p>
+            )}
           </section>
         </div>
-      </aside>
+      </div>
     </section>
   );
 }

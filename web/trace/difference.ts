@@ -10,3 +10,9 @@ export function firstDifference(one: Recording, other: Recording): number | unde
   }
   return undefined;
 }
+
+/** Whether two runs have anything in common to part from: the first event after the line that names them. */
+export function shareStart(one: Recording, other: Recording): boolean {
+  if (Math.min(one.eventCount, other.eventCount) < 2) return false;
+  return JSON.stringify(one.event(2)) === JSON.stringify(other.event(2));
+}

@@ -1,6 +1,6 @@
-// An event in one line, for whoever points at it, steps to it, or hears the page.
-import { happenings, type Phrase, type Recording, textOf } from "../../src/explain/index.ts";
-import type { DropEvent, SendEvent, StateEvent, TraceEvent } from "../../src/trace/index.ts";
+// Events and messages in one line: for hints, steps, labels and screen readers.
+import { happenings, type Messages, type Phrase, type Recording, textOf } from "../../src/explain/index.ts";
+import type { DropEvent, ProbeEvent, SendEvent, StateEvent, TraceEvent } from "../../src/trace/index.ts";
 
 const LOST: Readonly<Record<string, string>> = {
   loss: "lost on its way",
@@ -24,8 +24,8 @@ export function lineOf(recording: Recording, number: number): Phrase {
       return [
         `${event.to} receives `,
         { strong: event.message },
-        ` of ${event.from}`,
-        summaryOf(sentAs(recording, event.id)),
+        ` from ${event.from}`,
+        summaryOf(sendOf(recording, recording.messages.rowOf(event.id))),
       ];
     case "drop":
       return [`${event.from} → ${event.to}: `, { strong: event.message }, ` ${lossOf(event)}`];
@@ -43,22 +43,40 @@ export function lineOf(recording: Recording, number: number): Phrase {
       return [event.replica === undefined ? event.text : `${event.replica}: ${event.text}`];
     case "violation":
       return [{ strong: `Rule broken: ${event.rule}` }];
+    case "probe":
+      return ["Probe after the run, ", ...probeLine(event)];
+    case "verdict":
+      return [`The run ${event.passed ? "passed" : "failed"}`];
     default:
       return happenings(recording, { from: number, to: number })[0]?.text ?? [event.type];
   }
 }
 
-function sentAs(recording: Recording, id: number): SendEvent | undefined {
-  const row = recording.messages.rowOf(id);
+/** The sending of a row of `recording.messages`. */
+export function sendOf(recording: Recording, row: number | undefined): SendEvent | undefined {
   const event = row === undefined ? undefined : recording.event(recording.messages.sent.values[row] ?? 1);
   return event?.type === "send" ? event : undefined;
+}
+
+/** The row of the message that an event sends, delivers or drops. */
+export function rowAt(recording: Recording, number: number): number | undefined {
+  const event = recording.event(number);
+  if (event.type !== "send" && event.type !== "deliver" && event.type !== "drop") return undefined;
+  const { ended } = recording.messages;
+  // Each copy of a duplicated message has a row of its own.
+  return event.type === "send" ? recording.messages.rowOf(event.id) : rowEndedBy(ended, number);
+}
+
+function rowEndedBy(ended: Messages["ended"], number: number): number | undefined {
+  const row = ended.values.indexOf(number);
+  return row < 0 ? undefined : row;
 }
 
 function summaryOf(event: SendEvent | undefined): string {
   return event?.summary === undefined ? "" : `, ${event.summary}`;
 }
 
-function lossOf({ reason, detail }: DropEvent): string {
+export function lossOf({ reason, detail }: DropEvent): string {
   return `${LOST[reason] ?? `lost: ${reason}`}${detail === undefined ? "" : ` (${detail})`}`;
 }
 
@@ -106,16 +124,31 @@ export function isAbout(event: TraceEvent, name: string): boolean {
   return ("replica" in event && event.replica === name) || ("client" in event && event.client === name);
 }
 
-/** In a word, what a message says in an election or to a client; undefined for others. */
-export function labelOf(recording: Recording, row: number): string | undefined {
-  const event = recording.event(recording.messages.sent.values[row] ?? 1);
-  if (event.type !== "send") return undefined;
-  // "ok", "put"
-  const isOfClient = [event.from, event.to].some((name) => !recording.replicas.includes(name));
-  if (isOfClient) return /^[a-z]+$/.test(event.message) ? event.message : undefined;
-  if (/timeout_?now/i.test(event.message)) return "take over";
-  if (!/vote.*(?:response|reply|result|ack)/i.test(event.message)) return undefined;
-  return /^(?:granted|yes)/i.test(event.summary ?? "") ? "yes" : undefined;
+/** Characters of a message's type that fit beside an arrow. */
+const LABEL_MAX = 24;
+
+/** A message's own type, and the yes or no of an answer: "RequestVoteResponse: yes". */
+export function labelOf(recording: Recording, row: number): string {
+  const send = sendOf(recording, row);
+  if (send === undefined) return "";
+  const { isYes } = recording.meaningOf(send);
+  const type = send.message.length <= LABEL_MAX ? send.message : `${send.message.slice(0, LABEL_MAX - 1)}…`;
+  const isBetweenReplicas = [send.from, send.to].every((name) => recording.replicas.includes(name));
+  return isYes === undefined || !isBetweenReplicas ? type : `${type}: ${isYes ? "yes" : "no"}`;
+}
+
+/** "8.158 s". */
+export function secondsOf(ms: number): string {
+  return `${(ms / 1000).toFixed(3)} s`;
+}
+
+/** "K: 0003 returned v2, the last acknowledged value." */
+export function probeLine({ key, outcome, replica, value = "", acknowledged }: ProbeEvent): Phrase {
+  if (outcome === "unanswered") return [{ code: key }, ": no answer."];
+  const returned = [{ code: key }, `: ${replica ?? "a replica"} returned `];
+  if (value === acknowledged) return [...returned, "the last acknowledged value."];
+  const other = acknowledged === undefined ? [] : [", not ", { code: acknowledged }];
+  return [...returned, value === "" ? "nothing" : { code: value }, ...other, "."];
 }
 
 export function plainLine(recording: Recording, number: number): string {

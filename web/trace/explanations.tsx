@@ -3,6 +3,8 @@ import type { JSX } from "preact";
 import { changesAt, type Explanation, type Phrase, type Recording } from "../../src/explain/index.ts";
 import { Causes } from "../shared/causes.tsx";
 import { Words } from "../shared/words.tsx";
+import { rowAt } from "./event-line.ts";
+import { MessagePanel } from "./message-panel.tsx";
 
 export interface ExplanationsProps {
   readonly recording: Recording;
@@ -21,10 +23,11 @@ const CHANGES_MAX = 5;
 export function Explanations({ recording, event, line, answer, isAsked, goTo }: ExplanationsProps): JSX.Element {
   const changes = event < 1 ? [] : changesAt(recording, event);
   const at = event < 1 ? 0 : recording.event(event).at;
+  const row = line === undefined ? undefined : rowAt(recording, event);
   return (
     <div class="explanations">
       {line !== undefined && (
-        <section>
+        <section class={row !== undefined && changes.length === 0 ? "for-readers" : undefined}>
           <h2>What changed at {(at / 1000).toFixed(3)} s</h2>
           <p aria-live="polite" class={changes.length > 0 ? "for-readers" : undefined}>
             <Words phrase={line} />
@@ -36,6 +39,7 @@ export function Explanations({ recording, event, line, answer, isAsked, goTo }: 
           ))}
         </section>
       )}
+      {row !== undefined && <MessagePanel {...{ recording, row }} />}
       {answer !== undefined ? (
         <section>
           <h2>
@@ -44,7 +48,8 @@ export function Explanations({ recording, event, line, answer, isAsked, goTo }: 
           <Causes steps={answer.steps} withTimes goTo={goTo} />
         </section>
       ) : (
-        isAsked && (
+        isAsked &&
+        row === undefined && (
           <section>
             <h2>Why?</h2>
             <p>The trace shows no cause up to this moment.</p>

@@ -1,18 +1,23 @@
-// The sentence above a run, and to its right what the run came to.
+// The sentence above a run, with its verdict and what failed it.
 import type { JSX } from "preact";
-import { type Headline, headline, type Recording, type Story } from "../../src/explain/index.ts";
+import { type Diagnosis, type Headline, headline, type Recording, type Story } from "../../src/explain/index.ts";
 import { Words } from "../shared/words.tsx";
 import type { Progress } from "./read/read-trace.ts";
+import { sentence } from "./sentence.ts";
 import type { Reading } from "./use-reading.ts";
+import { VerdictBadge } from "./verdict-badge.tsx";
 
 export interface HeadlineBarProps {
+  /** The file's name. */
   readonly name: string;
   readonly reading: Reading;
-  /** Undefined: nothing is broken. */
-  readonly broken: Story | undefined;
+  /** Undefined while the trace is read. */
+  readonly diagnosis: Diagnosis | undefined;
+  readonly told: Story | undefined;
   readonly moment: Moment;
   readonly runs: JSX.Element | undefined;
-  readonly showCause: () => void;
+  /** Undefined: there is no cause, or it is on screen. */
+  readonly showCause: (() => void) | undefined;
 }
 
 /** What the sentence is about: the cause of a failure, the run as a whole, or the time right after an event. */
@@ -24,16 +29,30 @@ export type Moment =
 /** Characters of a damaged line that are shown. */
 const LINE_MAX = 2000;
 
-export function HeadlineBar({ name, reading, broken, moment, runs, showCause }: HeadlineBarProps): JSX.Element {
+export function HeadlineBar({
+  name,
+  reading,
+  diagnosis,
+  told,
+  moment,
+  runs,
+  showCause,
+}: HeadlineBarProps): JSX.Element {
   const { recording, progress, stop } = reading;
-  const { title, detail } = (moment.kind === "cause" && broken) || titleOf({ name, reading, moment });
+  const { title, detail } =
+    (moment.kind === "cause" && causeTitle(diagnosis, told)) || titleOf({ name, reading, moment });
   return (
     <div class="headline">
       <div>
-        {broken !== undefined && (
-          <button type="button" class="badge" title="Show the cause" onClick={showCause}>
-            <span aria-hidden="true">✕</span> {broken.badge}
-          </button>
+        {diagnosis !== undefined && (
+          <p class="failures">
+            <VerdictBadge verdict={diagnosis.verdict} /> {factsOf(diagnosis, told)}{" "}
+            {showCause !== undefined && (
+              <button type="button" class="link" onClick={showCause}>
+                Show the cause
+              </button>
+            )}
+          </p>
         )}
         <h1>
           <Words phrase={title} />
@@ -57,7 +76,7 @@ export function HeadlineBar({ name, reading, broken, moment, runs, showCause }: 
           </button>
         )}
         {runs}
-        {verdictOf(recording, progress, broken !== undefined).map((text) => (
+        {progressOf(recording, progress).map((text) => (
           <p key={text}>{text}</p>
         ))}
       </div>
@@ -78,27 +97,39 @@ function titleOf({
   if (!isChosen && progress.damage !== undefined) {
     const { line, reason } = progress.damage;
     const rest = eventCount > 0 ? " Everything before that line is shown." : "";
-    const detail = [`${reason.charAt(0).toUpperCase()}${reason.slice(1)}.${rest}`];
+    const detail = [`${sentence(reason)}${rest}`];
     return { title: [`${name} is damaged at line ${line.toLocaleString("en")}`], detail };
   }
   return moment.kind === "event" ? headline(recording, moment.event) : wholeTitle(recording);
 }
 
-function wholeTitle({ turns, violations, endMs }: Recording): Headline {
-  const elections = turns.all.filter(({ before, after }) => after.role === "leader" && before.role !== "leader");
-  const what = violations.length > 0 ? "A rule was broken" : "No rule broken";
+/** The first level of the diagnosis. */
+function factsOf({ verdict, failures, causes }: Diagnosis, told: Story | undefined): string {
+  if (verdict === "not recorded") return "The trace does not record whether the run passed.";
+  if (verdict === "passed") return causes.length === 0 ? "" : "The run passed all checks. Its trace also has findings.";
+  return causes.length === 0 && told !== undefined ? told.badge : failures.join(" ");
+}
+
+function causeTitle(diagnosis: Diagnosis | undefined, told: Story | undefined): Headline | undefined {
+  const [cause] = diagnosis?.causes ?? [];
+  return cause === undefined ? told : { title: [cause.title], detail: [cause.proof] };
+}
+
+function wholeTitle({ turns, endMs }: Recording): Headline {
+  const won = turns.all.filter(({ before, after }) => after.role === "leader" && before.role !== "leader").length;
   return {
-    title: [`${what} in ${Math.round(endMs / 1000)} s and ${elections.length} elections`],
+    title: [`${won} ${won === 1 ? "election" : "elections"} won in ${Math.round(endMs / 1000)} s`],
     detail: ["Bars show how much each member sends; the dark part was lost. Zoom in to see single messages."],
   };
 }
 
-function verdictOf(recording: Recording, { state, damage, part }: Progress, isBroken: boolean): readonly string[] {
+function progressOf(recording: Recording, { state, damage, part }: Progress): readonly string[] {
   const operations = countOf(recording.operations.all.length);
   if (state === "reading") return [part === undefined ? "Reading" : `${Math.round(part * 100)} % read`, operations];
   if (damage !== undefined) return [`Damaged at line ${damage.line.toLocaleString("en")}`, operations];
   if (state === "stopped") return ["Reading was stopped", operations];
-  return isBroken ? [operations] : ["No rule broken", operations];
+  const isInferred = recording.isOfCourse && recording.turns.all.every(({ after }) => after.term === undefined);
+  return isInferred ? [operations, "Roles inferred from messages"] : [operations];
 }
 
 /** "1 operation", "27,526 operations". */

@@ -8,6 +8,7 @@ import { termColour } from "../shared/term-colour.ts";
 
 export interface LogsProps {
   readonly recording: Recording;
+  readonly members: readonly TraceNodeId[];
   readonly view: RunView;
   readonly onPick: (replica: TraceNodeId, index: number) => void;
 }
@@ -21,8 +22,7 @@ export function hasLogs({ replicas }: RunView): boolean {
   return Object.values(replicas).some(({ log }) => log !== undefined);
 }
 
-export function Logs({ recording, view, onPick }: LogsProps): JSX.Element {
-  const { replicas } = recording;
+export function Logs({ recording, members: replicas, view, onPick }: LogsProps): JSX.Element {
   const last = Math.max(0, ...replicas.map((replica) => lastIndexOf(view.replicas[replica])));
   const columns = last > COLUMNS_MAX ? COLUMNS_MAX - 1 : COLUMNS_MAX;
   const first = Math.max(1, last - columns + 1);

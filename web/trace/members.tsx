@@ -8,6 +8,7 @@ import type { Walk } from "./navigation.ts";
 
 export interface MembersProps {
   readonly recording: Recording;
+  readonly members: readonly TraceNodeId[];
   /** The members are shown as they are after this event; undefined: how long each one led. */
   readonly event: number | undefined;
   /** The event that the user has chosen. */
@@ -19,7 +20,7 @@ export interface MembersProps {
 }
 
 export function Members(props: MembersProps): JSX.Element {
-  const { recording, event, chosenEvent, chosenMember, operations, walk, onPick } = props;
+  const { recording, members, event, chosenEvent, chosenMember, operations, walk, onPick } = props;
   return (
     <div class="members">
       <div class="stepper">
@@ -31,7 +32,7 @@ export function Members(props: MembersProps): JSX.Element {
           ›
         </button>
       </div>
-      {recording.replicas.map((replica) => (
+      {members.map((replica) => (
         <button
           type="button"
           class="lane-label"
@@ -42,7 +43,7 @@ export function Members(props: MembersProps): JSX.Element {
           {event === undefined ? (
             <LeadShare {...{ recording, replica }} />
           ) : (
-            <MemberLabel name={replica} {...recording.turns.standingAfter(replica, event)} />
+            <LaneLabel {...{ recording, replica, event }} />
           )}
         </button>
       ))}
@@ -50,6 +51,45 @@ export function Members(props: MembersProps): JSX.Element {
         <h2>Clients</h2>
         <p>{countOf(operations)}</p>
       </div>
+    </div>
+  );
+}
+
+/** The replicas that get a lane: all but the spare machines that never join and never send a message to another replica. */
+export function lanesOf(recording: Recording): readonly TraceNodeId[] {
+  const { replicas, memberships, messages } = recording;
+  if (memberships.spans.length === 0) return replicas;
+  const senders = messages.from.values.subarray(0, messages.count);
+  const sendsToPeer = (place: number): boolean =>
+    senders.some((sender, row) => sender === place && (messages.to.values[row] ?? 0) < replicas.length);
+  return replicas.filter(
+    (replica) =>
+      memberships.spans.some(({ from }) => memberships.has(replica, from)) || sendsToPeer(recording.placeOf(replica)),
+  );
+}
+
+/** A replica as it is right after an event. */
+export function LaneLabel({
+  recording,
+  replica,
+  event,
+}: {
+  readonly recording: Recording;
+  readonly replica: TraceNodeId;
+  readonly event: number;
+}): JSX.Element {
+  const at = event < 1 ? 0 : recording.event(event).at;
+  const reported = recording.turns.standingAfter(replica, event);
+  // A replica that reports no term is what its messages show.
+  const { role, term } = (reported.term === undefined && recording.lane(replica).at(at)) || reported;
+  // A leader that removes itself leads until that has committed.
+  if (recording.memberships.has(replica, at) || role === "leader") {
+    return <MemberLabel name={replica} {...{ role, term }} />;
+  }
+  return (
+    <div class="share spare">
+      <div class="name">{replica}</div>
+      <div class="part">not a member</div>
     </div>
   );
 }

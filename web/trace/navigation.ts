@@ -41,8 +41,8 @@ export function nextEvent(recording: Recording, from: number, walk: Walk): numbe
   return undefined;
 }
 
-/** As many messages as fit beside each other as arrows. */
-const MESSAGES_CLOSE = 48;
+/** As many messages as fit beside each other as labelled arrows. */
+const MESSAGES_CLOSE = 24;
 
 /** The time around a moment in which single messages can be seen. */
 export function closeUp(recording: Recording, index: MessageIndex, ms: number): TimeRange {

@@ -1,4 +1,4 @@
-// The page: opens traces that are dropped, chosen or named by its address, and shows one of them.
+// The page: opens traces that are dropped, chosen or named by its address, and shows their list or one of them.
 import type { JSX } from "preact";
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { Recording } from "../../src/explain/index.ts";
@@ -6,20 +6,22 @@ import { SAVED_CONTENT_ID } from "../../src/trace/index.ts";
 import { KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { usePalette } from "../shared/use-palette.ts";
-import { Comparison } from "./comparison.tsx";
+import { Comparison, type ComparisonProps } from "./comparison.tsx";
 import { KEYS, usePageKeys } from "./keys.ts";
 import { OpenPanel } from "./open-panel.tsx";
-import { addressSource, embeddedSource, fileSource, type Source } from "./read/source.ts";
-import { RunList } from "./run-list.tsx";
+import { nameOf } from "./outcome.ts";
+import { addressSources, embeddedSource, fileSource, type Source } from "./read/source.ts";
+import { namesOf, RunControls, RunList } from "./run-list.tsx";
 import { saveAsPage } from "./save.ts";
 import { type Found, search } from "./search.ts";
 import { useReading } from "./use-reading.ts";
+import { useSummaries } from "./use-summaries.ts";
 import { Viewer } from "./viewer.tsx";
 
 /** Chosen files, and those that the address names: `?file=files/0/run.jsonl`. */
 export function Page(): JSX.Element {
   const [sources, setSources] = useState<readonly Source[]>([]);
-  const [chosen, setChosen] = useState(0);
+  const [chosen, setChosen] = useState(placeInAddress);
   const [compared, setCompared] = useState<number>();
   const [problem, setProblem] = useState<string>();
   const [isDragging, setDragging] = useState(false);
@@ -28,7 +30,7 @@ export function Page(): JSX.Element {
     if (opened.length === 0) return;
     history.replaceState(null, "", location.pathname);
     setProblem(undefined);
-    setChosen(0);
+    setChosen(undefined);
     setCompared(undefined);
     setSources(opened);
   }, []);
@@ -36,9 +38,26 @@ export function Page(): JSX.Element {
   useEffect(() => {
     const embedded = embeddedSource("trace");
     if (embedded !== undefined) return setSources([embedded]);
-    const places = new URLSearchParams(location.search).getAll("file");
-    Promise.all(places.map(addressSource)).then(setSources, (error: Error) => setProblem(error.message));
+    addressSources().then(setSources, (error: Error) => setProblem(error.message));
   }, []);
+
+  // The browser's back button leads from a run to the list.
+  useEffect(() => {
+    const follow = (): void => {
+      setChosen(placeInAddress());
+      setCompared(undefined);
+    };
+    addEventListener("popstate", follow);
+    return () => removeEventListener("popstate", follow);
+  }, []);
+  const onChoose = (place: number | undefined): void => {
+    const words = new URLSearchParams(location.search);
+    if (place === undefined) words.delete("run");
+    else words.set("run", String(place + 1));
+    history.pushState(null, "", `?${words}`);
+    scrollTo(0, 0);
+    setChosen(place);
+  };
 
   useEffect(() => {
     const over = (event: DragEvent): void => {
@@ -59,25 +78,32 @@ export function Page(): JSX.Element {
     };
   }, [open]);
 
-  const source = sources[chosen];
+  const summaries = useSummaries(sources);
+  const runs = { sources, summaries, onChoose };
+  const place = sources.length === 1 ? 0 : (chosen ?? -1);
+  const source = sources[place];
+  const other = sources[compared ?? -1];
+  const names = namesOf(runs);
   return (
     <div class="page" data-dragging={isDragging || undefined}>
       {source === undefined ? (
         <>
           <TopBar page="trace" places={PLACES} />
-          <OpenPanel problem={problem} onFiles={open} />
+          {sources.length > 0 ? <RunList {...runs} /> : <OpenPanel problem={problem} onFiles={open} />}
         </>
       ) : (
         <OpenRun
-          key={source.name + chosen}
+          key={source.name + place}
           source={source}
-          other={compared === undefined ? undefined : sources[compared]}
-          onEndComparison={() => setCompared(undefined)}
-          runs={
-            sources.length < 2 ? undefined : (
-              <RunList {...{ sources, chosen }} onChoose={setChosen} onCompare={setCompared} />
-            )
+          compared={
+            other && [
+              { source, name: names[place] ?? "" },
+              { source: other, name: names[compared ?? -1] ?? "" },
+            ]
           }
+          onFiles={open}
+          onEndComparison={() => setCompared(undefined)}
+          runs={sources.length < 2 ? undefined : <RunControls {...runs} chosen={place} onCompare={setCompared} />}
         />
       )}
       {isDragging && <div class="drop-here">Drop the trace here</div>}
@@ -85,18 +111,26 @@ export function Page(): JSX.Element {
   );
 }
 
+/** `?run=3` is the third of several runs. */
+function placeInAddress(): number | undefined {
+  const run = new URLSearchParams(location.search).get("run");
+  return run === null ? undefined : Number(run) - 1;
+}
+
 const PLACES =
   document.getElementById(SAVED_CONTENT_ID) === null ? { playground: "index.html", trace: "trace.html" } : {};
 
 function OpenRun({
   source,
-  other,
+  compared,
+  onFiles,
   onEndComparison,
   runs,
 }: {
   readonly source: Source;
-  /** The run to compare it with. */
-  readonly other: Source | undefined;
+  /** This run and the one to compare it with. */
+  readonly compared: ComparisonProps["runs"] | undefined;
+  readonly onFiles: (files: Iterable<File>) => void;
   readonly onEndComparison: () => void;
   readonly runs: JSX.Element | undefined;
 }): JSX.Element {
@@ -148,9 +182,12 @@ function OpenRun({
           {isSaving ? "Saving" : "Save as HTML"}
         </button>
       </TopBar>
-      {other !== undefined && <Comparison sources={[source, other]} palette={palette} onClose={onEndComparison} />}
-      {reading !== undefined && other === undefined && (
-        <Viewer name={source.name} {...{ reading, palette, found, runs }} />
+      {compared !== undefined ? (
+        <Comparison runs={compared} palette={palette} onClose={onEndComparison} />
+      ) : reading?.progress.state === "unavailable" ? (
+        <OpenPanel problem={reading.progress.problem} onFiles={onFiles} />
+      ) : (
+        reading !== undefined && <Viewer name={source.name} {...{ reading, palette, found, runs }} />
       )}
       {areKeysShown && (
         <KeysDialog keys={KEYS} onClose={hideKeys}>
@@ -162,12 +199,15 @@ function OpenRun({
 }
 
 /** "seed 7", "5 members", "27.1 s", "12,037 messages", "3,412 heartbeats hidden". */
-function factsOf({ run, replicas, endMs, messages }: Recording, { name }: Source): readonly string[] {
-  const title = run === undefined || run.name === "simulate" || run.name === "" ? [] : [run.name];
+function factsOf(recording: Recording, source: Source): readonly string[] {
+  const { replicas, memberships, endMs, messages } = recording;
   const quiet = messages.quietCount;
+  const counts = memberships.spans.map(({ from }) => replicas.filter((id) => memberships.has(id, from)).length);
+  const [least, most] =
+    counts.length === 0 ? [replicas.length, replicas.length] : [Math.min(...counts), Math.max(...counts)];
   return [
-    ...(run === undefined ? [name] : run.seed === "" ? title : [...title, `seed ${run.seed}`]),
-    `${replicas.length} members`,
+    nameOf(recording, source),
+    `${least === most ? most : `${least} to ${most}`} ${most === 1 ? "member" : "members"}`,
     `${(endMs / 1000).toFixed(1)} s`,
     `${messages.count.toLocaleString("en")} messages`,
     ...(quiet === 0 ? [] : [`${quiet.toLocaleString("en")} ${quiet === 1 ? "heartbeat" : "heartbeats"} hidden`]),

@@ -1,52 +1,95 @@
-// Several runs: one button for each, with its verdict. They are judged one after the other, in the background.
+// Several runs: a table of their verdicts and first causes, and the controls that lead from one run to the others.
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import { readTrace } from "./read/read-trace.ts";
 import type { Source } from "./read/source.ts";
+import { sentence } from "./sentence.ts";
+import type { Summary } from "./use-summaries.ts";
+import { VerdictBadge } from "./verdict-badge.tsx";
 
-export interface RunListProps {
+export interface Runs {
   readonly sources: readonly Source[];
-  readonly chosen: number;
-  readonly onChoose: (place: number) => void;
-  /** Shows the chosen run beside another one. */
-  readonly onCompare: (place: number) => void;
+  readonly summaries: readonly Summary[];
+  /** Undefined leads to the table. */
+  readonly onChoose: (place: number | undefined) => void;
 }
 
-interface Verdict {
-  readonly seed: string | undefined;
-  readonly isBroken: boolean;
-}
-
-export function RunList({ sources, chosen, onChoose, onCompare }: RunListProps): JSX.Element {
-  const verdicts = useVerdicts(sources);
-  const known = [...verdicts.values()];
-  const passed = known.filter(({ isBroken }) => !isBroken).length;
+export function RunList(runs: Runs): JSX.Element {
+  const { sources, summaries, onChoose } = runs;
+  const names = namesOf(runs);
   return (
-    <fieldset class="run-list">
-      <legend class="for-readers">Runs</legend>
-      {sources.map(({ name }, place) => {
-        const verdict = verdicts.get(place);
-        const isBroken = verdict?.isBroken === true;
-        return (
-          <button
-            type="button"
-            key={place}
-            title={name}
-            aria-pressed={place === chosen}
-            data-broken={isBroken || undefined}
-            onClick={() => onChoose(place)}
-          >
-            {verdict?.seed ?? place + 1}
-            {verdict !== undefined && <span aria-hidden="true">{isBroken ? "✕" : "✓"}</span>}
-            {verdict !== undefined && <span class="for-readers">{isBroken ? " failed" : " passed"}</span>}
-          </button>
-        );
-      })}
-      {known.length === sources.length && (
-        <span class="quiet">
-          {passed} of {sources.length} runs pass
-        </span>
-      )}
+    <main class="run-list">
+      <div class="headline">
+        <div>
+          <h1>{titleOf(runs)}</h1>
+          <p class="second">Choose a run to see its messages and the steps that led to its verdict.</p>
+        </div>
+      </div>
+      <table>
+        <thead>
+          <tr>
+            <th scope="col">Run</th>
+            <th scope="col">Verdict</th>
+            <th scope="col">What failed</th>
+            <th scope="col">First cause</th>
+          </tr>
+        </thead>
+        <tbody>
+          {sources.map(({ name }, place) => (
+            <tr key={place}>
+              <th scope="row">
+                <button type="button" class="link" title={name} onClick={() => onChoose(place)}>
+                  {names[place]}
+                </button>
+              </th>
+              <Findings summary={summaries[place]} />
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </main>
+  );
+}
+
+function Findings({ summary }: { readonly summary: Summary | undefined }): JSX.Element {
+  if (summary === undefined) {
+    return (
+      <td class="quiet" colSpan={3}>
+        not read yet
+      </td>
+    );
+  }
+  const { verdict, failures, cause, problem } = summary;
+  return (
+    <>
+      <td>
+        <VerdictBadge verdict={verdict} />
+      </td>
+      <td>
+        {[...failures, ...(problem === undefined ? [] : [problem])].map((text) => (
+          <p key={text}>{text}</p>
+        ))}
+      </td>
+      <td>
+        {cause !== undefined && <p>{cause.title}</p>}
+        {cause?.guess !== undefined && (
+          <p>
+            <span class="guess-mark">Guess</span> {sentence(cause.guess.mistake)}
+          </p>
+        )}
+      </td>
+    </>
+  );
+}
+
+/** Above one of the runs. */
+export function RunControls(
+  props: Runs & { readonly chosen: number; readonly onCompare: (place: number) => void },
+): JSX.Element {
+  const { sources, chosen, onChoose, onCompare } = props;
+  return (
+    <div class="run-controls">
+      <button type="button" class="button" onClick={() => onChoose(undefined)}>
+        All {sources.length} runs
+      </button>
       <select
         aria-label="Compare with"
         class="button"
@@ -54,52 +97,39 @@ export function RunList({ sources, chosen, onChoose, onCompare }: RunListProps):
         onChange={(event) => onCompare(Number(event.currentTarget.value))}
       >
         <option value="">Compare with …</option>
-        {sources.map(({ name }, place) => {
-          const seed = verdicts.get(place)?.seed;
-          return (
+        {namesOf(props).map(
+          (name, place) =>
             place !== chosen && (
               <option key={place} value={place}>
-                {place + 1}: {name}
-                {seed === undefined ? "" : `, seed ${seed}`}
+                {name}
               </option>
-            )
-          );
-        })}
+            ),
+        )}
       </select>
-    </fieldset>
+    </div>
   );
 }
 
-/** Choosing another run draws the list anew; what is known stays known. */
-const judged = new WeakMap<Source, Verdict>();
-
-function useVerdicts(sources: readonly Source[]): ReadonlyMap<number, Verdict> {
-  const [verdicts, setVerdicts] = useState<ReadonlyMap<number, Verdict>>(new Map());
-  useEffect(() => {
-    const control = new AbortController();
-    const judge = async (): Promise<void> => {
-      for (const [place, source] of sources.entries()) {
-        const verdict = judged.get(source) ?? (await verdictOf(source, control.signal));
-        if (control.signal.aborted) return;
-        judged.set(source, verdict);
-        setVerdicts((before) => new Map(before).set(place, verdict));
-      }
-    };
-    void judge();
-    return () => control.abort();
-  }, [sources]);
-  return verdicts;
+/** Runs of the same name also get their files' names, or else their numbers. */
+export function namesOf({ sources, summaries }: Pick<Runs, "sources" | "summaries">): readonly string[] {
+  const runs = sources.map(({ name: file }, place) => ({ file, name: summaries[place]?.name ?? file }));
+  const byName = Map.groupBy(runs, ({ name }) => name);
+  return runs.map(({ name, file }, place) => {
+    const namesakes = byName.get(name) ?? [];
+    if (namesakes.length === 1) return name;
+    return `${name} (${namesakes.filter((other) => other.file === file).length === 1 ? file : place + 1})`;
+  });
 }
 
-function verdictOf(source: Source, signal: AbortSignal): Promise<Verdict> {
-  return new Promise((resolve) => {
-    const recording = readTrace(source, {
-      signal,
-      onProgress({ state, damage }) {
-        if (state === "reading") return;
-        const isBroken = damage !== undefined || recording.violations.length > 0;
-        resolve({ seed: recording.run?.seed, isBroken });
-      },
-    });
-  });
+/** "17 runs: 3 failed, 13 passed, 1 without a verdict". */
+function titleOf({ sources, summaries }: Runs): string {
+  const count = (wanted: Summary["verdict"]): number => summaries.filter(({ verdict }) => verdict === wanted).length;
+  const parts = [
+    [count("failed"), "failed"],
+    [count("passed"), "passed"],
+    [count("not recorded"), "without a verdict"],
+    [sources.length - summaries.length, "not read yet"],
+  ] as const;
+  const told = parts.filter(([number]) => number > 0).map((part) => part.join(" "));
+  return `${sources.length} runs: ${told.join(", ")}`;
 }

@@ -9,7 +9,7 @@ declare const keelsonPage: () => void;
 /** Gives the user a file that shows the trace wherever it is opened. */
 export async function saveAsPage(source: Source): Promise<void> {
   const pieces: BlobPart[] = [];
-  for await (const piece of piecesOf(await source.open())) pieces.push(piece.slice());
+  for await (const piece of piecesOf((await source.open()).stream)) pieces.push(piece.slice());
   const file = new Blob(pieces);
   const isPacked = isGzip(new Uint8Array(await file.slice(0, 2).arrayBuffer()));
   const packed = isPacked ? file : await new Response(file.stream().pipeThrough(new CompressionStream("gzip"))).blob();
@@ -21,7 +21,7 @@ export async function saveAsPage(source: Source): Promise<void> {
   });
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob([page], { type: "text/html" }));
-  link.download = `${source.name.replace(/(?:\.jsonl?)?(?:\.gz)?$/, "")}.html`;
+  link.download = `${source.name.replace(/(?:\/trace)?(?:\.jsonl?)?(?:\.gz)?$/, "")}.html`;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }

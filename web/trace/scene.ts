@@ -1,6 +1,13 @@
 // A failed run opens at its cause: the steps that led to it, on one screen, with the time between them cut out.
-import { type Recording, type Story, type StoryStep, why } from "../../src/explain/index.ts";
-import { labelOf } from "./event-line.ts";
+import {
+  type Cause,
+  type Operation,
+  type Recording,
+  type Story,
+  type StoryStep,
+  why,
+} from "../../src/explain/index.ts";
+import { rowAt } from "./event-line.ts";
 import type { Highlight } from "./paint/arrows.ts";
 import type { Panel } from "./paint/timeline.ts";
 
@@ -18,10 +25,12 @@ export interface Scene {
 /** Steps that take at least this part of the time from the first to the last are shown without cuts. */
 const DENSE = 0.35;
 
-export function sceneOf(recording: Recording, { steps, order }: Story): Scene | undefined {
-  const [first] = steps;
+/** Of a course run's first cause, or else of the story of a broken rule. Undefined without both. */
+export function sceneOf(recording: Recording, cause: Cause | undefined, story: Story | undefined): Scene | undefined {
+  const steps = cause?.steps ?? story?.steps ?? [];
+  const order = story?.order;
   const last = steps.at(-1);
-  if (first === undefined || last === undefined) return undefined;
+  if (last === undefined) return cause && plainScene(recording, cause);
   const broken = steps.findLast(({ isBroken }) => isBroken === true) ?? last;
   const told = recording.violations.flatMap(({ violation }) => violation.operations ?? []);
   const misfits = new Set([...told, ...[order?.misfit, broken].flatMap((one) => one?.operation ?? [])]);
@@ -31,18 +40,21 @@ export function sceneOf(recording: Recording, { steps, order }: Story): Scene | 
   const highlights = new Map<number, Highlight>();
   for (const operation of operations) {
     const isBroken = misfits.has(operation) || operationsOf(recording, broken).includes(operation);
-    for (const row of requestsOf(recording, operation)) {
-      const label = labelOf(recording, row);
-      highlights.set(row, { isBroken, operation, ...(label !== undefined && { label }) });
-    }
+    for (const row of requestsOf(recording, operation)) highlights.set(row, { isBroken, operation });
   }
   for (const { messages = [], isBroken = false } of steps) {
     for (const row of messages) {
-      const label = labelOf(recording, row);
-      highlights.set(row, { isBroken, ...(label !== undefined && { label }) });
+      const known = highlights.get(row);
+      highlights.set(row, { ...known, isBroken: isBroken || known?.isBroken === true });
     }
   }
   return { panels: panelsOf(steps), event: broken.event, highlights, broken: misfits, operations };
+}
+
+/** A cause without steps shows the messages of its time. */
+function plainScene(recording: Recording, { show: { from, to } }: Cause): Scene {
+  const panels = [{ range: { from, to: Math.max(from + 1, Math.min(to, recording.endMs)) } }];
+  return { panels, event: recording.eventAt(to), highlights: new Map(), broken: new Set(), operations: new Set() };
 }
 
 /** The operations that a step is about: its own, those of its messages, and those whose entries it wrote. */
@@ -51,6 +63,8 @@ function operationsOf(recording: Recording, { event, messages = [], operation: o
   const events = [event, ...messages.map((row) => recording.messages.sent.values[row] ?? event)];
   return events.flatMap((number) => {
     const told = recording.event(number);
+    const asked = recording.operations.all.find((operation) => sendsOf(operation.attempts).includes(number));
+    if (asked !== undefined) return [asked.invoked.operation];
     if ("operation" in told && told.operation !== undefined) return [told.operation];
     const changes = told.type === "state" ? (told.log ?? []) : [];
     const entries = changes.flatMap((change) => (change.kind === "append" ? change.entries : []));
@@ -58,10 +72,18 @@ function operationsOf(recording: Recording, { event, messages = [], operation: o
   });
 }
 
-/** The messages between an operation's client and the members. */
+/** The messages between an operation's client and the members; in the course, without the redirects before the last attempt. */
 function requestsOf(recording: Recording, operation: number): readonly number[] {
+  const known = recording.operations.of(operation);
+  const sends = known === undefined ? [] : sendsOf(known.attempts.slice(-1));
+  if (sends.length > 0) return sends.flatMap((event) => rowAt(recording, event) ?? []);
   const steps = why(recording, { kind: "operation", operation })?.steps ?? [];
   return steps.flatMap(({ messages = [] }) => messages);
+}
+
+/** The events that sent the requests and answers of a course's operation. */
+function sendsOf(attempts: Operation["attempts"]): readonly number[] {
+  return attempts.flatMap(({ event, answers }) => [event, ...answers.map((answer) => answer.event)]);
 }
 
 function panelsOf(steps: readonly StoryStep[]): readonly Panel[] {
@@ -73,17 +95,18 @@ function panelsOf(steps: readonly StoryStep[]): readonly Panel[] {
   const margin = (end - begin) * 0.06;
   if (shown >= (end - begin) * DENSE) return [{ range: { from: Math.max(0, begin - margin), to: end + margin } }];
   const panels: Panel[] = [];
-  for (const { from, to, name, number, isBroken = false } of ordered) {
+  for (const { at, from, to, name, number, isBroken = false } of ordered) {
     const before = panels.at(-1);
-    const heading = `${number} ${name}`;
+    const heading = `${number}. ${name}`;
     // Steps at nearly the same time share a panel.
     if (before !== undefined && from < before.range.to && to <= before.range.to + (to - from) * 0.5) {
       panels[panels.length - 1] = {
+        ...before,
         range: { from: before.range.from, to: Math.max(to, before.range.to) },
         heading: `${before.heading}, ${heading}`,
         isBroken: isBroken || before.isBroken === true,
       };
-    } else panels.push({ range: { from: Math.max(0, from, before?.range.to ?? 0), to }, heading, isBroken });
+    } else panels.push({ range: { from: Math.max(0, from, before?.range.to ?? 0), to }, heading, at, isBroken });
   }
   return panels;
 }

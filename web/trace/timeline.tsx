@@ -41,8 +41,8 @@ export function Timeline({
   const memory = useRef({ detail: new Detail(), rows: new OperationRows() });
   const painted = useRef<readonly PaintedPanel[]>([]);
   const [hint, setHint] = useState<Hint>();
-  const { heights, recording } = picture;
-  const height = heights.axis + heights.lane * recording.replicas.length + heights.clients;
+  const { heights, recording, members } = picture;
+  const height = heights.axis + heights.lane * members.length + heights.clients;
   const { canvas, width } = useCanvas(height, (context, wide) => {
     painted.current = paintTimeline(context, palette, { ...picture, width: wide }, memory.current);
   });
@@ -53,7 +53,7 @@ export function Timeline({
     const thing = thingAt(panel, { x, y });
     if (thing !== undefined && "row" in thing) return { kind: "message", row: thing.row };
     if (thing !== undefined) return { kind: "operation", operation: thing.operation };
-    const member = recording.replicas[Math.floor((y - heights.axis) / heights.lane)];
+    const member = members[Math.floor((y - heights.axis) / heights.lane)];
     return { kind: "moment", ms: msAt(panel.scale, x), member: y < heights.axis ? undefined : member };
   };
 

@@ -19,6 +19,8 @@ export interface View {
   /** What was selected; by default the page asks why the leader leads. */
   readonly question?: Question;
   readonly member?: TraceNodeId;
+  /** The row of the message that was clicked among the steps of a cause, which stay on screen. */
+  readonly message?: number;
 }
 
 export interface ViewActs {
@@ -34,6 +36,8 @@ export interface ViewActs {
 
 export interface ViewOptions {
   readonly reading: Reading;
+  /** The replicas that have a lane. */
+  readonly members: readonly TraceNodeId[];
   readonly whole: TimeRange;
   /** 1 for each event that the search finds; steps stop only there. */
   readonly found: Uint8Array | undefined;
@@ -51,7 +55,7 @@ export interface Viewing {
   readonly acts: ViewActs;
 }
 
-export function useView({ reading, whole, found, cause }: ViewOptions): Viewing {
+export function useView({ reading, members, whole, found, cause }: ViewOptions): Viewing {
   const { recording, progress, eventCount } = reading;
   const [view, setView] = useState<View>(readLink);
   const index = useMemo(() => new MessageIndex(recording), [recording]);
@@ -61,7 +65,7 @@ export function useView({ reading, whole, found, cause }: ViewOptions): Viewing 
 
   const goTo = (to: number, question?: Question): void => {
     const { at } = recording.event(to);
-    setView(({ question: _, ...before }) => {
+    setView(({ question: _, message: __, ...before }) => {
       const isWide = before.range === undefined || before.range.to - before.range.from > (whole.to - whole.from) / 2;
       const near = isWide && recording.messages.count > 200 ? closeUp(recording, index, at) : before.range;
       const shown = near === undefined ? undefined : within(whole, including(near, at));
@@ -77,7 +81,8 @@ export function useView({ reading, whole, found, cause }: ViewOptions): Viewing 
   const ask = (question: Question, member?: TraceNodeId): void =>
     setView((before) => ({ ...before, event, question, ...(member !== undefined && { member }) }));
   const pick = (target: Target): void => {
-    if (target.kind === "message") {
+    if (target.kind === "message" && isAtCause) setView({ message: target.row });
+    else if (target.kind === "message") {
       const sent = recording.messages.sent.values[target.row] ?? 1;
       goTo(sent, { kind: "event", event: sent });
     } else if (target.kind === "operation") {
@@ -99,12 +104,11 @@ export function useView({ reading, whole, found, cause }: ViewOptions): Viewing 
       setRange({ from: centre - (centre - range.from) * factor, to: centre + (range.to - centre) * factor });
     },
     reset: () => setView(({ range: _, ...before }) => before),
-    clear: () => setView(({ question: _, member: __, event: ___, ...before }) => before),
+    clear: () => setView(({ range }) => (range === undefined ? {} : { range })),
     member: view.member,
     moveMember: (by) => {
-      const { replicas } = recording;
-      const place = view.member === undefined ? (by > 0 ? -1 : 0) : replicas.indexOf(view.member);
-      const member = replicas[(place + by + replicas.length) % replicas.length];
+      const place = view.member === undefined ? (by > 0 ? -1 : 0) : members.indexOf(view.member);
+      const member = members[(place + by + members.length) % members.length];
       if (member !== undefined) setView((before) => ({ ...before, member }));
     },
     explain: () => {

@@ -4,22 +4,26 @@ import { useMemo, useRef } from "preact/hooks";
 import { type Explanation, type Recording, story, textOf, why } from "../../src/explain/index.ts";
 import type { Palette } from "../shared/term-colour.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
-import { labelOf, lineOf, plainLine } from "./event-line.ts";
+import { DiagnosisPanel, OrderStrip } from "./diagnosis-panel.tsx";
+import { lineOf, plainLine, rowAt, secondsOf } from "./event-line.ts";
 import { Explanations } from "./explanations.tsx";
 import { HeadlineBar } from "./headline-bar.tsx";
 import { hasLogs, Logs } from "./logs.tsx";
-import { Members } from "./members.tsx";
+import { lanesOf, Members } from "./members.tsx";
+import { MessagePanel } from "./message-panel.tsx";
 import { momentEnd, standingQuestion } from "./moment.ts";
 import { OperationIndex } from "./operation-index.ts";
+import { diagnosisOf } from "./outcome.ts";
 import type { Highlight } from "./paint/arrows.ts";
 import type { Panel } from "./paint/timeline.ts";
+import { probingOf } from "./probes.ts";
 import type { Progress } from "./read/read-trace.ts";
 import { sceneOf } from "./scene.ts";
 import type { Found } from "./search.ts";
-import { OrderStrip, StoryPanel } from "./story-panel.tsx";
 import { type Target, Timeline } from "./timeline.tsx";
-import { useHeights } from "./use-heights.ts";
+import { usePanels } from "./use-panels.tsx";
 import type { Reading } from "./use-reading.ts";
+import { useRoom } from "./use-room.ts";
 import { useView } from "./use-view.ts";
 import { WholeRun } from "./whole-run.tsx";
 import { WorthALook } from "./worth-a-look.tsx";
@@ -29,7 +33,7 @@ export interface ViewerProps {
   readonly reading: Reading;
   readonly palette: Palette;
   readonly found: Found | undefined;
-  /** Above the verdict: the runs to choose from. */
+  /** The controls that lead to other runs. */
   readonly runs?: JSX.Element | undefined;
 }
 
@@ -39,64 +43,85 @@ const MANY_MESSAGES = 10_000;
 export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JSX.Element {
   const { recording, progress, eventCount } = reading;
   const operationIndex = useMemo(() => new OperationIndex(recording), [recording]);
+  const members = useMemo(() => lanesOf(recording), [recording, eventCount]);
   const isRead = progress.state !== "reading";
-  const broken = useMemo(() => (isRead ? story(recording) : undefined), [recording, isRead]);
-  const scene = useMemo(() => broken && sceneOf(recording, broken), [recording, broken]);
+  const diagnosis = useMemo(() => diagnosisOf(recording, progress), [recording, isRead]);
+  const told = useMemo(() => (isRead ? story(recording) : undefined), [recording, isRead]);
+  const scene = useMemo(() => sceneOf(recording, diagnosis?.causes[0], told), [recording, diagnosis, told]);
   const whole = wholeOf(recording, progress);
   const { view, event, isAtCause, index, acts } = useView({
-    ...{ reading, whole },
+    ...{ reading, members, whole },
     found: found?.events,
     cause: scene?.event,
   });
   const shownScene = isAtCause ? scene : undefined;
-  const isOverview = view.event === undefined && shownScene === undefined && recording.messages.count >= MANY_MESSAGES;
-  const settled = momentEnd(recording, event);
+  const hasCursor = view.event !== undefined;
+  // Zooming leaves the steps' panels, but not their words.
+  const isDiagnosisShown = scene !== undefined && !hasCursor;
+  const isOverview = !hasCursor && scene === undefined && recording.messages.count >= MANY_MESSAGES;
+  const settled = momentEnd(recording, isDiagnosisShown ? scene.event : event);
   const state = useMemo(() => recording.stateAfter(settled), [recording, settled, eventCount]);
   const question = view.question ?? standingQuestion(recording, event);
   const answer = useMemo(
     () => (isOverview || question === undefined ? undefined : why(recording, question)),
-    [recording, isOverview, JSON.stringify(question)],
+    [recording, isRead, isOverview, JSON.stringify(question)],
   );
-  const hasCursor = view.event !== undefined;
-  const highlights = useMemo(() => highlightsOf(recording, hasCursor ? answer : undefined), [answer, hasCursor]);
+  const highlights = new Map(isDiagnosisShown ? scene.highlights : highlightsOf(hasCursor ? answer : undefined));
+  const selected = view.message ?? (hasCursor ? rowAt(recording, event) : undefined);
+  if (selected !== undefined && !highlights.has(selected)) highlights.set(selected, { isBroken: false });
 
-  const main = useRef<HTMLElement>(null);
-  const hasOrder = shownScene !== undefined && broken?.order !== undefined;
-  const usual = useHeights(main, { members: recording.replicas.length, below: hasOrder ? ORDER_HEIGHT : 0 });
-  // Panels have two lines above them.
-  const heights =
-    shownScene === undefined || shownScene.panels.length < 2 ? usual : { ...usual, axis: Math.round(usual.bar * 2.6) };
-  const panels = shownScene?.panels ?? [{ range: view.range ?? whole }];
-  const shownRange = view.range ?? (shownScene && spanOf(shownScene.panels));
+  const grid = useRef<HTMLDivElement>(null);
+  const order = shownScene && told?.order;
+  const allPanels = shownScene?.panels ?? [{ range: view.range ?? whole }];
+  const { heights, width } = useRoom(grid, {
+    members: members.length,
+    // Beside the clients stand the explanations, if logs take the room beside the lanes.
+    clients: isDiagnosisShown ? 100 : hasLogs(state) ? 230 : 160,
+    below: order === undefined ? 0 : order.operations.length > 2 ? ORDER_HEIGHT.twoLines : ORDER_HEIGHT.oneLine,
+    hasHeadings: allPanels.length > 1,
+  });
+  const { panels, tabs } = usePanels(allPanels, width);
+  const shownRange = view.range ?? (shownScene && spanOf(panels));
   // Between cuts, operations that the story isn't about would only distract.
-  const onlyOperations = panels.length > 1 ? shownScene?.operations : undefined;
+  const onlyOperations = allPanels.length > 1 ? shownScene?.operations : undefined;
   const line = hasCursor ? lineOf(recording, event) : undefined;
+  const logs = hasLogs(state) && (
+    <Logs
+      {...{ recording, members, view: state }}
+      onPick={(replica, entry) => acts.ask({ kind: "entry", replica, index: entry, event: settled })}
+    />
+  );
   return (
-    <>
+    <main class="viewer">
       <HeadlineBar
-        {...{ name, reading, broken, runs }}
+        {...{ name, reading, diagnosis, told, runs }}
         moment={
-          shownScene !== undefined
+          isDiagnosisShown
             ? { kind: "cause" }
             : isOverview
               ? { kind: "whole" }
               : { kind: "event", event: settled, isChosen: hasCursor }
         }
-        showCause={acts.reset}
+        showCause={scene !== undefined && !isAtCause ? acts.reset : undefined}
       />
       {!(view.range === undefined && isOverview) && (
         <div class="map">
           <span class="quiet">Whole run</span>
-          <WholeRun {...{ recording, eventCount, whole, palette }} shown={shownRange} onRange={acts.setRange} />
+          <WholeRun
+            {...{ recording, members, eventCount, isRead, whole, palette }}
+            shown={shownRange}
+            onRange={acts.setRange}
+          />
         </div>
       )}
-      <main
-        ref={main}
+      {tabs}
+      <div
+        ref={grid}
         class="run"
         style={{ "--lane": `${heights.lane}px`, "--axis": `${heights.axis}px` } as CSSProperties}
       >
         <Members
-          recording={recording}
+          {...{ recording, members }}
           event={isOverview ? undefined : settled}
           chosenEvent={view.event}
           chosenMember={view.member}
@@ -106,13 +131,11 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
         />
         <Timeline
           picture={{
-            ...{ recording, index, operationIndex, panels, heights },
+            ...{ recording, members, index, operationIndex, panels, heights, highlights, onlyOperations },
             cursorMs: hasCursor ? recording.event(event).at : undefined,
-            highlights: shownScene?.highlights ?? highlights,
             selectedOperation: question?.kind === "operation" ? question.operation : undefined,
             brokenOperations: scene?.broken ?? NONE,
             found: found?.events,
-            onlyOperations,
           }}
           palette={palette}
           label={`Timeline of ${name}`}
@@ -122,50 +145,54 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
           onRange={acts.setRange}
           onPick={acts.pick}
         />
-        <aside>
+        <div class="side">
           {isOverview ? (
             <WorthALook recording={recording} eventCount={eventCount} goTo={acts.goTo} />
-          ) : (
+          ) : isDiagnosisShown ? (
             <>
-              {hasLogs(state) && (
-                <Logs
-                  {...{ recording, view: state }}
-                  onPick={(replica, entry) => acts.ask({ kind: "entry", replica, index: entry, event: settled })}
-                />
+              {view.message !== undefined && (
+                <div class="explanations picked">
+                  <MessagePanel recording={recording} row={view.message} />
+                  <button type="button" class="link" onClick={acts.reset}>
+                    Close
+                  </button>
+                </div>
               )}
-              {shownScene !== undefined && broken !== undefined ? (
-                <StoryPanel told={broken} goTo={acts.goTo} />
-              ) : (
-                <Explanations
-                  {...{ recording, event, line, answer }}
-                  isAsked={view.question !== undefined}
-                  goTo={acts.goTo}
-                />
+              <DiagnosisPanel {...{ recording, told }} causes={diagnosis?.causes ?? []} goTo={acts.goTo} />
+              {logs && (
+                <section class="named-logs">
+                  <h2>Logs at {secondsOf(recording.event(settled).at)}</h2>
+                  {logs}
+                </section>
               )}
             </>
+          ) : (
+            <>
+              {logs}
+              <Explanations
+                {...{ recording, event, line, answer }}
+                isAsked={view.question !== undefined}
+                goTo={acts.goTo}
+              />
+            </>
           )}
-        </aside>
-        {hasOrder && <OrderStrip order={broken.order} />}
-      </main>
-    </>
+        </div>
+        {order !== undefined && <OrderStrip order={order} />}
+      </div>
+    </main>
   );
 }
 
-/** In px, of two lines with the legal order. */
-const ORDER_HEIGHT = 84;
+/** In px, of the legal order. */
+const ORDER_HEIGHT = { oneLine: 52, twoLines: 78 };
 
 const NONE: ReadonlySet<number> = new Set();
 
 /** The messages that answer a question. */
-function highlightsOf(recording: Recording, answer: Explanation | undefined): ReadonlyMap<number, Highlight> {
-  const rows = new Map<number, Highlight>();
-  for (const { messages = [], isBroken = false } of answer?.steps ?? []) {
-    for (const row of messages) {
-      const label = labelOf(recording, row);
-      rows.set(row, { isBroken, ...(label !== undefined && { label }) });
-    }
-  }
-  return rows;
+function highlightsOf(answer: Explanation | undefined): readonly (readonly [number, Highlight])[] {
+  return (answer?.steps ?? []).flatMap(({ messages = [], isBroken = false }) =>
+    messages.map((row) => [row, { isBroken }] as const),
+  );
 }
 
 function spanOf(panels: readonly Panel[]): TimeRange {
@@ -175,7 +202,9 @@ function spanOf(panels: readonly Panel[]): TimeRange {
 /** The whole run, with a little room before its first event. While a trace is read, its end is guessed from the part of the file that was read. */
 function wholeOf(recording: Recording, { state, part }: Progress): TimeRange {
   const end = Math.max(1, recording.endMs);
-  const to = state !== "reading" || part === undefined || part < 0.02 ? end : end / part;
+  const guessed = state !== "reading" || part === undefined || part < 0.02 ? end : end / part;
+  // The last probe is the last event: its mark needs room.
+  const to = probingOf(recording) === undefined ? guessed : guessed * 1.01;
   const first = recording.eventCount < 2 ? 0 : recording.event(2).at;
   return { from: Math.max(0, first - (to - first) * 0.05), to };
 }

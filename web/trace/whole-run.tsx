@@ -1,16 +1,21 @@
 // The whole run in a few pixels, with a frame around the part that the timeline shows.
 import type { JSX } from "preact";
 import type { Recording } from "../../src/explain/index.ts";
+import type { TraceNodeId } from "../../src/trace/index.ts";
 import type { Palette } from "../shared/term-colour.ts";
 import { paintAxis } from "../shared/timeline/axis.ts";
 import { useCanvas } from "../shared/timeline/canvas.ts";
 import { paintLanes } from "../shared/timeline/lanes.ts";
 import { msAt, type TimeRange, type TimeScale, xAt } from "../shared/timeline/time-scale.ts";
+import { paintProbes, paintSpares } from "./paint/remarks.ts";
 
 export interface WholeRunProps {
   readonly recording: Recording;
+  readonly members: readonly TraceNodeId[];
   /** Changes when the recording has grown. */
   readonly eventCount: number;
+  /** Lanes that come from messages appear when the trace has been read. */
+  readonly isRead: boolean;
   readonly whole: TimeRange;
   /** Undefined: all of it. */
   readonly shown: TimeRange | undefined;
@@ -22,13 +27,17 @@ const LANES_HEIGHT = 36;
 const HEIGHT = 62;
 const FRAME_MIN = 8;
 
-export function WholeRun({ recording, eventCount, whole, shown, palette, onRange }: WholeRunProps): JSX.Element {
+export function WholeRun(props: WholeRunProps): JSX.Element {
+  const { recording, members, eventCount, isRead, whole, shown, palette, onRange } = props;
   const scaleOf = (width: number): TimeScale => ({ ...whole, left: 0, width: Math.max(1, width - 2) });
   const paint = (context: CanvasRenderingContext2D, wide: number): void => {
     const scale = scaleOf(wide);
-    const laneHeight = LANES_HEIGHT / Math.max(1, recording.replicas.length);
+    const laneHeight = LANES_HEIGHT / Math.max(1, members.length);
     const barHeight = Math.min(6, laneHeight * 0.85);
-    paintLanes(context, palette, recording, { scale, top: 4, laneHeight, barHeight, lineWidth: 1.2 });
+    const layout = { scale, members, top: 4, laneHeight, barHeight, lineWidth: 1.2 };
+    paintLanes(context, palette, recording, layout);
+    paintSpares(context, { ...palette, surface: palette.bg }, recording, layout);
+    paintProbes(context, palette, recording, layout);
     paintAxis(context, palette, { scale, labelY: 53, withUnit: true, apartPx: 110 });
     context.fillStyle = palette.bad;
     for (const { violation } of recording.violations) {
@@ -37,7 +46,7 @@ export function WholeRun({ recording, eventCount, whole, shown, palette, onRange
       context.fillRect(x - 1, 0, 8, 6);
     }
   };
-  const { canvas, width } = useCanvas(HEIGHT, paint, [recording, eventCount, whole.to, palette]);
+  const { canvas, width } = useCanvas(HEIGHT, paint, [recording, eventCount, isRead, whole.to, palette]);
   const scale = scaleOf(width);
 
   const move = (pointer: PointerEvent): void => {

@@ -104,7 +104,8 @@ export async function conclude(results: readonly RunResult[], { view }: Pick<Cou
   const failed = results.filter(({ passed }) => !passed);
   if (failed.length > 0) process.exitCode = 1;
   const traces = (runs: readonly RunResult[]) => tracesIn(runs.map(({ directory }) => directory));
-  if (view === true) return showSite({ page: "trace.html", files: traces(results), open: true });
+  const failedFirst = [...failed, ...results.filter(({ passed }) => passed)];
+  if (view === true) return showSite({ page: "trace.html", files: traces(failedFirst), open: true });
   const [first] = traces(failed);
   if (first === undefined) return;
   process.stdout.write(`\nSee why: ${programName()} trace view ${shellWords([first])}\n`);

@@ -61,3 +61,15 @@ test("other methods and other paths are refused", async () => {
     assert.ok([400, 404].includes((await ask(new URL(`/${name}`, site.url))).status ?? 0), name);
   }
 });
+
+test("the address of many files stays short, and a course trace is named by its directory", async () => {
+  const files = Array.from({ length: 1000 }, (_, seed) => path.join(directory, `crash-1-${seed}`, "trace.jsonl"));
+  const many = await serveSite({ page: "trace.html", files });
+  try {
+    assert.equal((await ask(many.url)).status, 200);
+    const list = await ask(new URL(new URL(many.url).searchParams.get("list") ?? "", many.url));
+    assert.equal(JSON.parse(list.text)[999], "files/999/crash-1-999/trace.jsonl");
+  } finally {
+    await many.close();
+  }
+});

@@ -14,7 +14,7 @@ export type SiteFile = string | { readonly name: string; readonly content: Buffe
 export interface SiteOptions {
   /** The page to open, such as "trace.html". */
   readonly page: string;
-  /** Files that the page reads. Their places follow in its address, each as `file=files/0/NAME`. */
+  /** Files that the page reads. Their places follow in its address, as `file=files/0/NAME`; those of several files as `list=files.json`. */
   readonly files?: readonly SiteFile[];
   /** What follows # in the address. */
   readonly fragment?: string;
@@ -48,19 +48,18 @@ const HEADERS = {
   "cache-control": "no-store",
 };
 
+/** The places of several files, which would make an address too long to print, and at some hundred too long to request. */
+const LIST = "files.json";
+
 /** Serves the site until it is closed. */
 export async function serveSite({ page, files = [], fragment, port = 0 }: SiteOptions): Promise<ServedSite> {
   const site = await readSite();
-  const places = new Map(
-    files.map((file, number) => [
-      `files/${number}/${typeof file === "string" ? path.basename(file) : file.name}`,
-      file,
-    ]),
-  );
+  const places = new Map(files.map((file, number) => [`files/${number}/${nameOf(file)}`, file]));
+  const list = { name: LIST, content: Buffer.from(JSON.stringify([...places.keys()])) };
   const server = createServer((request, response) => {
     const name = askedFor(request);
     if (typeof name === "number") return refuse(response, name);
-    const file = places.get(name);
+    const file = name === LIST ? list : places.get(name);
     if (typeof file === "string") return sendFile(response, file);
     const content = file?.content ?? site.get(name === "" ? "index.html" : name);
     if (content === undefined) return refuse(response, 404);
@@ -72,7 +71,8 @@ export async function serveSite({ page, files = [], fragment, port = 0 }: SiteOp
   });
   const { port: taken } = server.address() as AddressInfo;
   const url = new URL(page, `http://127.0.0.1:${taken}/`);
-  for (const place of places.keys()) url.searchParams.append("file", place);
+  if (places.size > 1) url.searchParams.set("list", LIST);
+  else for (const place of places.keys()) url.searchParams.append("file", place);
   if (fragment !== undefined) url.hash = fragment;
   return {
     url: url.href,
@@ -81,6 +81,14 @@ export async function serveSite({ page, files = [], fragment, port = 0 }: SiteOp
       await new Promise((resolve) => server.close(resolve));
     },
   };
+}
+
+/** The course runner calls every trace trace.jsonl: the run's name is that of its directory. */
+function nameOf(file: SiteFile): string {
+  if (typeof file !== "string") return file.name;
+  const name = path.basename(file);
+  const directory = path.basename(path.dirname(path.resolve(file)));
+  return name.startsWith("trace.jsonl") ? path.posix.join(directory, name) : name;
 }
 
 /** The name of a file of the site; or the status with which the request is refused. */

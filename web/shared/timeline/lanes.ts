@@ -24,19 +24,22 @@ export function laneY({ top, laneHeight }: Pick<LanesLayout, "top" | "laneHeight
   return top + laneHeight * (place + 0.5);
 }
 
-/** Paints roles and terms, crashes, pauses, and who was cut off from a majority. Nothing else; it doesn't clear the canvas first. */
+/**
+ * Paints roles and terms, crashes, pauses, and who was cut off from a majority. Nothing else; it doesn't clear the canvas first.
+ * Returns the places of the words "cut off", which other words must avoid.
+ */
 export function paintLanes(
   context: CanvasRenderingContext2D,
   palette: Palette,
   recording: Recording,
   layout: LanesLayout,
-): void {
+): readonly Box[] {
   const { scale, top, laneHeight, members = recording.replicas } = layout;
   context.save();
   context.beginPath();
   context.rect(scale.left, top, scale.width, laneHeight * members.length);
   context.clip();
-  paintCuts(context, palette, { recording, layout, members });
+  const words = paintCuts(context, palette, { recording, layout, members });
   for (const [place, member] of members.entries()) {
     const lane = recording.lane(member);
     const first = Math.max(0, lane.placeAt(scale.from));
@@ -45,6 +48,7 @@ export function paintLanes(
     paintLane(context, palette, { spans, layout, y: laneY(layout, place), endMs: recording.endMs });
   }
   context.restore();
+  return words;
 }
 
 /** Whether a role is drawn as a bar. */
@@ -206,8 +210,9 @@ function paintCuts(
     layout,
     members,
   }: { readonly recording: Recording; readonly layout: LanesLayout; readonly members: readonly TraceNodeId[] },
-): void {
+): readonly Box[] {
   const { scale, top, laneHeight, barHeight } = layout;
+  const words: Box[] = [];
   const end = Math.min(scale.to, recording.endMs);
   for (const { from, to, withoutMajority } of recording.cuts.all) {
     if (to <= scale.from || from >= end) continue;
@@ -223,7 +228,10 @@ function paintCuts(
       context.fillStyle = palette.ink2;
       context.textBaseline = "top";
       context.textAlign = "left";
-      context.fillText("cut off", x + 8, y + 6);
+      const corner = { x: x + 8, y: y + Math.min(6, (laneHeight - barHeight) / 2 - 13) };
+      context.fillText("cut off", corner.x, corner.y);
+      words.push({ ...corner, width: context.measureText("cut off").width, height: 12 });
     }
   }
+  return words;
 }

@@ -2,14 +2,12 @@
 import { FATE, type Recording } from "../../../src/explain/index.ts";
 import { type Palette, termColour } from "../../shared/term-colour.ts";
 import { type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";
-import { cross, font } from "../../shared/timeline/shapes.ts";
+import { cross } from "../../shared/timeline/shapes.ts";
 import { xAt } from "../../shared/timeline/time-scale.ts";
 
 /** A message that is part of an answer to "why?". */
 export interface Highlight {
   readonly isBroken: boolean;
-  /** In a word what it says: "yes". */
-  readonly label?: string;
   /** Of a client's message: the operation that it belongs to. */
   readonly operation?: number;
 }
@@ -36,10 +34,9 @@ export function paintArrows(context: CanvasRenderingContext2D, palette: Palette,
   const quiet = { colour: palette.ink3, width: isDense ? 0.8 : 1, head: isDense ? 5 : 7, lost: palette.ink2 };
   for (const row of rows) if (!highlights.has(row)) paintArrow(context, picture, { row, ...quiet });
   context.globalAlpha = 1;
-  for (const [row, { isBroken, label }] of highlights) {
+  for (const [row, { isBroken }] of highlights) {
     const colour = isBroken ? palette.bad : (palette.terms[termColour(termOf(recording, row))] ?? palette.ink);
-    const way = paintArrow(context, picture, { row, colour, width: 2, head: 9, lost: palette.ink });
-    if (way !== undefined && label !== undefined && !isDense) paintLabel(context, palette, { way, label, isBroken });
+    paintArrow(context, picture, { row, colour, width: 2, head: 9, lost: palette.ink });
   }
   context.restore();
 }
@@ -49,23 +46,23 @@ function termOf(recording: Recording, row: number): number | undefined {
   const { messages, replicas } = recording;
   const event = recording.event(messages.sent.values[row] ?? 1);
   const sender = replicas[messages.from.values[row] ?? -1];
-  const told = event.type === "send" ? event.term : undefined;
+  const told = event.type === "send" ? (event.term ?? recording.meaningOf(event).term) : undefined;
   return told ?? (sender === undefined ? undefined : recording.lane(sender).at(event.at)?.term);
 }
 
-interface Way {
+export interface Way {
+  /** The sender, by its place in the recording. */
+  readonly from: number;
   readonly fromX: number;
   readonly fromY: number;
   readonly toX: number;
   readonly toY: number;
-  /** Half the height of its sender's bar or line. */
-  readonly half: number;
 }
 
 /** From the edge of its sender's bar or line to that of its receiver. Undefined where an end isn't on the page. */
 export function wayOf({ recording, layout, clientY }: Omit<ArrowsPicture, "rows">, row: number): Way | undefined {
   const { messages, replicas, endMs } = recording;
-  const { scale, barHeight } = layout;
+  const { scale, barHeight, members = replicas } = layout;
   const [from = 0, to = 0] = [messages.from.values[row], messages.to.values[row]];
   const isUnderway = messages.fate.values[row] === FATE.underway;
   const sentAt = messages.sentAt.values[row] ?? 0;
@@ -76,9 +73,10 @@ export function wayOf({ recording, layout, clientY }: Omit<ArrowsPicture, "rows"
   ].map(({ place, at }) => {
     const replica = replicas[place];
     if (replica === undefined) return { y: clientY(row), half: 0 };
+    if (!members.includes(replica)) return { y: undefined, half: 0 };
     const role = recording.lane(replica).at(at)?.role;
     const isBar = role === "leader" || role === "candidate" || role === "pre-candidate";
-    return { y: laneY(layout, place), half: isBar ? barHeight / 2 : 2 };
+    return { y: laneY(layout, members.indexOf(replica)), half: isBar ? barHeight / 2 : 2 };
   });
   const [
     { y: fromY, half: fromHalf } = { y: undefined, half: 0 },
@@ -87,11 +85,11 @@ export function wayOf({ recording, layout, clientY }: Omit<ArrowsPicture, "rows"
   if (fromY === undefined || toY === undefined) return undefined;
   const down = Math.sign(toY - fromY);
   return {
+    from,
     fromX: xAt(scale, sentAt),
     fromY: fromY + down * fromHalf,
     toX: xAt(scale, endedAt),
     toY: toY - down * toHalf,
-    half: fromHalf,
   };
 }
 
@@ -106,10 +104,10 @@ function paintArrow(
     /** The colour of the cross where it was lost. */
     readonly lost: string;
   },
-): Way | undefined {
+): void {
   const { row, colour, width, head, lost } = pen;
   const way = wayOf(picture, row);
-  if (way === undefined) return undefined;
+  if (way === undefined) return;
   const fate = picture.recording.messages.fate.values[row];
   const { fromX, fromY } = way;
   const part = fate === FATE.delivered ? 1 : LOST_AFTER;
@@ -140,26 +138,4 @@ function paintArrow(
     context.lineWidth = Math.max(1.3, width * 0.8);
     context.stroke();
   }
-  return way;
-}
-
-/** Beside the beginning of its arrow, on the side where no arrow is. */
-function paintLabel(
-  context: CanvasRenderingContext2D,
-  palette: Palette,
-  {
-    way: { fromX, fromY, toY, half },
-    label,
-    isBroken,
-  }: { readonly way: Way; readonly label: string; readonly isBroken: boolean },
-): void {
-  context.font = font({ size: 12, weight: 450 });
-  context.textAlign = "center";
-  context.textBaseline = "middle";
-  const y = fromY + (toY > fromY ? -1 : 1) * (2 * half + 10);
-  const width = context.measureText(label).width;
-  context.fillStyle = palette.surface;
-  context.fillRect(fromX - width / 2 - 2, y - 8, width + 4, 16);
-  context.fillStyle = isBroken ? palette.bad : palette.ink;
-  context.fillText(label, fromX, y + 0.5);
 }

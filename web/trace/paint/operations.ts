@@ -7,7 +7,7 @@ import { type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
 import type { OperationIndex } from "../operation-index.ts";
 
 /** In px, as all sizes here; `unit` is 1.25 when the user has enlarged the type. */
-export const ROW_HEIGHT = 26;
+export const ROW_HEIGHT = 28;
 const MORE_HEIGHT = 20;
 const COLUMN = 2;
 
@@ -33,7 +33,7 @@ export class OperationRows {
     const rows = new Map<number, number>();
     const taken: { readonly from: number; readonly to: number }[][] = [];
     const put = ({ invoked, returned }: Operation, isOld: boolean): void => {
-      // Room for the words above the line, which move to the left at the end of the picture.
+      // Room for the words below the line, which move to the left at the end of the picture.
       const words = 7 * unit * wordsOf({ invoked, returned }).reduce((sum, { text }) => sum + text.length, 0);
       const from = Math.max(Math.min(xAt(scale, invoked.at), scale.left + scale.width - words), scale.left);
       const to = Math.max(xAt(scale, returned?.at ?? scale.to), from + words) + 8;
@@ -64,9 +64,12 @@ export interface OperationsPicture {
   readonly broken: ReadonlySet<number>;
 }
 
+/** From the line of a row to the middle of its words. They are below it, because arrows come from above. */
+const WORDS_BELOW = 11;
+
 /** The line of a row. */
 export function rowY({ top, unit }: { readonly top: number; readonly unit: number }, row: number): number {
-  return top + (row * ROW_HEIGHT + 25) * unit;
+  return top + (row * ROW_HEIGHT + 12) * unit;
 }
 
 /** The operations whose rows fit. If some don't, the last line is left free for their number. */
@@ -75,7 +78,9 @@ export function operationsThatFit(
   { rows, height, unit }: Pick<OperationsPicture, "rows" | "height" | "unit">,
 ): readonly Operation[] {
   const above = (bottom: number): readonly Operation[] =>
-    operations.filter(({ invoked }) => rowY({ top: 0, unit }, rows.get(invoked.operation) ?? 0) <= bottom);
+    operations.filter(
+      ({ invoked }) => rowY({ top: 0, unit }, rows.get(invoked.operation) ?? 0) + (WORDS_BELOW + 6) * unit <= bottom,
+    );
   return above(height).length === operations.length ? operations : above(height - MORE_HEIGHT * unit);
 }
 
@@ -122,7 +127,20 @@ export function paintOperations(
       context.arc(to, y, 3, 0, 2 * Math.PI);
       context.fill();
     }
-    paintWords(context, palette, { invoked, returned, x: from + 6, y: y - 9 * unit, isBroken, scale, unit });
+  }
+}
+
+/** Paint them last: they cover the arrows that pass on to lower rows. */
+export function paintOperationWords(
+  context: CanvasRenderingContext2D,
+  palette: Palette,
+  visible: readonly Operation[],
+  { scale, unit, top, rows, broken }: OperationsPicture,
+): void {
+  for (const { invoked, returned } of visible) {
+    const y = rowY({ top, unit }, rows.get(invoked.operation) ?? 0) + WORDS_BELOW * unit;
+    const isBroken = broken.has(invoked.operation);
+    paintWords(context, palette, { invoked, returned, x: xAt(scale, invoked.at), y, isBroken, scale, unit });
   }
 }
 
@@ -156,9 +174,12 @@ function paintWords(
     });
   const roomBeside = (all: readonly { readonly width: number }[]): number =>
     scale.width - all.reduce((sum, { width }) => sum + width, 0) - 4;
-  const whole = measured(CHARACTERS_MAX);
-  const words = roomBeside(whole) >= 6 ? whole : measured(CHARACTERS_FEW);
+  const few = measured(CHARACTERS_FEW);
+  // The narrowest form leaves out the key, to keep the answer.
+  const words = [measured(CHARACTERS_MAX), few].find((all) => roomBeside(all) >= 6) ?? few.toSpliced(2, 1);
   let place = Math.max(scale.left + 6, Math.min(x, scale.left + roomBeside(words)));
+  context.fillStyle = palette.surface;
+  context.fillRect(place - 2, y - 7 * unit, scale.width - roomBeside(words), 14 * unit);
   for (const { text, type, weight, width } of words) {
     context.font = type;
     context.fillStyle = isBroken ? palette.bad : weight > 400 ? palette.ink : palette.ink2;

@@ -1,24 +1,29 @@
 // Paints the timeline: lanes with their messages, and below them the clients' operations. One panel, or several with the time between cut out.
 import type { Operation, Recording } from "../../../src/explain/index.ts";
+import type { TraceNodeId } from "../../../src/trace/index.ts";
 import type { Palette } from "../../shared/term-colour.ts";
 import { paintAxis, paintCursor } from "../../shared/timeline/axis.ts";
 import { type LanesLayout, paintLanes } from "../../shared/timeline/lanes.ts";
 import { font } from "../../shared/timeline/shapes.ts";
 import { type TimeRange, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
+import { secondsOf } from "../event-line.ts";
 import type { MessageIndex } from "../message-index.ts";
 import type { OperationIndex } from "../operation-index.ts";
 import { type ArrowsPicture, type Highlight, paintArrows, wayOf } from "./arrows.ts";
-import type { Detail } from "./detail.ts";
+import { Detail } from "./detail.ts";
+import { paintLabels } from "./labels.ts";
 import {
   OperationRows,
   operationsThatFit,
   paintAnswerTimes,
   paintMore,
   paintOperations,
+  paintOperationWords,
   ROW_HEIGHT,
   roomFor,
   rowY,
 } from "./operations.ts";
+import { paintProbes, paintSpares } from "./remarks.ts";
 import { paintVolume } from "./volume.ts";
 
 /** Heights, in px; they add up to the canvas. */
@@ -32,13 +37,17 @@ export interface TimelineHeights {
 
 export interface Panel {
   readonly range: TimeRange;
-  /** "2 New leader". */
+  /** "2. New leader". */
   readonly heading?: string;
+  /** The time of its first step, in ms. */
+  readonly at?: number;
   readonly isBroken?: boolean;
 }
 
 export interface TimelinePicture {
   readonly recording: Recording;
+  /** The replicas that have a lane. */
+  readonly members: readonly TraceNodeId[];
   readonly index: MessageIndex;
   readonly operationIndex: OperationIndex;
   readonly panels: readonly Panel[];
@@ -89,8 +98,8 @@ export function paintTimeline(
   picture: TimelinePicture,
   memory: { readonly detail: Detail; readonly rows: OperationRows },
 ): readonly PaintedPanel[] {
-  const { panels, width, heights, recording } = picture;
-  const height = heights.axis + heights.lane * recording.replicas.length + heights.clients;
+  const { panels, width, heights, members } = picture;
+  const height = heights.axis + heights.lane * members.length + heights.clients;
   context.fillStyle = palette.surface;
   context.fillRect(0, 0, width, height);
   const scales = scalesOf(panels, width);
@@ -121,11 +130,12 @@ function paintPanel(
   picture: TimelinePicture & { readonly scale: TimeScale; readonly panel: Panel | undefined },
   memory: { readonly detail: Detail; readonly rows: OperationRows } | undefined,
 ): PaintedPanel {
-  const { recording, index, scale, panel, heights, cursorMs, highlights, found } = picture;
-  const lanesEnd = heights.axis + heights.lane * recording.replicas.length;
+  const { recording, members, index, scale, panel, heights, cursorMs, highlights, found } = picture;
+  const lanesEnd = heights.axis + heights.lane * members.length;
   const bottom = lanesEnd + heights.clients;
   const layout: LanesLayout = {
     scale,
+    members,
     top: heights.axis,
     laneHeight: heights.lane,
     barHeight: heights.bar,
@@ -137,12 +147,16 @@ function paintPanel(
     paintAxis(context, palette, { ...axis, ...(cursorMs !== undefined && { cursorMs }) });
   } else paintHeading(context, palette, { panel, scale, unit });
   context.fillStyle = palette.line;
-  for (let place = 1; place <= recording.replicas.length; place++) {
+  for (let place = 1; place <= members.length; place++) {
     context.fillRect(scale.left, heights.axis + heights.lane * place - 1, scale.width, 1);
   }
-  paintLanes(context, palette, recording, layout);
+  const words = paintLanes(context, palette, recording, layout);
+  paintSpares(context, palette, recording, layout);
+  paintProbes(context, palette, recording, layout);
 
-  const level = memory?.detail.levelAt(scale.width / Math.max(1, index.count(scale, found))) ?? "arrows";
+  const fitting = (memory?.detail ?? new Detail()).levelAt(scale.width / Math.max(1, index.count(scale, found)));
+  // A step is about single messages.
+  const level = fitting === "volume" && panel?.heading !== undefined ? "thin" : fitting;
   const rows = level === "volume" ? [...highlights.keys()] : index.rowsIn(scale, found);
   const { onlyOperations, operationIndex } = picture;
   const areRows =
@@ -161,24 +175,31 @@ function paintPanel(
     return place === undefined ? undefined : rowY({ top: lanesEnd, unit }, place);
   };
   const arrows = { recording, layout, rows, highlights, isDense: level !== "arrows", clientY };
-  if (level === "volume") paintVolume(context, palette, { times: index.timesOf(found), layout });
+  const places = members.map((member) => recording.placeOf(member));
+  if (level === "volume") paintVolume(context, palette, { times: index.timesOf(found), layout, places });
   const area = { scale, unit, top: lanesEnd, height: heights.clients };
   const shown = operationsThatFit(operations, { ...area, rows: operationRows });
   // A comparison has no room for clients at all.
   if (shown.length < operations.length && heights.clients > 0)
     paintMore(context, palette, operations.length - shown.length, area);
-  if (areRows) {
-    const { selectedOperation: selected, brokenOperations: broken } = picture;
-    paintOperations(context, palette, shown, { ...area, rows: operationRows, selected, broken });
-  } else paintAnswerTimes(context, palette, operationIndex, area);
-  paintArrows(context, palette, arrows);
-  paintViolations(context, palette, { recording, scale, to: bottom, from: heights.axis });
+  const clients = {
+    ...area,
+    rows: operationRows,
+    selected: picture.selectedOperation,
+    broken: picture.brokenOperations,
+  };
+  if (areRows) paintOperations(context, palette, shown, clients);
+  else paintAnswerTimes(context, palette, operationIndex, area);
+  paintViolations(context, palette, { recording, scale, to: lanesEnd, from: heights.axis });
   if (cursorMs !== undefined && cursorMs >= scale.from && cursorMs <= scale.to) {
     const from = panel?.heading === undefined ? heights.axis / 2 - 10 * unit : heights.axis;
-    const label = panel?.heading === undefined ? `${(cursorMs / 1000).toFixed(3)} s` : undefined;
+    const label = panel?.heading === undefined ? secondsOf(cursorMs) : undefined;
     const cursor = { scale, ms: cursorMs, from, to: bottom, size: 12 * unit };
     paintCursor(context, palette, { ...cursor, ...(label !== undefined && { label }) });
   }
+  paintArrows(context, palette, arrows);
+  paintLabels(context, palette, arrows, words);
+  paintOperationWords(context, palette, shown, clients);
   return { scale, rows, operations: shown, operationRows, arrows };
 }
 
@@ -198,7 +219,7 @@ function paintHeading(
   context.fillText(fits ? heading : numbers, scale.left + 8, 20 * unit);
   context.font = font({ size: 12 * unit });
   context.fillStyle = palette.ink3;
-  context.fillText(`${(scale.from / 1000).toFixed(3)} s`, scale.left + 8, 38 * unit);
+  context.fillText(secondsOf(panel.at ?? scale.from), scale.left + 8, 38 * unit);
 }
 
 function paintViolations(
@@ -224,18 +245,18 @@ export function thingAt(
   { x, y }: { readonly x: number; readonly y: number },
 ): { readonly row: number } | { readonly operation: Operation } | undefined {
   const { recording, layout } = arrows;
-  const lanesEnd = layout.top + layout.laneHeight * recording.replicas.length;
+  const lanesEnd = layout.top + layout.laneHeight * (layout.members ?? recording.replicas).length;
   if (y > lanesEnd) {
     const unit = layout.barHeight / BAR_HEIGHT;
     const operation = operations.find(({ invoked, returned }) => {
       const line = rowY({ top: lanesEnd, unit }, operationRows.get(invoked.operation) ?? 0);
       const [from, to] = [xAt(scale, invoked.at), xAt(scale, returned?.at ?? scale.to)];
-      return y > line - ROW_HEIGHT * unit + 4 && y < line + 5 && x >= from - 4 && x <= Math.max(to, from + 110) + 4;
+      return y > line - 6 && y < line + ROW_HEIGHT * unit - 6 && x >= from - 4 && x <= Math.max(to, from + 110) + 4;
     });
     return operation === undefined ? undefined : { operation };
   }
   let [nearest, least] = [-1, 7];
-  for (const row of rows) {
+  for (const row of new Set([...arrows.highlights.keys(), ...rows])) {
     const way = wayOf(arrows, row);
     if (way === undefined) continue;
     const [dx, dy] = [way.toX - way.fromX, way.toY - way.fromY];

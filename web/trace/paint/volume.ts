@@ -8,14 +8,21 @@ import { countBefore } from "../sorted-times.ts";
 /** In px. */
 const COLUMN = 2;
 
+const NONE = new Float64Array();
+
+/** `places`: for each lane, the place of its member in the recording. */
 export function paintVolume(
   context: CanvasRenderingContext2D,
   palette: Palette,
-  { times, layout }: { readonly times: MessageTimes; readonly layout: LanesLayout },
+  {
+    times,
+    layout,
+    places,
+  }: { readonly times: MessageTimes; readonly layout: LanesLayout; readonly places: readonly number[] },
 ): void {
   const { scale, barHeight, laneHeight } = layout;
-  const sent = times.sent.map((of) => countColumns(of, scale));
-  const lost = times.lost.map((of) => countColumns(of, scale));
+  const sent = places.map((place) => countColumns(times.sent[place] ?? NONE, scale));
+  const lost = places.map((place) => countColumns(times.lost[place] ?? NONE, scale));
   const most = sent.reduce((sum, counts) => counts.reduce((one, other) => Math.max(one, other), sum), 1);
   const top = barHeight / 2 + 2;
   const room = laneHeight / 2 - top - 4;

@@ -2,14 +2,16 @@
 import { Recording } from "../../../src/explain/index.ts";
 import { TraceReader } from "../../../src/trace/index.ts";
 import { gunzip, isGzip, piecesOf } from "./gunzip.ts";
-import type { Source } from "./source.ts";
+import type { Content, Source } from "./source.ts";
 
 /** How far reading is. A trace that is damaged or was stopped can be used up to there. */
 export interface Progress {
-  readonly state: "reading" | "complete" | "stopped" | "damaged";
+  readonly state: "reading" | "complete" | "stopped" | "damaged" | "unavailable";
   /** Of the file's bytes, 0 to 1; undefined where its size isn't known. */
   readonly part: number | undefined;
   readonly damage?: Damage;
+  /** Why an unavailable file could not be opened. */
+  readonly problem?: string;
 }
 
 export interface Damage {
@@ -48,15 +50,26 @@ class Reading {
   }
 
   async read(source: Source): Promise<void> {
-    this.#bytes = source.bytes ?? 0;
+    let content: Content;
+    try {
+      content = await source.open();
+    } catch (error) {
+      const problem = error instanceof Error ? error.message : String(error);
+      return this.#onProgress({ state: "unavailable", part: undefined, problem });
+    }
+    this.#bytes = content.bytes ?? 0;
+    const pieces = this.#counted(content.stream);
     let damage: Damage | undefined;
     try {
-      damage = await this.#lines(this.#text(await source.open()));
+      damage = await this.#lines(this.#text(pieces));
       if (damage === undefined && this.#reader.run === undefined) damage = { line: 1, reason: "the file is empty" };
     } catch (error) {
       const reason = error instanceof TypeError ? "the compressed data is damaged or ends early" : String(error);
       damage = { line: this.#reader.lineNumber + 1, reason };
     }
+    // A response that is left half read would keep its connection.
+    void pieces.return(undefined);
+    this.#recording.complete();
     const state = damage !== undefined ? "damaged" : this.#signal.aborted ? "stopped" : "complete";
     this.#onProgress({ state, part: this.#part(), ...(damage !== undefined && { damage }) });
   }
@@ -72,8 +85,7 @@ class Reading {
     }
   }
 
-  async *#text(stream: ReadableStream<Uint8Array>): AsyncGenerator<string> {
-    const pieces = this.#counted(stream);
+  async *#text(pieces: AsyncGenerator<Uint8Array>): AsyncGenerator<string> {
     const first = await pieces.next();
     if (first.done) return;
     const all = async function* (): AsyncGenerator<Uint8Array> {

@@ -1,52 +1,65 @@
-// Where a trace comes from: a file of the user, an address of the server that served the page, or the page itself.
+// The sources of traces: a file of the user, an address of the server that served the page, or the page itself.
 import { SAVED_CONTENT_ID, type SavedPage } from "../../../src/trace/index.ts";
 
 export interface Source {
-  /** Without its folder. */
+  /** The file's name, with its folder where that distinguishes runs. */
   readonly name: string;
-  /** Undefined where the server doesn't tell. */
+  /** Throws Error with a reason for the user. Read the stream to its end or cancel it: a browser has six connections per server. */
+  open(): Promise<Content>;
+}
+
+export interface Content {
+  readonly stream: ReadableStream<Uint8Array>;
+  /** Undefined where the server doesn't report it. */
   readonly bytes: number | undefined;
-  open(): Promise<ReadableStream<Uint8Array>>;
 }
 
 export function fileSource(file: File): Source {
-  return { name: file.name, bytes: file.size, open: async () => file.stream() };
+  return { name: file.name, open: async () => ({ stream: file.stream(), bytes: file.size }) };
 }
 
-/** The file at a place relative to the page. Throws Error with a reason for the user. */
-export async function addressSource(place: string): Promise<Source> {
+/**
+ * The files that the page's address names: each as `file=PLACE`, or all as `list=PLACE`, a JSON list of places. No trace is requested
+ * yet. Throws Error with a reason for the user.
+ */
+export async function addressSources(): Promise<readonly Source[]> {
+  const words = new URLSearchParams(location.search);
+  const list = words.get("list");
+  const listed: unknown = list === null ? [] : await new Response((await addressSource(list).open()).stream).json();
+  if (!Array.isArray(listed)) throw new Error(`${list} is not a list of files.`);
+  return [...words.getAll("file"), ...listed.map(String)].map(addressSource);
+}
+
+function addressSource(place: string): Source {
   const url = new URL(place, location.href);
-  const name = decodeURIComponent(url.pathname.split("/").at(-1) ?? "") || place;
+  const name = /^files\/\d+\/(.+)/.exec(place)?.[1] ?? place.split("/").at(-1) ?? place;
   if (url.origin !== location.origin || url.protocol === "file:") {
     throw new Error(`${name} is not on the server of this page. Save it, and drop it here.`);
   }
-  const get = async (): Promise<Response> => {
-    const response = await fetch(url);
-    if (response.ok) return response;
-    throw new Error(
-      response.status === 404 ? `${name} no longer exists.` : `${name}: the server answers ${response.status}.`,
-    );
-  };
-  // The first answer is read, further ones are asked for: to save the page.
-  let first: Response | undefined = await get();
-  const length = Number(first.headers.get("content-length") ?? Number.NaN);
+  // The server names files literally: "#" and "%" are characters of a name.
+  if (place.startsWith("files/")) url.href = new URL(place.replace(/[#%?]/g, encodeURIComponent), location.href).href;
   return {
     name,
-    bytes: Number.isFinite(length) ? length : undefined,
     async open() {
-      const { body } = first ?? (await get());
-      first = undefined;
-      return body ?? new Blob([]).stream();
+      const response = await fetch(url).catch(() => {
+        throw new Error("The server of this page does not answer. Run the command again.");
+      });
+      if (!response.ok) {
+        throw new Error(
+          response.status === 404 ? `${name} no longer exists.` : `${name}: the server answers ${response.status}.`,
+        );
+      }
+      const length = Number(response.headers.get("content-length") ?? Number.NaN);
+      return { stream: response.body ?? new Blob([]).stream(), bytes: Number.isFinite(length) ? length : undefined };
     },
   };
 }
 
-/** What a saved page holds; undefined on all others. See src/trace/saved-page.ts. */
+/** The content of a saved page; undefined on all others. See src/trace/saved-page.ts. */
 export function embeddedSource(kind: SavedPage["kind"]): Source | undefined {
   const holder = document.getElementById(SAVED_CONTENT_ID);
   if (holder === null || holder.dataset["kind"] !== kind) return undefined;
   const text = atob(holder.textContent ?? "");
   const packed = Uint8Array.from(text, (character) => character.charCodeAt(0));
-  const blob = new Blob([packed]);
-  return { name: holder.dataset["name"] ?? "trace", bytes: blob.size, open: async () => blob.stream() };
+  return fileSource(new File([packed], holder.dataset["name"] ?? "trace"));
 }

@@ -7,7 +7,9 @@ import { type KeyList, KeysDialog } from "../../shared/keys-dialog.tsx";
 import { TopBar } from "../../shared/top-bar.tsx";
 import { hasOtherUse, usePageKeys } from "../keys.ts";
 import type { Source } from "../read/source.ts";
+import { sentence } from "../sentence.ts";
 import { History } from "./history.tsx";
+import { timeTexts } from "./layout.ts";
 
 const KEYS: KeyList = [
   ["← →", "previous, next operation"],
@@ -21,7 +23,7 @@ export function ViolationPage({ source }: { readonly source: Source }): JSX.Elem
   const [picture, setPicture] = useState<ViolationPicture>();
   useEffect(() => {
     const read = async (): Promise<ViolationPicture> => {
-      const packed = await source.open();
+      const { stream: packed } = await source.open();
       return new Response(packed.pipeThrough(new DecompressionStream("gzip") as ReadableWritablePair)).json();
     };
     void read().then(setPicture);
@@ -36,7 +38,7 @@ export function ViolationPage({ source }: { readonly source: Source }): JSX.Elem
 }
 
 function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Element | null {
-  const { operations, rows, part, reason, hidden } = picture;
+  const { operations, rows, part, reason, remark, hidden } = picture;
   const misfit = operations.find(({ isBlocked }) => isBlocked);
   const [chosen, setChosen] = useState<PicturedOperation>();
   const selected = chosen ?? misfit;
@@ -56,20 +58,29 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
   }, [picture]);
   if (misfit === undefined || selected === undefined) return null;
   return (
-    <>
+    <main class="viewer">
       <div class="headline">
         <div>
-          <button type="button" class="badge" title="Show the operation" onClick={() => setChosen(misfit)}>
+          <button
+            type="button"
+            class="badge"
+            data-verdict="failed"
+            title="Show the operation"
+            onClick={() => setChosen(misfit)}
+          >
             <span aria-hidden="true">✕</span> Not linearizable
           </button>
           <h1>
             <code>{misfit.description}</code> by {nameOf(misfit.process)} fits nowhere
           </h1>
-          <p class="second">{sentence(part === "" ? reason : `${part}: ${reason}`)}</p>
+          <p class="second">
+            {sentence(part === "" ? reason : `${part}: ${reason}`)}{" "}
+            {remark !== undefined && <strong>{sentence(remark)}</strong>}
+          </p>
         </div>
         {hidden > 0 && <p class="verdict">{count(hidden)} further away are not shown</p>}
       </div>
-      <main class="run violation">
+      <div class="run violation">
         <div class="members">
           <div class="stepper">Process</div>
           {rows.map((process, row) => (
@@ -79,7 +90,7 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
           ))}
         </div>
         <History {...{ picture, selected }} onSelect={setChosen} />
-        <aside>
+        <div class="side">
           <div class="explanations">
             <section aria-live="polite">
               <h2>
@@ -94,10 +105,10 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
               goTo={(place) => setChosen(operations.find((each) => each.place === place) ?? misfit)}
             />
           </div>
-        </aside>
-      </main>
+        </div>
+      </div>
       {areKeysShown && <KeysDialog keys={KEYS} onClose={hideKeys} />}
-    </>
+    </main>
   );
 }
 
@@ -145,7 +156,8 @@ function LegalOrder({
   );
 }
 
-function factsOf({ from, to, lines, place, isBlocked }: PicturedOperation, { times }: ViolationPicture): string[] {
+function factsOf({ from, to, lines, place, isBlocked }: PicturedOperation, picture: ViolationPicture): string[] {
+  const times = timeTexts(picture.times);
   const where = `${lines.length === 1 ? "line" : "lines"} ${lines.join(" and ")}`;
   return [
     to === undefined
@@ -166,8 +178,4 @@ function nameOf(process: string): string {
 
 function count(operations: number): string {
   return `${operations.toLocaleString("en")} ${operations === 1 ? "operation" : "operations"}`;
-}
-
-function sentence(text: string): string {
-  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }

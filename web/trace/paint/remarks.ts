@@ -1,0 +1,64 @@
+// Paints the times in which a lane is not part of the run: a spare machine outside the cluster, and the probes after the end.
+import type { Recording } from "../../../src/explain/index.ts";
+import type { Palette } from "../../shared/term-colour.ts";
+import { type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";
+import { font } from "../../shared/timeline/shapes.ts";
+import { xAt } from "../../shared/timeline/time-scale.ts";
+import { probingOf } from "../probes.ts";
+
+/** Fades the lanes of machines that are no members. */
+export function paintSpares(
+  context: CanvasRenderingContext2D,
+  palette: Palette,
+  recording: Recording,
+  layout: LanesLayout,
+): void {
+  const { scale, top, laneHeight, members = recording.replicas } = layout;
+  const { memberships } = recording;
+  context.fillStyle = palette.surface;
+  context.globalAlpha = 0.8;
+  for (const { from, to } of memberships.spans) {
+    if (to <= scale.from || from >= scale.to) continue;
+    const [left, right] = [xAt(scale, Math.max(from, scale.from)), xAt(scale, Math.min(to, scale.to))];
+    for (const [place, member] of members.entries()) {
+      if (!memberships.has(member, from))
+        context.fillRect(left, top + laneHeight * place, right - left, laneHeight - 1);
+    }
+  }
+  context.globalAlpha = 1;
+}
+
+/** Covers the time after the run, of which the trace has no messages, and marks the replica that answered each probe. */
+export function paintProbes(
+  context: CanvasRenderingContext2D,
+  palette: Palette,
+  recording: Recording,
+  layout: LanesLayout,
+): void {
+  const { scale, top, laneHeight, barHeight, members = recording.replicas } = layout;
+  const probing = probingOf(recording);
+  if (probing === undefined || probing.from > scale.to) return;
+  const left = Math.max(scale.left, xAt(scale, probing.from));
+  const width = scale.left + scale.width - left;
+  context.fillStyle = palette.bg;
+  context.fillRect(left, top, width, laneHeight * members.length);
+  context.fillStyle = palette.ink;
+  const half = Math.max(3, barHeight / 3);
+  for (const { at, replica } of probing.probes) {
+    const place = members.indexOf(replica ?? "");
+    if (place < 0) continue;
+    const [x, y] = [xAt(scale, at), laneY(layout, place)];
+    context.beginPath();
+    context.moveTo(x - half, y);
+    context.lineTo(x, y - half);
+    context.lineTo(x + half, y);
+    context.lineTo(x, y + half);
+    context.fill();
+  }
+  context.font = font({ size: 12 });
+  context.textAlign = "left";
+  context.textBaseline = "top";
+  context.fillStyle = palette.ink2;
+  const text = ["probes, after the run", "probes"].find((words) => context.measureText(words).width <= width - 8);
+  if (text !== undefined) context.fillText(text, left + 4, top + 4);
+}

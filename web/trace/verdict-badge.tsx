@@ -1,0 +1,14 @@
+// A verdict in a mark and a word.
+import type { JSX } from "preact";
+import type { Diagnosis } from "../../src/explain/index.ts";
+
+const WORDS = { passed: ["✓", "Passed"], failed: ["✕", "Failed"], "not recorded": ["?", "No verdict"] } as const;
+
+export function VerdictBadge({ verdict }: Pick<Diagnosis, "verdict">): JSX.Element {
+  const [mark, word] = WORDS[verdict];
+  return (
+    <span class="badge" data-verdict={verdict}>
+      <span aria-hidden="true">{mark}</span> {word}
+    </span>
+  );
+}
