@@ -7,6 +7,7 @@ import path from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { escapeXml } from "../../src/course/report/junit.ts";
 import { claimDirectory } from "../../src/course/runner/run-directory.ts";
 import { configText, faulty, temporaryDirectory, untilGone } from "./runs.ts";
 
@@ -135,8 +136,19 @@ test("runs, reports, traces: all is written, and a failing run gives exit status
     report.runs.map((one: { seed: string }) => one.seed),
     ["6", "7"],
   );
-  assert.match(readFileSync(path.join(directory, "junit"), "utf8"), /incorrect answers/);
-  assert.ok(Array.isArray(JSON.parse(readFileSync(path.join(directory, "gradescope"), "utf8")).tests));
+
+  // Every output has the same failure, and after it the same first cause.
+  const { failures, causes } = JSON.parse(readFileSync(path.join(out, "short-6", "result.json"), "utf8"));
+  assert.deepEqual([report.runs[0].failures, report.summary[0].failed[0].cause], [failures, causes[0].text]);
+  const junit = readFileSync(path.join(directory, "junit"), "utf8");
+  const gradescope = JSON.parse(readFileSync(path.join(directory, "gradescope"), "utf8")).tests[0].output;
+  const why = spawnSync(KEELSON, ["trace", "why", path.join(out, "short-6")], { encoding: "utf8" }).stdout;
+  assert.match(why, /^short, seed 6: FAILED\n/);
+  for (const text of [failed.stdout, gradescope, why, junit]) {
+    const lines: string[] = [failures[0], causes[0].text.split("\n")[0]];
+    const [failure = -1, cause = -1] = lines.map((line) => text.indexOf(text === junit ? escapeXml(line) : line));
+    assert.ok(failure !== -1 && failure < cause, text);
+  }
 });
 
 test("course run prints what replicas print while it runs, then the summary of the course's simulator", async () => {
