@@ -32,7 +32,7 @@ export const fencing: Lesson = {
         { at: 3890, text: "A second worker takes lease 2, and locks job at revision 4." },
         {
           at: 4790,
-          text: "It writes file=new, on the condition that job still has the revision at which it locked it.",
+          text: "It writes file=new, on the condition that job still has the revision of its own lock.",
         },
       ],
       at: 4990,
