@@ -18,6 +18,7 @@ export { Recording } from "./recording.ts";
 export { story } from "./story.ts";
 export type { LegalOrder, Story, StoryStep } from "./story-parts.ts";
 export type { Standing, Turn } from "./turns.ts";
+export { violationStory } from "./violation/violation-story.ts";
 export { why } from "./why.ts";
 export { requestText, valueText } from "./words.ts";
 export { worthALook } from "./worth-a-look.ts";

@@ -1,6 +1,6 @@
 // The headline of a moment: harm comes first, then a broken rule, then what is going on.
 import { useMemo } from "preact/hooks";
-import { type Headline, headline, type Story, story } from "../../src/explain/index.ts";
+import { type Headline, headline, type Story, violationStory } from "../../src/explain/index.ts";
 import { demonstrationOf, stepsOf } from "./demonstrations.ts";
 import { type Harm, harmsOf } from "./harm.ts";
 import { withoutHousekeeping } from "./log-columns.ts";
@@ -24,7 +24,7 @@ export function useTelling({ recording, plan, violation: ending }: Playground, {
   const isBroken = first !== undefined && first.event <= event;
   // Harm is never done without a broken rule.
   const found = useMemo(
-    () => (isBroken ? { story: story(recording), harms: harmsOf(recording) } : undefined),
+    () => (isBroken ? { story: violationStory(recording), harms: harmsOf(recording) } : undefined),
     [recording, recording.eventCount, isBroken],
   );
   const said = useMemo(
