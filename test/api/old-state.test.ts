@@ -54,7 +54,9 @@ test("a member that has never caught up refuses every call but the probe, and th
   await call("Health/Check");
   member.setLeader(0n);
   await assert.rejects(requireUser({}, { member }), refusal);
-  await assert.rejects(call("/Put", { headers: { hasleader: "true" } }), { message: "etcdserver: no leader" });
+  await assert.rejects(call("/Put", { headers: { hasleader: "true" } }), refusal);
+  const fromKeelson = { hasleader: "true", "user-agent": "keelson" };
+  await assert.rejects(call("/Put", { headers: fromKeelson }), { message: "etcdserver: no leader" });
 });
 
 test("a call that waits for the first catch-up is judged by the users that arrive with it", async () => {
