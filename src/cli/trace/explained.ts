@@ -24,7 +24,7 @@ const AFTER_MS = 100;
 const LINES_MAX = 20;
 
 /** What a broken rule comes down to, from its badge to what to change. */
-export function storyText(told: Story): string {
+function storyText(told: Story): string {
   const { badge, title, detail, question, steps, toChange, order } = told;
   const paper = toChange?.rule === undefined ? "" : ` (${toChange.rule})`;
   return [

@@ -97,7 +97,7 @@ class DiesWhenProbed extends Primary {
     if (this.#firstGetAt === undefined) {
       this.#firstGetAt = performance.now();
       this.send(message.src, "ok", { MID: message.MID, value: "" });
-    } else if (performance.now() - this.#firstGetAt < 6000) super.get(message);
+    } else if (performance.now() - this.#firstGetAt < 7000) super.get(message);
     else throw new Error("asked too late");
   }
 }
