@@ -88,12 +88,16 @@ function share(shape: Shape, passes: (message: PeerMessage) => boolean): number 
 function learnTerms(peers: readonly PeerMessage[]): void {
   const [first] = peers;
   if (first === undefined || peers.some(({ term }) => term !== undefined)) return;
+  const isMonologue = peers.every(({ label }) => label === first.label);
   const names = [...first.fields].flatMap(([name, value]) => (value === 1 || value === 2 ? [name] : []));
   const [name, ...others] = names.filter((each) => {
     const values = (isFirstType: boolean) =>
       peers.flatMap(({ label, fields }) => ((label === first.label) === isFirstType ? (fields.get(each) ?? []) : []));
     const [raised, repeated] = [new Set(values(true)), values(false)];
-    return (repeated.length > 0 || raised.size > 1) && repeated.every((value) => value === 0 || raised.has(value));
+    return (
+      (isMonologue ? raised.size > 1 : repeated.length > 0) &&
+      repeated.every((value) => value === 0 || raised.has(value))
+    );
   });
   if (name === undefined || others.length > 0) return;
   for (const message of peers) if (message.fields.has(name)) message.term = Number(message.fields.get(name));

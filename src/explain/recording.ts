@@ -1,6 +1,5 @@
 // A whole run, to be looked at: every event, and the way to any moment. Events are added as they come, and what is there can be used at once.
 import {
-  type ProbeEvent,
   type RunEvent,
   RunState,
   type RunView,
@@ -46,9 +45,6 @@ export class Recording {
   readonly turns = new Turns();
   /** The broken rules that the trace names, in order of time. */
   readonly violations: { readonly event: number; readonly violation: ViolationEvent }[] = [];
-  readonly probes: ProbeEvent[] = [];
-  /** The topics of the annotations: the codes of the runner's warnings. */
-  readonly warnings = new Set<string>();
   readonly lifeEvents: LifeEvent[] = [];
   readonly #events: TraceEvent[] = [];
   readonly #state = new RunState();
@@ -82,6 +78,11 @@ export class Recording {
   /** The producer's verdict; undefined in a trace without one. */
   get verdict(): VerdictEvent | undefined {
     return this.#verdict;
+  }
+
+  /** The event with the number n is at n - 1. */
+  get events(): readonly TraceEvent[] {
+    return this.#events;
   }
 
   get eventCount(): number {
@@ -137,6 +138,12 @@ export class Recording {
   /** The messages between the replicas of a completed course run, in the order of sending. */
   get peers(): readonly PeerMessage[] {
     return this.#peers;
+  }
+
+  /** The peer messages sent after one event and before another. */
+  peersBetween(after: number, before: number): readonly PeerMessage[] {
+    const until = (last: number): number => countUntil(this.#peers, ({ event }) => event <= last);
+    return this.#peers.slice(until(after), until(before - 1));
   }
 
   /** The meaning of a message: in the run's dialect once that is learned, else by its names. */
@@ -234,12 +241,6 @@ export class Recording {
         return this.operations.end(event, number);
       case "violation":
         this.violations.push({ event: number, violation: event });
-        return;
-      case "annotation":
-        if (event.topic !== undefined) this.warnings.add(event.topic);
-        return;
-      case "probe":
-        this.probes.push(event);
         return;
       case "verdict":
         this.#verdict = event;

@@ -4,15 +4,7 @@ import { majorityOf } from "../reach.ts";
 import type { Recording } from "../recording.ts";
 import { list, seconds } from "../words.ts";
 import type { Finding } from "./finding.ts";
-import {
-  campaignsOf,
-  cutMoment,
-  inTerm,
-  messagesBetween,
-  possibleVoters,
-  type Reign,
-  reignMoment,
-} from "./leadership.ts";
+import { campaignsOf, cutMoment, inTerm, possibleVoters, type Reign, reignMoment } from "./leadership.ts";
 import { type Answered, answered, isUnconfirmed, markOf, putMoment } from "./replication.ts";
 
 /** The first of the reigns that no majority can have voted for. */
@@ -130,7 +122,7 @@ export function noStepDown(recording: Recording, reigns: readonly Reign[], suspe
         steps: [reignMoment(before), { event, name: "Still leading", text, isBroken: true }],
       };
     }
-    const during = messagesBetween(recording, event, recording.eventAt(end));
+    const during = recording.peersBetween(event, recording.eventAt(end));
     const news = during.find(
       (one) => one.to === leader && one.kind === "append" && (one.term ?? 0) > term && one.arrivedAt < end,
     );
@@ -164,12 +156,13 @@ export function outdatedLeader(
     if (campaign === undefined) continue;
     const put = puts.findLast(({ ok }) => ok.event < campaign.event && termAt(recording, ok) < (reign.term ?? 0));
     if (put === undefined || !lacks(recording, put, campaign) || isUnconfirmed(recording, put, put.ok)) continue;
-    const holders = messagesBetween(recording, put.event, campaign.event)
+    const holders = recording
+      .peersBetween(put.event, campaign.event)
       .filter(({ puts, arrived }) => puts.includes(put) && arrived < campaign.event)
       .flatMap(({ from, to }) => [from, to]);
-    const votes = messagesBetween(recording, campaign.event, event).filter(
-      ({ kind, isYes, to }) => kind === "vote" && isYes === true && to === leader,
-    );
+    const votes = recording
+      .peersBetween(campaign.event, event)
+      .filter(({ kind, isYes, to }) => kind === "vote" && isYes === true && to === leader);
     const vote = votes.find(({ from }) => holders.includes(from));
     const text = `${leader} began to lead${inTerm(reign)} at ${seconds(reign.from)}. No append that it could accept had brought it that put.`;
     const voted = vote && `${vote.from}, which had received the put, voted for ${leader}.`;
@@ -181,7 +174,7 @@ export function outdatedLeader(
         cutMoment(recording, leader, put.ok.at),
         putMoment(put),
         vote && { event: vote.event, name: "Vote", text: voted ?? "" },
-        { event, name: "New leader", text: `${leader} began to lead without that put.`, isBroken: true },
+        { event, name: "New leader", text, isBroken: true },
       ],
       evidence: voted ?? "A majority can have confirmed the put, and every election needs a vote from that majority.",
       candidates: ["commit-quorum", "election-quorum"],
@@ -193,7 +186,7 @@ export function outdatedLeader(
 /** Whether no message brought a put to a candidate, except appends that it had to reject for their older term. */
 function lacks(recording: Recording, put: Answered, { from: candidate, event }: PeerMessage): boolean {
   if (put.attempts.some(({ to, answers }) => to === candidate && answers[0]?.type !== "redirect")) return false;
-  return !messagesBetween(recording, put.event, event).some((message) => {
+  return !recording.peersBetween(put.event, event).some((message) => {
     const { to, arrived, arrivedAt, term = Infinity } = message;
     const isStale = term < termAt(recording, { from: to, at: arrivedAt }, 0);
     return to === candidate && arrived < event && mayCarry(message, put) && !isStale && !isVoteRequest(message);

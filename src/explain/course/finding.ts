@@ -3,7 +3,7 @@ import { say } from "../phrase.ts";
 import type { Recording } from "../recording.ts";
 import type { StoryStep } from "../story-parts.ts";
 import type { Cause } from "./diagnosis.ts";
-import { type CauseKind, isMistake, type MistakeKind, mistakeOf } from "./mistakes.ts";
+import { type CauseKind, isMistake, MISTAKES, type MistakeKind } from "./mistakes.ts";
 
 /** `title`, `proof` and `steps` must hold for every replica that can have produced the trace. All else goes into `evidence`. */
 export interface Finding {
@@ -39,13 +39,14 @@ export function causeOf(recording: Recording, finding: Finding): Cause {
     .filter(({ event }, place, all) => event !== all[place + 1]?.event)
     .slice(-STEPS_MAX)
     .map((moment) => stepOf(recording, moment));
-  const known = isMistake(kind) ? mistakeOf(kind) : undefined;
+  const known = isMistake(kind) ? MISTAKES[kind] : undefined;
   const guess = known && evidence !== undefined ? { mistake: known.mistake, evidence } : undefined;
   const candidates = (finding.candidates ?? []).map((other) => {
-    const { mistake, check } = mistakeOf(other);
+    const { mistake, check } = MISTAKES[other];
     return { kind: other, mistake, check };
   });
-  const advice = known && { text: known.advice, ...(known.rule && { rule: `Raft ${known.rule}` }) };
+  const [, text, section] = /^(.*?)(?: \(([^()]+)\))?\.$/.exec(known?.advice ?? "") ?? [];
+  const advice = known && { text: `${text}.`, ...(section && { rule: `Raft ${section}` }) };
   const lines = [
     `${title}. ${proof}`,
     guess && `Guess: ${guess.mistake}. ${guess.evidence} To check, ${known?.check}.`,
@@ -75,14 +76,8 @@ function stepOf(recording: Recording, { text, ...moment }: Moment): StoryStep {
   const event = recording.event(moment.event);
   const { at } = event;
   const row = "id" in event ? recording.messages.rowOf(event.id) : undefined;
-  return {
-    ...moment,
-    ...(row !== undefined && { messages: [row] }),
-    at,
-    text: say`${text}`,
-    from: Math.max(0, at - STEP_MS),
-    to: at + STEP_MS,
-  };
+  const shown = { at, from: Math.max(0, at - STEP_MS), to: at + STEP_MS };
+  return { ...moment, ...shown, ...(row !== undefined && { messages: [row] }), text: say`${text}` };
 }
 
 /** The largest group of items with the same key; of equal ones the first. */

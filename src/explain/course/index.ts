@@ -1,39 +1,31 @@
 // Diagnoses a course run from its trace alone: applies every rule, and orders the findings by how directly they explain the verdict.
 import type { Recording } from "../recording.ts";
-import { count, seconds } from "../words.ts";
+import { count } from "../words.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 import { doubleVote, minorityLeader, noStepDown, olderTerm, outdatedLeader, twoLeaders } from "./elections.ts";
 import { causeOf, type Finding } from "./finding.ts";
-import { reignsOf } from "./leadership.ts";
-import type { CauseKind } from "./mistakes.ts";
+import { type Reign, reignsOf } from "./leadership.ts";
+import { isMistake } from "./mistakes.ts";
 import { crashes, messageCount, oversizedMessages, protocolViolations, silentReplica } from "./processes.ts";
 import { earlyAnswers, noReplication } from "./replication.ts";
 import { endlessRefusals, unrepairedGap, wrongRedirects } from "./stalls.ts";
 import { needlessElections, noLeader } from "./timers.ts";
 import { unansweredRequests } from "./unanswered.ts";
-import { explainWrongGets, unsafeGet } from "./wrong-gets.ts";
-
-/** More causes than this hide the first. */
-const CAUSES_MAX = 3;
+import { explainWrongGets } from "./wrong-gets.ts";
 
 /** The checks that fail when requests go unanswered. */
 const PROGRESS_CHECKS = /^(?:unanswered|state stored|gets generated|message floor)/;
 
-/** Any change of leader can expose these, so needless elections come before them. */
-const EXPOSED_BY_ELECTIONS: readonly CauseKind[] = [
-  "read-before-commit-in-term",
-  "read-at-deposed-leader",
-  "unacknowledged-put",
-  "answers-out-of-order",
-  "entries-not-applied",
-  "unknown",
-];
+/** Any change of leader can expose these, so needless elections go before them. */
+const EXPOSED = ["read-before-commit-in-term", "read-at-deposed-leader", "unacknowledged-put", "entries-not-applied"];
 
 /** So many needless elections matter even in a run with faults. */
 const CONSTANT_ELECTIONS = 15;
 
 /** A shorter reign stalls few requests. */
 const LASTING_MS = 2000;
+
+const TIER_RULES = new Map(Object.entries({ failures: unansweredRequests, total_msgs: messageCount }));
 
 const diagnoses = new WeakMap<Recording, { readonly eventCount: number; readonly diagnosis: Diagnosis }>();
 
@@ -48,58 +40,57 @@ export function diagnose(recording: Recording): Diagnosis {
     : violations.slice(0, 1).map(({ violation }) => `Broke the rule “${violation.rule}”: ${violation.detail}.`);
   const verdict = recorded?.passed ? "passed" : recorded || failures.length > 0 ? "failed" : "not recorded";
   const findings = recording.isOfCourse ? findingsOf(recording, verdict) : [];
-  const causes = findings.slice(0, CAUSES_MAX).map((finding) => causeOf(recording, finding));
+  const causes = findings.map((finding) => causeOf(recording, finding));
   const diagnosis = { verdict, failures, causes } as const;
   diagnoses.set(recording, { eventCount, diagnosis });
   return diagnosis;
 }
 
+/** Crashes and protocol violations, one explanation of the wrong or missing answers, and then only proven mistakes. */
 function findingsOf(recording: Recording, verdict: Diagnosis["verdict"]): readonly Finding[] {
   const reigns = reignsOf(recording);
-  const minority = minorityLeader(recording, reigns);
-  const elections = [minority, doubleVote(recording) ?? (minority ? undefined : twoLeaders(reigns))];
-  const latent = [
-    ...elections,
-    earlyAnswers(recording),
-    outdatedLeader(recording, reigns),
-    olderTerm(recording),
-    noStepDown(recording, reigns),
-    unsafeGet(recording),
-  ];
-  if (verdict === "passed") return distinct([...latent, ...lostTiers(recording)]).map(withoutGuess);
+  const election = minorityLeader(recording, reigns) ?? doubleVote(recording) ?? twoLeaders(reigns);
+  const unsafe = election ?? earlyAnswers(recording) ?? outdatedLeader(recording, reigns);
+  const latent = [unsafe, olderTerm(recording), noStepDown(recording, reigns)];
+  const churn = (min?: number) => needlessElections(recording, reigns, min);
+  if (verdict === "passed")
+    return distinct([churn(CONSTANT_ELECTIONS), ...latent, ...lostTiers(recording)]).map(withoutGuess);
 
+  const direct = [...crashes(recording), ...protocolViolations(recording)];
   const wrong = explainWrongGets(recording, reigns);
-  const isStorm = recording.warnings.has("packet-storm");
-  const isStalled = isStorm || lacksAnswers(recording);
-  const lasting = reigns.filter(({ from, to }) => to - from > LASTING_MS);
-  const stalls = isStalled
-    ? [
-        noStepDown(recording, reigns, lasting),
-        oversizedMessages(recording),
-        noReplication(recording),
-        wrongRedirects(recording),
-        noLeader(recording),
-        unrepairedGap(recording, reigns),
-        endlessRefusals(recording),
-        silentReplica(recording),
-      ]
-    : [];
+  const isStalled = isStorm(recording) || lacksAnswers(recording);
   const hasFaults = recording.cuts.all.length + recording.lifeEvents.length > 0;
-  const isExposed = wrong.slice(0, 1).every(({ kind }) => EXPOSED_BY_ELECTIONS.includes(kind));
-  const findings = distinct([
-    ...crashes(recording),
-    ...protocolViolations(recording),
-    ...(isExposed ? [] : wrong.slice(0, 1)),
-    isStalled || wrong.length > 0
-      ? needlessElections(recording, reigns, hasFaults ? CONSTANT_ELECTIONS : undefined)
-      : undefined,
-    ...stalls,
-    ...wrong,
-    ...(isStalled ? [needlessElections(recording, reigns), ...elections] : []),
-    ...(isStalled ? [isStorm ? messageCount(recording) : undefined, unansweredRequests(recording)] : []),
-    ...latent,
-  ]);
-  return findings.length > 0 || verdict !== "failed" ? findings : [unexplained(recording)];
+  const lastResort = isStorm(recording) ? messageCount : unansweredRequests;
+  const explanations = [
+    wrong && wrong.kind !== "unknown" && !EXPOSED.includes(wrong.kind) ? wrong : undefined,
+    wrong || isStalled ? churn(hasFaults ? CONSTANT_ELECTIONS : undefined) : undefined,
+    isStalled ? stallOf(recording, reigns) : undefined,
+    wrong?.kind === "unknown" ? (unsafe ?? olderTerm(recording) ?? wrong) : wrong,
+    isStalled ? (churn() ?? election ?? lastResort(recording)) : undefined,
+  ];
+  const explanation = explanations.find((finding) => finding !== undefined);
+  const isConsequence = direct.length > 0 && explanation !== wrong;
+  const proven = latent.filter((finding) => finding?.evidence === undefined);
+  const findings = [...direct, ...distinct([isConsequence ? undefined : explanation, ...proven])];
+  return findings.length > 0 || verdict !== "failed" ? findings : [unsafe ?? unexplained(recording)];
+}
+
+function stallOf(recording: Recording, reigns: readonly Reign[]): Finding | undefined {
+  const lasting = reigns.filter(({ from, to }) => to - from > LASTING_MS);
+  return (
+    noStepDown(recording, reigns, lasting) ??
+    oversizedMessages(recording) ??
+    noReplication(recording) ??
+    wrongRedirects(recording) ??
+    noLeader(recording) ??
+    unrepairedGap(recording, reigns) ??
+    endlessRefusals(recording) ??
+    silentReplica(recording)
+  );
+}
+
+function isStorm({ events }: Recording): boolean {
+  return events.some((event) => event.type === "annotation" && event.topic === "packet-storm");
 }
 
 /** Without a verdict, a run counts as stalled when a quarter of its requests have no answer. */
@@ -109,40 +100,16 @@ function lacksAnswers({ verdict, violations, operations: { all } }: Recording): 
   return all.filter(({ returned }) => returned === undefined).length * 4 > all.length;
 }
 
-/** The facts behind the metrics in which a passed run missed full credit. */
+/** The facts behind the metrics in which a passed run missed full credit. Second answers have a warning of the runner. */
 function lostTiers(recording: Recording): readonly (Finding | undefined)[] {
-  const isLost = (name: string): boolean =>
-    recording.verdict?.scores?.some(({ metric, tier }) => metric === name && (tier === "partial" || tier === "none")) ??
-    false;
-  return [
-    isLost("failures") ? unansweredRequests(recording) : undefined,
-    isLost("duplicates") ? duplicateAnswers(recording) : undefined,
-    isLost("total_msgs") ? messageCount(recording) : undefined,
-  ];
+  const lost = recording.verdict?.scores?.filter(({ tier }) => tier === "partial" || tier === "none") ?? [];
+  return lost.map(({ metric }) => TIER_RULES.get(metric)?.(recording));
 }
 
-function duplicateAnswers({ operations }: Recording): Finding | undefined {
-  const repeated = operations.all.flatMap(({ attempts, ok }) => {
-    const second = attempts.at(-1)?.answers[1];
-    return ok && second ? [{ ok, second }] : [];
-  });
-  const [first] = repeated.toSorted((one, other) => one.second.event - other.second.event);
-  if (first === undefined) return undefined;
-  const { ok, second } = first;
-  const text = `${second.from} answered a request at ${seconds(second.at)} that ${ok.from} had answered at ${seconds(ok.at)}.`;
-  const steps = [{ event: second.event, name: "Second answer", text, isBroken: true }];
-  return {
-    kind: "duplicate-answers",
-    title: `${count(repeated.length, "request")} got a second answer`,
-    proof: text,
-    steps,
-  };
-}
-
-/** A passed run is told the facts only. */
-function withoutGuess({ evidence, candidates = [], ...facts }: Finding): Finding {
-  if (evidence === undefined) return { ...facts, candidates };
-  return { ...facts, kind: facts.kind === "commit-quorum" ? "answer-before-commit" : "unknown" };
+/** A passed run gets the facts and the mistakes that would fit them, but no guess. */
+function withoutGuess({ evidence, kind, candidates = [], ...facts }: Finding): Finding {
+  if (evidence === undefined || !isMistake(kind)) return { ...facts, kind, candidates };
+  return { ...facts, kind: "unknown", candidates: candidates.length > 0 ? [kind, ...candidates] : [] };
 }
 
 function unexplained(recording: Recording): Finding {
@@ -152,11 +119,8 @@ function unexplained(recording: Recording): Finding {
   return { kind: "unknown", title: "No rule of the diagnosis explains this run", proof, steps };
 }
 
-/** The first finding of each kind; crashes and protocol violations may differ within their kind. */
+/** The first finding of each kind. */
 function distinct(findings: readonly (Finding | undefined)[]): readonly Finding[] {
   const found = findings.filter((finding) => finding !== undefined);
-  return found.filter(
-    ({ kind }, place) =>
-      kind === "crash" || kind === "protocol" || found.findIndex((other) => other.kind === kind) === place,
-  );
+  return found.filter((finding) => finding === found.find(({ kind }) => kind === finding.kind));
 }

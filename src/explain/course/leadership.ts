@@ -2,8 +2,6 @@
 import { isAppend, isVoteRequest, type PeerMessage } from "../peer-messages.ts";
 import { majorityOf, sideOf } from "../reach.ts";
 import type { Recording } from "../recording.ts";
-import { countUntil } from "../search.ts";
-import { seconds } from "../words.ts";
 import type { Moment } from "./finding.ts";
 
 /** A time in which a replica sent appends in one term, and nothing that shows another role. */
@@ -67,20 +65,6 @@ export function hasMajority(recording: Recording, replica: string, at: number): 
   return side.includes(replica) && side.length >= majorityOf(recording.replicas.length);
 }
 
-/** The messages sent after one event and before another. */
-export function messagesBetween({ peers }: Recording, after: number, before: number): readonly PeerMessage[] {
-  const first = countUntil(peers, ({ event }) => event <= after);
-  return peers.slice(
-    first,
-    countUntil(peers, ({ event }) => event < before),
-  );
-}
-
-/** The end of the run, before any probes. */
-export function endOf({ verdict, endMs }: Recording): number {
-  return verdict?.endedAt ?? endMs;
-}
-
 export function inTerm({ term }: { readonly term: number | undefined }): string {
   return term === undefined ? "" : ` in term ${term}`;
 }
@@ -93,9 +77,5 @@ export function reignMoment(reign: Reign): Moment {
 export function cutMoment({ cuts }: Recording, replica: string, at: number): Moment | undefined {
   const cut = cuts.at(at);
   if (cut?.withoutMajority.has(replica) !== true) return undefined;
-  return {
-    event: cut.event,
-    name: "Cut",
-    text: `A partition cut ${replica} off from the majority at ${seconds(cut.from)}.`,
-  };
+  return { event: cut.event, name: "Cut", text: `A partition cut ${replica} off from the majority.` };
 }

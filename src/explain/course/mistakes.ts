@@ -5,9 +5,8 @@ interface Mistake {
   readonly mistake: string;
   /** How to check a replica for it. */
   readonly check: string;
+  /** Ends with the section of the Raft paper, if there is one. */
   readonly advice: string;
-  /** The section of the Raft paper. */
-  readonly rule?: string;
 }
 
 export const MISTAKES = {
@@ -15,68 +14,58 @@ export const MISTAKES = {
     mistake: "voters don't compare the candidate's log with their own",
     check: "print both last terms and last indexes at every vote",
     advice:
-      "Vote only for a candidate whose last entry has a higher term, or the same term and at least your last index.",
-    rule: "§5.4.1",
+      "Vote only for a candidate whose last entry has a higher term, or the same term and at least your last index (§5.4.1).",
   },
   "double-vote": {
     mistake: "a replica votes more than once in a term",
     check: "print the term and the candidate at every vote",
-    advice: "Remember the vote, a candidate's own too, and clear it only when the term grows.",
-    rule: "§5.2",
+    advice: "Remember the vote, a candidate's own too, and clear it only when the term grows (§5.2).",
   },
   "election-quorum": {
     mistake: "a candidate leads with the votes of a minority",
     check: "print the voters when a candidate wins",
-    advice: "Lead only with granted votes of this term from a majority of all replicas, each counted once.",
-    rule: "§5.2",
+    advice: "Lead only with granted votes of this term from a majority of all replicas, each counted once (§5.2).",
   },
   "commit-quorum": {
     mistake: "the leader commits an entry that only a minority has confirmed",
     check: "print every match index when the commit index advances",
-    advice: "Commit an entry only when a majority of all replicas has confirmed that very entry.",
-    rule: "§5.3",
+    advice: "Commit an entry only when a majority of all replicas has confirmed that very entry (§5.3).",
   },
   "answer-before-commit": {
     mistake: "the leader answers a put before it is committed",
     check: "print the entry's index and the commit index at every ok",
-    advice: "Answer a put once it is committed and applied.",
-    rule: "§5.3",
+    advice: "Answer a put once it is committed and applied (§5.3).",
   },
   "apply-before-commit": {
     mistake: "a put is applied to the store before it is committed",
     check: "print the entry's index and the commit index whenever the store changes",
-    advice: "Apply a put to the store only once it is committed.",
-    rule: "§5.3",
+    advice: "Apply a put to the store only once it is committed (§5.3).",
   },
   "entries-not-applied": {
     mistake: "followers don't apply committed entries, so a new leader's store lacks them",
     check: "print the commit index and the size of the store on a follower: both must grow",
-    advice: "On every replica, advance the commit index with the leader's and apply each committed entry in order.",
-    rule: "§5.3",
+    advice:
+      "On every replica, advance the commit index with the leader's and apply each committed entry in order (§5.3).",
   },
   "read-before-commit-in-term": {
     mistake: "a new leader answers gets before it has committed an entry of its own term",
     check: "print the commit index and the last index at that get: they differ",
-    advice: "Append an empty entry after winning an election, and hold gets until it is committed and applied.",
-    rule: "§8",
+    advice: "Append an empty entry after winning an election, and hold gets until it is committed and applied (§8).",
   },
   "read-at-follower": {
     mistake: "a replica that does not lead answers gets from its own store",
     check: "print the role at every get",
-    advice: "Answer gets only on the leader; redirect them elsewhere.",
-    rule: "§8",
+    advice: "Answer gets only on the leader; redirect them elsewhere (§8).",
   },
   "read-at-deposed-leader": {
     mistake: "a leader answers gets without checking that it still leads",
     check: "cut the leader off: it must stop answering gets",
-    advice: "Before answering a get, hear from a majority in the current term.",
-    rule: "§8",
+    advice: "Before answering a get, hear from a majority in the current term (§8).",
   },
   "wrong-store": {
     mistake: "the store does not hold what the committed puts wrote",
     check: "print each entry as it is applied, and the key and value of each get",
-    advice: "Apply every committed entry once, in log order, and read the key that the get names.",
-    rule: "§5.3",
+    advice: "Apply every committed entry once, in log order, and read the key that the get names (§5.3).",
   },
   "unacknowledged-put": {
     mistake: "a leader applies a put that it inherited, and does not acknowledge it",
@@ -91,92 +80,80 @@ export const MISTAKES = {
   "state-lost-in-restart": {
     mistake: "a replica forgets its term, vote or log in a restart",
     check: "print the term, the vote and the last index at startup",
-    advice: "Write term, vote and log to KEELSON_STATE_DIR before answering, and load them at startup.",
-    rule: "Figure 2",
+    advice: "Write term, vote and log to KEELSON_STATE_DIR before answering, and load them at startup (Figure 2).",
   },
   "timer-not-reset": {
     mistake: "appends don't reset the election timer",
     check: "when an election starts, print the time since the last append: it is less than the timeout",
-    advice: "Reset the election timer at every append or heartbeat of the current leader.",
-    rule: "§5.2",
+    advice: "Reset the election timer at every append or heartbeat of the current leader (§5.2).",
   },
   "timeout-too-short": {
     mistake: "the election timeout is too short for the interval between the leader's messages",
     check: "compare the shortest election timeout with the heartbeat interval",
-    advice: "Make the shortest election timeout several times as long as the heartbeat interval.",
-    rule: "§5.6",
+    advice: "Make the shortest election timeout several times as long as the heartbeat interval (§5.6).",
   },
   "fixed-timeout": {
     mistake: "all replicas use the same election timeout",
     check: "print each election timeout: they must differ",
-    advice: "Draw a new random timeout for each election, from a range much wider than a round trip.",
-    rule: "§5.2",
+    advice: "Draw a new random timeout for each election, from a range much wider than a round trip (§5.2).",
   },
   "no-heartbeats": {
     mistake: "an idle leader sends no heartbeats",
     check: "print each heartbeat, and check that waiting for a datagram has a timeout",
-    advice: "Send every follower an append several times per election timeout, even without new entries.",
-    rule: "§5.2",
+    advice: "Send every follower an append several times per election timeout, even without new entries (§5.2).",
   },
   "no-election": {
     mistake: "the election timer does not fire, or fires too late",
     check: "print each timeout, and check that waiting for a datagram has a timeout",
-    advice: "Start an election when no leader was heard for an election timeout, and another if it has no winner.",
-    rule: "§5.2",
+    advice:
+      "Start an election when no leader was heard for an election timeout, and another if it has no winner (§5.2).",
   },
   "votes-not-counted": {
     mistake: "the candidate does not recognize the votes, or waits for more than a majority",
     check: "print each vote that the candidate counts, and the number that it needs",
-    advice: "Handle the type that voters send, and lead as soon as a majority has voted, the candidate included.",
-    rule: "§5.2",
+    advice:
+      "Handle the type that voters send, and lead as soon as a majority has voted, the candidate included (§5.2).",
   },
   "votes-withheld": {
     mistake: "voters withhold votes that they should grant",
     check: "print the reason for each refusal",
-    advice: "Clear the vote when the term grows, and grant it to the first candidate whose log is up-to-date.",
-    rule: "§5.2",
+    advice: "Clear the vote when the term grows, and grant it to the first candidate whose log is up-to-date (§5.2).",
   },
   "no-step-down": {
     mistake: "a leader does not step down when it sees a higher term",
     check: "print the role after each message with a higher term",
-    advice: "On any message with a higher term, adopt that term and become a follower.",
-    rule: "§5.1",
+    advice: "On any message with a higher term, adopt that term and become a follower (§5.1).",
   },
   "stale-term-accepted": {
     mistake: "a replica accepts messages of an older term",
     check: "print both terms at every append",
-    advice: "Reject every message whose term is lower than the current one.",
-    rule: "§5.1",
+    advice: "Reject every message whose term is lower than the current one (§5.1).",
   },
   "no-backtracking": {
     mistake: "the leader does not go back in its log after a refusal",
     check: "print the follower's next index at every refusal: it must fall",
-    advice: "After a refusal, lower the follower's next index and send the entries from there.",
-    rule: "§5.3",
+    advice: "After a refusal, lower the follower's next index and send the entries from there (§5.3).",
   },
   "no-truncation": {
     mistake: "a follower keeps entries that conflict with the leader's",
     check: "print the logs after a partition heals: they must be equal",
-    advice: "When an entry conflicts with the leader's, delete it and all that follow.",
-    rule: "§5.3",
+    advice: "When an entry conflicts with the leader's, delete it and all that follow (§5.3).",
   },
   "no-retransmission": {
     mistake: "the leader sends each entry only once",
     check: "print the entries of each append to a follower that missed one",
-    advice: "Send entries again until the follower confirms them.",
-    rule: "§5.3",
+    advice: "Send entries again until the follower confirms them (§5.3).",
   },
   "commit-stalled": {
     mistake: "the leader does not commit or answer what a majority has confirmed",
     check: "print every match index and the commit index at each confirmation",
-    advice: "Commit as soon as a majority has an entry of the current term, the leader included, and answer its put.",
-    rule: "§5.3",
+    advice:
+      "Commit as soon as a majority has an entry of the current term, the leader included, and answer its put (§5.3).",
   },
   "no-replication": {
     mistake: "the leader does not send puts to the other replicas",
     check: "print the entries of each append",
-    advice: "Send every put to the other replicas.",
-    rule: "§5.3",
+    advice: "Send every put to the other replicas (§5.3).",
   },
   "oversized-datagram": {
     mistake: "a message outgrows a datagram or the receiver's buffer",
@@ -194,14 +171,9 @@ export const MISTAKES = {
     advice: "Clients never retry by themselves. Keep each request, and answer or redirect it once a leader is known.",
   },
   "too-many-messages": {
-    mistake: "the replicas send more messages than they need",
+    mistake: "the replicas send more messages than the config allows",
     check: "count the messages by type with keelson trace stats",
     advice: "Send heartbeats less often, and several entries in one append.",
-  },
-  "duplicate-answers": {
-    mistake: "a request is answered more than once",
-    check: "print the MID of each ok",
-    advice: "Answer a put only when applying it as the leader, and let followers learn the commit index early.",
   },
 } as const satisfies Record<string, Mistake>;
 
@@ -209,10 +181,6 @@ export type MistakeKind = keyof typeof MISTAKES;
 
 /** Besides mistakes: a process that exited or hangs, a broken rule of the course's protocol, and too little evidence. */
 export type CauseKind = MistakeKind | "crash" | "silent-replica" | "protocol" | "unknown";
-
-export function mistakeOf(kind: MistakeKind): Mistake {
-  return MISTAKES[kind];
-}
 
 export function isMistake(kind: CauseKind): kind is MistakeKind {
   return kind in MISTAKES;

@@ -1,16 +1,16 @@
 // Replicas that crashed or hang, oversized messages, and broken rules of the course's protocol.
+import { ATTEMPTS_MAX } from "../operations.ts";
 import type { Recording } from "../recording.ts";
 import { list, seconds } from "../words.ts";
 import { Exceptions, type PrintedException } from "./exceptions.ts";
 import { type Finding, mostCommon } from "./finding.ts";
-import { endOf, isRunning } from "./leadership.ts";
+import { isRunning } from "./leadership.ts";
 
 const TOO_LONG = /message too long|EMSGSIZE|message too large/i;
 const BAD_JSON = /JSON|unterminated string|unexpected end/i;
 
-/** The smallest receive buffer in common use, and the largest datagram. */
+/** The smallest receive buffer in common use. */
 const BUFFER_BYTES = 1024;
-const DATAGRAM_BYTES = 65_507;
 
 /** A replica hangs if it ignores so many deliveries, a request among them, until the end of the run. */
 const IGNORED_MIN = 20;
@@ -44,42 +44,27 @@ export function crashes(recording: Recording): readonly Finding[] {
   });
 }
 
-/** A replica printed that a message was too long, or its messages grew to nearly the limit. */
+/** A replica printed that a message was too long. */
 export function oversizedMessages(recording: Recording): Finding | undefined {
-  const printed = eventsOf(recording).find(({ it }) => it.type === "replica-output" && TOO_LONG.test(it.text));
-  if (printed?.it.type === "replica-output") {
-    const { replica, at, text: line } = printed.it;
-    const text = `${replica} printed at ${seconds(at)}: ${line.trim()}`;
-    const steps = [{ event: printed.event, name: "Too long", text, isBroken: true }];
-    return {
-      kind: "oversized-datagram",
-      title: `${replica} could not send a message`,
-      proof: text,
-      steps,
-      replicas: [replica],
-    };
-  }
-  const large = recording.peers.find(({ bytes }) => bytes > 0.95 * DATAGRAM_BYTES);
-  if (large === undefined) return undefined;
-  const text = `${large.from} sent ${large.type} of ${large.bytes} bytes at ${seconds(large.at)}.`;
-  return {
-    kind: "oversized-datagram",
-    title: "Messages grew to nearly the size of the largest datagram",
-    proof: `${text} A datagram holds ${DATAGRAM_BYTES} bytes.`,
-    steps: [{ event: large.event, name: "Large", text, isBroken: true }],
-    evidence: "A larger message cannot be sent, and would not appear in the trace.",
-  };
+  const place = recording.events.findIndex((each) => each.type === "replica-output" && TOO_LONG.test(each.text));
+  const printed = recording.events[place];
+  if (printed?.type !== "replica-output") return undefined;
+    const text = `${printed.replica} printed at ${seconds(printed.at)}: ${printed.text.trim()}`;
+    const steps = [{ event: place + 1, name: "Too long", text, isBroken: true }];
+    return { kind: "oversized-datagram", title: `${printed.replica} could not send a message`, proof: text, steps };
 }
 
 /** The first replica that kept running, but sent nothing until the end. */
 export function silentReplica(recording: Recording): Finding | undefined {
-  const events = eventsOf(recording);
-  const end = endOf(recording);
-  for (const replica of recording.replicas.filter((id) => isRunning(recording, id, end))) {
-    const last = events.findLast(({ it }) => it.type === "send" && it.from === replica);
-    const ignored = events.slice(last?.event).filter(({ it }) => it.type === "deliver" && it.to === replica);
-    const asked = ignored.filter(({ it }) => it.type === "deliver" && !recording.replicas.includes(it.from));
-    const at = last?.it.at ?? 0;
+  const { events, replicas, operations } = recording;
+  const end = recording.verdict?.endedAt ?? recording.endMs;
+  for (const replica of replicas.filter((id) => isRunning(recording, id, end))) {
+    const last = events.findLastIndex((each) => each.type === "send" && each.from === replica) + 1;
+    const ignored = events.slice(last).flatMap((each) => (each.type === "deliver" && each.to === replica ? each : []));
+    const asked = ignored.filter(({ from }) => !replicas.includes(from));
+    const at = events[last - 1]?.at ?? 0;
+    // A recording may skip the answers in a redirect loop.
+    if (operations.all.some(({ attempts }) => (attempts[ATTEMPTS_MAX - 1]?.at ?? 0) > at)) continue;
     const exception = exceptionsOf(recording).near({ replica, at });
     if (ignored.length < IGNORED_MIN || end - at < SILENT_MS || (asked.length === 0 && !exception)) continue;
     const text = `${replica} sent nothing after ${last ? seconds(at) : "its hello"}, although ${ignored.length} messages reached it.`;
@@ -87,7 +72,7 @@ export function silentReplica(recording: Recording): Finding | undefined {
       kind: "silent-replica",
       title: `${replica} kept running, but fell silent`,
       proof: exception ? `${text} It had printed ${describe(exception)}.` : text,
-      steps: [{ event: last?.event ?? 1, name: "Last message", text, isBroken: true }],
+      steps: [{ event: Math.max(last, 1), name: "Last message", text, isBroken: true }],
       replicas: [replica],
     };
   }
@@ -106,13 +91,7 @@ export function protocolViolations(recording: Recording): readonly Finding[] {
     const { replica, rule, detail, at } = first.violation;
     const text = `At ${seconds(at)}, ${replica ?? "the run"}: ${detail}.`;
     const steps = [{ event: first.event, name: "Rule broken", text, isBroken: true }];
-    return {
-      kind: "protocol",
-      title: `The rule “${rule}” was broken`,
-      proof: text,
-      steps,
-      replicas: replica ? [replica] : [],
-    };
+    return { kind: "protocol", title: `The rule “${rule}” was broken`, proof: text, steps };
   });
 }
 
@@ -121,15 +100,8 @@ export function messageCount({ peers }: Recording): Finding | undefined {
   const most = mostCommon(peers, ({ type }) => type);
   const example = most[most.length >> 1];
   if (example === undefined) return undefined;
-  const empty = most.filter(({ puts, isOpaque }) => puts.length === 0 && !isOpaque).length;
-  const text = `${most.length} of them were ${example.type}${example.kind === "append" && !example.isAnswer ? `, and at least ${empty} of those carried no put` : ""}.`;
-  const steps = [
-    {
-      event: example.event,
-      name: "Messages",
-      text: `${example.from} sent one of ${most.length} messages of type ${example.type}.`,
-    },
-  ];
+  const text = `${most.length} of them had the type “${example.type}”.`;
+  const steps = [{ event: example.event, name: "Messages", text }];
   return {
     kind: "too-many-messages",
     title: `The replicas sent ${peers.length} messages to each other`,
@@ -138,16 +110,9 @@ export function messageCount({ peers }: Recording): Finding | undefined {
   };
 }
 
-function eventsOf(recording: Recording) {
-  return Array.from({ length: recording.eventCount }, (_, place) => ({
-    event: place + 1,
-    it: recording.event(place + 1),
-  }));
-}
-
 function exceptionsOf(recording: Recording): Exceptions {
   const exceptions = new Exceptions();
-  for (const { it } of eventsOf(recording)) if (it.type === "replica-output") exceptions.observe(it);
+  for (const event of recording.events) if (event.type === "replica-output") exceptions.observe(event);
   return exceptions;
 }
 

@@ -10,7 +10,7 @@ import { majorityOf } from "../reach.ts";
 import type { Recording } from "../recording.ts";
 import { list, seconds } from "../words.ts";
 import type { Finding, Moment } from "./finding.ts";
-import { cutMoment, messagesBetween } from "./leadership.ts";
+import { cutMoment } from "./leadership.ts";
 
 /** An operation with its `ok`. */
 export type Answered = Operation & { readonly ok: Answer };
@@ -20,9 +20,11 @@ export function answered({ operations }: Recording, name: "get" | "put"): readon
 }
 
 /** The replicas of which the sender of `answer` can have known that they had the put, or had heard of the get. */
-export function possibleConfirmers(recording: Recording, request: Operation, answer: Answer): readonly string[] {
-  const messages = messagesBetween(recording, request.event, answer.event);
-  const heard = new Map(receiversOf(recording, request).map((replica) => [replica, request.event]));
+function possibleConfirmers(recording: Recording, request: Operation, answer: Answer): readonly string[] {
+  const messages = recording.peersBetween(request.event, answer.event);
+  const receivers =
+    request.attempts.length === ATTEMPTS_MAX ? recording.replicas : request.attempts.map(({ to }) => to);
+  const heard = new Map(receivers.map((replica) => [replica, request.event]));
   for (const message of messages) {
     const { event, from, to, arrived } = message;
     const isCarrier = request.invoked.name === "get" || mayCarry(message, request);
@@ -39,21 +41,6 @@ export function isUnconfirmed(recording: Recording, request: Operation, answer: 
   return possibleConfirmers(recording, request, answer).length < majorityOf(recording.replicas.length);
 }
 
-/** Whether a client or a message can have brought a put to a replica before an event. */
-export function canHave(recording: Recording, put: Operation, at: { replica: string; event: number }): boolean {
-  return (
-    receiversOf(recording, put).includes(at.replica) ||
-    messagesBetween(recording, put.event, at.event).some(
-      (message) => message.to === at.replica && message.arrived < at.event && mayCarry(message, put),
-    )
-  );
-}
-
-/** The replicas that a client sent the request to. */
-function receiversOf({ replicas }: Recording, { attempts }: Operation): readonly string[] {
-  return attempts.length === ATTEMPTS_MAX ? replicas : attempts.map(({ to }) => to);
-}
-
 /** Puts that were acknowledged before a majority can have confirmed them. `example`: the one to show. */
 export function earlyAnswers(recording: Recording, example?: Answered): Finding | undefined {
   const puts = answered(recording, "put");
@@ -65,14 +52,14 @@ export function earlyAnswers(recording: Recording, example?: Answered): Finding 
   const who = others.length === 0 ? "no other replica" : `only ${list(others)}`;
   const text = `${from} acknowledged the put ${markOf(put)} at ${seconds(at)}, when ${who} can have confirmed it.`;
   const alone = early.filter((each) => possibleConfirmers(recording, each, each.ok).length === 1).length;
-  const isUnasked = alone * 2 > early.length;
+  const isUnasked = alone * 3 > puts.length;
   return {
     kind: isUnasked ? "answer-before-commit" : "commit-quorum",
     title: `${from} acknowledged a put before a majority had confirmed it`,
     proof: `${text} ${early.length} of ${puts.length} acknowledged puts had fewer than ${majorityOf(recording.replicas.length)} confirmations, the leader's included.`,
     steps: [cutMoment(recording, from, at), { event, name: "Too early", text, isBroken: true }],
     ...(!isUnasked && {
-      evidence: `Another replica had answered the leader in ${early.length - alone} of them, so it seems to wait for some.`,
+      evidence: `Only ${alone} puts had no confirmation at all, so the leader seems to wait for some.`,
       candidates: ["answer-before-commit"],
     }),
   };
@@ -91,6 +78,10 @@ export function noReplication(recording: Recording): Finding | undefined {
 
 export function putMoment(put: Answered): Moment {
   return { event: put.ok.event, name: "Written", text: `${put.ok.from} acknowledged the put ${markOf(put)}.` };
+}
+
+export function lastSent({ attempts, event }: Operation): number {
+  return attempts.at(-1)?.event ?? event;
 }
 
 /** A request as the run's log marks it: by the beginning of its last MID. */

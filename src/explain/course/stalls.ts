@@ -5,7 +5,7 @@ import { isAppend, type PeerMessage } from "../peer-messages.ts";
 import type { Recording } from "../recording.ts";
 import { count, seconds } from "../words.ts";
 import { type Finding, mostCommon } from "./finding.ts";
-import { leaderAt, messagesBetween, type Reign } from "./leadership.ts";
+import { leaderAt, type Reign } from "./leadership.ts";
 import { markOf } from "./replication.ts";
 
 /** A repair takes less time and fewer appends. */
@@ -18,12 +18,10 @@ export function unrepairedGap(recording: Recording, reigns: readonly Reign[]): F
   const puts = recording.operations.all.filter(({ invoked }) => invoked.name === "put");
   for (const { leader, event, to: end } of reigns) {
     const until = recording.eventAt(end);
-    const appends = messagesBetween(recording, event - 1, until).filter((one) => one.from === leader && isAppend(one));
+    const appends = recording.peersBetween(event - 1, until).filter((one) => one.from === leader && isAppend(one));
     for (const [follower, sent] of Map.groupBy(appends, ({ to }) => to)) {
       if (sent.length < STUCK_APPENDS) continue;
-      const heard = messagesBetween(recording, 0, until).filter(
-        ({ to, arrived }) => to === follower && arrived < Infinity,
-      );
+      const heard = recording.peersBetween(0, until).filter(({ to, arrived }) => to === follower && arrived < Infinity);
       const received = new Set(heard.flatMap((one) => one.puts));
       const opaque = heard.findLast(({ isOpaque }) => isOpaque)?.event ?? 0;
       const missing = puts.filter(
@@ -122,7 +120,7 @@ export function wrongRedirects(recording: Recording): Finding | undefined {
       if (leader === undefined || at - since < SETTLED_MS) return [];
       const span = recording.inferredLane(from).at(at);
       const follows = span?.role === "follower" && span.term === recording.inferredLane(leader).at(at)?.term;
-      const recent = follows ? messagesBetween(recording, recording.eventAt(at - SETTLED_MS), event) : [];
+      const recent = follows ? recording.peersBetween(recording.eventAt(at - SETTLED_MS), event) : [];
       return recent.some((one) => one.from === leader && one.to === from && one.arrived < event)
         ? [{ answer, leader }]
         : [];

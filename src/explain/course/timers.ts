@@ -4,17 +4,7 @@ import { majorityOf } from "../reach.ts";
 import type { Recording } from "../recording.ts";
 import { count, duration, list, seconds } from "../words.ts";
 import type { Finding } from "./finding.ts";
-import {
-  campaignsOf,
-  endOf,
-  hasMajority,
-  inTerm,
-  isRunning,
-  leaderAt,
-  messagesBetween,
-  possibleVoters,
-  type Reign,
-} from "./leadership.ts";
+import { campaignsOf, hasMajority, inTerm, isRunning, leaderAt, possibleVoters, type Reign } from "./leadership.ts";
 
 /** A slow machine costs a leader now and then; a mistake does so all the time. */
 const NEEDLESS_MIN = 4;
@@ -73,7 +63,7 @@ export function needlessElections(
 
 function needlessOf(recording: Recording, { leader, event }: Reign, campaign: PeerMessage): Needless | undefined {
   const { from: follower, at } = campaign;
-  const since = messagesBetween(recording, event - 1, campaign.event);
+  const since = recording.peersBetween(event - 1, campaign.event);
   const appends = since.filter((one) => one.from === leader && one.to === follower && isAppend(one));
   const last = appends.findLast(({ arrived }) => arrived < campaign.event);
   if (last === undefined || appends.some((one) => one.event > last.event && one.arrived === Infinity)) return undefined;
@@ -112,7 +102,7 @@ const SAMPLE_MS = 50;
 export function noLeader(recording: Recording): Finding | undefined {
   let longest = { from: 0, to: 0 };
   let from = recording.operations.all[0]?.invoked.at ?? Infinity;
-  for (let at = from; at < endOf(recording); at += SAMPLE_MS) {
+  for (let at = from; at < (recording.verdict?.endedAt ?? recording.endMs); at += SAMPLE_MS) {
     const canElect = recording.replicas.some((replica) => hasMajority(recording, replica, at));
     if (!canElect || leaderAt(recording, at) !== undefined) from = at + SAMPLE_MS;
     else if (at - from > longest.to - longest.from) longest = { from, to: at };
@@ -130,7 +120,7 @@ export function noLeader(recording: Recording): Finding | undefined {
   const sent = recording.peers.filter(isWithin);
   if (sent.some(({ kind }) => kind === "other"))
     return { kind: "unknown", title, proof, steps, candidates: ["votes-not-counted", "votes-withheld"] };
-  const evidence = `The majority started ${count(campaigns.length, "election")} in that time.`;
+  const evidence = `The majority started ${campaigns.length === 0 ? "no" : "only one"} election in that time.`;
   return { kind: "no-election", title, proof, steps, evidence, candidates: ["no-heartbeats"] };
 }
 
@@ -141,11 +131,11 @@ function failedCampaigns(
 ): Finding {
   const needed = majorityOf(recording.replicas.length);
   const results = campaigns.map((campaign) => {
-    const next = campaigns.find(({ from, event }) => from === campaign.from && event > campaign.event);
-    return { campaign, voters: possibleVoters(recording, campaign, next?.event ?? Infinity) };
+    const end = recording.inferredLane(campaign.from).at(campaign.at)?.to ?? Infinity;
+    return { campaign, voters: possibleVoters(recording, campaign, recording.eventAt(end)) };
   });
   const won = results.filter(({ voters }) => voters.length >= needed);
-  const isWon = won.length > Math.max(1, results.length / 10);
+  const isWon = won.length > Math.max(2, results.length / 10);
   const steps = (isWon ? won : results).slice(0, 3).map(({ campaign: { from, event, term }, voters }) => {
     const others = voters.filter((id) => id !== from);
     const answers =
@@ -162,7 +152,8 @@ function failedCampaigns(
   const crowds = [...Map.groupBy(campaigns, ({ term }) => term).values()].filter(
     (rivals) => (rivals[needed - 1]?.at ?? Infinity) - (rivals[0]?.at ?? 0) < SHORT_MS / 2,
   );
-  if (crowds.flat().length > 0.7 * campaigns.length) {
+  const isGranted = isWon && recording.peers.some(({ kind, isYes }) => kind === "vote" && isYes === true);
+  if (crowds.flat().length > 0.7 * campaigns.length && !isGranted) {
     const evidence = `In ${count(crowds.length, "term")}, most replicas asked within ${duration(SHORT_MS / 2)}.`;
     return { ...found, kind: "fixed-timeout", evidence, candidates: ["votes-withheld", "votes-not-counted"] };
   }
@@ -170,6 +161,7 @@ function failedCampaigns(
     const evidence = `In ${won.length} elections, enough answers for a majority reached the candidate.`;
     return { ...found, kind: "votes-not-counted", evidence, candidates: ["no-heartbeats", "votes-withheld"] };
   }
+  if (won.length * 10 > results.length) return { ...found, kind: "unknown", candidates: ["votes-not-counted"] };
   const evidence = "The candidates mostly asked at different times, and still got too few votes.";
   return { ...found, kind: "votes-withheld", evidence, candidates: ["fixed-timeout"] };
 }

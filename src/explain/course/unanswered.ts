@@ -5,7 +5,7 @@ import { majorityOf } from "../reach.ts";
 import type { Recording } from "../recording.ts";
 import { count, seconds } from "../words.ts";
 import { type Finding, mostCommon } from "./finding.ts";
-import { cutMoment, endOf, hasMajority, isRunning, leaderAt, messagesBetween } from "./leadership.ts";
+import { cutMoment, hasMajority, isRunning, leaderAt } from "./leadership.ts";
 import { markOf } from "./replication.ts";
 
 /** A replica that stays in one state for this long has had time to answer. */
@@ -20,13 +20,15 @@ type Fate = Pick<Finding, "kind" | "evidence" | "candidates"> & {
 export function unansweredRequests(recording: Recording): Finding | undefined {
   const unanswered = recording.operations.all.flatMap((request) => {
     const last = request.returned === undefined ? request.attempts.at(-1) : undefined;
-    return last === undefined ? [] : [{ request, last, fate: fateOf(recording, request, last) }];
+    return last === undefined || last.answers[0]?.type === "ok"
+      ? []
+      : [{ request, last, fate: fateOf(recording, request, last) }];
   });
   const telling = unanswered.filter(({ fate }) => fate.kind !== "unknown");
   const same = mostCommon(telling.length * 4 > unanswered.length ? telling : unanswered, ({ fate }) => fate.words);
   if (same[0] === undefined) return undefined;
   const { request, last, fate } = same[0];
-  const text = `A client sent the ${request.invoked.name} ${markOf(request)} to ${last.to} at ${seconds(last.at)}, and never got an ok.`;
+  const text = `The ${request.invoked.name} ${markOf(request)} was last sent at ${seconds(last.at)}, to ${last.to}, and got no ok.`;
   const steps = [
     cutMoment(recording, last.to, last.at),
     { event: last.event, name: "No answer", text, isBroken: true },
@@ -37,14 +39,14 @@ export function unansweredRequests(recording: Recording): Finding | undefined {
 
 function fateOf(recording: Recording, request: Operation, { at, to: replica, event }: Attempt): Fate {
   if (request.attempts.length === ATTEMPTS_MAX) {
-    return {
-      kind: "unknown",
-      words: `were redirected or failed again and again`,
-      candidates: ["wrong-redirect", "no-election"],
-    };
+    return { kind: "unknown", words: `were redirected or failed again and again` };
   }
   const later = at + ENOUGH_MS;
-  if (later > endOf(recording) || !isRunning(recording, replica, at) || !isRunning(recording, replica, later)) {
+  if (
+    later > (recording.verdict?.endedAt ?? recording.endMs) ||
+    !isRunning(recording, replica, at) ||
+    !isRunning(recording, replica, later)
+  ) {
     return { kind: "unknown", words: "went to a replica that stopped within a second" };
   }
   const span = recording.inferredLane(replica).at(at);
@@ -55,7 +57,7 @@ function fateOf(recording: Recording, request: Operation, { at, to: replica, eve
     const state = isCutOff
       ? "was cut off from the majority"
       : span?.role === "leader"
-        ? "was losing its leadership"
+        ? "did not stay the latest leader for a second"
         : "was not sending appends";
     const evidence = "It sent neither a redirect nor a fail for them.";
     return { kind: "requests-dropped", words: `went to a replica that ${state}`, evidence };
@@ -67,11 +69,9 @@ function fateOf(recording: Recording, request: Operation, { at, to: replica, eve
       candidates: ["commit-stalled", "requests-dropped"],
     };
   }
-  const carriers = messagesBetween(
-    recording,
-    event,
-    recording.eventAt(Math.min(span?.to ?? at, at + 5 * ENOUGH_MS)),
-  ).filter((one) => one.from === replica && mayCarry(one, request));
+  const carriers = recording
+    .peersBetween(event, recording.eventAt(Math.min(span?.to ?? at, at + 5 * ENOUGH_MS)))
+    .filter((one) => one.from === replica && mayCarry(one, request));
   if (carriers.length === 0) {
     const evidence = "No append carried them, although the leader was connected to a majority.";
     return {

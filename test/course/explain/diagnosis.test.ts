@@ -51,7 +51,7 @@ test("a put that the new leader had received is not called lost, and each level 
       "If the guess is right: Append an empty entry after winning a",
     ],
   );
-  assert.match(cause.proof, /The put #M001 had reached 0001 at 5\.001 s\./);
+  assert.match(cause.proof, /That put had reached 0001 at 5\.001 s\./);
   assert.doesNotMatch(cause.text, /lost/);
 });
 
@@ -129,16 +129,16 @@ test("a stale read between clients needs no violation in the trace; a concurrent
   assert.deepEqual([read("after"), read("before")], [["wrong-store?"], []]);
 });
 
-test("a follower's get is unsafe unless it asked the leader", () => {
+test("a follower's stale get is its mistake, unless it asked the leader", () => {
   const read = (asks: boolean): readonly string[] => {
     const run = led();
+    storedPut(run, 4);
     const answer = run.ask(5, "get", { to: "0003" });
-    if (asks)
-      run.peer(5.01, "0003", "0000", { type: "read", leader: "0000" }).peer(5.02, "0000", "0003", { type: "read" });
-    answer(5.1, { leader: "0000" });
-    return kindsOf(diagnosisOf(run));
+    if (asks) run.peer(5.01, "0003", "0000", { type: "read", leader: "0000" });
+    answer(5.1, { leader: "0000", isWrong: true });
+    return kindsOf(diagnosisOf(run, WRONG));
   };
-  assert.deepEqual([read(false), read(true)], [["read-at-follower"], []]);
+  assert.deepEqual([read(false), read(true)], [["read-at-follower"], ["unknown"]]);
 });
 
 test("two votes in a term are a mistake; two pre-votes are not", () => {
