@@ -49,9 +49,9 @@ export function oversizedMessages(recording: Recording): Finding | undefined {
   const place = recording.events.findIndex((each) => each.type === "replica-output" && TOO_LONG.test(each.text));
   const printed = recording.events[place];
   if (printed?.type !== "replica-output") return undefined;
-    const text = `${printed.replica} printed at ${seconds(printed.at)}: ${printed.text.trim()}`;
-    const steps = [{ event: place + 1, name: "Too long", text, isBroken: true }];
-    return { kind: "oversized-datagram", title: `${printed.replica} could not send a message`, proof: text, steps };
+  const text = `${printed.replica} printed at ${seconds(printed.at)}: ${printed.text.trim()}`;
+  const steps = [{ event: place + 1, name: "Too long", text, isBroken: true }];
+  return { kind: "oversized-datagram", title: `${printed.replica} could not send a message`, proof: text, steps };
 }
 
 /** The first replica that kept running, but sent nothing until the end. */
