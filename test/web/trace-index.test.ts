@@ -4,8 +4,12 @@ import { test } from "node:test";
 import { Recording } from "../../src/explain/index.ts";
 import { simulateSeed } from "../../src/simulator/index.ts";
 import { MessageIndex } from "../../web/trace/message-index.ts";
+import { electionsOf, standingAfter } from "../../web/trace/moment.ts";
+import { nextEvent } from "../../web/trace/navigation.ts";
 import { OperationIndex } from "../../web/trace/operation-index.ts";
 import { countBefore } from "../../web/trace/sorted-times.ts";
+import { REPLICAS, Run } from "../course/explain/events.ts";
+import { recordingOf } from "../explain/recordings.ts";
 
 const recording = new Recording();
 simulateSeed("5", { trace: (event) => recording.add(event) });
@@ -33,4 +37,19 @@ test("the number of messages and operations in a range, with and without a searc
     assert.equal(operations.count({ from, to }), operations.operationsIn({ from, to }).length);
   }
   assert.ok(messages.count({ from: 0, to: recording.endMs }, found) < messages.count({ from: 0, to: recording.endMs }));
+});
+
+test("steps and elections follow the messages, not the runner's belief about the leader", () => {
+  const run = new Run().elect(1, "0000", ["0001", "0002"], { term: 1 });
+  const roles = ["follower", "leader", "follower"] as const;
+  for (const role of roles) run.event({ type: "state", at: 2, replica: "0000", role });
+  const format = { format: "keelson-trace", version: 1, producer: "keelson", name: "simple-1", seed: "1" } as const;
+  const course = recordingOf([{ type: "run", at: 0, ...format, replicas: REPLICAS, clients: [] }, ...run.events]);
+  course.complete();
+  assert.deepEqual(standingAfter(course, "0000", course.eventCount), { role: "leader", term: 1 });
+  assert.deepEqual(
+    [...electionsOf(course)].map((event) => course.event(event).at),
+    [1002],
+  );
+  assert.equal(nextEvent(course, course.eventCount - roles.length, { goal: "event", direction: 1 }), undefined);
 });

@@ -107,7 +107,8 @@ export function isStep(recording: Recording, number: number): boolean {
     case "persist":
       return event.phase !== "start";
     case "state":
-      return !isOnlyProgress(event);
+      // The runner notes whom it takes for the leader. That is no act of a replica, and may contradict the lanes.
+      return !isOnlyProgress(event) && (event.role === undefined || !recording.isInferred(event.replica));
     default:
       return true;
   }

@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { type Diagnosis, type Headline, headline, type Recording, type Story } from "../../src/explain/index.ts";
 import { Words } from "../shared/words.tsx";
+import { electionsOf } from "./moment.ts";
 import type { Progress } from "./read/read-trace.ts";
 import { sentence } from "./sentence.ts";
 import type { Reading } from "./use-reading.ts";
@@ -115,10 +116,10 @@ function causeTitle(diagnosis: Diagnosis | undefined, told: Story | undefined): 
   return cause === undefined ? told : { title: [cause.title], detail: [cause.proof] };
 }
 
-function wholeTitle({ turns, endMs }: Recording): Headline {
-  const won = turns.all.filter(({ before, after }) => after.role === "leader" && before.role !== "leader").length;
+function wholeTitle(recording: Recording): Headline {
+  const won = electionsOf(recording).size;
   return {
-    title: [`${won} ${won === 1 ? "election" : "elections"} won in ${Math.round(endMs / 1000)} s`],
+    title: [`${won} ${won === 1 ? "election" : "elections"} won in ${Math.round(recording.endMs / 1000)} s`],
     detail: ["Bars show how much each member sends; the dark part was lost. Zoom in to see single messages."],
   };
 }
@@ -128,7 +129,7 @@ function progressOf(recording: Recording, { state, damage, part }: Progress): re
   if (state === "reading") return [part === undefined ? "Reading" : `${Math.round(part * 100)} % read`, operations];
   if (damage !== undefined) return [`Damaged at line ${damage.line.toLocaleString("en")}`, operations];
   if (state === "stopped") return ["Reading was stopped", operations];
-  const isInferred = recording.isOfCourse && recording.turns.all.every(({ after }) => after.term === undefined);
+  const isInferred = recording.replicas.some((replica) => recording.isInferred(replica));
   return isInferred ? [operations, "Roles inferred from messages"] : [operations];
 }
 

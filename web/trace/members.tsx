@@ -4,6 +4,7 @@ import type { Recording } from "../../src/explain/index.ts";
 import type { TraceNodeId } from "../../src/trace/index.ts";
 import { MemberLabel } from "../shared/member-label.tsx";
 import { countOf } from "./headline-bar.tsx";
+import { standingAfter } from "./moment.ts";
 import type { Walk } from "./navigation.ts";
 
 export interface MembersProps {
@@ -79,9 +80,7 @@ export function LaneLabel({
   readonly event: number;
 }): JSX.Element {
   const at = event < 1 ? 0 : recording.event(event).at;
-  const reported = recording.turns.standingAfter(replica, event);
-  // A replica that reports no term is what its messages show.
-  const { role, term } = (reported.term === undefined && recording.lane(replica).at(at)) || reported;
+  const { role, term } = standingAfter(recording, replica, event);
   // A leader that removes itself leads until that has committed.
   if (recording.memberships.has(replica, at) || role === "leader") {
     return <MemberLabel name={replica} {...{ role, term }} />;

@@ -1,5 +1,6 @@
 // What the page takes a moment to be, and what it asks about it unless the user does.
-import type { Question, Recording } from "../../src/explain/index.ts";
+import type { Question, Recording, Standing } from "../../src/explain/index.ts";
+import type { TraceNodeId } from "../../src/trace/index.ts";
 
 /** What a member does at one moment is several events: the page shows it as it is after them. All members start with the run. */
 export function momentEnd(recording: Recording, event: number): number {
@@ -16,15 +17,40 @@ export function momentEnd(recording: Recording, event: number): number {
   return last;
 }
 
+/** A replica's role and term right after an event: as it reported them, or else as its messages show them. */
+export function standingAfter(
+  recording: Recording,
+  replica: TraceNodeId,
+  event: number,
+): Pick<Standing, "role" | "term"> {
+  const { role, term } = recording.isInferred(replica)
+    ? (recording.lane(replica).spans.findLast((span) => span.event <= event) ?? {})
+    : recording.turns.standingAfter(replica, event);
+  return { role, term };
+}
+
+/** The events with which a replica began to lead. */
+export function electionsOf(recording: Recording): ReadonlySet<number> {
+  const events = recording.replicas.flatMap((replica) => {
+    const changes = recording.isInferred(replica)
+      ? recording.lane(replica).spans
+      : recording.turns.of(replica).map(({ event, after }) => ({ event, role: after.role }));
+    const awake = changes.filter(({ role }) => role !== "paused");
+    return awake.filter(({ role }, place) => role === "leader" && awake[place - 1]?.role !== "leader");
+  });
+  return new Set(events.map(({ event }) => event));
+}
+
 /** Why did a member's role just change? Or else: why does the leader lead, or is there none? */
 export function standingQuestion(recording: Recording, event: number): Question | undefined {
   if (event < 1) return undefined;
   const end = momentEnd(recording, event);
   const turn = recording.turns.at(event);
-  if (turn !== undefined && turn.before.role !== turn.after.role) return { kind: "role", replica: turn.replica, event };
+  if (turn !== undefined && !recording.isInferred(turn.replica) && turn.before.role !== turn.after.role)
+    return { kind: "role", replica: turn.replica, event };
   const standings = recording.replicas.map((replica) => ({
     replica,
-    ...recording.turns.standingAfter(replica, end),
+    ...standingAfter(recording, replica, end),
   }));
   const leader = standings
     .filter(({ role }) => role === "leader")

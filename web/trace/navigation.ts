@@ -4,6 +4,7 @@ import type { TraceNodeId } from "../../src/trace/index.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
 import { isAbout, isStep } from "./event-line.ts";
 import type { MessageIndex } from "./message-index.ts";
+import { electionsOf } from "./moment.ts";
 
 export type Goal = "event" | "election" | "commit" | "violation";
 
@@ -19,16 +20,15 @@ export interface Walk {
 /** The next event of a kind after `from`, or the one before it; undefined where there is none. */
 export function nextEvent(recording: Recording, from: number, walk: Walk): number | undefined {
   const { goal, direction, member, found } = walk;
+  const elections = goal === "election" ? electionsOf(recording) : undefined;
   const passes = (event: number): boolean => {
     switch (goal) {
       case "event":
         if (found !== undefined && found[event] !== 1) return false;
         if (member !== undefined && !isAbout(recording.event(event), member)) return false;
         return isStep(recording, event) || found !== undefined;
-      case "election": {
-        const turn = recording.turns.at(event);
-        return turn?.after.role === "leader" && turn.before.role !== "leader";
-      }
+      case "election":
+        return elections?.has(event) === true;
       case "commit":
         return recording.entries.committedBy(event).length > 0;
       case "violation":
