@@ -327,8 +327,8 @@ function usePlay(playground: Playground): void {
     }
     let [frame, before] = [0, performance.now()];
     const show = (now: number) => {
-      // A page that was hidden goes on where it was.
-      playground.pass(Math.min(100, now - before));
+      // A frame may still come after play has stopped. A page that was hidden goes on where it was.
+      if (playground.isPlaying) playground.pass(Math.min(100, now - before));
       before = now;
       frame = requestAnimationFrame(show);
     };

@@ -1,4 +1,4 @@
-// Below the members: the clients, each with its latest request and the answer.
+// Below the members: the latest requests of the clients, and their answers.
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Recording } from "../../src/explain/index.ts";
@@ -21,20 +21,20 @@ export function Clients({
 }): JSX.Element {
   const remarks = useMemo(() => lockRemarksAt(recording, event).slice(-SHOWN_MAX), [recording, event]);
   const harmTo = ({ operation }: Request) => harms.find((harm) => "operation" in harm && harm.operation === operation);
-  const shown = requests.slice(-SHOWN_MAX);
-  const earlier = requests.length - shown.length;
   return (
     <section class="clients" aria-label="Clients">
       <span class="quiet">Clients</span>
       <ul>
-        {shown.map((request) => (
-          <Client key={request.operation.invoked.client} request={request} harm={harmTo(request)} />
-        ))}
-        {remarks.map((remark) => (
+        {remarks.toReversed().map((remark) => (
           <li key={remark}>{remark}</li>
         ))}
+        {requests
+          .slice(-SHOWN_MAX)
+          .toReversed()
+          .map((request) => (
+            <Client key={request.operation.invoked.client} request={request} harm={harmTo(request)} />
+          ))}
       </ul>
-      {earlier > 0 && <span class="quiet">and {earlier} earlier</span>}
       {requests.length + remarks.length === 0 && <span class="quiet">no request yet</span>}
     </section>
   );

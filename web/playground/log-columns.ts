@@ -15,7 +15,7 @@ export interface LogColumn {
 /** Entries narrower than this can't be read. Long texts get more room, up to a limit. */
 const ENTRY_WIDTH = 66;
 const ENTRY_WIDTH_MAX = 118;
-const ENTRY_WIDTH_NARROW = 58;
+const ENTRY_WIDTH_NARROW = 64;
 const CHARACTER_WIDTH = 7.3;
 const EDGES = 14;
 const FOLD_WIDTH = 30;

@@ -134,8 +134,8 @@ function chipOf(recording: Recording, row: number, view: RunView): Pick<Chip, "t
     case "TimeoutNow":
       return { term, text: "take over", form: "vote" };
     default: {
-      const entries = entriesIn(sent, view);
-      const [first] = entries.filter((entry) => !isHousekeeping(entry));
+      const entries = entriesIn(sent, view).filter((entry) => !isHousekeeping(entry));
+      const [first] = entries;
       if (first === undefined) return { term, text: undefined, form: "dot" };
       return {
         term: first.term,
