@@ -8,6 +8,7 @@
 //   its answer     returns to the sender of an append
 //   a yes          is the answer after which a candidate leads, or a leader acknowledges a put
 // A shape that fits none of these keeps the meaning of its name.
+import type { Steps } from "../base/index.ts";
 import type { Operation } from "./operations.ts";
 import { isAppend, isVoteRequest, type PeerMessage } from "./peer-messages.ts";
 
@@ -20,7 +21,7 @@ const ANSWER_MS = 2000;
 const BROADCAST_MS = 20;
 
 /** Sets the meaning of each message. */
-export function learnDialect(peers: readonly PeerMessage[], operations: readonly Operation[]): void {
+export function* learnDialect(peers: readonly PeerMessage[], operations: readonly Operation[]): Steps<void> {
   const open = peers.filter(({ kind }) => kind === "vote" || kind === "append" || kind === "other");
   const shapes = new Set<Shape>(Map.groupBy(open, shapeOf).values());
   const classify = (fits: (shape: Shape) => boolean, meaning: Pick<PeerMessage, "kind" | "isAnswer">): void => {
@@ -42,7 +43,7 @@ export function learnDialect(peers: readonly PeerMessage[], operations: readonly
   // What is only named like a vote request must not be paired with answers.
   const named = [...shapes].flat().filter((message) => opening !== undefined && isVoteRequest(message));
   for (const message of named) message.kind = "other";
-  const votes = pair(open, { isRequest: isVoteRequest, answersOnce: true });
+  const votes = yield* pair(open, { isRequest: isVoteRequest, answersOnce: true });
   const isVote = (shape: Shape): boolean =>
     !hasPuts(shape) &&
     share(shape, (message) => votes.has(message)) >= 0.9 &&
@@ -56,7 +57,7 @@ export function learnDialect(peers: readonly PeerMessage[], operations: readonly
     kind: "append",
     isAnswer: false,
   });
-  const replies = pair(open, { isRequest: isAppend, answersOnce: false });
+  const replies = yield* pair(open, { isRequest: isAppend, answersOnce: false });
   const isReply = (shape: Shape): boolean =>
     shape[0]?.kind !== "vote" && !hasPuts(shape) && share(shape, (message) => replies.has(message)) >= 0.8;
   classify((shape) => isReply(shape) && !isBroadcast(shape), { kind: "append", isAnswer: true });
@@ -125,21 +126,18 @@ function broadcastsIn(peers: readonly PeerMessage[]): ReadonlySet<PeerMessage> {
   return found;
 }
 
-interface Pairing {
-  /** Undefined when several requests fit. */
-  readonly request: PeerMessage | undefined;
-  /** No other message has arrived on that link since the request. */
-  readonly isLast: boolean;
-}
+/** `request` is undefined when several fit. `isLast`: no other message has arrived on that link since the request. */
+type Pairing = Readonly<{ request: PeerMessage | undefined; isLast: boolean }>;
 
 /** The messages that can answer a request, each with that request. `answersOnce`: a type answers a request at most once. */
-function pair(
+function* pair(
   peers: readonly PeerMessage[],
   { isRequest, answersOnce }: { isRequest: (message: PeerMessage) => boolean; answersOnce: boolean },
-): ReadonlyMap<PeerMessage, Pairing> {
+): Steps<ReadonlyMap<PeerMessage, Pairing>> {
   const pairs = new Map<PeerMessage, Pairing>();
   for (const link of Map.groupBy(peers, ({ from, to }) => [from, to].sort().join()).values()) {
     const answered = new Set<string>();
+    yield;
     for (const [place, message] of link.entries()) {
       if (isRequest(message)) continue;
       const heard = link

@@ -1,7 +1,7 @@
 // Explains runs to people: any trace as something to look at, moment by moment, with words for what happens and why.
 export { changesAt } from "./changes.ts";
 export type { Cause, Diagnosis } from "./course/diagnosis.ts";
-export { diagnose } from "./course/index.ts";
+export { diagnose, diagnosing } from "./course/index.ts";
 export type { CauseKind } from "./course/mistakes.ts";
 export type { Cut } from "./cuts.ts";
 export type { EntryCommit, EntryOrigin } from "./entries.ts";

@@ -1,4 +1,5 @@
 // The messages between the replicas of a course run, with their fates and the puts that they carry.
+import type { Steps } from "../base/index.ts";
 import type { JsonValue, SendEvent, TraceEvent } from "../trace/index.ts";
 import { type Fields, fieldsOf, type MessageMeaning, meaningOf } from "./message-meaning.ts";
 import { FATE, type Messages } from "./messages.ts";
@@ -42,12 +43,13 @@ const WORD = /^(?!FFFF)[a-z_.-]{1,24}$/i;
 const ENCODED_LENGTH = 44;
 
 /** In the order of sending, with the meanings that their names suggest. A replica's messages to itself are left out. */
-export function peerMessagesOf(recording: Source): readonly PeerMessage[] {
+export function* peerMessagesOf(recording: Source): Steps<readonly PeerMessage[]> {
   const { messages, operations, replicas } = recording;
   const written = operations.all.filter(({ invoked }) => invoked.name === "put");
   const byValue = new Map(written.map((put) => [put.invoked.value, put]));
   const peers: PeerMessage[] = [];
   for (let row = 0; row < messages.count; row++) {
+    if (row % 256 === 0) yield;
     const event = messages.sent.values[row] ?? 0;
     const send = recording.event(event);
     if (send.type !== "send" || messages.rowOf(send.id) !== row) continue;

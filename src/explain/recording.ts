@@ -1,4 +1,5 @@
 // A whole run, to be looked at: every event, and the way to any moment. Events are added as they come, and what is there can be used at once.
+import { finish, type Steps } from "../base/index.ts";
 import {
   type RunEvent,
   RunState,
@@ -29,11 +30,8 @@ const EVENTS_PER_ITEM = 8;
 /** What can change a replica's role, term or leader. */
 const TURNING: ReadonlySet<string> = new Set(["state", "kill", "crash", "restart", "pause", "resume"]);
 
-interface RecordingOptions {
-  readonly isOfVisitor?: boolean;
-  /** Leaves out the messages of a request that is redirected again and again. Event numbers then differ from the trace's. */
-  readonly skipsRetries?: boolean;
-}
+/** `skipsRetries` leaves out the messages of a redirect loop. Event numbers then differ from the trace's. */
+type RecordingOptions = Readonly<Partial<Record<"isOfVisitor" | "skipsRetries", boolean>>>;
 
 /** Events have numbers from 1 on, as in `keelson trace print`. */
 export class Recording {
@@ -128,10 +126,14 @@ export class Recording {
 
   /** Learns the dialect of a course run, for `peers`, `meaningOf` and the lanes. Call it after the last event. */
   complete(): void {
+    finish(this.completing());
+  }
+
+  *completing(): Steps<void> {
     if (this.#completed === this.eventCount || !this.isOfCourse) return;
+    this.#peers = yield* peerMessagesOf(this);
+    yield* learnDialect(this.#peers, this.operations.all);
     this.#completed = this.eventCount;
-    this.#peers = peerMessagesOf(this);
-    learnDialect(this.#peers, this.operations.all);
     this.#inferredLanes = inferLanes(this.replicas, this.#peers, this.lifeEvents);
   }
 

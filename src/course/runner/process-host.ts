@@ -2,8 +2,9 @@
 import { isUtf8 } from "node:buffer";
 import { mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { Prng } from "../../base/index.ts";
-import { type Cause, diagnose, Recording } from "../../explain/index.ts";
+import { type Cause, diagnosing, Recording } from "../../explain/index.ts";
 import type { TraceEvent } from "../../trace/index.ts";
 import type { LogRole } from "../log/index.ts";
 import { type Address, parseDatagram } from "../protocol.ts";
@@ -325,9 +326,13 @@ export class ProcessRun {
     return performance.now() - this.#startedAt;
   }
 
-  #result(judgement: Judgement, durationMs: number): RunResult {
+  async #result(judgement: Judgement, durationMs: number): Promise<RunResult> {
     const { config, configPath, seed, command, directory, replay, logCommand } = this.#options;
-    const { failures, causes } = diagnose(this.#recording);
+    // Other runs share the event loop, and a stall there would look like a lost heartbeat.
+    const steps = diagnosing(this.#recording);
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) await nextTurn();
+    const { failures, causes } = step.value;
     return {
       config: config.name,
       configPath,

@@ -41,21 +41,16 @@ export function causeOf(recording: Recording, finding: Finding): Cause {
     .map((moment) => stepOf(recording, moment));
   const known = isMistake(kind) ? MISTAKES[kind] : undefined;
   const guess = known && evidence !== undefined ? { mistake: known.mistake, evidence } : undefined;
-  const candidates = (finding.candidates ?? []).map((other) => {
-    const { mistake, check } = MISTAKES[other];
-    return { kind: other, mistake, check };
-  });
+  const candidates = (finding.candidates ?? []).map((each) => ({ kind: each, ...MISTAKES[each] }));
   const [, text, section] = /^(.*?)(?: \(([^()]+)\))?\.$/.exec(known?.advice ?? "") ?? [];
   const advice = known && { text: `${text}.`, ...(section && { rule: `Raft ${section}` }) };
+  const [other, change] = guess ? ["Also possible", "If the guess is right"] : ["Possible", "To change"];
   const lines = [
     `${title}. ${proof}`,
     guess && `Guess: ${guess.mistake}. ${guess.evidence} To check, ${known?.check}.`,
     kind === "unknown" && "The messages don't show why.",
-    ...candidates.map(
-      ({ mistake, check }) => `${guess ? "Also possible" : "Possible"}: ${mistake}. To check, ${check}.`,
-    ),
-    advice &&
-      `${guess ? "If the guess is right" : "To change"}: ${advice.text}${advice.rule ? ` (${advice.rule})` : ""}`,
+    ...candidates.map(({ mistake, check }) => `${other}: ${mistake}. To check, ${check}.`),
+    advice && `${change}: ${advice.text}${advice.rule ? ` (${advice.rule})` : ""}`,
   ];
   const { at } = steps.find(({ isBroken }) => isBroken) ?? steps.at(-1) ?? { at: 0 };
   return {

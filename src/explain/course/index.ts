@@ -1,4 +1,5 @@
 // Diagnoses a course run from its trace alone: applies every rule, and orders the findings by how directly they explain the verdict.
+import { finish, type Steps } from "../../base/index.ts";
 import type { Recording } from "../recording.ts";
 import { count } from "../words.ts";
 import type { Diagnosis } from "./diagnosis.ts";
@@ -31,15 +32,19 @@ const diagnoses = new WeakMap<Recording, { readonly eventCount: number; readonly
 
 /** The verdict of a recorded run and its causes. Only course runs have causes. */
 export function diagnose(recording: Recording): Diagnosis {
+  return finish(diagnosing(recording));
+}
+
+export function* diagnosing(recording: Recording): Steps<Diagnosis> {
   const { eventCount, verdict: recorded, violations } = recording;
   const known = diagnoses.get(recording);
   if (known?.eventCount === eventCount) return known.diagnosis;
-  recording.complete();
+  yield* recording.completing();
   const failures = recorded
     ? recorded.failed.map(({ name, detail }) => `Failed the check “${name}”: ${detail.split("\n")[0]}.`)
     : violations.slice(0, 1).map(({ violation }) => `Broke the rule “${violation.rule}”: ${violation.detail}.`);
   const verdict = recorded?.passed ? "passed" : recorded || failures.length > 0 ? "failed" : "not recorded";
-  const findings = recording.isOfCourse ? findingsOf(recording, verdict) : [];
+  const findings = recording.isOfCourse ? yield* findingsOf(recording, verdict) : [];
   const causes = findings.map((finding) => causeOf(recording, finding));
   const diagnosis = { verdict, failures, causes } as const;
   diagnoses.set(recording, { eventCount, diagnosis });
@@ -47,17 +52,19 @@ export function diagnose(recording: Recording): Diagnosis {
 }
 
 /** Crashes and protocol violations, one explanation of the wrong or missing answers, and then only proven mistakes. */
-function findingsOf(recording: Recording, verdict: Diagnosis["verdict"]): readonly Finding[] {
+function* findingsOf(recording: Recording, verdict: Diagnosis["verdict"]): Steps<readonly Finding[]> {
   const reigns = reignsOf(recording);
   const election = minorityLeader(recording, reigns) ?? doubleVote(recording) ?? twoLeaders(reigns);
+  yield;
   const unsafe = election ?? earlyAnswers(recording) ?? outdatedLeader(recording, reigns);
   const latent = [unsafe, olderTerm(recording), noStepDown(recording, reigns)];
   const churn = (min?: number) => needlessElections(recording, reigns, min);
   if (verdict === "passed")
     return distinct([churn(CONSTANT_ELECTIONS), ...latent, ...lostTiers(recording)]).map(withoutGuess);
-
+  yield;
   const direct = [...crashes(recording), ...protocolViolations(recording)];
   const wrong = explainWrongGets(recording, reigns);
+  yield;
   const isStalled = isStorm(recording) || lacksAnswers(recording);
   const hasFaults = recording.cuts.all.length + recording.lifeEvents.length > 0;
   const lastResort = isStorm(recording) ? messageCount : unansweredRequests;

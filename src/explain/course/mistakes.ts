@@ -1,13 +1,7 @@
 // The catalogue of mistakes that a diagnosis can name. The keys appear in reports, so they never change.
 
-interface Mistake {
-  /** The mistake as a clause. */
-  readonly mistake: string;
-  /** How to check a replica for it. */
-  readonly check: string;
-  /** Ends with the section of the Raft paper, if there is one. */
-  readonly advice: string;
-}
+/** The mistake as a clause, how to check a replica for it, and advice that ends with the Raft paper's section if there is one. */
+type Mistake = Readonly<Record<"mistake" | "check" | "advice", string>>;
 
 export const MISTAKES = {
   "vote-without-log-check": {

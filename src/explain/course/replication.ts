@@ -59,7 +59,7 @@ export function earlyAnswers(recording: Recording, example?: Answered): Finding 
     proof: `${text} ${early.length} of ${puts.length} acknowledged puts had fewer than ${majorityOf(recording.replicas.length)} confirmations, the leader's included.`,
     steps: [cutMoment(recording, from, at), { event, name: "Too early", text, isBroken: true }],
     ...(!isUnasked && {
-      evidence: `Only ${alone} puts had no confirmation at all, so the leader seems to wait for some.`,
+      evidence: "Another replica answered during most puts, so the leader seems to wait for some.",
       candidates: ["answer-before-commit"],
     }),
   };

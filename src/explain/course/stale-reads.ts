@@ -67,8 +67,9 @@ function newLeaderReason(recording: Recording, reign: Reign, { get, put }: Miss)
   const carrier = received.find(({ puts }) => puts.includes(put));
   const reached = carrier ? `That put had reached ${leader} at ${seconds(carrier.arrivedAt)}.` : "";
   const puts = answered(recording, "put");
-  const firstCommit =
-    puts.find((each) => each.ok.from === leader && lastSent(each) > reign.event)?.ok.event ?? Infinity;
+  const firstCommit = Math.min(
+    ...puts.flatMap((each) => (each.ok.from === leader && lastSent(each) > reign.event ? each.ok.event : [])),
+  );
   const hasCommitted = firstCommit < get.ok.event;
   const state = `${leader} was the new leader${inTerm(reign)}${hasCommitted ? "" : ", and had acknowledged no new put yet"}.`;
   const steps = [carrier && { event: carrier.arrived, name: "Received", text: reached }, reignMoment(reign)];

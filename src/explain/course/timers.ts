@@ -70,12 +70,8 @@ function needlessOf(recording: Recording, { leader, event }: Reign, campaign: Pe
   const isDisturbed =
     recording.lifeEvents.some((change) => change.event > last.event && change.event < campaign.event) ||
     since.some((one) => isVoteRequest(one) && one.event > last.event && (one.from === leader || one.from === follower));
-  if (
-    isDisturbed ||
-    !isRunning(recording, leader, at) ||
-    recording.inferredLane(follower).at(at - 0.001)?.role === "candidate"
-  )
-    return undefined;
+  const wasCandidate = recording.inferredLane(follower).at(at - 0.001)?.role === "candidate";
+  if (isDisturbed || wasCandidate || !isRunning(recording, leader, at)) return undefined;
   const times = appends.filter(({ arrived }) => arrived < campaign.event).map(({ arrivedAt }) => arrivedAt);
   const toleratedMs = times.reduce((most, time, place) => Math.max(most, time - (times[place - 1] ?? time)), 0);
   return { campaign, last, silenceMs: at - last.arrivedAt, toleratedMs };

@@ -55,7 +55,6 @@ function findingOf(recording: Recording, reigns: readonly Reign[], { get, put, s
   const unwritten = isEmpty ? "an empty value" : "a value that no put of that key had";
   const what = source ? `the value of the put ${markOf(source)}` : unwritten;
   const text = `${from} answered the get ${markOf(get)} at ${seconds(at)} with ${what}.`;
-  const written = put && `${put.ok.from} acknowledged the put ${markOf(put)} at ${seconds(put.ok.at)}`;
   let title = `${from} returned an unexpected value`;
   let reason: Reason = { kind: "wrong-store", proof: "", steps: [] };
   let later: string | undefined;
@@ -68,7 +67,7 @@ function findingOf(recording: Recording, reigns: readonly Reign[], { get, put, s
   }
   const steps = [put && putMoment(put), ...reason.steps].filter((step) => step !== undefined && step.event < event);
   const last = { event, name: "Wrong value", text, isBroken: !steps.some((step) => step?.isBroken) };
-  const proofs = [text, written && !reason.proof.includes(written) && `${written}.`, reason.proof, later];
+  const proofs = [text, put && `The key's last acknowledged put was ${markOf(put)}.`, reason.proof, later];
   return { title, ...reason, proof: proofs.filter(Boolean).join(" "), steps: [...steps, last] };
 }
 
