@@ -18,7 +18,7 @@ const FAILED_RUNS = 2;
 const NO_ACCUSATION: readonly CauseKind[] = ["too-many-messages", "unknown"];
 
 /** Runs whose first cause is a wrong guess: it names a consequence of the mistake. Their proven statements are still checked. */
-const WRONG_GUESSES = ["commits-on-minority paper 4", "commits-on-minority terse 4", "commits-on-minority wordy 5"];
+const WRONG_GUESSES = ["commits-on-minority terse 4", "commits-on-minority wordy 5"];
 
 const checkedClaims = new Set<string>();
 
