@@ -36,7 +36,16 @@ test("replicas write into the copy, and only what they wrote remains of it", asy
 });
 
 test("the simulator and files of other runs are left out; dependencies, hidden and large files are linked", async () => {
-  const leftOut = ["run", "0001", "state-0000.json", "result.json", "runs/a/x", "old/run.log", "old/result.json", ".git/HEAD"];
+  const leftOut = [
+    "run",
+    "0001",
+    "state-0000.json",
+    "result.json",
+    "runs/a/x",
+    "old/run.log",
+    "old/result.json",
+    ".git/HEAD",
+  ];
   const { project, directory, copy } = projectWith([...leftOut, "node_modules/a", ".env", "videos/large", "v10001.py"]);
   truncateSync(path.join(project, "videos/large"), 65 * 1024 * 1024);
   await copy.make();

@@ -107,11 +107,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "D",
       ceiling: 300,
     },
-    [
-      "mvcc/store.ts",
-      "return this.#durableAppliedIndex;",
-      "return this.#durableAppliedIndex || this.#appliedIndex;",
-    ],
+    ["mvcc/store.ts", "return this.#durableAppliedIndex;", "return this.#durableAppliedIndex || this.#appliedIndex;"],
   ),
   memberBug(
     {

@@ -62,7 +62,11 @@ export const storeBugs: readonly PlantedBug[] = [
       "return [...this.#attached].filter((key) => this.leaseOf(key) === id);",
     ],
     ["mvcc/lessor.ts", "export class Lessor {", "export class Lessor {\n  #attached = new Set();"],
-    ["mvcc/lessor.ts", "held.keys.set(key, undefined);", "held.keys.set(key, undefined);\n    this.#attached.add(key);"],
+    [
+      "mvcc/lessor.ts",
+      "held.keys.set(key, undefined);",
+      "held.keys.set(key, undefined);\n    this.#attached.add(key);",
+    ],
   ),
   memberBug(
     {
