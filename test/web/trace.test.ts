@@ -330,7 +330,9 @@ test("a student's failed run opens with the diagnosis that the terminal prints",
   assert.ok(cause?.advice !== undefined && cause.steps.length > 1);
   const { page, errors } = await open([file]);
   await title(page, cause.title);
-  assert.equal((await page.locator(".failures").textContent())?.trim(), `✕ Failed ${failures.join(" ")}`);
+  const facts = (await page.locator(".failures").textContent())?.trim() ?? "";
+  assert.match(facts, /^✕ Failed Check “/);
+  assert.equal(facts.replaceAll("Check “", "Failed the check “"), `✕ Failed ${failures.join(" ")}`);
   await page.getByText(cause.proof).waitFor();
   await page.getByText("K: 0002 returned nothing, not v.").waitFor();
   const { texts, lastStroke } = await paintingAt(page, LAPTOP);

@@ -14,7 +14,7 @@ import { diagnosisOf } from "./outcome.ts";
 import type { Source } from "./read/source.ts";
 import { Timeline } from "./timeline.tsx";
 import { type Reading, useReading } from "./use-reading.ts";
-import { VerdictBadge } from "./verdict-badge.tsx";
+import { besideBadge, VerdictBadge } from "./verdict-badge.tsx";
 
 interface NamedRun {
   readonly source: Source;
@@ -159,7 +159,8 @@ function Half({
             <h2>{name}</h2>
             {diagnosis !== undefined && (
               <p>
-                <VerdictBadge verdict={diagnosis.verdict} /> {progress.problem ?? diagnosis.failures.join(" ")}
+                <VerdictBadge verdict={diagnosis.verdict} />{" "}
+                {progress.problem ?? diagnosis.failures.map(besideBadge).join(" ")}
               </p>
             )}
             {cause !== undefined && <p>First cause: {cause.title}</p>}

@@ -6,7 +6,7 @@ import { electionsOf } from "./moment.ts";
 import type { Progress } from "./read/read-trace.ts";
 import { sentence } from "./sentence.ts";
 import type { Reading } from "./use-reading.ts";
-import { VerdictBadge } from "./verdict-badge.tsx";
+import { besideBadge, VerdictBadge } from "./verdict-badge.tsx";
 
 export interface HeadlineBarProps {
   /** The file's name. */
@@ -108,7 +108,7 @@ function titleOf({
 function factsOf({ verdict, failures, causes }: Diagnosis, told: Story | undefined): string {
   if (verdict === "not recorded") return "The trace does not record whether the run passed.";
   if (verdict === "passed") return causes.length === 0 ? "" : "The run passed all checks. Its trace also has findings.";
-  return causes.length === 0 && told !== undefined ? told.badge : failures.join(" ");
+  return causes.length === 0 && told !== undefined ? told.badge : failures.map(besideBadge).join(" ");
 }
 
 function causeTitle(diagnosis: Diagnosis | undefined, told: Story | undefined): Headline | undefined {

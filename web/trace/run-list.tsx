@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import type { Source } from "./read/source.ts";
 import { sentence } from "./sentence.ts";
 import type { Summary } from "./use-summaries.ts";
-import { VerdictBadge } from "./verdict-badge.tsx";
+import { besideBadge, VerdictBadge } from "./verdict-badge.tsx";
 
 export interface Runs {
   readonly sources: readonly Source[];
@@ -64,7 +64,7 @@ function Findings({ summary }: { readonly summary: Summary | undefined }): JSX.E
         <VerdictBadge verdict={verdict} />
       </td>
       <td>
-        {[...failures, ...(problem === undefined ? [] : [problem])].map((text) => (
+        {[...failures.map(besideBadge), ...(problem === undefined ? [] : [problem])].map((text) => (
           <p key={text}>{text}</p>
         ))}
       </td>

@@ -12,3 +12,8 @@ export function VerdictBadge({ verdict }: Pick<Diagnosis, "verdict">): JSX.Eleme
     </span>
   );
 }
+
+/** A failure as it stands beside the badge, which already says "Failed". */
+export function besideBadge(failure: string): string {
+  return failure.replace(/^Failed the check/, "Check");
+}
