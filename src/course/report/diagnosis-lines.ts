@@ -18,10 +18,10 @@ export function diagnosisLines({ passed, failures = [], causes = [] }: Diagnosed
   ];
 }
 
-/** For a report's file: each failure and each cause behind a label. */
+/** For a report's file: each failure behind a dash, and each cause behind a label. */
 export function labelledLines({ failures = [], causes = [] }: Diagnosed, indent = ""): readonly string[] {
   return [
-    ...failures.map((failure) => hanging(`${indent}failed: `, failure)),
+    ...failures.map((failure) => hanging(`${indent}- `, failure)),
     ...causes.map(({ text }) => hanging(`${indent}why: `, text)),
   ];
 }

@@ -37,7 +37,7 @@ test("Gradescope: points by tier, extra credit for the bonus, nothing for a run 
   assert.equal(report.execution_time, 74);
   assert.match(
     report.tests[0].output,
-    /^seed 42: passed\nseed 43: failed, linearizable: .* \(and 1 more\)\n {2}failed: 0003 .*\n {2}failed: A get .*\n {2}why: 0003 crashed .*\n/,
+    /^seed 42: passed\nseed 43: failed, linearizable: .* \(and 1 more\)\n {2}- 0003 .*\n {2}- A get .*\n {2}why: 0003 crashed .*\n/,
   );
   assert.match(report.tests[1].output, /seed 43: 1000 \(bonus, but correctness failed\)$/);
 });
@@ -70,7 +70,7 @@ test("JUnit: a suite for each config, a case for each check and metric, and righ
   assert.equal(failure?.attributes["message"], 'key "K": get("K") -> "stale" by 0015 cannot be placed');
   assert.match(
     failure?.text ?? "",
-    /second line\nfailed: 0003 .*\nfailed: A get .*\nwhy: 0003 crashed .*\n {5}Guess: .*\nwhy: .*\nagain: keelson course configs\/crash-3\.json --seed 43$/,
+    /second line\n- 0003 .*\n- A get .*\nwhy: 0003 crashed .*\n {5}Guess: .*\nwhy: .*\nagain: keelson course configs\/crash-3\.json --seed 43$/,
   );
   const skipped = cases.filter(({ children }) => children.some(({ name }) => name === "skipped"));
   assert.deepEqual(
