@@ -37,6 +37,17 @@ test("shared keys: nobody reads what another client's put has replaced, through 
   }
 });
 
+test("a config with too few requests for its gets is named as the reason of the failure", () => {
+  const settings = { lifetime: 5, replicas: 3, requests: 20, mix: 0.95, tests: { benchmarks: {} } };
+  const detailOf = (changes: object) => {
+    const { checks } = runOwnReplica(configOf(JSON.stringify({ ...settings, ...changes }), "short"), { seed: "1" });
+    return checks.find(({ name }) => name === "gets generated")?.detail ?? "";
+  };
+  assert.match(detailOf({}), /allowed 10 %\. No replica can pass with this config and seed: [3-8] of the gets /);
+  assert.match(detailOf({ requests: 200, mix: 0.5 }), /allowed 10 %$/);
+  assert.match(detailOf({ shared_keys: 3 }), /allowed 10 %$/);
+});
+
 for (const [what, kills] of [
   ["nobody is killed: every request is answered", "nobody"],
   ["anybody is killed and finds its state again", "anybody"],

@@ -88,13 +88,19 @@ function unansweredCheck(
   };
 }
 
-function generatedCheck(config: CourseConfig, { statistics, scheduled }: WorldOutcome): Check {
+function generatedCheck(config: CourseConfig, { statistics, scheduled, keylessGets }: WorldOutcome): Check {
   const { getsNotGenerated } = statistics;
   const fraction = config.tests.maximumGetGenerationFailFraction;
+  const allowed = fraction * scheduled.gets;
+  const passed = getsNotGenerated <= allowed;
+  const blame =
+    !passed && keylessGets > allowed
+      ? `. No replica can pass with this config and seed: ${keylessGets} of the gets come before their client's first put. Raise "requests", or lower "mix"`
+      : "";
   return {
     name: "gets generated",
-    passed: getsNotGenerated <= fraction * scheduled.gets,
-    detail: `${getsNotGenerated} of ${scheduled.gets} gets had no acknowledged key to ask for; allowed ${percent(fraction)}`,
+    passed,
+    detail: `${getsNotGenerated} of ${scheduled.gets} gets had no acknowledged key to ask for; allowed ${percent(fraction)}${blame}`,
   };
 }
 

@@ -24,18 +24,29 @@ export function suppliesGets(config: CourseConfig, requests: readonly Request[])
   return countStarvedGets(config, requests) <= config.tests.maximumGetGenerationFailFraction * gets;
 }
 
+/** The gets that find no key with any replica: each is the first request of an owner of keys. */
+export function countKeylessGets(config: CourseConfig, requests: readonly Request[]): number {
+  const byOwner = Map.groupBy(requests, ({ client }) => ownerOf(config, client));
+  return [...byOwner.values()].filter(([first]) => first?.operation.type === "get").length;
+}
+
 function countStarvedGets(config: CourseConfig, requests: readonly Request[]): number {
-  /** When the first put of each owner of keys is acknowledged; with shared keys all clients are one owner. */
+  /** When the first put of each owner of keys is acknowledged. */
   const suppliedAt = new Map<string, number>();
   let starved = 0;
   for (const { atMs, client, operation } of requests) {
-    const owner = config.sharedKeys > 0 ? "all" : client;
+    const owner = ownerOf(config, client);
     const isSupplied = (suppliedAt.get(owner) ?? Number.POSITIVE_INFINITY) <= atMs;
     if (operation.type === "get" && isSupplied) continue;
     if (operation.type === "get") starved++;
     if (!suppliedAt.has(owner) && isCalm(config, atMs)) suppliedAt.set(owner, atMs + ACKNOWLEDGEMENT_MS);
   }
   return starved;
+}
+
+/** With shared keys all clients are one owner. */
+function ownerOf({ sharedKeys }: CourseConfig, client: Address): string {
+  return sharedKeys > 0 ? "all" : client;
 }
 
 function isCalm({ events }: CourseConfig, atMs: number): boolean {

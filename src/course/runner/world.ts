@@ -12,6 +12,7 @@ import { Network } from "./network.ts";
 import { Probes } from "./probes.ts";
 import type { Operation, Statistics, Verdict } from "./result.ts";
 import { makeSchedule, type Schedule } from "./schedule.ts";
+import { countKeylessGets } from "./starved-gets.ts";
 import { Counts } from "./statistics.ts";
 import { type Remark, Verdicts } from "./verdicts.ts";
 import { applyEvent, type Stage } from "./world-events.ts";
@@ -41,6 +42,8 @@ export interface WorldOutcome {
   readonly statistics: Statistics;
   /** Requests in the schedule, whatever became of them: a get without a key to ask for counts as a get. */
   readonly scheduled: { readonly gets: number; readonly puts: number };
+  /** Gets of the schedule that find no key with any replica. */
+  readonly keylessGets: number;
   /** Puts that were acknowledged. */
   readonly stored: number;
   readonly operations: readonly Operation[];
@@ -177,6 +180,7 @@ export class World<Packet> implements Stage<Packet>, Machine<Packet> {
         unansweredPuts: this.clients.unanswered("put"),
       }),
       scheduled: countRequests(this.#schedule),
+      keylessGets: countKeylessGets(this.config, this.#schedule.requests),
       stored: this.counts.acknowledgedPuts,
       operations: this.clients.operations(),
       verdicts: this.verdicts.list(),
