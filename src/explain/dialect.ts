@@ -51,7 +51,9 @@ export function* learnDialect(peers: readonly PeerMessage[], operations: readonl
     !(isOfLeader(shape) && isBroadcast(shape));
   classify(isVote, { kind: "vote", isAnswer: true });
   const leads = (shape: Shape): boolean =>
-    isOfLeader(shape) && isRequest(shape) && (hasPuts(shape) || isBroadcast(shape));
+    isOfLeader(shape) &&
+    isRequest(shape) &&
+    (hasPuts(shape) || (isBroadcast(shape) && !/vote/i.test(shape[0]?.label ?? "")));
   const appendTypes = new Set([...shapes].filter(leads).map(([first]) => first?.label));
   classify((shape) => isOfLeader(shape) && isRequest(shape) && appendTypes.has(shape[0]?.label), {
     kind: "append",
@@ -77,8 +79,9 @@ export function* learnDialect(peers: readonly PeerMessage[], operations: readonl
   learnVerdicts(open, operations);
 }
 
-function shapeOf({ label, fields }: PeerMessage): string {
-  return [label, ...fields.keys()].join();
+/** Only a flag may tell a pre-vote from a vote request. */
+function shapeOf({ label, fields, isAnswer }: PeerMessage): string {
+  return [label, ...[...fields].map(([name, value]) => (value === true && !isAnswer ? `${name}!` : name))].join();
 }
 
 function share(shape: Shape, passes: (message: PeerMessage) => boolean): number {

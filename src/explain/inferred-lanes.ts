@@ -54,7 +54,8 @@ function signInEnvelope({ fields, from }: PeerMessage): Pick<Sign, "role"> {
 /** A refusal may repeat the term of its request, and a pre-vote carries a term that no replica has entered. */
 function signInMeaning(message: PeerMessage): Pick<Sign, "role" | "term"> {
   const { kind, isYes, term, request, to, fields } = message;
-  if (isAppend(message)) return { role: "leader", term };
+  // A request that a follower forwards to its leader may be named like an append.
+  if (isAppend(message)) return fields.get("leader") === to ? {} : { role: "leader", term };
   if (isVoteRequest(message)) return { role: "candidate", term };
   if (kind !== "vote" && kind !== "append") return {};
   const follows = isYes === true || (kind === "append" && fields.get("leader") === to);

@@ -24,7 +24,7 @@ const KINDS: readonly (readonly [RegExp, MessageKind])[] = [
   [/^read/i, "read"],
 ];
 const ANSWER = /(?:response|reply|result|ack|resp|answer|voted|appended|granted)$/i;
-const PRE_VOTE = /^(?:is_?)?pre(?:_?vote)?$/i;
+const PRE_VOTE = /(?:^|\.)(?:is_?)?pre(?:_?vote)?$/i;
 const YES = /grant|success|accept|agree|approve|^(?:ok|yes|true|voted)$/i;
 const NO = /reject|refus|den[iy]|fail|nack|disagree|not_?(?:grant|ok|accept)|unsuccess|^(?:no|false)$/i;
 const VERDICT = /(?:^|\.)(?:vote|result|status)$/i;
@@ -53,9 +53,9 @@ export function fieldsOf(body: JsonValue | undefined, prefix = "", into = new Ma
   return into;
 }
 
-/** The first whole number among the fields with such a name. */
+/** The first whole number among the fields with such a name; it may be written as a string. */
 export function numberIn(fields: Fields, name: RegExp): number | undefined {
-  for (const [path, value] of fields) if (Number.isSafeInteger(value) && name.test(path)) return Number(value);
+  for (const [path, value] of fields) if (name.test(path) && /^-?\d{1,15}$/.test(String(value))) return Number(value);
   return undefined;
 }
 
@@ -65,14 +65,14 @@ export function fieldOf(body: JsonValue | undefined, name: string): JsonValue | 
   return isObject ? (body as Readonly<Record<string, JsonValue>>)[name] : undefined;
 }
 
-/** `voteGranted: true`, `rejected: false`, `status: "denied"`. */
+/** `voteGranted: true`, `rejected: false`, `status: "denied"`. Fields that disagree give none: one of them is unused. */
 function verdictIn(fields: Fields): boolean | undefined {
-  for (const [path, value] of fields) {
+  const verdicts = [...fields].flatMap(([path, value]) => {
     const meansYes = verdictOfWord(path.slice(path.indexOf(".") + 1)) ?? (VERDICT.test(path) || undefined);
     const says = typeof value === "string" ? verdictOfWord(value) : value;
-    if (meansYes !== undefined && typeof says === "boolean") return says === meansYes;
-  }
-  return undefined;
+    return meansYes !== undefined && typeof says === "boolean" ? [says === meansYes] : [];
+  });
+  return new Set(verdicts).size === 1 ? verdicts[0] : undefined;
 }
 
 function verdictOfWord(word: string): boolean | undefined {

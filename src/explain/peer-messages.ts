@@ -39,20 +39,24 @@ type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 const ENVELOPE = /^(?:src|dst|leader|type|MID)$/;
 const WORD = /^(?!FFFF)[a-z_.-]{1,24}$/i;
 
-/** A text of this length in which no put is found may be an encoding of puts. */
+/** A text or a list of numbers of this length may be an encoding of puts, or a chunk of one. */
 const ENCODED_LENGTH = 44;
+
+/** A trace may omit the lists of a longer message. */
+const COMPLETE_BYTES = 2000;
 
 /** In the order of sending, with the meanings that their names suggest. A replica's messages to itself are left out. */
 export function* peerMessagesOf(recording: Source): Steps<readonly PeerMessage[]> {
   const { messages, operations, replicas } = recording;
   const written = operations.all.filter(({ invoked }) => invoked.name === "put");
   const byValue = new Map(written.map((put) => [put.invoked.value, put]));
-  const peers: PeerMessage[] = [];
+  // By the event that sent it. A duplicated message has a row for each copy, and the first that arrived counts.
+  const found = new Map<number, PeerMessage>();
   for (let row = 0; row < messages.count; row++) {
     if (row % 256 === 0) yield;
     const event = messages.sent.values[row] ?? 0;
     const send = recording.event(event);
-    if (send.type !== "send" || messages.rowOf(send.id) !== row) continue;
+    if (send.type !== "send" || Number.isFinite(found.get(event)?.arrived)) continue;
     const { at, from, to, message: type, body, bytes = 0 } = send;
     if (from === to || !replicas.includes(from) || !replicas.includes(to)) continue;
     const ended = (column: ArrayLike<number>): number =>
@@ -62,21 +66,18 @@ export function* peerMessagesOf(recording: Source): Steps<readonly PeerMessage[]
     const words = [...fields].filter(
       ([name, value]) => !ENVELOPE.test(name) && typeof value === "string" && WORD.test(value),
     );
-    const content = {
-      fields,
-      label: [type, ...words.map(([, word]) => word)].join(),
-      ...cargoOf(send, byValue),
-      ...meaningOf(send),
-    };
-    peers.push({ event, at, from, to, type, bytes, ...fate, ...content });
+    const label = [type, ...words.map(([, word]) => word)].join();
+    const content = { fields, label, ...cargoOf(send, byValue), ...meaningOf(send) };
+    found.set(event, { event, at, from, to, type, bytes, ...fate, ...content });
   }
+  const peers = [...found.values()];
   if (!peers.some(({ puts }) => puts.length > 0)) for (const message of peers) message.isOpaque = true;
   return peers;
 }
 
 /** Whether a message can have brought a put to its receiver. */
-export function mayCarry({ puts, isOpaque }: PeerMessage, put: Operation): boolean {
-  return isOpaque || puts.includes(put);
+export function mayCarry({ puts, isOpaque, kind }: PeerMessage, put: Operation): boolean {
+  return isOpaque || kind === "snapshot" || puts.includes(put);
 }
 
 export function isAppend({ kind, isAnswer }: MessageMeaning): boolean {
@@ -92,15 +93,19 @@ function cargoOf(
   byValue: ReadonlyMap<JsonValue | undefined, Operation>,
 ): Pick<PeerMessage, "puts" | "isOpaque"> {
   const puts: Operation[] = [];
-  let isOpaque = bytes > 2 * JSON.stringify(body ?? null).length;
+  const json = JSON.stringify(body ?? null);
+  let isOpaque = bytes > 2 * json.length || (bytes > COMPLETE_BYTES && !json.includes('":['));
   const pending = [body];
   while (pending.length > 0) {
     const value = pending.pop();
     if (typeof value === "object" && value !== null) for (const part of Object.values(value)) pending.push(part);
+    isOpaque ||= Array.isArray(value) && value.length >= ENCODED_LENGTH && value.every(Number.isInteger);
     if (typeof value !== "string") continue;
-    const found = (byValue.has(value) ? [value] : value.split(/[\W_]+/)).flatMap((word) => byValue.get(word) ?? []);
+    const words = byValue.has(value) ? [value] : value.split(/[\W_]+/);
+    const found = words.flatMap((word) => byValue.get(word) ?? []);
     puts.push(...found);
-    isOpaque ||= found.length === 0 && value.length >= ENCODED_LENGTH;
+    const mayBeCut = /\w$/.test(value) && !byValue.has(words.at(-1));
+    isOpaque ||= (found.length === 0 || mayBeCut) && value.length >= ENCODED_LENGTH;
   }
   return { puts, isOpaque };
 }

@@ -10,6 +10,8 @@ import { type Answered, answered, isUnconfirmed, markOf, putMoment } from "./rep
 /** The first of the reigns that no majority can have voted for. */
 export function minorityLeader(recording: Recording, reigns: readonly Reign[]): Finding | undefined {
   const { length } = recording.replicas;
+  // Votes may look exactly like their requests.
+  if (!recording.peers.some(({ kind, isAnswer }) => kind === "vote" && isAnswer)) return undefined;
   for (const reign of reigns) {
     const { leader, campaign, event, from } = reign;
     if (campaign === undefined || campaign.event > event) continue;
@@ -34,7 +36,7 @@ export function minorityLeader(recording: Recording, reigns: readonly Reign[]): 
 export function doubleVote(recording: Recording): Finding | undefined {
   const firsts = new Map<string, PeerMessage>();
   const votes = recording.peers.filter(
-    (one) => one.kind === "vote" && one.isYes === true && one.term === one.request?.term,
+    (one) => one.kind === "vote" && one.isYes && one.term === one.request?.term && one.fields.get("dst") === one.to,
   );
   for (const vote of votes) {
     const { from: voter, term, event } = vote;
@@ -67,14 +69,14 @@ export function twoLeaders(reigns: readonly Reign[]): Finding | undefined {
       title: `Term ${first.term} had two leaders`,
       proof: `${first.leader} sent appends in it from ${seconds(first.from)} on, and ${second.leader} from ${seconds(second.from)} on.`,
       steps: [reignMoment(first), { ...reignMoment(second), isBroken: true }],
-      evidence: "Each had heard from a majority, and two majorities share a replica.",
+      evidence: "Each needed a majority, and two majorities share a replica.",
       candidates: ["election-quorum"],
     };
   }
   return undefined;
 }
 
-/** A replica that acted in a term, and later accepted or sent an append or a vote of an older one. */
+/** A replica that acted in a term, and later accepted a request of an older one, or was restarted into an older one. */
 export function olderTerm(recording: Recording): Finding | undefined {
   const highest = new Map<string, PeerMessage>();
   for (const message of recording.peers) {
@@ -86,6 +88,8 @@ export function olderTerm(recording: Recording): Finding | undefined {
       continue;
     }
     const restart = restartBetween(recording, before, message);
+    // A message may wait for a disk or in another thread while the term grows.
+    if (!restart && (message.request?.arrived ?? 0) < before.event) continue;
     const text = `${from} sent ${type} in term ${term} at ${seconds(at)}.`;
     return {
       kind: restart ? "state-lost-in-restart" : "stale-term-accepted",
@@ -184,7 +188,7 @@ export function outdatedLeader(
 }
 
 /** Whether no message brought a put to a candidate, except appends that it had to reject for their older term. */
-function lacks(recording: Recording, put: Answered, { from: candidate, event }: PeerMessage): boolean {
+export function lacks(recording: Recording, put: Answered, { from: candidate, event }: PeerMessage): boolean {
   if (put.attempts.some(({ to, answers }) => to === candidate && answers[0]?.type !== "redirect")) return false;
   return !recording.peersBetween(put.event, event).some((message) => {
     const { to, arrived, arrivedAt, term = Infinity } = message;

@@ -98,7 +98,7 @@ export const MISTAKES = {
   },
   "no-election": {
     mistake: "the election timer does not fire, or fires too late",
-    check: "print each timeout, and check that waiting for a datagram has a timeout",
+    check: "print each timeout: waiting for a datagram must not block it, and a refused vote must not postpone it",
     advice:
       "Start an election when no leader was heard for an election timeout, and another if it has no winner (§5.2).",
   },

@@ -51,7 +51,11 @@ export function oversizedMessages(recording: Recording): Finding | undefined {
   if (printed?.type !== "replica-output") return undefined;
   const text = `${printed.replica} printed at ${seconds(printed.at)}: ${printed.text.trim()}`;
   const steps = [{ event: place + 1, name: "Too long", text, isBroken: true }];
-  return { kind: "oversized-datagram", title: `${printed.replica} could not send a message`, proof: text, steps };
+  const [title, evidence] = [
+    `${printed.replica} reported a long message`,
+    "A socket refuses a datagram in such words.",
+  ];
+  return { kind: "oversized-datagram", title, proof: text, steps, evidence };
 }
 
 /** The first replica that kept running, but sent nothing until the end. */
@@ -63,6 +67,7 @@ export function silentReplica(recording: Recording): Finding | undefined {
     const ignored = events.slice(last).flatMap((each) => (each.type === "deliver" && each.to === replica ? each : []));
     const asked = ignored.filter(({ from }) => !replicas.includes(from));
     const at = events[last - 1]?.at ?? 0;
+    if (recording.lifeEvents.some((change) => change.replica === replica && change.event > last)) continue;
     // A recording may skip the answers in a redirect loop.
     if (operations.all.some(({ attempts }) => (attempts[ATTEMPTS_MAX - 1]?.at ?? 0) > at)) continue;
     const exception = exceptionsOf(recording).near({ replica, at });
@@ -102,12 +107,8 @@ export function messageCount({ peers }: Recording): Finding | undefined {
   if (example === undefined) return undefined;
   const text = `${most.length} of them had the type “${example.type}”.`;
   const steps = [{ event: example.event, name: "Messages", text }];
-  return {
-    kind: "too-many-messages",
-    title: `The replicas sent ${peers.length} messages to each other`,
-    proof: text,
-    steps,
-  };
+  const title = `The replicas sent ${peers.length} messages to each other`;
+  return { kind: "too-many-messages", title, proof: text, steps };
 }
 
 function exceptionsOf(recording: Recording): Exceptions {

@@ -5,7 +5,7 @@ import { seconds } from "../words.ts";
 import { doubleVote, minorityLeader, noStepDown, outdatedLeader, twoLeaders } from "./elections.ts";
 import type { Finding } from "./finding.ts";
 import { cutMoment, inTerm, type Reign, reignMoment } from "./leadership.ts";
-import { type Answered, answered, earlyAnswers, isUnconfirmed, lastSent, markOf } from "./replication.ts";
+import { type Answered, answered, earlyAnswers, isUnconfirmed, lastSent } from "./replication.ts";
 
 /** A finding that continues the description of the get. */
 export type Reason = Omit<Finding, "title"> & { readonly title?: string };
@@ -20,7 +20,7 @@ const UNKNOWN: Reason = { kind: "unknown", proof: "", steps: [], candidates: CAN
 
 export function staleReason(recording: Recording, allReigns: readonly Reign[], { get, put }: Miss): Reason {
   const { from: replica, at, event: answer, leader: named } = get.ok;
-  if (isFollowerRead(recording, allReigns, get)) {
+  if (allReigns.length > 0 && isFollowerRead(recording, get)) {
     const proof = `${replica} was not acting as the leader, and asked no other replica during the get.`;
     return { kind: "read-at-follower", proof, steps: [] };
   }
@@ -29,7 +29,7 @@ export function staleReason(recording: Recording, allReigns: readonly Reign[], {
   if (restart !== undefined && laterRead(recording, { get, put })?.isBack !== true) {
     const proof = `${replica} was restarted in between, at ${seconds(restart.at)}.`;
     const steps = [{ event: restart.event, name: "Restart", text: proof }];
-    const evidence = "No read has returned the value since.";
+    const evidence = "No later read returned the value.";
     return { kind: "state-lost-in-restart", proof, steps, evidence, candidates: ["entries-not-applied"] };
   }
   // A new leader may answer a get before it sends its first append.
@@ -105,22 +105,7 @@ function newLeaderReason(recording: Recording, reign: Reign, { get, put }: Miss)
       : news;
     return { ...facts, kind: "entries-not-applied", evidence, candidates: CANDIDATES.slice(hasCommitted ? 1 : 0) };
   }
-  const conflict = conflictingPut(recording, leader, put);
-  if (conflict === undefined) return { ...UNKNOWN, ...facts };
-  const evidence = `${leader} had the earlier put ${conflict}, which no message had brought to ${put.ok.from}.`;
-  return { ...facts, kind: "no-truncation", evidence, candidates: ["vote-without-log-check"] };
-}
-
-/** A put that a replica had sent or received, and that the leader which acknowledged `put` had not. */
-function conflictingPut(recording: Recording, replica: string, put: Answered): string | undefined {
-  const messages = recording.peersBetween(0, put.ok.event);
-  const putsAt = (id: string) =>
-    new Set(
-      messages.flatMap(({ from, to, arrived, puts }) => (from === id || (to === id && arrived < Infinity) ? puts : [])),
-    );
-  const ofLeader = putsAt(put.ok.from);
-  const conflict = [...putsAt(replica)].find((each) => !ofLeader.has(each) && each.ok === undefined);
-  return conflict && markOf(conflict);
+  return { ...UNKNOWN, ...facts };
 }
 
 /** The result of reading the key again, by a later get or by a probe. A value that does not come back may still be in a log. */
@@ -139,10 +124,13 @@ export function laterRead(recording: Recording, { get, put }: Miss): { text: str
   return probe?.acknowledged === value ? { text, isBack: false } : undefined;
 }
 
-/** Whether a replica that did not call itself the leader answered a get without asking any other. */
-function isFollowerRead(recording: Recording, reigns: readonly Reign[], { event, ok }: Answered): boolean {
-  const role = recording.inferredLane(ok.from).at(ok.at)?.role;
-  const isFollower = ok.leader === ok.from ? role === "follower" && recording.peers.some(isAppend) : role !== "leader";
-  const sent = recording.peersBetween(event, ok.event).filter(({ from }) => from === ok.from);
-  return reigns.length > 0 && isFollower && sent.every(({ isAnswer, kind }) => isAnswer || kind === "vote");
+/** Whether a replica that neither led nor was about to answered a get without sending anything to another. */
+function isFollowerRead(recording: Recording, get: Answered): boolean {
+  const { from, at, event, leader } = get.ok;
+  const lane = recording.inferredLane(from);
+  const [role, next] = lane.spans.slice(lane.placeAt(at)).map((span) => span.role);
+  const isFollower = leader === from ? role === "follower" && recording.peers.some(isAppend) : role !== "leader";
+  return (
+    isFollower && next !== "leader" && recording.peersBetween(lastSent(get), event).every((one) => one.from !== from)
+  );
 }

@@ -22,10 +22,12 @@ export function unrepairedGap(recording: Recording, reigns: readonly Reign[]): F
     for (const [follower, sent] of Map.groupBy(appends, ({ to }) => to)) {
       if (sent.length < STUCK_APPENDS) continue;
       const heard = recording.peersBetween(0, until).filter(({ to, arrived }) => to === follower && arrived < Infinity);
-      const received = new Set(heard.flatMap((one) => one.puts));
-      const opaque = heard.findLast(({ isOpaque }) => isOpaque)?.event ?? 0;
+      // A snapshot brings only the last value of a key.
+      const updated = new Map(heard.flatMap(({ puts, event }) => puts.map(({ invoked }) => [invoked.key, event])));
+      const opaque = heard.findLast(({ isOpaque, kind }) => isOpaque || kind === "snapshot")?.event ?? 0;
       const missing = puts.filter(
-        (put) => !received.has(put) && put.event > opaque && !put.attempts.some(({ to }) => to === follower),
+        ({ event, invoked, attempts }) =>
+          event > Math.max(opaque, updated.get(invoked.key) ?? 0) && !attempts.some(({ to }) => to === follower),
       );
       const lost = sent.find((one) => one.puts.some((put) => missing.includes(put)));
       const put = missing.find((each) => (lost ? lost.puts.includes(each) : (each.ok?.event ?? Infinity) < event));
@@ -121,7 +123,7 @@ export function wrongRedirects(recording: Recording): Finding | undefined {
       const span = recording.inferredLane(from).at(at);
       const follows = span?.role === "follower" && span.term === recording.inferredLane(leader).at(at)?.term;
       const recent = follows ? recording.peersBetween(recording.eventAt(at - SETTLED_MS), event) : [];
-      return recent.some((one) => one.from === leader && one.to === from && one.arrived < event)
+      return recent.some((one) => one.from === leader && one.to === from && one.arrived < event && isAppend(one))
         ? [{ answer, leader }]
         : [];
     });

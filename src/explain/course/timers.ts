@@ -3,8 +3,10 @@ import { isAppend, isVoteRequest, type PeerMessage } from "../peer-messages.ts";
 import { majorityOf } from "../reach.ts";
 import type { Recording } from "../recording.ts";
 import { count, duration, list, seconds } from "../words.ts";
+import { lacks } from "./elections.ts";
 import type { Finding } from "./finding.ts";
 import { campaignsOf, hasMajority, inTerm, isRunning, leaderAt, possibleVoters, type Reign } from "./leadership.ts";
+import { answered, markOf } from "./replication.ts";
 
 /** A slow machine costs a leader now and then; a mistake does so all the time. */
 const NEEDLESS_MIN = 4;
@@ -61,15 +63,17 @@ export function needlessElections(
   return { ...facts, kind: "timeout-too-short", evidence, candidates: ["no-heartbeats", "timer-not-reset"] };
 }
 
-function needlessOf(recording: Recording, { leader, event }: Reign, campaign: PeerMessage): Needless | undefined {
+function needlessOf(recording: Recording, { leader, event, term }: Reign, campaign: PeerMessage): Needless | undefined {
   const { from: follower, at } = campaign;
   const since = recording.peersBetween(event - 1, campaign.event);
   const appends = since.filter((one) => one.from === leader && one.to === follower && isAppend(one));
   const last = appends.findLast(({ arrived }) => arrived < campaign.event);
   if (last === undefined || appends.some((one) => one.event > last.event && one.arrived === Infinity)) return undefined;
+  const involves = ({ from, to, arrived }: PeerMessage): boolean =>
+    [leader, follower].some((id) => from === id || (to === id && arrived < campaign.event));
   const isDisturbed =
     recording.lifeEvents.some((change) => change.event > last.event && change.event < campaign.event) ||
-    since.some((one) => isVoteRequest(one) && one.event > last.event && (one.from === leader || one.from === follower));
+    since.some((one) => isVoteRequest(one) && (one.term ?? Infinity) > (term ?? 0) && involves(one));
   const wasCandidate = recording.inferredLane(follower).at(at - 0.001)?.role === "candidate";
   if (isDisturbed || wasCandidate || !isRunning(recording, leader, at)) return undefined;
   const times = appends.filter(({ arrived }) => arrived < campaign.event).map(({ arrivedAt }) => arrivedAt);
@@ -114,7 +118,11 @@ export function noLeader(recording: Recording): Finding | undefined {
   if (campaigns.length > 1) return failedCampaigns(recording, campaigns, { title, proof });
   const steps = [{ event: recording.eventAt(longest.from), name: "No leader", text: `${title}.`, isBroken: true }];
   const sent = recording.peers.filter(isWithin);
-  if (sent.some(({ kind }) => kind === "other"))
+  if (
+    sent.some(
+      (one) => one.kind === "other" || one.kind === "pre-vote" || (isVoteRequest(one) && one.term === undefined),
+    )
+  )
     return { kind: "unknown", title, proof, steps, candidates: ["votes-not-counted", "votes-withheld"] };
   const evidence = `The majority started ${campaigns.length === 0 ? "no" : "only one"} election in that time.`;
   return { kind: "no-election", title, proof, steps, evidence, candidates: ["no-heartbeats"] };
@@ -158,6 +166,11 @@ function failedCampaigns(
     return { ...found, kind: "votes-not-counted", evidence, candidates: ["no-heartbeats", "votes-withheld"] };
   }
   if (won.length * 10 > results.length) return { ...found, kind: "unknown", candidates: ["votes-not-counted"] };
+  const put = answered(recording, "put").findLast(({ ok }) => ok.event < (campaigns[0]?.event ?? 0));
+  if (put && campaigns.every((campaign) => lacks(recording, put, campaign))) {
+    const evidence = `Only replicas without the acknowledged put ${markOf(put)} asked, and voters must refuse those.`;
+    return { ...found, kind: "no-election", evidence, candidates: ["votes-withheld"] };
+  }
   const evidence = "The candidates mostly asked at different times, and still got too few votes.";
   return { ...found, kind: "votes-withheld", evidence, candidates: ["fixed-timeout"] };
 }

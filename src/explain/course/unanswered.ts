@@ -37,65 +37,44 @@ export function unansweredRequests(recording: Recording): Finding | undefined {
   return { ...fate, title, proof: text, steps };
 }
 
-function fateOf(recording: Recording, request: Operation, { at, to: replica, event }: Attempt): Fate {
-  if (request.attempts.length === ATTEMPTS_MAX) {
-    return { kind: "unknown", words: `were redirected or failed again and again` };
-  }
+function fateOf(recording: Recording, request: Operation, { at, to: replica, event, answers }: Attempt): Fate {
+  const unknown = (words: string): Fate => ({ kind: "unknown", words });
   const later = at + ENOUGH_MS;
-  if (
-    later > (recording.verdict?.endedAt ?? recording.endMs) ||
-    !isRunning(recording, replica, at) ||
-    !isRunning(recording, replica, later)
-  ) {
-    return { kind: "unknown", words: "went to a replica that stopped within a second" };
+  if (request.attempts.length === ATTEMPTS_MAX) return unknown("were redirected or failed again and again");
+  if (later > (recording.verdict?.endedAt ?? recording.endMs))
+    return unknown("were last sent in the run's last second");
+  if (answers.length > 0) return unknown("got an answer other than ok");
+  if (!isRunning(recording, replica, at) || !isRunning(recording, replica, later)) {
+    return unknown("went to a replica that was down or paused within a second");
   }
   const span = recording.inferredLane(replica).at(at);
   const isLeading =
     leaderAt(recording, at) === replica && leaderAt(recording, later) === replica && (span?.to ?? 0) > later;
   if (!isLeading) {
     const isCutOff = !hasMajority(recording, replica, at) || !hasMajority(recording, replica, later);
-    const state = isCutOff
-      ? "was cut off from the majority"
-      : span?.role === "leader"
-        ? "did not stay the latest leader for a second"
-        : "was not sending appends";
-    const evidence = "It sent neither a redirect nor a fail for them.";
-    return { kind: "requests-dropped", words: `went to a replica that ${state}`, evidence };
+    const role = span?.role === "leader" ? "did not stay the latest leader for a second" : "did not appear to lead";
+    const words = `went to a replica that ${isCutOff ? "could not reach a majority" : role}`;
+    return { kind: "requests-dropped", words, evidence: "It sent neither a redirect nor a fail for them." };
   }
   if (request.invoked.name === "get") {
-    return {
-      kind: "unknown",
-      words: "were gets at a leader that was connected to a majority",
-      candidates: ["commit-stalled", "requests-dropped"],
-    };
+    const words = "were gets at a leader that was connected to a majority";
+    return { kind: "unknown", words, candidates: ["commit-stalled", "requests-dropped"] };
   }
   const carriers = recording
     .peersBetween(event, recording.eventAt(Math.min(span?.to ?? at, at + 5 * ENOUGH_MS)))
     .filter((one) => one.from === replica && mayCarry(one, request));
   if (carriers.length === 0) {
+    const words = "were puts that the leader did not send on within a second";
     const evidence = "No append carried them, although the leader was connected to a majority.";
-    return {
-      kind: "no-replication",
-      words: "were puts that the leader did not send on within a second",
-      evidence,
-      candidates: ["oversized-datagram", "no-backtracking"],
-    };
+    return { kind: "no-replication", words, evidence, candidates: ["oversized-datagram", "no-backtracking"] };
   }
   const reached = new Set(carriers.filter(({ arrived }) => arrived < Infinity).map(({ to }) => to));
   if (reached.size + 1 < majorityOf(recording.replicas.length)) {
+    const words = "were puts that did not reach a majority within a second";
     const evidence = "The leader stayed connected to a majority, so another append would have arrived.";
-    return {
-      kind: "no-retransmission",
-      words: "were puts that did not reach a majority within a second",
-      evidence,
-      candidates: ["no-backtracking"],
-    };
+    return { kind: "no-retransmission", words, evidence, candidates: ["no-backtracking"] };
   }
+  const words = "were puts at a leader that was connected to a majority";
   const evidence = "Appends that can have carried them reached a majority.";
-  return {
-    kind: "commit-stalled",
-    words: "were puts at a leader that was connected to a majority",
-    evidence,
-    candidates: ["no-backtracking", "no-retransmission"],
-  };
+  return { kind: "commit-stalled", words, evidence, candidates: ["no-backtracking", "no-retransmission"] };
 }

@@ -67,7 +67,9 @@ function findingOf(recording: Recording, reigns: readonly Reign[], { get, put, s
   }
   const steps = [put && putMoment(put), ...reason.steps].filter((step) => step !== undefined && step.event < event);
   const last = { event, name: "Wrong value", text, isBroken: !steps.some((step) => step?.isBroken) };
-  const proofs = [text, put && `The key's last acknowledged put was ${markOf(put)}.`, reason.proof, later];
+  const isLast = recording.violations.some((each) => each.event - 1 === get.returnedEvent);
+  const expected = put && `The key's last acknowledged put${isLast ? "" : " before the get"} was ${markOf(put)}.`;
+  const proofs = [text, expected, reason.proof, later];
   return { title, ...reason, proof: proofs.filter(Boolean).join(" "), steps: [...steps, last] };
 }
 
@@ -82,7 +84,8 @@ function newerReason(recording: Recording, { ok: answer }: Answered, source: Ope
   }
   if (isUnconfirmed(recording, source, answer)) {
     const title = `${answer.from} returned a value that it did not know to be committed`;
-    return { kind: "apply-before-commit", title, proof: `${name} had no confirmation from a majority yet.`, steps };
+    const proof = `${answer.from} cannot have known yet that a majority had stored the put ${markOf(source)}.`;
+    return { kind: "apply-before-commit", title, proof, steps };
   }
   const fate = ok ? `was acknowledged only afterwards, at ${seconds(ok.at)}` : "was never acknowledged";
   const proof = `${name} ${fate}. Raft allows such an answer if the put is committed, but the course does not.`;

@@ -1,21 +1,12 @@
 // The diagnosis of short, hand-written runs. Each mistake has a twin that looks similar and must not get the same cause.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Diagnosis, diagnose, Recording } from "../../../src/explain/index.ts";
-import { diagnosisOf, OTHERS, REPLICAS, Run, recorded, storedPut } from "./events.ts";
+import { diagnose, Recording } from "../../../src/explain/index.ts";
+import { diagnosisOf, kindsOf, led, OTHERS, REPLICAS, Run, recorded, storedPut } from "./events.ts";
 
 const WRONG = "incorrect answers";
 const STALLED = "unanswered puts";
 const SPLIT = { type: "partition", groups: [REPLICAS.slice(0, 3), REPLICAS.slice(3)] } as const;
-
-/** "kind" for a proven cause, "kind?" for a guess. */
-function kindsOf({ causes }: Diagnosis): readonly string[] {
-  return causes.map(({ kind, certainty }) => (certainty === "guess" ? `${kind}?` : kind));
-}
-
-function led(): Run {
-  return new Run().elect(3, "0000", OTHERS, { term: 1 });
-}
 
 /** 0000 acknowledges a put and is killed; 0001 has received it, is elected, and misses it in a get. */
 function missedByNewLeader({ heartbeats }: { readonly heartbeats: number }): Run {
@@ -212,6 +203,15 @@ test("a follower that refuses for seconds is named, unless the leader is still g
     return kindsOf(diagnosisOf(run, STALLED)).includes("no-backtracking?");
   };
   assert.deepEqual([refuse(0), refuse(1)], [true, false]);
+});
+
+test("refusals that go on after the leader has gone back point to the follower's log", () => {
+  const run = led();
+  for (let beat = 0; beat < 40; beat++) {
+    run.peer(5 + beat / 10, "0000", "0003", { more: { prevLogIndex: Math.max(0, 5 - beat) } });
+    run.peer(5 + beat / 10, "0003", "0000", { type: "appended", leader: "0000", more: { success: false } });
+  }
+  assert.deepEqual(kindsOf(diagnosisOf(run, STALLED)), ["no-truncation?"]);
 });
 
 test("a crash is named with its exception and place; a message that is too long has a kind of its own", () => {

@@ -22,6 +22,16 @@ export function diagnosisOf(run: Run, ...checks: readonly string[]): Diagnosis {
   return diagnose(recorded(run.events, { passed: checks.length === 0, failed }));
 }
 
+/** "kind" for a proven cause, "kind?" for a guess. */
+export function kindsOf({ causes }: Diagnosis): readonly string[] {
+  return causes.map(({ kind, certainty }) => (certainty === "guess" ? `${kind}?` : kind));
+}
+
+/** A run in which 0000 is elected in term 1, at 3 s. */
+export function led(): Run {
+  return new Run().elect(3, "0000", OTHERS, { term: 1 });
+}
+
 /** A put that 0000 replicates to `followers` and acknowledges. */
 export function storedPut(run: Run, at: number, { value = "v", key = "K", followers = OTHERS.slice(0, 2) } = {}): void {
   const answer = run.ask(at, "put", { to: "0000", key, value });
