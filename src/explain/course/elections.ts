@@ -18,15 +18,12 @@ export function minorityLeader(recording: Recording, reigns: readonly Reign[]): 
     const voters = possibleVoters(recording, campaign, event);
     if (voters.length >= majorityOf(length)) continue;
     const text = `${leader} began to lead${inTerm(reign)} at ${seconds(from)}, when only ${list(voters)} can have voted for it.`;
+    const last = { event, name: "No majority", text, isBroken: true };
     return {
       kind: "election-quorum",
       title: `${leader} led without the votes of a majority`,
       proof: `${text} A leader needs ${majorityOf(length)} of ${length} votes.`,
-      steps: [
-        cutMoment(recording, leader, from),
-        askMoment(campaign),
-        { event, name: "No majority", text, isBroken: true },
-      ],
+      steps: [cutMoment(recording, leader, from), askMoment(campaign), last],
     };
   }
   return undefined;

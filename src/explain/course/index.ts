@@ -20,6 +20,9 @@ const PROGRESS_CHECKS = /^(?:unanswered|state stored|gets generated|message floo
 /** Any change of leader can expose these, so needless elections go before them. */
 const EXPOSED = ["read-before-commit-in-term", "read-at-deposed-leader", "unacknowledged-put", "entries-not-applied"];
 
+/** A commit without a majority can make a lost put look like one of these. */
+const LOSSES = ["entries-not-applied", "vote-without-log-check"];
+
 /** So many needless elections matter even in a run with faults. */
 const CONSTANT_ELECTIONS = 15;
 
@@ -45,8 +48,7 @@ export function* diagnosing(recording: Recording): Steps<Diagnosis> {
     : violations.slice(0, 1).map(({ violation }) => `Broke the rule “${violation.rule}”: ${violation.detail}.`);
   const verdict = recorded?.passed ? "passed" : recorded || failures.length > 0 ? "failed" : "not recorded";
   const findings = recording.isOfCourse ? yield* findingsOf(recording, verdict) : [];
-  const causes = findings.map((finding) => causeOf(recording, finding));
-  const diagnosis = { verdict, failures, causes } as const;
+  const diagnosis = { verdict, failures, causes: findings.map((finding) => causeOf(recording, finding)) } as const;
   diagnoses.set(recording, { eventCount, diagnosis });
   return diagnosis;
 }
@@ -63,7 +65,8 @@ function* findingsOf(recording: Recording, verdict: Diagnosis["verdict"]): Steps
     return distinct([churn(CONSTANT_ELECTIONS), ...latent, ...lostTiers(recording)]).map(withoutGuess);
   yield;
   const direct = [...crashes(recording), ...protocolViolations(recording)];
-  const wrong = explainWrongGets(recording, reigns);
+  const read = explainWrongGets(recording, reigns);
+  const wrong = unsafe?.kind === "commit-quorum" && LOSSES.includes(read?.kind ?? "") ? unsafe : read;
   yield;
   const isStalled = isStorm(recording) || lacksAnswers(recording);
   const hasFaults = recording.cuts.all.length + recording.lifeEvents.length > 0;

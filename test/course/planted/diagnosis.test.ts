@@ -17,9 +17,6 @@ const FAILED_RUNS = 2;
 /** Kinds that report a lost tier or too little evidence, and no broken rule. */
 const NO_ACCUSATION: readonly CauseKind[] = ["too-many-messages", "unknown"];
 
-/** Runs whose first cause is a wrong guess: it names a consequence of the mistake. Their proven statements are still checked. */
-const WRONG_GUESSES = ["commits-on-minority terse 4", "commits-on-minority wordy 5"];
-
 const checkedClaims = new Set<string>();
 
 for (const mistake of Object.keys(MISTAKES) as Mistake[]) {
@@ -33,8 +30,7 @@ for (const mistake of Object.keys(MISTAKES) as Mistake[]) {
         for (const seed of SEEDS) {
           const { verdict, causes, report } = checkedDiagnosis({ dialect, mistake, config: configOf(world), seed });
           if (verdict === "passed") continue;
-          const isExcused = !isNamed || WRONG_GUESSES.includes(`${mistake} ${dialect} ${seed}`);
-          if (!isExcused) assert.equal(causes[0]?.kind, kind, report);
+          if (isNamed) assert.equal(causes[0]?.kind, kind, report);
           if (++failed === FAILED_RUNS) return;
         }
         assert.fail(`only ${failed} of ${SEEDS.length} runs failed`);
