@@ -45,7 +45,7 @@ async function outputs(t: TestContext, product: Product, authority: TestAuthorit
   t.after(() => cluster.stop());
   const member = cluster.member(0);
   const url = `https://127.0.0.1:${(await freePorts(1))[0]}`;
-  const { certFile, keyFile } = authority.issue("member");
+  const { certFile, keyFile } = authority.issue(product); // not the files that the other server is reading
   member.flags = [
     ...member.flags.map((flag, at) => (member.flags[at - 1] === "--listen-client-urls" ? `${flag},${url}` : flag)),
     ...[
