@@ -340,6 +340,7 @@ test("a student's failed run opens with the diagnosis that the terminal prints",
   await assertAccessible(page);
   await assertOnFirstScreen(page, ".steps li, .advice");
   assert.equal(await page.locator(".guess .advice").count(), cause.certainty === "guess" ? 1 : 0);
+  if (cause.guess) assert.ok((await page.locator(".guess").first().innerText()).includes(cause.guess.check));
   const steps = await page.locator(".steps").first().getByRole("button").allTextContents();
   assert.ok(
     cause.steps.every(({ text }, place) => steps[place]?.startsWith(textOf(text))),

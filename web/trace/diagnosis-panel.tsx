@@ -33,6 +33,7 @@ export function DiagnosisPanel({ recording, causes, told, goTo }: DiagnosisPanel
           </h2>
           <p class="quiet">{sentence(cause.guess.evidence)}</p>
           {advice !== undefined && <Advice heading="If so, change this" {...advice} />}
+          <p class="quiet">To check: {cause.guess.check}.</p>
         </section>
       ) : (
         advice !== undefined && (

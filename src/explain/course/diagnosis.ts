@@ -23,7 +23,7 @@ export interface Cause {
   /** The proven events in order of time; at most five. */
   readonly steps: readonly StoryStep[];
   /** Present when `certainty` is "guess". */
-  readonly guess?: { readonly mistake: string; readonly evidence: string };
+  readonly guess?: { readonly mistake: string; readonly evidence: string; readonly check: string };
   /** Other mistakes that fit the same facts, each with a way to check for it. */
   readonly candidates: readonly { readonly kind: CauseKind; readonly mistake: string; readonly check: string }[];
   /** What to change. It is as certain as the cause. */

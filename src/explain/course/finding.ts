@@ -40,14 +40,14 @@ export function causeOf(recording: Recording, finding: Finding): Cause {
     .slice(-STEPS_MAX)
     .map((moment) => stepOf(recording, moment));
   const known = isMistake(kind) ? MISTAKES[kind] : undefined;
-  const guess = known && evidence !== undefined ? { mistake: known.mistake, evidence } : undefined;
+  const guess = known && evidence !== undefined ? { mistake: known.mistake, evidence, check: known.check } : undefined;
   const candidates = (finding.candidates ?? []).map((each) => ({ kind: each, ...MISTAKES[each] }));
   const [, text, section] = /^(.*?)(?: \(([^()]+)\))?\.$/.exec(known?.advice ?? "") ?? [];
   const advice = known && { text: `${text}.`, ...(section && { rule: `Raft ${section}` }) };
   const [other, change] = guess ? ["Also possible", "If the guess is right"] : ["Possible", "To change"];
   const lines = [
     `${title}. ${proof}`,
-    guess && `Guess: ${guess.mistake}. ${guess.evidence} To check, ${known?.check}.`,
+    guess && `Guess: ${guess.mistake}. ${guess.evidence} To check, ${guess.check}.`,
     kind === "unknown" && "The messages don't show why.",
     ...candidates.map(({ mistake, check }) => `${other}: ${mistake}. To check, ${check}.`),
     advice && `${change}: ${advice.text}${advice.rule ? ` (${advice.rule})` : ""}`,

@@ -130,7 +130,7 @@ export const MISTAKES = {
   },
   "no-truncation": {
     mistake: "a follower keeps entries that conflict with the leader's",
-    check: "print the logs after a partition heals: they must be equal",
+    check: "print the logs after a change of leader: they must become equal",
     advice: "When an entry conflicts with the leader's, delete it and all that follow (§5.3).",
   },
   "no-retransmission": {

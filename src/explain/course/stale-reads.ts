@@ -65,7 +65,7 @@ function newLeaderReason(recording: Recording, reign: Reign, { get, put }: Miss)
   const received = before.filter((one) => one.to === leader && one.arrived < reign.event && isAppend(one));
   if (!received.some((one) => mayCarry(one, put))) return UNKNOWN;
   const carrier = received.find(({ puts }) => puts.includes(put));
-  const reached = carrier ? `That put had reached ${leader} at ${seconds(carrier.arrivedAt)}.` : "";
+  const reached = carrier ? `The put had reached ${leader} at ${seconds(carrier.arrivedAt)}.` : "";
   const puts = answered(recording, "put");
   const firstCommit = Math.min(
     ...puts.flatMap((each) => (each.ok.from === leader && lastSent(each) > reign.event ? each.ok.event : [])),

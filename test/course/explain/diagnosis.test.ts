@@ -42,7 +42,7 @@ test("a put that the new leader had received is not called lost, and each level 
       "If the guess is right: Append an empty entry after winning a",
     ],
   );
-  assert.match(cause.proof, /That put had reached 0001 at 5\.001 s\./);
+  assert.match(cause.proof, /The put had reached 0001 at 5\.001 s\./);
   assert.doesNotMatch(cause.text, /lost/);
 });
 
