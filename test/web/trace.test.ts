@@ -340,7 +340,7 @@ test("a student's failed run opens with the diagnosis that the terminal prints",
   await assertAccessible(page);
   await assertOnFirstScreen(page, ".steps li, .advice");
   assert.equal(await page.locator(".guess .advice").count(), cause.certainty === "guess" ? 1 : 0);
-  if (cause.guess) assert.ok((await page.locator(".guess").first().innerText()).includes(cause.guess.check));
+  if (cause.guess) await page.getByText(cause.guess.check).first().waitFor();
   const steps = await page.locator(".steps").first().getByRole("button").allTextContents();
   assert.ok(
     cause.steps.every(({ text }, place) => steps[place]?.startsWith(textOf(text))),
