@@ -15,7 +15,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
     "test/package.test.ts",
     "test/torture/{network/network,torture,soak/soak}.test.ts",
     "test/client/{cluster,tls}.test.ts",
-    "test/course/{command,replicas,projects,explain/planted-mistakes}.test.ts",
+    "test/course/{command,replicas,planted/diagnosis,projects,explain/planted-mistakes}.test.ts",
     "test/trace/course-trace.test.ts",
     "src/server/tls/{peer-sockets,secure-sockets,security}.test.ts",
     "src/pki/revocation-list.test.ts",

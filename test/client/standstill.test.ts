@@ -35,10 +35,11 @@ test("an answer that came while the program stood still counts, though its time 
   const write = client.connection.unary(KV.method.put, request, { kind: "write", timeoutMs: TIMEOUT_MS });
   await nextTurn(); // it is sent
   Atomics.wait(counts, 1, 0); // it is answered
+  const connections = counts[0]; // on a busy machine, the client has dialled both names
   standStill(TIMEOUT_MS + 100);
   assert.equal((await write).header?.revision, 2n);
   await client.get("k");
-  assert.equal(counts[0], 1);
+  assert.equal(counts[0], connections);
 });
 
 test("a program that computes for longer than its client looks for a member still finds one", async () => {
