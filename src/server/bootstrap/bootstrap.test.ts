@@ -120,6 +120,15 @@ test("a blank majority waits for a member of another cluster, even if that falls
   assert.match(steps.at(-1) ?? "", /waits for c \(of another cluster\) of --initial-cluster$/);
 });
 
+test("a member that joins asks again if its first questions get no answer", () =>
+  inDirectory(async (directory) => {
+    const cluster = clusterWith({ clientUrls: [] });
+    const rounds = [[], [], [], [cluster]];
+    const joining = config(directory, "--initial-cluster-state=existing");
+    const { identity } = await bootstrap(joining, { ask: async () => rounds.shift() ?? [] });
+    assert.equal(identity.clusterId, cluster.clusterId);
+  }));
+
 test("a member that joins takes its ids from the cluster", () =>
   inDirectory(async (directory) => {
     const joining = config(directory, "--initial-cluster-state=existing");

@@ -13,6 +13,8 @@ import type { FirstMember } from "./newborn.ts";
 import { samePlaces } from "./peer-address.ts";
 import type { AskPeers, RemoteMember } from "./remote-cluster.ts";
 
+const JOIN_ATTEMPTS_MAX = 4;
+
 /** Where the parts of a member lie. See docs/operating.md. */
 export interface DataLayout {
   readonly member: string;
@@ -124,6 +126,14 @@ export function askOthers({ memberId, firstMembers }: MemberIdentity, ask: AskPe
   return ask(firstMembers.filter(({ id }) => id !== memberId).flatMap(({ peerUrls }) => peerUrls));
 }
 
+/** Asks again while no member answers. A lost packet or a busy peer can cost one attempt its 2 s; a refused attempt ends at once. */
+async function askRepeatedly(peerUrls: readonly string[], ask: AskPeers): ReturnType<AskPeers> {
+  for (let attempt = 1; ; attempt++) {
+    const answers = await ask(peerUrls);
+    if (answers.length > 0 || attempt === JOIN_ATTEMPTS_MAX) return answers;
+  }
+}
+
 /** A member that was added to a running cluster, which knows it by its peer URLs. */
 async function join(config: ServerConfig, ask: AskPeers): Promise<MemberIdentity> {
   const own = config.initialAdvertisePeerUrls;
@@ -132,7 +142,7 @@ async function join(config: ServerConfig, ask: AskPeers): Promise<MemberIdentity
     throw new ServerConfigError(
       "--initial-cluster-state=existing needs --initial-cluster with the existing members and this one",
     );
-  const answers = (await ask(others)).filter(({ isBlank }) => isBlank !== true); // these know of no past
+  const answers = (await askRepeatedly(others, ask)).filter(({ isBlank }) => isBlank !== true); // these know of no past
   const [first] = answers;
   if (first === undefined)
     throw new ServerConfigError(
