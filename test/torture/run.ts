@@ -144,6 +144,9 @@ async function tortureOn(
       violations,
       directory: cluster.directory,
     };
+  } catch (error) {
+    await workload.abort();
+    throw error;
   } finally {
     await cluster.stop({ keepDirectory: !isSound });
   }

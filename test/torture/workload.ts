@@ -57,4 +57,9 @@ export class Workload {
   async stop(): Promise<void> {
     await Promise.all([this.load, this.locks, this.pairs, this.compactor].map((one) => one.stop()));
   }
+
+  /** Stops the watchers, too. After a failed run they would keep the process alive. */
+  async abort(): Promise<void> {
+    await Promise.all([this.stop(), ...[...this.watchers, ...this.nappers].map((watcher) => watcher.stopAt(0, 0))]);
+  }
 }
