@@ -1,7 +1,7 @@
 // Histories whose verdict is known, made from a seed: clients work on one true object, every operation takes effect at one moment
 // between its call and its return, so that the history is linearizable unless a fault is put into it.
 import { Prng } from "../src/base/index.ts";
-import type { CasRegisterInput, CasRegisterOutput, Operation } from "../src/checker/index.ts";
+import type { CasRegisterInput, CasRegisterOutput, Operation } from "../src/lab/checker/index.ts";
 
 /** An operation on a register. */
 export type RegisterOperation = Operation<CasRegisterInput, CasRegisterOutput>;

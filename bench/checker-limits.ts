@@ -11,7 +11,7 @@ import {
   queueModel,
   setModel,
   transactionsModel,
-} from "../src/checker/index.ts";
+} from "../src/lab/checker/index.ts";
 import { registerHistory } from "./checker-histories.ts";
 import { counterHistory, queueHistory, setHistory, transactionHistory, type Workload } from "./true-histories.ts";
 

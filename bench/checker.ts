@@ -1,7 +1,7 @@
 // How fast the linearizability checker is: model steps (calls of the model's step function) a second on one core, on register histories.
 // Usage: node bench/checker.ts [runs per workload, default 7]
 import Table from "cli-table3";
-import { casRegisterModel, checkHistory } from "../src/checker/index.ts";
+import { casRegisterModel, checkHistory } from "../src/lab/checker/index.ts";
 import { type RegisterWorkload, registerHistory, withWrongRead } from "./checker-histories.ts";
 
 interface Workload extends Omit<RegisterWorkload, "seed"> {

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Client } from "../src/index.ts";
-import { Cluster } from "../test/etcd/cluster/cluster.ts";
+import { Cluster } from "../test/support/cluster/cluster.ts";
 import { anonymousBytes, residentBytes } from "./peer/usage.ts";
 
 const WORKERS = 10;

@@ -3,7 +3,7 @@
 // simulator.ts runs it.
 import os from "node:os";
 import Table from "cli-table3";
-import { defaultDatabase, drawSettings, type Settings, simulateSeed } from "../src/simulator/index.ts";
+import { defaultDatabase, drawSettings, type Settings, simulateSeed } from "../src/lab/simulator/index.ts";
 
 const HEARTBEAT_MS = 100;
 const OPERATIONS_PER_SECOND = 50;

@@ -13,7 +13,7 @@ import type {
   TransactionInput,
   TransactionOutput,
   TransactionStep,
-} from "../src/checker/index.ts";
+} from "../src/lab/checker/index.ts";
 
 /** How a history is made. */
 export interface Workload {

@@ -6,8 +6,8 @@ import path from "node:path";
 import type { Page } from "playwright-core";
 import { serveSite } from "../src/cli/site/index.ts";
 import { TraceFile } from "../src/course/log/index.ts";
-import { simulateSeed } from "../src/simulator/index.ts";
-import type { TraceEvent } from "../src/trace/index.ts";
+import { simulateSeed } from "../src/lab/simulator/index.ts";
+import type { TraceEvent } from "../src/lab/trace/index.ts";
 import { openBrowser } from "../test/web/browser.ts";
 
 const counts = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [10_000, 100_000, 1_000_000];

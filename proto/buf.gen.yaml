@@ -1,8 +1,8 @@
-# `npm run proto`: from the .proto files to src/api/proto.
+# `npm run proto`: from the .proto files to src/protocol/etcd/proto.
 version: v2
 plugins:
   - local: protoc-gen-es
-    out: src/api/proto
+    out: src/protocol/etcd/proto
     opt:
       - target=ts
       - import_extension=ts

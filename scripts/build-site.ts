@@ -4,7 +4,7 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type BuildOptions, build, type OnLoadResult, type Plugin } from "esbuild";
-import { switches } from "../web/playground/planted-bugs.ts";
+import { switches } from "../web/playground/bugs/planted-bugs.ts";
 
 const root = path.dirname(import.meta.dirname);
 const web = path.join(root, "web");
@@ -31,7 +31,7 @@ const plantedBugs: Plugin = {
   name: "planted-bugs",
   setup({ onLoad }) {
     const patches = Map.groupBy(switches, ({ file }) => path.join(root, file));
-    onLoad({ filter: /[\\/]src[\\/](?:raft|simulator)[\\/].*\.ts$/ }, ({ path: file }) => {
+    onLoad({ filter: /[\\/]src[\\/](?:raft|lab[\\/]simulator)[\\/].*\.ts$/ }, ({ path: file }) => {
       const own = patches.get(file);
       if (own === undefined) return undefined;
       let contents = readFileSync(file, "utf8");

@@ -3,47 +3,57 @@ import { readdirSync } from "node:fs";
 import path from "node:path";
 import { cruise, type IConfiguration, type ICruiseResult } from "dependency-cruiser";
 
-/** The folders that each folder of src/ may import. A folder that is not named here is a violation. */
+const PLATFORM = ["platform/input", "platform/dns", "platform/pki"];
+const STORAGE = ["db/mvcc", "db/wal", "db/auth"];
+const TRACES = ["lab/checker", "lab/trace"];
+
+/** The layers, and the layers that each may import. A folder of src/ that is neither a layer nor inside one is a violation. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
-  input: [],
-  dns: [],
-  pki: ["base"],
-  certificates: ["pki"],
-  mvcc: ["base"],
   raft: ["base"],
-  checker: ["base"],
-  trace: ["base"],
-  explain: ["base", "checker", "trace"],
-  wal: ["base", "raft"],
-  auth: ["base", "mvcc"],
-  replica: ["base", "raft", "mvcc", "wal", "auth"],
-  adapters: ["base", "dns", "raft", "mvcc", "wal", "replica"],
-  http2: ["base"],
-  api: ["base", "mvcc", "auth", "http2"],
-  client: ["base", "dns", "pki", "http2", "api"],
-  server: ["base", "input", "dns", "pki", "certificates", "raft", "mvcc", "wal", "auth", "replica", "adapters", "api"],
-  course: ["base", "input", "raft", "checker", "trace", "explain"],
-  simulator: ["base", "raft", "mvcc", "wal", "auth", "replica", "checker", "trace"],
+
+  "platform/input": ["base"],
+  "platform/dns": ["base"],
+  "platform/pki": ["base"],
+
+  "protocol/etcd": ["base"],
+  "protocol/http2": ["base"],
+
+  "db/mvcc": ["base"],
+  "db/wal": ["base", "raft"],
+  "db/auth": ["base", "db/mvcc"],
+  "db/replica": ["base", "raft", ...STORAGE],
+  "db/adapters": ["base", "platform/dns", "raft", "db/mvcc", "db/wal", "db/replica"],
+  "db/api": ["base", "protocol/etcd", "protocol/http2", "db/mvcc", "db/auth"],
+
+  server: ["base", "raft", ...PLATFORM, "protocol/etcd", ...STORAGE, "db/replica", "db/adapters", "db/api"],
+  client: ["base", "platform/dns", "platform/pki", "protocol/etcd", "protocol/http2"],
+
+  "lab/checker": ["base"],
+  "lab/trace": ["base"],
+  "lab/explain": ["base", ...TRACES],
+  "lab/simulator": ["base", "raft", ...STORAGE, "db/replica", ...TRACES],
+
+  course: ["base", "platform/input", "raft", ...TRACES, "lab/explain"],
+
   cli: [
     "base",
-    "input",
-    "pki",
-    "certificates",
     "raft",
-    "checker",
-    "trace",
-    "explain",
-    "course",
-    "simulator",
+    ...PLATFORM,
+    "protocol/etcd",
     "server",
     "client",
-    "api",
+    ...TRACES,
+    "lab/explain",
+    "lab/simulator",
+    "course",
   ],
 };
 
-/** The folders whose files may import `node:*`. */
-const MAY_USE_NODE = ["input", "dns", "pki", "certificates", "adapters", "api", "client", "server", "course", "cli"];
+const LAYERS = Object.keys(MAY_IMPORT);
+
+/** The layers whose files may import `node:*`. */
+const MAY_USE_NODE = [...PLATFORM, "protocol/etcd", "db/adapters", "db/api", "client", "server", "course", "cli"];
 
 /** Packages whose code is bundled (scripts/bundle/main.mjs): users do not install them. The others for development are tools. */
 const BUNDLED = [
@@ -60,10 +70,8 @@ const BUNDLED = [
   "zod",
 ];
 
-/** All other folders of src/ are pure. `npm run fix` copies this list to the linter and the compiler. */
-export const PURE_FOLDERS: readonly string[] = Object.keys(MAY_IMPORT).filter(
-  (folder) => !MAY_USE_NODE.includes(folder),
-);
+/** All other layers are pure. `npm run fix` copies this list to the linter and the compiler. */
+export const PURE_FOLDERS: readonly string[] = LAYERS.filter((folder) => !MAY_USE_NODE.includes(folder));
 
 const TEST = "\\.test\\.ts$";
 
@@ -84,7 +92,7 @@ export async function checkImports(root: string, { cruiser = cruise } = {}): Pro
   const violations = [
     ...(files.length === 0 ? [`no .ts files in ${path.join(root, "src")}`] : []),
     ...files.filter((file) => !read.has(file)).map((file) => `unread: dependency-cruiser did not read ${file}`),
-    ...foldersWithoutRule(files).map((folder) => `no-rule: src/${folder}/ is not in scripts/import-rules.ts`),
+    ...foldersWithoutRule(files).map((folder) => `no-rule: ${folder}/ is not in scripts/import-rules.ts`),
     ...(result?.summary.violations ?? []).map((found) => {
       const way = found.cycle?.map((step) => step.name) ?? [found.to];
       return `${found.rule.name}: ${[found.from, ...way].join(" -> ")}`;
@@ -130,10 +138,9 @@ function sourceFiles(root: string): string[] {
 }
 
 function foldersWithoutRule(files: readonly string[]): string[] {
-  const folders = files.map((file) => /^src\/([^/]+)\//.exec(file)?.[1]);
-  return [...new Set(folders)].filter(
-    (folder) => folder !== undefined && !Object.hasOwn(MAY_IMPORT, folder),
-  ) as string[];
+  const inFolders = files.filter((file) => /^src\/.*\//.test(file));
+  const outside = inFolders.filter((file) => !LAYERS.some((layer) => file.startsWith(`src/${layer}/`)));
+  return [...new Set(outside.map((file) => path.dirname(file)))];
 }
 
 function forbidden(): NonNullable<IConfiguration["forbidden"]> {
@@ -149,8 +156,8 @@ function forbidden(): NonNullable<IConfiguration["forbidden"]> {
     {
       name: "only-through-index",
       severity: "error",
-      comment: "a folder of src/ is imported from outside only through an index.ts",
-      from: { path: "^src/([^/]+)/" },
+      comment: "a layer is imported from outside only through an index.ts",
+      from: { path: `^src/(${LAYERS.join("|")})/` },
       to: { path: "^src/[^/]+/", pathNot: ["^src/$1/", "/index\\.ts$"] },
     },
     {
@@ -183,7 +190,7 @@ function forbidden(): NonNullable<IConfiguration["forbidden"]> {
       severity: "error",
       comment: "web/ may import the pure folders, and types of what a member tells its page",
       from: { path: "^web/" },
-      to: { path: "^src/", pathNot: `^src/((${PURE_FOLDERS.join("|")})/|server/ui/figures\\.ts$)` },
+      to: { path: "^src/", pathNot: `^src/((${PURE_FOLDERS.join("|")})/|server/ui/status\\.ts$)` },
     },
     {
       name: "not-to-test",

@@ -3,8 +3,8 @@
 //        node scripts/reliability.ts --check    fails when the page does not show what the reports hold
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { mergeReports, reliabilityRows } from "../src/cli/simulate/reliability.ts";
-import { parseReport } from "../src/cli/simulate/report.ts";
+import { mergeReports, reliabilityRows } from "../src/cli/lab/simulate/reliability.ts";
+import { parseReport } from "../src/cli/lab/simulate/report.ts";
 
 const ROOT = path.dirname(import.meta.dirname);
 const PAGE = path.join(ROOT, "docs", "reliability.md");

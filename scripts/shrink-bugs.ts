@@ -8,7 +8,7 @@ import path from "node:path";
 import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
 import { packageVersion } from "../src/cli/package.ts";
-import { formatScenarioFile } from "../src/simulator/scenario-file/index.ts";
+import { formatScenarioFile } from "../src/lab/simulator/scenario-file/index.ts";
 import { plantedBugs } from "../test/mutations/catalogue/index.ts";
 import { inParallel } from "../test/mutations/hunt.ts";
 import knownSeeds from "../test/mutations/known-seeds.json" with { type: "json" };

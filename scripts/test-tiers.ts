@@ -18,8 +18,8 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
     "test/course/{command,replicas,planted/diagnosis,projects,explain/planted-mistakes}.test.ts",
     "test/trace/course-trace.test.ts",
     "src/server/tls/{peer-sockets,secure-sockets,security}.test.ts",
-    "src/pki/revocation-list.test.ts",
-    "src/cli/commands/cert.test.ts",
+    "src/platform/pki/revocation-list.test.ts",
+    "src/cli/server/commands/cert.test.ts",
   ],
   // Many seeds, or every crash point, in virtual time.
   sim: [

@@ -1,4 +1,5 @@
 // keelson: the package's main entry. The client of the database (docs/client.md), and the parts that have entries of their own.
-export * as checker from "./checker/index.ts";
+
 export * from "./client/index.ts";
+export * as checker from "./lab/checker/index.ts";
 export * as raft from "./raft/index.ts";

@@ -54,7 +54,7 @@ const BREACHES: readonly { readonly rule: string; readonly file: string; readonl
   {
     rule: "layer-raft",
     file: "src/raft/up.ts",
-    text: 'import type { one } from "../trace/index.ts";\nexport type T = typeof one;\n',
+    text: 'import type { one } from "../lab/trace/index.ts";\nexport type T = typeof one;\n',
   },
   { rule: "only-through-index", file: "src/cli/deep.ts", text: 'export { two } from "../raft/log.ts";\n' },
   { rule: "only-through-index-from-root", file: "src/index.ts", text: 'export { two } from "./raft/log.ts";\n' },
@@ -67,13 +67,14 @@ const BREACHES: readonly { readonly rule: string; readonly file: string; readonl
     file: "web/page.tsx",
     text: 'import "../src/cli/main.ts";\n',
   },
+  { rule: "no-rule", file: "src/lab/novel/index.ts", text: "export const three = 3;\n" },
   { rule: "no-rule", file: "src/novel/index.ts", text: "export const three = 3;\n" },
 ];
 
 for (const { rule, file, text } of BREACHES) {
   test(`${file} breaks the rule ${rule}: ${text.split("\n")[0]}`, async () => {
     const extra = {
-      "src/trace/index.ts": "export const one = 1;\n",
+      "src/lab/trace/index.ts": "export const one = 1;\n",
       "src/raft/log.test.ts": "export const test = 1;\n",
     };
     const { violations } = await checkTree({ ...SOUND, ...extra, [file]: text });
@@ -114,9 +115,9 @@ for (const [use, rule] of [
   ['export { readFileSync } from "node:fs";', "noNodejsModules"],
 ] as const) {
   test(`the linter refuses in every pure folder, and only there: ${use}`, () => {
-    const folders = [...PURE_FOLDERS, "api", "cli"];
+    const folders = [...PURE_FOLDERS, "db/api", "cli"];
     const report = lintTree(Object.fromEntries(folders.map((folder) => [`src/${folder}/planted.ts`, `${use}\n`])));
-    const found = report.matchAll(new RegExp(`^::error title=[^,]*${rule},file=[^,]*src/(\\w+)/planted.ts`, "gm"));
+    const found = report.matchAll(new RegExp(`^::error title=[^,]*${rule},file=[^,]*src/([\\w/]+)/planted.ts`, "gm"));
     const refused = new Set(Array.from(found, ([, folder]) => folder));
     assert.deepEqual(refused, new Set(PURE_FOLDERS), "`npm run fix` copies the list");
   });

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { copyFileSync, cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { RELEASES, readFacts } from "./releases/releases.ts";
 import {
   entries,
   exportedNames,
@@ -13,8 +14,7 @@ import {
   root,
   run,
   workshop,
-} from "./installed-package.ts";
-import { RELEASES, readFacts } from "./releases/releases.ts";
+} from "./support/installed-package.ts";
 
 const tarball = installPackage();
 

@@ -1,7 +1,7 @@
 // A program with 100 calls in flight through a typed client; prints what they cost it. `node client-program.ts keelson|etcd3 put|get SECONDS CERTIFICATES ENDPOINT...`; CERTIFICATES is JSON, {} without TLS
 import { Etcd3 } from "etcd3";
 import { Client } from "../../src/index.ts";
-import type { CallerCertificates } from "../../test/etcd/wire/certificates.ts";
+import type { CallerCertificates } from "../../test/support/wire/certificates.ts";
 
 const IN_FLIGHT = 100;
 const KEYS = 10_000;

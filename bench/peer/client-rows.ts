@@ -2,8 +2,8 @@
 import { execFile } from "node:child_process";
 import path from "node:path";
 import { promisify } from "node:util";
-import type { Cluster } from "../../test/etcd/cluster/cluster.ts";
-import { certificatesFor } from "../../test/etcd/wire/certificates.ts";
+import type { Cluster } from "../../test/support/cluster/cluster.ts";
+import { certificatesFor } from "../../test/support/wire/certificates.ts";
 
 /** Processor time of the program, in us a call. */
 export interface ClientMeasured {

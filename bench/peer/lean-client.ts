@@ -2,11 +2,11 @@
 // one turn of the event loop brings leaves in one write. Only for measuring: it trusts the server.
 import net from "node:net";
 import tls from "node:tls";
-import { FLAG, FRAME, PREFACE, readUint32, SETTING } from "../../src/http2/frames.ts";
-import { HeaderDecoder } from "../../src/http2/hpack/decoder.ts";
-import { encodeHeaders } from "../../src/http2/hpack/encoder.ts";
-import { Output } from "../../src/http2/output.ts";
-import { certificatesFor } from "../../test/etcd/wire/certificates.ts";
+import { FLAG, FRAME, PREFACE, readUint32, SETTING } from "../../src/protocol/http2/frames.ts";
+import { HeaderDecoder } from "../../src/protocol/http2/hpack/decoder.ts";
+import { encodeHeaders } from "../../src/protocol/http2/hpack/encoder.ts";
+import { Output } from "../../src/protocol/http2/output.ts";
+import { certificatesFor } from "../../test/support/wire/certificates.ts";
 
 const WINDOW_BYTES = 1_073_741_824;
 const FRAME_HEAD_BYTES = 9;

@@ -1,7 +1,7 @@
 // A cluster that is filled: how fast, what it holds in memory and on the disk, and how soon a member is back.
 import path from "node:path";
-import { Cluster } from "../../test/etcd/cluster/cluster.ts";
-import type { Product } from "../../test/etcd/cluster/member-process.ts";
+import { Cluster } from "../../test/support/cluster/cluster.ts";
+import type { Product } from "../../test/support/cluster/member-process.ts";
 import { fill, IN_FLIGHT } from "./fill.ts";
 import { connectTo } from "./throughput.ts";
 import { bytesOnDisk, residentBytes } from "./usage.ts";

@@ -1,5 +1,5 @@
 // The rows that are closed loops: puts, gets, transactions, lease renewals, ranges.
-import type { Cluster } from "../../test/etcd/cluster/cluster.ts";
+import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import { fill } from "./fill.ts";
 import type { LeanClient } from "./lean-client.ts";
 import { getOf, keepAliveOf, keyOf, leaseGrantOf, leaseOf, METHODS, putOf, rangeOf, txnOf } from "./requests.ts";

@@ -1,6 +1,6 @@
 // How long no write is acknowledged after the leader was killed.
 import { setTimeout as delay } from "node:timers/promises";
-import type { Cluster } from "../../test/etcd/cluster/cluster.ts";
+import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import { LeanClient } from "./lean-client.ts";
 import { keyOf, METHODS, putOf } from "./requests.ts";
 import { answered } from "./throughput.ts";

@@ -1,7 +1,7 @@
 // The requests of the benchmark as bytes, made before anything is measured.
 import { create, type DescMessage, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
-import * as pb from "../../src/api/proto/index.ts";
-import { prefixOf } from "../../src/http2/index.ts";
+import * as pb from "../../src/protocol/etcd/proto/index.ts";
+import { prefixOf } from "../../src/protocol/http2/index.ts";
 import { headersOf } from "./lean-client.ts";
 
 export const METHODS = {

@@ -2,8 +2,8 @@
 import { execFile } from "node:child_process";
 import path from "node:path";
 import { promisify } from "node:util";
-import { Cluster } from "../../test/etcd/cluster/cluster.ts";
-import type { Product } from "../../test/etcd/cluster/member-process.ts";
+import { Cluster } from "../../test/support/cluster/cluster.ts";
+import type { Product } from "../../test/support/cluster/member-process.ts";
 
 /** The quickest counts: nothing but another process makes one slower. */
 const COMMANDS = 10;

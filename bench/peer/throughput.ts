@@ -1,5 +1,5 @@
 // Closed loops: so many clients, each with one call under way, over a few connections to every member.
-import type { Cluster } from "../../test/etcd/cluster/cluster.ts";
+import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import { LeanClient } from "./lean-client.ts";
 import { cpuSeconds } from "./usage.ts";
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import Table from "cli-table3";
-import { Cluster } from "../../test/etcd/cluster/cluster.ts";
+import { Cluster } from "../../test/support/cluster/cluster.ts";
 import { LOOP_ROWS } from "./loop-rows.ts";
 import { median } from "./report.ts";
 import { connectTo, measureLoop } from "./throughput.ts";

@@ -1,6 +1,6 @@
 // What watchers see and how soon: many of one key, and one under a steady rate of puts.
 import { setTimeout as delay } from "node:timers/promises";
-import type { Cluster } from "../../test/etcd/cluster/cluster.ts";
+import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import type { LeanClient } from "./lean-client.ts";
 import { eventsIn, keyOf, METHODS, putOf, watchOf } from "./requests.ts";
 import { answered, connectTo, percentiles } from "./throughput.ts";

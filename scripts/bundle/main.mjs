@@ -29,7 +29,7 @@ const OPTIONS = {
 
 /** What programs import. */
 function bundleLibrary(directory) {
-  const entryPoints = ["src/index.ts", "src/raft/index.ts", "src/checker/index.ts"];
+  const entryPoints = ["src/index.ts", "src/raft/index.ts", "src/lab/checker/index.ts"];
   return build({ ...OPTIONS, entryPoints, outbase: "src", outdir: directory });
 }
 
@@ -40,7 +40,7 @@ async function bundlePrograms(directory) {
     entryPoints: {
       keelson: "src/cli/main.ts",
       "3700kvstore": "src/course/replica/main.ts",
-      worker: "src/cli/simulate/worker.ts",
+      worker: "src/cli/lab/simulate/worker.ts",
     },
     outdir: directory,
     plugins: [...OPTIONS.plugins, plainFields(path.join(root, "src/"))],

@@ -6,9 +6,9 @@
 // The sources and the library keep their private fields. test/plain-fields.test.ts checks that nothing else changes, and that no names collide.
 import { readFileSync } from "node:fs";
 
-const FOLDERS = ["adapters", "api", "base", "http2", "mvcc", "raft", "replica", "server/member", "simulator", "wal"];
+const FOLDERS = ["db", "base", "protocol/http2", "raft", "server/member", "lab/simulator"];
 /** What holds the secret of a cluster stays hidden from anything that prints an object. */
-const SECRETS = ["adapters/peers/cluster-secret.ts", "adapters/peers/proofs.ts"];
+const SECRETS = ["db/adapters/peers/cluster-secret.ts", "db/adapters/peers/proofs.ts"];
 
 /** After a dot, or where a formatted line declares a member of a class. */
 const PRIVATE_NAME = /(\.|^ +(?:(?:static|readonly|async|get|set) )*\*?)#(?=[a-zA-Z])/gm;

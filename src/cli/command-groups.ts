@@ -1,22 +1,22 @@
 // All commands of the program, in the groups that `keelson --help` shows.
 import type { CommandEntry } from "./command-entry.ts";
-import { DATABASE_COMMANDS } from "./database/commands.ts";
+import { DATABASE_COMMANDS } from "./db/command-list.ts";
 
 const SERVER_COMMANDS: readonly CommandEntry[] = [
   {
     name: "dev",
     summary: "run a cluster of three members on this machine",
-    load: async () => (await import("./commands/dev.ts")).devCommand(),
+    load: async () => (await import("./server/commands/dev.ts")).devCommand(),
   },
   {
     name: "serve",
     summary: "run a member of a cluster; the flags are etcd's",
-    load: async () => (await import("./commands/serve.ts")).serveCommand(),
+    load: async () => (await import("./server/commands/serve.ts")).serveCommand(),
   },
   {
     name: "cert",
     summary: "create, renew and show certificates for TLS",
-    load: async () => (await import("./commands/cert.ts")).certCommand(),
+    load: async () => (await import("./server/commands/cert.ts")).certCommand(),
   },
 ];
 
@@ -24,62 +24,62 @@ const LABORATORY_COMMANDS: readonly CommandEntry[] = [
   {
     name: "simulate",
     summary: "test simulated clusters, or configs of the course, with many seeds",
-    load: async () => (await import("./commands/simulate.ts")).simulateCommand(),
+    load: async () => (await import("./lab/commands/simulate.ts")).simulateCommand(),
   },
   {
     name: "shrink",
     summary: "minimize a failing seed to a scenario file",
-    load: async () => (await import("./commands/shrink.ts")).shrinkCommand(),
+    load: async () => (await import("./lab/commands/shrink.ts")).shrinkCommand(),
   },
   {
     name: "replay",
     summary: "run scenario files and check their outcomes",
-    load: async () => (await import("./commands/replay.ts")).replayCommand(),
+    load: async () => (await import("./lab/commands/replay.ts")).replayCommand(),
   },
   {
     name: "playground",
     summary: "open a simulated cluster in the browser, to watch and to break",
-    load: async () => (await import("./commands/playground.ts")).playgroundCommand(),
+    load: async () => (await import("./lab/commands/playground.ts")).playgroundCommand(),
   },
   {
     name: "check",
     summary: "check recorded histories for linearizability",
-    load: async () => (await import("./commands/check.ts")).checkCommand(),
+    load: async () => (await import("./lab/commands/check.ts")).checkCommand(),
   },
   {
     name: "trace",
     summary: "view, explain, print, summarize and convert traces of runs",
-    load: async () => (await import("./commands/trace.ts")).traceCommand(),
+    load: async () => (await import("./lab/commands/trace.ts")).traceCommand(),
     subcommands: [
       {
         name: "view",
         summary: "open traces in the browser",
-        load: async () => (await import("./commands/trace-view.ts")).traceViewCommand(),
+        load: async () => (await import("./lab/commands/trace-view.ts")).traceViewCommand(),
       },
       {
         name: "html",
         summary: "save a trace with its viewer as one HTML file",
-        load: async () => (await import("./commands/trace-html.ts")).traceHtmlCommand(),
+        load: async () => (await import("./lab/commands/trace-html.ts")).traceHtmlCommand(),
       },
       {
         name: "why",
         summary: "explain a run, or a moment of it, in words",
-        load: async () => (await import("./commands/trace-why.ts")).traceWhyCommand(),
+        load: async () => (await import("./lab/commands/trace-why.ts")).traceWhyCommand(),
       },
       {
         name: "print",
         summary: "print a trace in columns, one per node",
-        load: async () => (await import("./commands/trace-print.ts")).tracePrintCommand(),
+        load: async () => (await import("./lab/commands/trace-print.ts")).tracePrintCommand(),
       },
       {
         name: "stats",
         summary: "summarize events, messages, leaders and operations",
-        load: async () => (await import("./commands/trace-stats.ts")).traceStatsCommand(),
+        load: async () => (await import("./lab/commands/trace-stats.ts")).traceStatsCommand(),
       },
       {
         name: "export",
         summary: "convert a trace to Mermaid, Perfetto or ShiViz",
-        load: async () => (await import("./commands/trace-export.ts")).traceExportCommand(),
+        load: async () => (await import("./lab/commands/trace-export.ts")).traceExportCommand(),
       },
     ],
   },
@@ -89,17 +89,17 @@ const COURSE_COMMANDS: readonly CommandEntry[] = [
   {
     name: "course",
     summary: "run the course's tests with replicas in any language",
-    load: async () => (await import("./commands/course.ts")).courseCommand(),
+    load: async () => (await import("./course/course.ts")).courseCommand(),
     subcommands: [
       {
         name: "run",
         summary: "run a config and print what the course's own simulator prints",
-        load: async () => (await import("./commands/course-run.ts")).courseRunCommand(),
+        load: async () => (await import("./course/course-run.ts")).courseRunCommand(),
       },
       {
         name: "log",
         summary: "print the merged log of a run in columns, one per replica",
-        load: async () => (await import("./commands/course-log.ts")).courseLogCommand(),
+        load: async () => (await import("./course/course-log.ts")).courseLogCommand(),
       },
     ],
   },

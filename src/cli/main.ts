@@ -1,7 +1,7 @@
 // The command line program. It loads one command only, the one that was asked for, and turns mistakes of the user into one line.
 //
 // CONVENTIONS: to add the command `keelson course`
-// 1. Write src/cli/commands/course.ts with one export, `courseCommand(): Command`, a commander command that has its summary,
+// 1. Write src/cli/course/course.ts with one export, `courseCommand(): Command`, a commander command that has its summary,
 //    description, arguments, options and an `.action(async (...) => { ... })`. Heavy modules may be imported statically there:
 //    the file is loaded only when its command runs. The tests of a command may import it without starting anything.
 // 2. Add an entry to a list in command-groups.ts, or in database/commands.ts if it talks to a cluster; `keelson course log` is an entry of its parent's `subcommands`.
@@ -12,8 +12,8 @@
 // 5. Results go to stdout, progress and warnings to stderr.
 import { CommanderError } from "commander";
 import { isSystemError, printable, printableLines } from "../base/index.ts";
-import { InputError } from "../input/index.ts";
-import { withBooleanValues, withFlagsBehind } from "./database/leading-flags.ts";
+import { InputError } from "../platform/input/index.ts";
+import { withBooleanValues, withFlagsBehind } from "./db/leading-flags.ts";
 import { ConfigError } from "./flags.ts";
 import { programFor } from "./program.ts";
 

@@ -1,6 +1,6 @@
 // A run in this process with a trace file beside it, if one is wanted.
 import { TraceFile } from "../course/log/index.ts";
-import type { FailedCheck, TraceEvent } from "../trace/index.ts";
+import type { FailedCheck, TraceEvent } from "../lab/trace/index.ts";
 import { ConfigError, messageOf } from "./flags.ts";
 
 /**

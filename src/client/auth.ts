@@ -1,7 +1,7 @@
 // Users, roles and permissions.
-import { Auth, type Permission_Type, Tokens } from "../api/proto/index.ts";
-import type { CallOptions, Connection } from "./connection.ts";
-import { type Bytes, type KeySelection, keyRange } from "./key-value.ts";
+import { Auth, type Permission_Type, Tokens } from "../protocol/etcd/proto/index.ts";
+import type { CallOptions, Connection } from "./connection/connection.ts";
+import { type Bytes, type KeySelection, keyRange } from "./kv/key-value.ts";
 
 export type PermissionType = "read" | "write" | "readwrite";
 

@@ -1,23 +1,30 @@
 // The client of a cluster, for programs.
-import { KV, Lease } from "../api/proto/index.ts";
+import { KV, Lease } from "../protocol/etcd/proto/index.ts";
 import { AuthCalls } from "./auth.ts";
 import { ClusterCalls } from "./cluster.ts";
-import { Turns } from "./conflict.ts";
-import { Connection, type ConnectionOptions } from "./connection.ts";
-import { Leadership, leaderOf, observeLeader } from "./election.ts";
-import { type HistoryOptions, history } from "./history.ts";
-import { type Bytes, type Header, headerOf, type KeyValue } from "./key-value.ts";
-import { type DeleteOptions, deleteRequest, type GetOptions, type PutOptions, putRequest, rangeRequest } from "./kv.ts";
-import { deleteRange, put, range } from "./kv-calls/index.ts";
+import { Connection, type ConnectionOptions } from "./connection/connection.ts";
+import { deleteRange, put, range } from "./kv/index.ts";
+import { type Bytes, type Header, headerOf, type KeyValue } from "./kv/key-value.ts";
+import {
+  type DeleteOptions,
+  deleteRequest,
+  type GetOptions,
+  type PutOptions,
+  putRequest,
+  rangeRequest,
+} from "./kv/kv.ts";
+import type { DeleteResult, GetResult, PutResult } from "./kv/results.ts";
+import { Txn } from "./kv/txn.ts";
 import { grantLease, KeptLease, type LeaseTime } from "./lease.ts";
-import { Lock, type LockHolder, type LockOptions, lockHolder } from "./lock.ts";
 import { MaintenanceCalls } from "./maintenance.ts";
 import { requireNode } from "./node-version.ts";
-import type { DeleteResult, GetResult, PutResult } from "./results.ts";
-import { type Transaction, transaction } from "./transaction.ts";
-import { Txn } from "./txn.ts";
-import { type Change, update } from "./update.ts";
-import { type WatchedChange, Watcher, type WatchOptions } from "./watch.ts";
+import { Turns } from "./recipes/conflict.ts";
+import { Leadership, leaderOf, observeLeader } from "./recipes/election.ts";
+import { Lock, type LockHolder, type LockOptions, lockHolder } from "./recipes/lock.ts";
+import { type Transaction, transaction } from "./recipes/transaction.ts";
+import { type Change, update } from "./recipes/update.ts";
+import { type HistoryOptions, history } from "./watch/history.ts";
+import { type WatchedChange, Watcher, type WatchOptions } from "./watch/watch.ts";
 
 const LOCK_TTL_SECONDS = 60;
 

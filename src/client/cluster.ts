@@ -1,6 +1,6 @@
 // The members of the cluster, and changes of them.
-import { Cluster, type Member } from "../api/proto/index.ts";
-import type { CallOptions, Connection } from "./connection.ts";
+import { Cluster, type Member } from "../protocol/etcd/proto/index.ts";
+import type { CallOptions, Connection } from "./connection/connection.ts";
 
 /** One member. One that has been added and never started has an empty name and no client URLs. */
 export interface ClusterMember {

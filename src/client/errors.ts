@@ -1,5 +1,5 @@
 // What can become of a call: an answer, a refusal, or no knowledge at all.
-import { RPC_CODES, type RpcCode, RpcError } from "../api/errors/index.ts";
+import { RPC_CODES, type RpcCode, RpcError } from "../protocol/etcd/index.ts";
 import { etcdCodeOf } from "./etcd-codes.ts";
 import type { Failure } from "./grpc/outcome.ts";
 

@@ -1,6 +1,6 @@
 // The signal that a lease is lost. A timer alone would come too late: after a standstill of the program, or a sleep of the machine, the program
 // may look at the signal before its timers run. So the signal looks at the clocks whenever it is looked at.
-import { RpcError } from "../api/errors/index.ts";
+import { RpcError } from "../protocol/etcd/index.ts";
 import { clearTimeout, performance, RealDate, setTimeout } from "./real-time.ts";
 import { TIMER_MS_MAX } from "./within.ts";
 

@@ -1,24 +1,17 @@
 // The client of a cluster: docs/client.md.
 // The types below name some of Node's, such as AbortSignal; a project that lists its own `types` does not load those by itself.
 /// <reference types="node" preserve="true" />
-export { RPC_CODES, type RpcCode, RpcError } from "../api/errors/index.ts";
+export { RPC_CODES, type RpcCode, RpcError } from "../protocol/etcd/index.ts";
 export { AuthCalls, type Permission, type PermissionType } from "./auth.ts";
 export { type Cancellable, Client } from "./client.ts";
 export type { ClusterCalls, ClusterMember } from "./cluster.ts";
-export { type CallOptions, Connection, type ConnectionOptions } from "./connection.ts";
-export { Leadership, observeLeader } from "./election.ts";
+export { type CallOptions, Connection, type ConnectionOptions } from "./connection/connection.ts";
+export type { Credentials } from "./connection/sign-in.ts";
 export { addressOf, EndpointError } from "./endpoint.ts";
 export { CompactedError, IndeterminateError, RestoredError } from "./errors.ts";
-export { type HistoryOptions, history } from "./history.ts";
-export { type Bytes, type Header, type KeyRange, type KeySelection, type KeyValue, keyRange } from "./key-value.ts";
-export type { DeleteOptions, GetOptions, PutOptions } from "./kv.ts";
-export { KeptLease, type LeaseTime, renewals, renewLease } from "./lease.ts";
-export { Lock, type LockHolder, type LockOptions } from "./lock.ts";
-export { type EndpointStatus, MaintenanceCalls } from "./maintenance.ts";
-export type { DeleteResult, GetResult, OperationResult, PutResult, TxnResult } from "./results.ts";
-export type { Credentials } from "./sign-in.ts";
-export { type PemSource, type TlsOptions, TlsOptionsError } from "./tls/tls-options.ts";
-export type { Transaction } from "./transaction.ts";
+export { type Bytes, type Header, type KeyRange, type KeySelection, type KeyValue, keyRange } from "./kv/key-value.ts";
+export type { DeleteOptions, GetOptions, PutOptions } from "./kv/kv.ts";
+export type { DeleteResult, GetResult, OperationResult, PutResult, TxnResult } from "./kv/results.ts";
 export {
   type Comparison,
   compare,
@@ -28,6 +21,13 @@ export {
   type Relation,
   type Txn,
   type TxnParts,
-} from "./txn.ts";
-export { type WatchEvent, type WatchedChange, Watcher, type WatchOptions } from "./watch.ts";
-export { watchMessages } from "./watch-messages.ts";
+} from "./kv/txn.ts";
+export { KeptLease, type LeaseTime, renewals, renewLease } from "./lease.ts";
+export { type EndpointStatus, MaintenanceCalls } from "./maintenance.ts";
+export { Leadership, observeLeader } from "./recipes/election.ts";
+export { Lock, type LockHolder, type LockOptions } from "./recipes/lock.ts";
+export type { Transaction } from "./recipes/transaction.ts";
+export { type PemSource, type TlsOptions, TlsOptionsError } from "./tls/tls-options.ts";
+export { type HistoryOptions, history } from "./watch/history.ts";
+export { type WatchEvent, type WatchedChange, Watcher, type WatchOptions } from "./watch/watch.ts";
+export { watchMessages } from "./watch/watch-messages.ts";

@@ -1,8 +1,12 @@
 // Leases, and keeping one alive.
 import { create } from "@bufbuild/protobuf";
-import { type RpcCode, RpcError } from "../api/errors/index.ts";
-import { LeaseKeepAliveRequestSchema, type LeaseKeepAliveResponse, Lease as LeaseService } from "../api/proto/index.ts";
-import type { CallOptions, Connection } from "./connection.ts";
+import { type RpcCode, RpcError } from "../protocol/etcd/index.ts";
+import {
+  LeaseKeepAliveRequestSchema,
+  type LeaseKeepAliveResponse,
+  Lease as LeaseService,
+} from "../protocol/etcd/proto/index.ts";
+import type { CallOptions, Connection } from "./connection/connection.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { Expiry } from "./expiry.ts";
 import { StreamError } from "./grpc/call-stream.ts";

@@ -1,10 +1,10 @@
 // Calls that concern one member: the one whose endpoint is in use. Give a client a single endpoint to choose it.
-import { Maintenance, type SnapshotResponse } from "../api/proto/index.ts";
+import { Maintenance, type SnapshotResponse } from "../protocol/etcd/proto/index.ts";
 import { onAbort } from "./abort.ts";
-import type { CallOptions, Connection } from "./connection.ts";
+import type { CallOptions, Connection } from "./connection/connection.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
-import { type Header, headerOf } from "./key-value.ts";
+import { type Header, headerOf } from "./kv/key-value.ts";
 
 /** A member's state. Sizes in bytes. */
 export interface EndpointStatus {

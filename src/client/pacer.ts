@@ -7,7 +7,7 @@
 // Idea: only a few hundred requests of each kind are unanswered at a time. The others wait here, the earliest deadline first. Each kind has its
 // own pacer, so a renewal never waits for a watcher's slot.
 import { Heap } from "../base/index.ts";
-import type { Connection } from "./connection.ts";
+import type { Connection } from "./connection/connection.ts";
 import { clearTimeout, setTimeout } from "./real-time.ts";
 import { within } from "./within.ts";
 

@@ -1,6 +1,6 @@
 // The wire protocol of the course's world: one JSON object a datagram, between replicas and the simulator of clients and network.
 // Pure: texts in, values out. Both sides use it, the replica and the runner.
-import type { JsonValue } from "../trace/index.ts";
+import type { JsonValue } from "../lab/trace/index.ts";
 
 /** What JSON.parse gives for an object. */
 export type JsonObject = { readonly [field: string]: JsonValue | undefined };

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";
-import "../../test/seeded-properties.ts";
+import "../../test/support/seeded-properties.ts";
 import { type Entry, entryBytes } from "./entry.ts";
 import { RaftLog } from "./log.ts";
 

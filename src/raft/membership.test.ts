@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";
-import "../../test/seeded-properties.ts";
-import { haveDisjointQuorums } from "../simulator/index.ts";
+import "../../test/support/seeded-properties.ts";
+import { haveDisjointQuorums } from "../lab/simulator/index.ts";
 import {
   changeMembership,
   isJoint,

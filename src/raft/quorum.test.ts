@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";
-import "../../test/seeded-properties.ts";
-import { isQuorumOf, subsetsOf } from "../simulator/index.ts";
+import "../../test/support/seeded-properties.ts";
+import { isQuorumOf, subsetsOf } from "../lab/simulator/index.ts";
 import type { Membership } from "./membership.ts";
 import { completeQuorum, countVotes, isQuorum, majorityOf, quorumValue } from "./quorum.ts";
 

@@ -10,17 +10,17 @@ import {
   requireUser,
   TokenExpiry,
   tryJwtKeys,
-} from "../api/index.ts";
+} from "../db/api/index.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { admit, type EndpointOptions, sendNotYet, serveEndpoint } from "./http/endpoints.ts";
 import type { StartingMember } from "./http/health.ts";
-import type { Listeners, RefusalReport } from "./listeners.ts";
-import type { Logger } from "./log.ts";
+import type { Logger } from "./log/log.ts";
 import type { ReplicatedMember } from "./member/replicated-member.ts";
-import { memoryBudget } from "./memory-limit.ts";
 import type { MemberMetrics } from "./metrics/member-metrics.ts";
 import { countRpcs } from "./metrics/rpc-metrics.ts";
+import type { Listeners, RefusalReport } from "./ports/listeners.ts";
+import { memoryBudget } from "./process/memory-limit.ts";
 import { certificateUser } from "./tls/index.ts";
 import type { Activity } from "./ui/activity.ts";
 import type { ClusterView } from "./ui/cluster-view.ts";

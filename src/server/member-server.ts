@@ -1,8 +1,9 @@
 // Starts a member from its parts, ports, files, replica, peers and API, and stops them in order.
 
 import { existsSync } from "node:fs";
-import type { AccessEvent } from "../api/index.ts";
-import { RESTORED, type Replica, type StateHash } from "../replica/index.ts";
+import type { AccessEvent } from "../db/api/index.ts";
+import { RESTORED, type Replica, type StateHash } from "../db/replica/index.ts";
+import { takeOverEtcd } from "./backup/restore-etcd.ts";
 import {
   type AskPeers,
   askBy,
@@ -20,9 +21,8 @@ import {
 } from "./bootstrap/index.ts";
 import { ClientApi, type ClientPorts, requireUsableJwt } from "./client-api.ts";
 import type { ServerConfig } from "./config/server-config.ts";
-import { type DataFiles, openDataFiles } from "./data-files.ts";
 import { idText } from "./ids.ts";
-import type { Logger } from "./log.ts";
+import type { Logger } from "./log/log.ts";
 import { alarmLog } from "./member/alarm-log.ts";
 import { startAutoCompaction } from "./member/auto-compaction.ts";
 import { type End, Ending } from "./member/ending.ts";
@@ -36,11 +36,11 @@ import { ReplicatedMember } from "./member/replicated-member.ts";
 import { defragmentAfterStart } from "./member/start-defragment.ts";
 import { createMetrics, figuresOf } from "./metrics/measure-member.ts";
 import type { MemberMetrics } from "./metrics/member-metrics.ts";
-import { Peers } from "./peers.ts";
-import { openPorts } from "./ports.ts";
-import { takeOverEtcd } from "./restore-etcd.ts";
-import { notifyServiceManager } from "./service-manager.ts";
+import { Peers } from "./peers/peers.ts";
+import { openPorts } from "./ports/ports.ts";
+import { notifyServiceManager } from "./process/service-manager.ts";
 import { firstStartWarnings, restartWarnings } from "./start-warnings.ts";
+import { type DataFiles, openDataFiles } from "./storage/data-files.ts";
 import { measureSecurity, Security } from "./tls/index.ts";
 import { Activity } from "./ui/activity.ts";
 import { ClusterView } from "./ui/cluster-view.ts";
@@ -88,7 +88,7 @@ export interface MemberServer {
 
 /**
  * Starts a member. Resolves when it serves clients, which may be before there is a leader. Throws ServerConfigError for ports, the data
- * directory, and flags that don't fit the cluster; and the errors of src/wal for files that can't be used.
+ * directory, and flags that don't fit the cluster; and the errors of src/db/wal for files that can't be used.
  */
 export async function startMember(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
   const { log, news } = options;

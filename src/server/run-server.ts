@@ -1,15 +1,15 @@
 // Runs a member until a signal or a fatal error ends it.
 import { flushCompileCache } from "node:module";
-import { collectBuffers } from "./collect-buffers.ts";
 import type { ServerConfig } from "./config/server-config.ts";
-import { isDiskFull } from "./disk-full.ts";
-import { writeLastLinesAtExit } from "./last-lines.ts";
-import { type Logger, openLog } from "./log.ts";
+import { writeLastLinesAtExit } from "./log/last-lines.ts";
+import { type Logger, openLog } from "./log/log.ts";
 import { type ServerNews, startMember } from "./member-server.ts";
-import { fitToLimits, memoryBudget } from "./memory-limit.ts";
+import { collectBuffers } from "./process/collect-buffers.ts";
+import { fitToLimits, memoryBudget } from "./process/memory-limit.ts";
+import { configureV8 } from "./process/v8-settings.ts";
 import { startReadOnly } from "./read-only-server.ts";
-import { startError } from "./start-error.ts";
-import { configureV8 } from "./v8-settings.ts";
+import { isDiskFull } from "./storage/disk-full.ts";
+import { startError } from "./storage/start-error.ts";
 
 export interface RunOptions {
   /** Ignored settings, for the log. */

@@ -1,9 +1,9 @@
 // Warnings about settings that are valid, but usually a mistake: the member starts, yet not as part of the intended cluster.
-import type { ClusterMember } from "../replica/index.ts";
+import type { ClusterMember } from "../db/replica/index.ts";
 import type { MemberIdentity } from "./bootstrap/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import type { Endpoint } from "./config/values.ts";
-import { isLocalhost, unreachableUrls } from "./reachability.ts";
+import { isLocalhost, unreachableUrls } from "./ports/reachability.ts";
 
 /** Warnings for a member with an empty data directory. They depend on the settings only, so they can be logged before it waits for peers. */
 export function firstStartWarnings(config: ServerConfig): readonly string[] {

@@ -5,10 +5,10 @@ import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync
 import { tmpdir } from "node:os";
 import path from "node:path";
 import test, { after } from "node:test";
-import { NodeDisk } from "../../src/adapters/index.ts";
 import { Prng } from "../../src/base/index.ts";
+import { NodeDisk } from "../../src/db/adapters/index.ts";
+import { type OpenedWal, Wal, type WalOptions, type Work } from "../../src/db/wal/index.ts";
 import { type Entry, membershipOf, type Snapshot } from "../../src/raft/index.ts";
-import { type OpenedWal, Wal, type WalOptions, type Work } from "../../src/wal/index.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
 const CASES = Number(process.env["KEELSON_CASES"] ?? 200);

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { LmdbEngine } from "../../src/adapters/index.ts";
 import { Prng } from "../../src/base/index.ts";
+import { LmdbEngine } from "../../src/db/adapters/index.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
 const KILLS = Number(process.env["KEELSON_KILLS"] ?? 6);

@@ -4,9 +4,9 @@ import { once } from "node:events";
 import net from "node:net";
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { TcpTransport, type TransportOptions } from "../../src/adapters/index.ts";
+import { TcpTransport, type TransportOptions } from "../../src/db/adapters/index.ts";
+import type { PeerMessage, StoreChunk } from "../../src/db/replica/index.ts";
 import type { AppendEntries } from "../../src/raft/index.ts";
-import type { PeerMessage, StoreChunk } from "../../src/replica/index.ts";
 
 export const LOCALHOST = "127.0.0.1";
 

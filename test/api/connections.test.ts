@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
 import { test } from "node:test";
-import { ApiServer } from "../../src/api/index.ts";
+import { ApiServer } from "../../src/db/api/index.ts";
 import { MemoryMember, serveMember } from "./memory-member.ts";
 
 test("a connection that was gone before it was accepted does not keep the server from ending", async () => {

@@ -2,7 +2,7 @@
 // code is: members and leases in test/replica, certificates in src/server/tls, permissions in auth.test.ts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Auth, Cluster, KV, Maintenance, Watch } from "../../src/api/proto/index.ts";
+import { Auth, Cluster, KV, Maintenance, Watch } from "../../src/protocol/etcd/proto/index.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
 import { type ServedMember, serveMember } from "./memory-member.ts";
 import { bytes, text } from "./text.ts";

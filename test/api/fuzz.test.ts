@@ -15,9 +15,9 @@ import {
   toJson,
 } from "@bufbuild/protobuf";
 import * as grpc from "@grpc/grpc-js";
-import { GATEWAY_PATHS } from "../../src/api/gateway-paths.ts";
-import { Auth, Cluster, Election, KV, Lease, Lock, Maintenance, Watch } from "../../src/api/proto/index.ts";
 import { Prng } from "../../src/base/index.ts";
+import { GATEWAY_PATHS } from "../../src/db/api/gateway/gateway-paths.ts";
+import { Auth, Cluster, Election, KV, Lease, Lock, Maintenance, Watch } from "../../src/protocol/etcd/proto/index.ts";
 import { TestClient } from "./grpc-client.ts";
 import { serveMember } from "./memory-member.ts";
 import { bytes } from "./text.ts";

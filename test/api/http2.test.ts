@@ -6,9 +6,9 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import tls from "node:tls";
-import { ApiServer, type HttpRequest, type HttpResponse } from "../../src/api/index.ts";
-import { selfSigned } from "../../src/certificates/index.ts";
-import { framesIn } from "../http2-frames.ts";
+import { ApiServer, type HttpRequest, type HttpResponse } from "../../src/db/api/index.ts";
+import { selfSigned } from "../../src/server/certificates/index.ts";
+import { framesIn } from "../support/http2-frames.ts";
 import { MemoryMember, type ServedMember, serveMember } from "./memory-member.ts";
 
 interface Asked {

@@ -4,7 +4,7 @@ import http from "node:http";
 import net from "node:net";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { KV } from "../../src/api/proto/index.ts";
+import { KV } from "../../src/protocol/etcd/proto/index.ts";
 import { TestClient } from "./grpc-client.ts";
 import { serveMember } from "./memory-member.ts";
 import { bytes } from "./text.ts";

@@ -1,8 +1,8 @@
 // The KV service over gRPC.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KV, Maintenance } from "../../src/api/proto/index.ts";
-import { MemoryEngine, Store } from "../../src/mvcc/index.ts";
+import { MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
+import { KV, Maintenance } from "../../src/protocol/etcd/proto/index.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
 import { serveMember } from "./memory-member.ts";
 import { bytes, text } from "./text.ts";

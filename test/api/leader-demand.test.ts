@@ -1,8 +1,8 @@
 // Calls with the header `hasleader` that arrive during an election.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KV, Lease, Watch } from "../../src/api/proto/index.ts";
 import { Client } from "../../src/client/index.ts";
+import { KV, Lease, Watch } from "../../src/protocol/etcd/proto/index.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
 import { MemoryMember, serveMember } from "./memory-member.ts";
 import { bytes } from "./text.ts";

@@ -1,9 +1,9 @@
 // Watchers of a revision with very many changes: each receives it whole, and no turn of the member handles all its events.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Lease, Watch, type WatchResponse } from "../../src/api/proto/index.ts";
-import { encodeChunks } from "../../src/api/watch-encoding.ts";
-import { MemoryEngine, Store, WatchableStore, type WatchEvent } from "../../src/mvcc/index.ts";
+import { encodeChunks } from "../../src/db/api/services/watch/watch-encoding.ts";
+import { MemoryEngine, Store, WatchableStore, type WatchEvent } from "../../src/db/mvcc/index.ts";
+import { Lease, Watch, type WatchResponse } from "../../src/protocol/etcd/proto/index.ts";
 import { TestClient } from "./grpc-client.ts";
 import { serveMember } from "./memory-member.ts";
 import { bytes, text } from "./text.ts";

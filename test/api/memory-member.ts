@@ -1,4 +1,6 @@
 // A cluster of one member in memory, for the tests of the API: what is proposed is applied at once.
+
+import type { Alarm, ClusterMember } from "../../src/base/index.ts";
 import {
   type ApiOptions,
   ApiServer,
@@ -6,10 +8,8 @@ import {
   authError,
   type Member,
   type MemberStatus,
-  RpcError,
-} from "../../src/api/index.ts";
-import { type AuthCommand, AuthState, type Signed, type Signer } from "../../src/auth/index.ts";
-import type { Alarm, ClusterMember } from "../../src/base/index.ts";
+} from "../../src/db/api/index.ts";
+import { type AuthCommand, AuthState, type Signed, type Signer } from "../../src/db/auth/index.ts";
 import {
   type Command,
   type CommandResult,
@@ -19,8 +19,9 @@ import {
   type Refused,
   Store,
   WatchableStore,
-} from "../../src/mvcc/index.ts";
-import { NEWEST_VERSION } from "../../src/replica/index.ts";
+} from "../../src/db/mvcc/index.ts";
+import { NEWEST_VERSION } from "../../src/db/replica/index.ts";
+import { RpcError } from "../../src/protocol/etcd/index.ts";
 
 const CLUSTER_ID = 0xcdf818194e3a8c32n;
 const MEMBER_ID = 0x8e9e05c52164694dn;

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create } from "@bufbuild/protobuf";
-import { authorized } from "../../src/api/authorization.ts";
-import { Health } from "../../src/api/proto/index.ts";
-import { bind } from "../../src/api/service.ts";
+import { authorized } from "../../src/db/api/access/authorization.ts";
+import { bind } from "../../src/db/api/service.ts";
+import { Health } from "../../src/protocol/etcd/proto/index.ts";
 import { MemoryMember } from "./memory-member.ts";
 
 test("a method that is not in the table is denied, even while authentication is off", async () => {

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create, type DescMessage, type MessageInitShape } from "@bufbuild/protobuf";
-import { createApi } from "../../src/api/api.ts";
-import { apiOptions, METHODS, requireUser } from "../../src/api/index.ts";
-import { Auth, KV, Lease, Lock } from "../../src/api/proto/index.ts";
-import type { Call, Responses } from "../../src/api/service.ts";
-import type { AuthChange } from "../../src/auth/index.ts";
+import { createApi } from "../../src/db/api/api.ts";
+import { apiOptions, METHODS, requireUser } from "../../src/db/api/index.ts";
+import type { Call, Responses } from "../../src/db/api/service.ts";
+import type { AuthChange } from "../../src/db/auth/index.ts";
+import { Auth, KV, Lease, Lock } from "../../src/protocol/etcd/proto/index.ts";
 import { failureOf } from "./grpc-client.ts";
 import { MemoryMember } from "./memory-member.ts";
 import { DENIED, serveUsers } from "./serve-users.ts";

@@ -14,11 +14,11 @@ test("`npm run proto` would change nothing", () => {
     const template = path.join(folder, "buf.gen.yaml");
     const out = path.join(folder, "out");
     const text = readFileSync(path.join(root, "proto", "buf.gen.yaml"), "utf8");
-    writeFileSync(template, text.replace("out: src/api/proto", `out: ${out}`));
+    writeFileSync(template, text.replace("out: src/protocol/etcd/proto", `out: ${out}`));
     const binaries = path.join(root, "node_modules", ".bin");
     const env = { ...process.env, PATH: `${binaries}${path.delimiter}${process.env["PATH"] ?? ""}` };
     execFileSync(path.join(binaries, "buf"), ["generate", "proto", "--template", template], { cwd: root, env });
-    assert.deepEqual(generatedIn(path.join(root, "src", "api", "proto")), generatedIn(out));
+    assert.deepEqual(generatedIn(path.join(root, "src", "protocol", "etcd", "proto")), generatedIn(out));
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -1,7 +1,7 @@
 // Locks and elections over gRPC.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Election, KV, Lease, Lock } from "../../src/api/proto/index.ts";
+import { Election, KV, Lease, Lock } from "../../src/protocol/etcd/proto/index.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
 import { serveMember } from "./memory-member.ts";
 import { bytes, text } from "./text.ts";

@@ -1,6 +1,6 @@
 // A member in memory with authentication on, and a client of it.
-import type { ApiOptions, ApiServerOptions } from "../../src/api/index.ts";
-import { Auth, KV } from "../../src/api/proto/index.ts";
+import type { ApiOptions, ApiServerOptions } from "../../src/db/api/index.ts";
+import { Auth, KV } from "../../src/protocol/etcd/proto/index.ts";
 import { TestClient } from "./grpc-client.ts";
 import { serveMember } from "./memory-member.ts";
 import { bytes } from "./text.ts";

@@ -1,10 +1,10 @@
 // When tokens end: by a new key, and by expiry.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { type ApiOptions, jwtKeys, TokenExpiry } from "../../src/api/index.ts";
-import { Auth, KV, Lease, Tokens, Watch } from "../../src/api/proto/index.ts";
-import { tokenFor } from "../../src/api/tokens.ts";
-import { AuthState } from "../../src/auth/index.ts";
+import { tokenFor } from "../../src/db/api/access/tokens.ts";
+import { type ApiOptions, jwtKeys, TokenExpiry } from "../../src/db/api/index.ts";
+import { AuthState } from "../../src/db/auth/index.ts";
+import { Auth, KV, Lease, Tokens, Watch } from "../../src/protocol/etcd/proto/index.ts";
 import { failureOf } from "./grpc-client.ts";
 import { DENIED, INVALID_TOKEN, serveUsers } from "./serve-users.ts";
 import { bytes, text } from "./text.ts";

@@ -1,8 +1,8 @@
 // The Watch service over gRPC: what is created, told, and ended, and that a slow reader loses nothing.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { KV, Watch, type WatchResponse } from "../../src/api/proto/index.ts";
 import { Prng } from "../../src/base/index.ts";
+import { KV, Watch, type WatchResponse } from "../../src/protocol/etcd/proto/index.ts";
 import { TestClient } from "./grpc-client.ts";
 import { MemoryMember, serveMember } from "./memory-member.ts";
 import { bytes, text } from "./text.ts";

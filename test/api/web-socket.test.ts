@@ -5,7 +5,7 @@ import http from "node:http";
 import net from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { KV } from "../../src/api/proto/index.ts";
+import { KV } from "../../src/protocol/etcd/proto/index.ts";
 import { TestClient } from "./grpc-client.ts";
 import { type ServedMember, serveMember } from "./memory-member.ts";
 import { bytes } from "./text.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { checkHistory, type Model, type Operation } from "../../src/checker/index.ts";
+import { checkHistory, type Model, type Operation } from "../../src/lab/checker/index.ts";
 
 export const SEED = Number(process.env["KEELSON_SEED"] ?? 20260718);
 const RUNS = Number(process.env["KEELSON_RUNS"] ?? 3000);

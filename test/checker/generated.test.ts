@@ -13,7 +13,7 @@ import {
   keyValueModel,
   mutexModel,
   readHistory,
-} from "../../src/checker/index.ts";
+} from "../../src/lab/checker/index.ts";
 import { compare, SEED } from "./every-order.ts";
 
 const LIMITS = { stepsMax: 3_000_000 };

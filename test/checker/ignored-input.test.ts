@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkHistory, checkRecorded, readHistory, registerModel } from "../../src/checker/index.ts";
+import { checkHistory, checkRecorded, readHistory, registerModel } from "../../src/lab/checker/index.ts";
 import { verdict } from "./verdict.ts";
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -19,7 +19,7 @@ import {
   type SetInput,
   type SetOutput,
   setModel,
-} from "../../src/checker/index.ts";
+} from "../../src/lab/checker/index.ts";
 import { compare } from "./every-order.ts";
 
 const nothing = fc.constant(undefined);

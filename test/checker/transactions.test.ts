@@ -12,7 +12,7 @@ import {
   type TransactionOutput,
   type TransactionStep,
   transactionsModel,
-} from "../../src/checker/index.ts";
+} from "../../src/lab/checker/index.ts";
 import { compare } from "./every-order.ts";
 
 type Store = Readonly<Record<string, CellValue>>;

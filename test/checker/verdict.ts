@@ -1,4 +1,4 @@
-import { checkRecorded, type RecordedCheckOptions, readHistory } from "../../src/checker/index.ts";
+import { checkRecorded, type RecordedCheckOptions, readHistory } from "../../src/lab/checker/index.ts";
 
 /** The verdict on a history's text in short, or what is malformed with its line. */
 export function verdict(text: string, options: RecordedCheckOptions = {}): string {

@@ -1,8 +1,8 @@
 // A member whose queue of sign-ins is full refuses some of them. The client retries.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RpcError } from "../../src/api/index.ts";
 import { Client } from "../../src/index.ts";
+import { RpcError } from "../../src/protocol/etcd/index.ts";
 import { serveMember } from "../api/memory-member.ts";
 import { serveUsers } from "../api/serve-users.ts";
 

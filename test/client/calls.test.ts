@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { status } from "@grpc/grpc-js";
 import { Client, IndeterminateError, KeptLease, op, RpcError } from "../../src/client/index.ts";
 import { serveMember } from "../api/memory-member.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
+import { freePorts } from "../support/cluster/ports.ts";
 import { Cable } from "./cable.ts";
 import { type Answer, FakeMember } from "./fake-member.ts";
 

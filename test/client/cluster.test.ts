@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client, compare, IndeterminateError, op, RpcError } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import { PRODUCTS, type Product } from "../etcd/cluster/member-process.ts";
-import { skipWithout } from "../etcd/programs.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { PRODUCTS, type Product } from "../support/cluster/member-process.ts";
+import { skipWithout } from "../support/programs.ts";
 
 for (const product of PRODUCTS)
   describe(`the client with ${product}`, { skip: product === "etcd" && skipWithout("etcd") }, () => testsWith(product));

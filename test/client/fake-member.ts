@@ -30,7 +30,7 @@ import {
   type WatchRequest,
   WatchRequestSchema,
   WatchResponseSchema,
-} from "../../src/api/proto/index.ts";
+} from "../../src/protocol/etcd/proto/index.ts";
 
 /** An answer, an error as gRPC has it, or silence. */
 export type Answer<T> = T | { readonly code: status; readonly details: string } | "silence" | "break the connection";

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import type net from "node:net";
 import { describe, test } from "node:test";
-import { KV } from "../../src/api/proto/index.ts";
 import { Liveness } from "../../src/client/grpc/liveness.ts";
 import { Client, type ConnectionOptions, IndeterminateError } from "../../src/client/index.ts";
+import { KV } from "../../src/protocol/etcd/proto/index.ts";
 import { type MemoryMember, type ServedMember, serveMember } from "../api/memory-member.ts";
 import { Cable } from "./cable.ts";
 import { FakeMember } from "./fake-member.ts";

@@ -1,7 +1,7 @@
 // Keeping leases alive, whatever their time to live.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Connection } from "../../src/client/connection.ts";
+import { Connection } from "../../src/client/connection/connection.ts";
 import { Client } from "../../src/client/index.ts";
 import { renewals } from "../../src/client/lease.ts";
 import { serveMember } from "../api/memory-member.ts";

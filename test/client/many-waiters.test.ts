@@ -7,7 +7,7 @@ import { Client, KeptLease, watchMessages } from "../../src/client/index.ts";
 import { renewLease } from "../../src/client/lease.ts";
 import { LIMITS } from "../../src/client/pacer.ts";
 import { serveMember } from "../api/memory-member.ts";
-import { collect } from "../collect.ts";
+import { collect } from "../support/collect.ts";
 import { Cable } from "./cable.ts";
 
 const MANY = 5 * LIMITS.inFlightMax;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client, type Header } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
 
 const EVERY_MS = 50;
 

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { escapeXml } from "../../src/course/report/junit.ts";
-import { claimDirectory } from "../../src/course/runner/run-directory.ts";
+import { claimDirectory } from "../../src/course/runner/processes/run-directory.ts";
 import { configText, faulty, temporaryDirectory, untilGone } from "./runs.ts";
 
 const KEELSON = fileURLToPath(new URL("../../bin/keelson", import.meta.url));

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { courseCommand } from "../../src/cli/commands/course.ts";
+import { courseCommand } from "../../src/cli/course/course.ts";
 import { parseConfig } from "../../src/course/runner/index.ts";
 
 const page = readFileSync(new URL("../../docs/course-runner.md", import.meta.url), "utf8");
@@ -14,7 +14,7 @@ test("every option is documented", () => {
 });
 
 test("every verdict is documented, and none that does not exist", () => {
-  const source = readFileSync(new URL("../../src/course/runner/result.ts", import.meta.url), "utf8");
+  const source = readFileSync(new URL("../../src/course/runner/result/result.ts", import.meta.url), "utf8");
   const union = /export type VerdictCode =([^;]*);/.exec(source)?.[1] ?? "";
   const codes = [...union.matchAll(/"([\w-]+)"/g)].map((match) => match[1]);
   const documented = [...page.matchAll(/^\| `([\w-]+)` \| (?:failure|warning)/gm)].map((match) => match[1]);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseConfig, runVirtually } from "../../src/course/runner/index.ts";
-import type { TraceEvent } from "../../src/trace/index.ts";
+import type { TraceEvent } from "../../src/lab/trace/index.ts";
 import { MemoryPrimary, type Received } from "./replicas/memory-primary.ts";
 import { configText } from "./runs.ts";
 

@@ -5,7 +5,7 @@ import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { Cable } from "../client/cable.ts";
 import { type Outcome, RunningProgram, runProgram } from "../etcd/clients/program.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
+import { freePorts } from "../support/cluster/ports.ts";
 import { Site } from "./lone-member.ts";
 
 const KEELSON = path.resolve(import.meta.dirname, "../../bin/keelson");

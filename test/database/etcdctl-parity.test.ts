@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
-import { skipWithout } from "../etcd/programs.ts";
+import { skipWithout } from "../support/programs.ts";
 import { Site } from "./lone-member.ts";
 import { type Entry, type Program, transcript } from "./transcript.ts";
 

@@ -3,8 +3,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { MemberProcess, type Product } from "../etcd/cluster/member-process.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
+import { MemberProcess, type Product } from "../support/cluster/member-process.ts";
+import { freePorts } from "../support/cluster/ports.ts";
 
 /** Where the members live, one after the other. */
 export class Site {

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
-import { createAuthority, issueCertificate, writeCredentials } from "../../src/certificates/index.ts";
+import { createAuthority, issueCertificate, writeCredentials } from "../../src/server/certificates/index.ts";
 import { serveMember } from "../api/memory-member.ts";
 import { Cable } from "../client/cable.ts";
 import { type Outcome, runProgram } from "../etcd/clients/program.ts";

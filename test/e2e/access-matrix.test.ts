@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { GATEWAY_PATHS } from "../../src/api/gateway-paths.ts";
+import { GATEWAY_PATHS } from "../../src/db/api/gateway/gateway-paths.ts";
 import { grpcPath } from "./access-matrix/admin.ts";
 import { ROOT_BY_CERTIFICATE, rootByToken } from "./access-matrix/callers.ts";
 import { type Call, callsOf, ROUTES, routeExpectation, TRANSPORTS } from "./access-matrix/calls.ts";

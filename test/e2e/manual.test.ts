@@ -2,9 +2,9 @@
 // A test takes the blocks of one section in order, and does what the text between them says. Every block must be run or excused.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { skipWithoutNamespaces } from "../etcd/cluster/machines.ts";
-import { skipWithout } from "../etcd/programs.ts";
 import { checkOut, skipWithout as skipWithoutRelease } from "../releases/releases.ts";
+import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
+import { skipWithout } from "../support/programs.ts";
 import { assertCluster, type Host, putData, Site, startAll } from "./manual/operator.ts";
 import { type Block, Section, sectionsOf } from "./manual/page.ts";
 

@@ -9,9 +9,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../src/client/index.ts";
 import { productUnderTest } from "../etcd/clients/product.ts";
 import { RunningProgram } from "../etcd/clients/program.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
-import { skipWithout } from "../etcd/programs.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { freePorts } from "../support/cluster/ports.ts";
+import { skipWithout } from "../support/programs.ts";
 
 const page = readFileSync(new URL("../../docs/client.md", import.meta.url), "utf8");
 

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { TestAuthority } from "../server/authority.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import type { Product } from "../support/cluster/member-process.ts";
+import { freePorts } from "../support/cluster/ports.ts";
+import { skipWithout } from "../support/programs.ts";
 import { runProgram } from "./clients/program.ts";
-import { Cluster } from "./cluster/cluster.ts";
-import type { Product } from "./cluster/member-process.ts";
-import { freePorts } from "./cluster/ports.ts";
-import { skipWithout } from "./programs.ts";
 
 /** Ann may read and write the key "a", ben the key "b"; the certificate that comes along, if any, and the command. */
 const STEPS: readonly (readonly [certificate: string, ...words: string[]])[] = [

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { skipWithout as skipWithoutRelease } from "../releases/releases.ts";
+import { skipWithout } from "../support/programs.ts";
 import { runCampaign } from "./certificates/campaign.ts";
 import { seedsFrom } from "./differential/campaign.ts";
-import { skipWithout } from "./programs.ts";
 
 const SEED = Number(process.env["KEELSON_SEED"] ?? 1);
 const PKIS = 8;

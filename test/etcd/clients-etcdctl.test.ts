@@ -5,13 +5,13 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { MemberProcess } from "../support/cluster/member-process.ts";
+import { freePorts } from "../support/cluster/ports.ts";
+import { skipWithout } from "../support/programs.ts";
 import { Etcdctl } from "./clients/etcdctl.ts";
 import { productUnderTest } from "./clients/product.ts";
 import type { Outcome } from "./clients/program.ts";
-import { Cluster } from "./cluster/cluster.ts";
-import { MemberProcess } from "./cluster/member-process.ts";
-import { freePorts } from "./cluster/ports.ts";
-import { skipWithout } from "./programs.ts";
 
 const product = productUnderTest();
 

@@ -1,10 +1,10 @@
 // The JSON gateway by curl, as scripts use it.
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { skipWithout } from "../support/programs.ts";
 import { productUnderTest } from "./clients/product.ts";
 import { RunningProgram, runProgram } from "./clients/program.ts";
-import { Cluster } from "./cluster/cluster.ts";
-import { skipWithout } from "./programs.ts";
 
 const product = productUnderTest();
 const base64 = (text: string): string => Buffer.from(text).toString("base64");

@@ -2,10 +2,10 @@
 // kind again, and terminates the watches of its own clients.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { kubeApiServer, WITHOUT_KUBERNETES } from "../support/programs.ts";
 import { KubeApiServer } from "./clients/kube-apiserver.ts";
 import { productUnderTest } from "./clients/product.ts";
-import { Cluster } from "./cluster/cluster.ts";
-import { kubeApiServer, WITHOUT_KUBERNETES } from "./programs.ts";
 
 const product = productUnderTest();
 const skip = kubeApiServer() === undefined && WITHOUT_KUBERNETES;

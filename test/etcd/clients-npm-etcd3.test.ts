@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { after, before, describe, test } from "node:test";
 import { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError } from "etcd3";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { skipWithout } from "../support/programs.ts";
 import { productUnderTest } from "./clients/product.ts";
-import { Cluster } from "./cluster/cluster.ts";
-import { skipWithout } from "./programs.ts";
 
 const product = productUnderTest();
 const skip = product === "etcd" ? skipWithout("etcd") : false;

@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { freePorts } from "../support/cluster/ports.ts";
+import { postgresPrograms, skipWithout } from "../support/programs.ts";
 import { PatroniNode } from "./clients/patroni-node.ts";
 import { productUnderTest } from "./clients/product.ts";
-import { Cluster } from "./cluster/cluster.ts";
-import { freePorts } from "./cluster/ports.ts";
-import { postgresPrograms, skipWithout } from "./programs.ts";
 
 const product = productUnderTest();
 const programs = postgresPrograms();

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { PYTHON, skipWithoutPython } from "../support/programs.ts";
 import { productUnderTest } from "./clients/product.ts";
 import { runProgram } from "./clients/program.ts";
-import { Cluster } from "./cluster/cluster.ts";
-import { PYTHON, skipWithoutPython } from "./programs.ts";
 
 const product = productUnderTest();
 

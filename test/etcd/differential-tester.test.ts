@@ -1,14 +1,14 @@
 // The differential tester finds nothing between etcd and etcd, and every mistake that is planted.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { etcdVersion, skipWithout } from "../support/programs.ts";
+import type { AnyMessage } from "../support/wire/messages.ts";
 import { compareAll, runCampaign, seedsFrom, withPair } from "./differential/campaign.ts";
 import { type Operation, randomSequence } from "./differential/operations.ts";
 import { printed, shrink } from "./differential/shrink.ts";
 import type { Tamper } from "./differential/side.ts";
 import { BEFORE_UNCHECKED, UNCHECKED } from "./differential/unchecked.ts";
 import { runUserSequence } from "./differential/user-run.ts";
-import { etcdVersion, skipWithout } from "./programs.ts";
-import type { AnyMessage } from "./wire/messages.ts";
 
 const skip = skipWithout("etcd");
 

@@ -1,12 +1,12 @@
 // The differential tester finds nothing between etcd and us.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { skipWithout } from "../support/programs.ts";
 import { runCampaign, seedsFrom, withPair } from "./differential/campaign.ts";
 import { EXCEPTIONS } from "./differential/exceptions.ts";
 import type { Side } from "./differential/side.ts";
 import { BEFORE_UNCHECKED, UNCHECKED } from "./differential/unchecked.ts";
 import { runUserSequence } from "./differential/user-run.ts";
-import { skipWithout } from "./programs.ts";
 
 const skip = skipWithout("etcd");
 const first = Number(process.env["KEELSON_SEED"] ?? 1);

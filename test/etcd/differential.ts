@@ -1,6 +1,6 @@
 // Compares two servers on random sequences of operations, answer by answer.
 import { parseArgs } from "node:util";
-import { PRODUCTS, type Product } from "./cluster/member-process.ts";
+import { PRODUCTS, type Product } from "../support/cluster/member-process.ts";
 import { type CampaignResult, runCampaign, SUBJECTS, seedsFrom } from "./differential/campaign.ts";
 
 const USAGE = `node test/etcd/differential.ts [--left etcd] [--right keelson] [--about keys|users] [--seeds 1..200] [--length 60]

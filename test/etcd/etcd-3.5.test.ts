@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
-import { ETCD_35 } from "./programs.ts";
+import { ETCD_35 } from "../support/programs.ts";
 
 const FILES = ["differential", "etcd-directory", "clients-snapshot", "history", "grpc-proxy"];
 

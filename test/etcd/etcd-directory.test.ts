@@ -6,10 +6,10 @@ import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
 import { runKeelson } from "../server/run-serve.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { MemberProcess } from "../support/cluster/member-process.ts";
+import { skipWithout } from "../support/programs.ts";
 import { Etcdctl } from "./clients/etcdctl.ts";
-import { Cluster } from "./cluster/cluster.ts";
-import { MemberProcess } from "./cluster/member-process.ts";
-import { skipWithout } from "./programs.ts";
 
 const skip = skipWithout("etcd", "etcdctl");
 const [ROOT, ANN] = ["--user=root:first", "--user=ann:second"];

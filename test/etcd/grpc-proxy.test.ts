@@ -5,10 +5,10 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import { Client, type Credentials, compare, op, RpcError, renewLease, watchMessages } from "../../src/client/index.ts";
-import { collect } from "../collect.ts";
-import { Cluster } from "./cluster/cluster.ts";
-import { freePorts } from "./cluster/ports.ts";
-import { skipWithout } from "./programs.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { freePorts } from "../support/cluster/ports.ts";
+import { collect } from "../support/collect.ts";
+import { skipWithout } from "../support/programs.ts";
 
 /** Starting takes long on a busy machine. */
 const PATIENT = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000, dialKeepAliveTimeoutMs: 60_000 };

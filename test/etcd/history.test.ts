@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
-import { tellsTrueProgress } from "../../src/client/progress.ts";
-import { collect } from "../collect.ts";
-import { Cluster } from "./cluster/cluster.ts";
-import { etcdVersion, skipWithout } from "./programs.ts";
+import { tellsTrueProgress } from "../../src/client/watch/progress.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { collect } from "../support/collect.ts";
+import { etcdVersion, skipWithout } from "../support/programs.ts";
 
 test("the history of a key in etcd ends, or is refused", { skip: skipWithout("etcd") }, async () => {
   const cluster = await Cluster.start({ product: "etcd" });

@@ -9,8 +9,8 @@ import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { Prng } from "../../src/base/index.ts";
 import { loadConfig } from "../../src/server/index.ts";
-import { freePorts } from "./cluster/ports.ts";
-import { ETCD_35, skipWithout } from "./programs.ts";
+import { freePorts } from "../support/cluster/ports.ts";
+import { ETCD_35, skipWithout } from "../support/programs.ts";
 
 const { KEELSON_SEED = "1", KEELSON_CASES = "40" } = process.env;
 

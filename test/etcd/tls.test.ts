@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import tls from "node:tls";
 import { TestAuthority } from "../server/authority.ts";
-import { Cluster } from "./cluster/cluster.ts";
-import { PRODUCTS, type Product } from "./cluster/member-process.ts";
-import { freePorts } from "./cluster/ports.ts";
-import { skipWithout } from "./programs.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { PRODUCTS, type Product } from "../support/cluster/member-process.ts";
+import { freePorts } from "../support/cluster/ports.ts";
+import { skipWithout } from "../support/programs.ts";
 
 /** The preface of HTTP/2 with empty settings, which a server answers with its own. */
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0", "latin1");

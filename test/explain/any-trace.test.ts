@@ -15,7 +15,7 @@ import {
   textOf,
   why,
   worthALook,
-} from "../../src/explain/index.ts";
+} from "../../src/lab/explain/index.ts";
 import { eventsOfSeed, recordingOf } from "./recordings.ts";
 
 const firstSeed = Number(process.env["KEELSON_SEED"] ?? 1);

@@ -1,8 +1,8 @@
 // Spare machines are no members, and don't count towards a majority.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventText, textOf } from "../../src/explain/index.ts";
-import type { TraceEvent } from "../../src/trace/index.ts";
+import { eventText, textOf } from "../../src/lab/explain/index.ts";
+import type { TraceEvent } from "../../src/lab/trace/index.ts";
 import { recordingOf } from "./recordings.ts";
 
 const THREE = { voters: ["n1", "n2", "n3"] };

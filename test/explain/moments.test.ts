@@ -1,9 +1,9 @@
 // What is said about one run, word for word: seed 7 of the simulator, in which n5 leads term 5, is cut off, and n3 follows it.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { changesAt, happenings, headline, textOf, why, worthALook } from "../../src/explain/index.ts";
-import { defaultSettings, runScenario } from "../../src/simulator/index.ts";
-import type { TraceEvent } from "../../src/trace/index.ts";
+import { changesAt, happenings, headline, textOf, why, worthALook } from "../../src/lab/explain/index.ts";
+import { defaultSettings, runScenario } from "../../src/lab/simulator/index.ts";
+import type { TraceEvent } from "../../src/lab/trace/index.ts";
 import { eventsOfSeed, lineOf, recordingOf, stepsOf } from "./recordings.ts";
 
 const recording = recordingOf(eventsOfSeed("7"));

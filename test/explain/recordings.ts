@@ -1,7 +1,7 @@
 // Recordings of real runs, and explanations as plain text, for tests.
-import { type Explanation, type Happening, type Phrase, Recording, textOf } from "../../src/explain/index.ts";
-import { simulateSeed } from "../../src/simulator/index.ts";
-import type { TraceEvent } from "../../src/trace/index.ts";
+import { type Explanation, type Happening, type Phrase, Recording, textOf } from "../../src/lab/explain/index.ts";
+import { simulateSeed } from "../../src/lab/simulator/index.ts";
+import type { TraceEvent } from "../../src/lab/trace/index.ts";
 
 export function recordingOf(events: readonly TraceEvent[]): Recording {
   const recording = new Recording();

@@ -22,7 +22,7 @@ const { patches, seeds, system } = workerData as SeedTask;
 // Loading the simulator takes longer than many a seed; what is not patched needs to be compiled only once.
 enableCompileCache(path.join(import.meta.dirname, "../../node_modules/.cache/compiled"));
 patchModules(patches);
-const { simulateSeed } = await import("../../src/simulator/index.ts");
+const { simulateSeed } = await import("../../src/lab/simulator/index.ts");
 
 for (const seed of seeds) {
   const news = run(seed);

@@ -1,6 +1,6 @@
 // Random requests over a handful of keys, so that they meet each other: generators for fast-check.
 import fc from "fast-check";
-import { type Command, type Compare, checkTxn, type RangeRequest, type TxnRequest } from "../../src/mvcc/index.ts";
+import { type Command, type Compare, checkTxn, type RangeRequest, type TxnRequest } from "../../src/db/mvcc/index.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
 export const KEYS = ["a", "a\0", "aa", "ab", "b", "b\xff", "c", "\xff", "long".repeat(30)].map(bytes);

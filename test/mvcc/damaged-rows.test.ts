@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../src/base/index.ts";
-import { MemoryEngine, type Row, Store, type Table, type Write } from "../../src/mvcc/index.ts";
+import { MemoryEngine, type Row, Store, type Table, type Write } from "../../src/db/mvcc/index.ts";
 
 const SEED = process.env["KEELSON_SEED"] ?? "rows-1";
 const REPLAY = `replay: KEELSON_SEED=${SEED} npm test -- mvcc/damaged-rows`;

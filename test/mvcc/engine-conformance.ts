@@ -1,7 +1,7 @@
 // What every engine must do, whatever it is made of: one suite, to be called with each of them.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { Engine, Write } from "../../src/mvcc/index.ts";
+import type { Engine, Write } from "../../src/db/mvcc/index.ts";
 
 /** An engine under test, and what a test may do to it. */
 interface EngineUnderTest {

@@ -1,7 +1,7 @@
 // The engines through the conformance suite, and what only the one in memory can show: which commits a crash takes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryEngine, Store } from "../../src/mvcc/index.ts";
+import { MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
 import { describeEngine } from "./engine-conformance.ts";
 
 describeEngine("memory engine", () => {

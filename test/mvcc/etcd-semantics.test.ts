@@ -9,7 +9,7 @@ import {
   SnapshotLoader,
   Store,
   WatchableStore,
-} from "../../src/mvcc/index.ts";
+} from "../../src/db/mvcc/index.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
 const put = (store: Store, key: string, value = ""): Applied =>

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { bytesOf } from "../../src/mvcc/bytes.ts";
-import { type Engine, MemoryEngine, Store } from "../../src/mvcc/index.ts";
-import { heapBytes } from "../heap.ts";
+import { bytesOf } from "../../src/db/mvcc/bytes.ts";
+import { type Engine, MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
+import { heapBytes } from "../support/heap.ts";
 
 const KEYS = 20_000;
 

@@ -15,7 +15,7 @@ import type {
   ResponseOp,
   TxnRequest,
   TxnResult,
-} from "../../src/mvcc/index.ts";
+} from "../../src/db/mvcc/index.ts";
 
 interface Change {
   readonly main: number;

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import "../seeded-properties.ts";
-import { reading } from "../../src/api/reading.ts";
-import { finish, MemoryEngine, Store } from "../../src/mvcc/index.ts";
+import "../support/seeded-properties.ts";
+import { reading } from "../../src/db/api/services/reading.ts";
+import { finish, MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
 import { MemoryMember } from "../api/memory-member.ts";
 import { command } from "./arbitraries.ts";
 

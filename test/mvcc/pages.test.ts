@@ -11,7 +11,7 @@ import {
   Pace,
   type Refused,
   Store,
-} from "../../src/mvcc/index.ts";
+} from "../../src/db/mvcc/index.ts";
 import { command, rangeRequest } from "./arbitraries.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20261124);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type Command, MemoryEngine, Pace, SnapshotLoader, Store } from "../../src/mvcc/index.ts";
+import { type Command, MemoryEngine, Pace, SnapshotLoader, Store } from "../../src/db/mvcc/index.ts";
 import { command } from "./arbitraries.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20261218);

@@ -1,10 +1,10 @@
 // Permissions and the store each walk a transaction and parse its ranges. They must agree: the store touches only what `accessesOf` names.
-import "../seeded-properties.ts";
+import "../support/seeded-properties.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type Access, accessesOf } from "../../src/auth/index.ts";
-import { MemoryEngine, Store, spanOf } from "../../src/mvcc/index.ts";
+import { type Access, accessesOf } from "../../src/db/auth/index.ts";
+import { MemoryEngine, Store, spanOf } from "../../src/db/mvcc/index.ts";
 import { KEYS, txnRequest } from "./arbitraries.ts";
 
 /** Sorts before every key and range that a request can name. */

@@ -9,7 +9,7 @@ import {
   type RequestOp,
   Store,
   type TxnRequest,
-} from "../../src/mvcc/index.ts";
+} from "../../src/db/mvcc/index.ts";
 
 const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 const put: RequestOp = { type: "put", request: { key: Buffer.from("new"), value: Buffer.from("v") } };

@@ -12,7 +12,7 @@ import {
   type Table,
   WatchableStore,
   type WatchResponse,
-} from "../../src/mvcc/index.ts";
+} from "../../src/db/mvcc/index.ts";
 import { command } from "./arbitraries.ts";
 import { ModelStore } from "./model.ts";
 

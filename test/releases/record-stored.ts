@@ -5,7 +5,7 @@ import { cpSync, existsSync, globSync, renameSync, rmSync, statSync, writeFileSy
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { StateFile } from "../../src/course/replica/state-file.ts";
-import type { MemberProcess } from "../etcd/cluster/member-process.ts";
+import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { fixtureOf, type Release, temporaryDirectory } from "./releases.ts";
 import {
   type Answers,
@@ -39,7 +39,7 @@ const ALL_KEYS = { key: base64("\0"), range_end: base64("\0") };
 export async function recordStoredFiles(release: Release, checkout: string): Promise<void> {
   using temporary = temporaryDirectory();
   const place = { checkout, directory: temporary.directory };
-  const hasAuth = existsSync(path.join(checkout, "src", "auth"));
+  const hasAuth = ["src/auth", "src/db/auth"].some((folder) => existsSync(path.join(checkout, folder)));
   const answers: Answers = {
     ...(await recordMembers(place, hasAuth)),
     traces: recordSimulations(place),

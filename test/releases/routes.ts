@@ -1,7 +1,9 @@
 // The routes that a running member serves, as facts: "client GET: /health", "client gRPC: /etcdserverpb.KV/Put", "peer GET: /version".
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import type { DescService } from "@bufbuild/protobuf";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import { Channel } from "../etcd/wire/channel.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { Channel } from "../support/wire/channel.ts";
 import { importFrom, sourcesOf } from "./surface.ts";
 
 const UNIMPLEMENTED = 12;
@@ -10,11 +12,12 @@ const GARBAGE = Uint8Array.of(0xff);
 
 /** Routes that a checkout might serve: the methods of its services, and every path in its sources under each prefix of the gateway. */
 export async function candidateRoutes(checkout: string): Promise<readonly string[]> {
-  const api = Object.values(await importFrom<Record<string, Partial<DescService>>>(checkout, "api/proto/index.ts"));
+  const proto = existsSync(join(checkout, "src/api")) ? "api/proto/index.ts" : "protocol/etcd/proto/index.ts";
+  const api = Object.values(await importFrom<Record<string, Partial<DescService>>>(checkout, proto));
   const methods = api.flatMap(({ kind, typeName, methods = [] }) =>
     kind === "service" ? methods.map(({ name }) => `/${typeName}/${name}`) : [],
   );
-  const source = sourcesOf(checkout, "{api,server}");
+  const source = sourcesOf(checkout, "{api,db/api,server}");
   const paths = source.match(/(?<=")\/[a-z][\w/.-]*(?=")/g) ?? [];
   const checks = sourcesOf(checkout, "server/http").match(/(?<=")[a-z]+_[a-z]+(?=")/g) ?? [];
   const probes = checks.flatMap((check) => [`/livez/${check}`, `/readyz/${check}`]);

@@ -6,7 +6,7 @@ import path from "node:path";
 import { after, describe, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { StateFile } from "../../src/course/replica/state-file.ts";
-import type { MemberProcess } from "../etcd/cluster/member-process.ts";
+import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { fixtureOf, RELEASES, ROOT, temporaryDirectory } from "./releases.ts";
 import {
   type Answers,

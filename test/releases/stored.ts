@@ -8,8 +8,8 @@
 import { execFileSync } from "node:child_process";
 import path from "node:path";
 import type { StateFile } from "../../src/course/replica/state-file.ts";
-import { MemberProcess } from "../etcd/cluster/member-process.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
+import { MemberProcess } from "../support/cluster/member-process.ts";
+import { freePorts } from "../support/cluster/ports.ts";
 
 /** A request to the JSON gateway, and the response without the parts that change by themselves. */
 export interface Exchange {

@@ -24,17 +24,22 @@ test("a member serves the routes of each release", async () => {
 
 test("each kind of removal is found in a copy of the sources", async () => {
   const removals: readonly (readonly [file: string, from: string | RegExp, to: string, lost: string])[] = [
-    ["src/checker/index.ts", /export \{ timelinePage \}.*/, "", "exports of keelson/checker: function timelinePage"],
+    [
+      "src/lab/checker/index.ts",
+      /export \{ timelinePage \}.*/,
+      "",
+      "exports of keelson/checker: function timelinePage",
+    ],
     ["package.json", '"run",', "", "package: run"],
     ["run", 'course run "$@"', 'course log "$@"', "run: --silence"],
     ["src/cli/command-groups.ts", 'name: "check"', 'name: "verify"', "keelson check: 1 arguments"],
-    ["src/cli/commands/check.ts", 'Command("check")', 'Command("verify")', "keelson check: --json"],
-    ["src/cli/commands/replay.ts", '"--quiet"', '"--silent"', "keelson replay: --quiet"],
-    ["src/cli/commands/replay.ts", '"--json"', '"--json <file>"', "keelson replay: --json"],
+    ["src/cli/lab/commands/check.ts", 'Command("check")', 'Command("verify")', "keelson check: --json"],
+    ["src/cli/lab/commands/replay.ts", '"--quiet"', '"--silent"', "keelson replay: --quiet"],
+    ["src/cli/lab/commands/replay.ts", '"--json"', '"--json <file>"', "keelson replay: --json"],
     ["src/server/config/foreign-flags.ts", '"max-wals"', '"wals"', "keelson serve accepts flags: --max-wals"],
     ["src/server/config/sources.ts", '"ETCD_"', '"OTHER_"', "keelson serve reads variables: ETCD_DATA_DIR"],
     ["src/course/replica/main.ts", /KEELSON_REPLICA_LOG/g, "OTHER", "variables: KEELSON_REPLICA_LOG"],
-    ["src/api/gateway-paths.ts", '"/kv/put"', '"/kv/set"', "client POST: /v3/kv/put"],
+    ["src/db/api/gateway/gateway-paths.ts", '"/kv/put"', '"/kv/set"', "client POST: /v3/kv/put"],
     ["src/server/http/endpoints.ts", /"\/debug\/vars"/g, '"/other"', "client GET: /debug/vars"],
   ];
   using copy = temporaryDirectory();

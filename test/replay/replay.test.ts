@@ -10,8 +10,14 @@ import { after, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
 import { Prng } from "../../src/base/index.ts";
-import { defaultSettings, runScenario, type Scenario, scenarioOf, simulateSeed } from "../../src/simulator/index.ts";
-import { formatScenarioFile, parseScenarioFile } from "../../src/simulator/scenario-file/index.ts";
+import {
+  defaultSettings,
+  runScenario,
+  type Scenario,
+  scenarioOf,
+  simulateSeed,
+} from "../../src/lab/simulator/index.ts";
+import { formatScenarioFile, parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.ts";
 import { plantedBugs } from "../mutations/catalogue/index.ts";
 import type { Patch } from "../mutations/planted-bug.ts";
 import type { ScenarioNews, ScenarioTask } from "./scenario-worker.ts";

@@ -1,6 +1,6 @@
 // Runs in a worker: patches what it loads, then runs a scenario.
 import { parentPort, workerData } from "node:worker_threads";
-import type { Scenario, Violation } from "../../src/simulator/index.ts";
+import type { Scenario, Violation } from "../../src/lab/simulator/index.ts";
 import { patchModules } from "../mutations/patched-modules.ts";
 import type { Patch } from "../mutations/planted-bug.ts";
 
@@ -17,6 +17,6 @@ export interface ScenarioNews {
 
 const { patches, scenario } = workerData as ScenarioTask;
 patchModules(patches);
-const { runScenario } = await import("../../src/simulator/index.ts");
+const { runScenario } = await import("../../src/lab/simulator/index.ts");
 const news: ScenarioNews = { violation: runScenario(scenario).violation };
 parentPort?.postMessage(news);

@@ -1,6 +1,6 @@
 // Runs in a worker: patches what it loads, looks for the first of some seeds that is violated, and shrinks it.
 import { parentPort, workerData } from "node:worker_threads";
-import type { Scenario, SystemName, Violation } from "../../src/simulator/index.ts";
+import type { Scenario, SystemName, Violation } from "../../src/lab/simulator/index.ts";
 import { patchModules } from "../mutations/patched-modules.ts";
 import type { Patch } from "../mutations/planted-bug.ts";
 
@@ -30,7 +30,7 @@ export interface ShrinkNews {
 
 const { patches, seeds, system, limitMs } = workerData as ShrinkTask;
 patchModules(patches);
-const { scenarioOf, shrinking, simulateSeed } = await import("../../src/simulator/index.ts");
+const { scenarioOf, shrinking, simulateSeed } = await import("../../src/lab/simulator/index.ts");
 parentPort?.postMessage(hunt());
 
 function hunt(): ShrinkNews {

@@ -1,7 +1,7 @@
 // Which commands a cluster may write into its log while some members still run an older program.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NEWEST_VERSION } from "../../src/replica/index.ts";
+import { NEWEST_VERSION } from "../../src/db/replica/index.ts";
 import { Cluster, type Host } from "./cluster.ts";
 import { requireSameStores, resultOf } from "./scenario.ts";
 

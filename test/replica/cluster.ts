@@ -1,6 +1,6 @@
 // A small cluster in the simulated world, for scenarios: what a test says happens, and nothing else.
 import assert from "node:assert/strict";
-import { Store } from "../../src/mvcc/index.ts";
+import { Store } from "../../src/db/mvcc/index.ts";
 import {
   beginRestoredLog,
   FIRST_ENGINE,
@@ -12,7 +12,8 @@ import {
   type Outcome,
   type Replica,
   type ReplicaLimits,
-} from "../../src/replica/index.ts";
+} from "../../src/db/replica/index.ts";
+import { Wal } from "../../src/db/wal/index.ts";
 import {
   createWorld,
   type DatabaseSystem,
@@ -20,8 +21,7 @@ import {
   defaultSettings,
   type Member,
   type Waiting,
-} from "../../src/simulator/index.ts";
-import { Wal } from "../../src/wal/index.ts";
+} from "../../src/lab/simulator/index.ts";
 
 const NODES = ["1", "2", "3", "4", "5", "6", "7", "8", "9"];
 const NEVER = 1e15;

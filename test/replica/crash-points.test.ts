@@ -1,7 +1,7 @@
 // The power goes between any two effects of a scripted run, at each of them once: nothing acknowledged is lost, and everybody agrees.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Decision } from "../../src/simulator/index.ts";
+import type { Decision } from "../../src/lab/simulator/index.ts";
 import { Cluster } from "./cluster.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");

@@ -1,7 +1,7 @@
 // Commands that take many turns of a member: the cluster goes on meanwhile, and nobody sees a part of one.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { MemberCommand, Outcome } from "../../src/replica/index.ts";
+import type { MemberCommand, Outcome } from "../../src/db/replica/index.ts";
 import type { Host } from "./cluster.ts";
 import { bytes, leaderOf, put, requireSameStores, resultOf, started, valueAt } from "./scenario.ts";
 

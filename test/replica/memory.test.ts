@@ -1,8 +1,8 @@
 // Members near their memory limit: each can catch up with, and apply, whatever the cluster has accepted.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { MemberCommand } from "../../src/replica/index.ts";
-import { heapBytes } from "../heap.ts";
+import type { MemberCommand } from "../../src/db/replica/index.ts";
+import { heapBytes } from "../support/heap.ts";
 import type { Cluster, Host } from "./cluster.ts";
 import { bytes, followerOf, leaderOf, put, requireSameStores, resultOf, started } from "./scenario.ts";
 

@@ -8,7 +8,7 @@ import {
   type PeerMessage,
   type ProposalsForwarded,
   proposalIdOf,
-} from "../../src/replica/index.ts";
+} from "../../src/db/replica/index.ts";
 import { Cluster, type Host } from "./cluster.ts";
 import { bytes, followerOf, leaderOf, put, requireSameStores, resultOf, started, valueAt } from "./scenario.ts";
 

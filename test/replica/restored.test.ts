@@ -1,7 +1,7 @@
 // Members that were restored from a backup, and one that was forgotten.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AuthState } from "../../src/auth/index.ts";
+import { AuthState } from "../../src/db/auth/index.ts";
 import { Cluster } from "./cluster.ts";
 
 const put = (key: string) =>

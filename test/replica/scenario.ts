@@ -1,6 +1,6 @@
 // What scenarios of small clusters have in common.
 import assert from "node:assert/strict";
-import type { MemberCommandResult, Outcome } from "../../src/replica/index.ts";
+import type { MemberCommandResult, Outcome } from "../../src/db/replica/index.ts";
 import { Cluster, type Host } from "./cluster.ts";
 
 export const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");

@@ -1,8 +1,8 @@
 // Permissions in a cluster whose members don't all know the same yet.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { AuthChange, Signer } from "../../src/auth/index.ts";
-import type { MemberCommand, Outcome } from "../../src/replica/index.ts";
+import type { AuthChange, Signer } from "../../src/db/auth/index.ts";
+import type { MemberCommand, Outcome } from "../../src/db/replica/index.ts";
 import type { Cluster, Host } from "./cluster.ts";
 import { bytes, followerOf, leaderOf, put, resultOf, started, valueAt } from "./scenario.ts";
 

@@ -1,4 +1,4 @@
-// Certificates for tests, made by the `openssl` command: independent of the code under test, and with everything that src/certificates leaves out.
+// Certificates for tests, made by the `openssl` command: independent of the code under test, and with everything that src/server/certificates leaves out.
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -5,13 +5,13 @@ import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { EngineDirectory } from "../../src/adapters/index.ts";
-import { MemoryEngine, Store } from "../../src/mvcc/index.ts";
-import { FIRST_ENGINE } from "../../src/replica/index.ts";
+import { EngineDirectory } from "../../src/db/adapters/index.ts";
+import { MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
+import { FIRST_ENGINE } from "../../src/db/replica/index.ts";
+import { restoreSnapshot } from "../../src/server/backup/restore.ts";
 import { dataLayout } from "../../src/server/bootstrap/index.ts";
 import { loadConfig } from "../../src/server/config/server-config.ts";
-import { restoreSnapshot } from "../../src/server/restore.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
 
 const put = (key: string) => ({ type: "put", request: { key: Buffer.from(key), value: new Uint8Array(1) } }) as const;
 

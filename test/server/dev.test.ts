@@ -7,7 +7,7 @@ import path from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../src/client/index.ts";
-import { freePortPairs, freePorts } from "../etcd/cluster/ports.ts";
+import { freePortPairs, freePorts } from "../support/cluster/ports.ts";
 
 const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");
 const MS_MAX = 120_000;

@@ -6,9 +6,9 @@ import { pino } from "pino";
 import { Client } from "../../src/client/index.ts";
 import { loadConfig } from "../../src/server/config/server-config.ts";
 import { startReadOnly } from "../../src/server/read-only-server.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import type { MemberProcess } from "../etcd/cluster/member-process.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import type { MemberProcess } from "../support/cluster/member-process.ts";
+import { freePorts } from "../support/cluster/ports.ts";
 import { joiningMember } from "./joining-member.ts";
 
 const FLAGS = ["--bcrypt-cost=4", "--heartbeat-interval=50", "--election-timeout=500"];

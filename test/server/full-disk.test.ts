@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
-import { MemberProcess } from "../etcd/cluster/member-process.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
+import { MemberProcess } from "../support/cluster/member-process.ts";
+import { freePorts } from "../support/cluster/ports.ts";
 
 const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");
 /** Lengths of files, in units of 512 bytes: 17 MiB, which a segment of the log just does not have; and less than a start writes. */

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { freePorts } from "../support/cluster/ports.ts";
 import { joiningMember } from "./joining-member.ts";
 
 test("a cluster of one takes writes while a second voter is added, has not started, and joins", async (t) => {

@@ -1,7 +1,7 @@
 // A process whose log file hangs: a pipe that nothing reads, written as files are. Exits with status 7.
 import { constants, openSync } from "node:fs";
-import { writeLastLinesAtExit } from "../../src/server/last-lines.ts";
-import { LogOutput } from "../../src/server/log-output.ts";
+import { writeLastLinesAtExit } from "../../src/server/log/last-lines.ts";
+import { LogOutput } from "../../src/server/log/log-output.ts";
 
 const fd = openSync(process.argv[2] ?? "", constants.O_RDWR);
 const output = new LogOutput({ fd, isNonBlocking: false }, { recovered: () => undefined });

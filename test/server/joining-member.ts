@@ -1,7 +1,7 @@
 // A process for a member that is about to join a running cluster.
 import path from "node:path";
 import type { Client } from "../../src/client/index.ts";
-import { MemberProcess } from "../etcd/cluster/member-process.ts";
+import { MemberProcess } from "../support/cluster/member-process.ts";
 
 /** One with the flags that `member add` tells; it was added with `peerUrl`, and is not started yet. */
 export async function joiningMember(

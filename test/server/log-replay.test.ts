@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../src/client/index.ts";
 import { dataLayout } from "../../src/server/bootstrap/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
 
 test("a store from before the first user is not served without a user while the log is replayed", async (t) => {
   const cluster = await Cluster.start({ product: "keelson", flags: ["--bcrypt-cost=4"] });

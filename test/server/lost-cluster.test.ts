@@ -5,8 +5,8 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { Client } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import type { MemberProcess } from "../etcd/cluster/member-process.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import type { MemberProcess } from "../support/cluster/member-process.ts";
 
 const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");
 const KEYS = 40;

@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { Client, op } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
 import { runKeelson } from "./run-serve.ts";
 
 const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");

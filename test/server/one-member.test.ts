@@ -5,8 +5,8 @@ import http from "node:http";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { Client } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { freePorts } from "../support/cluster/ports.ts";
 import { runKeelson } from "./run-serve.ts";
 
 let cluster: Cluster;

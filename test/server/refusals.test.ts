@@ -1,9 +1,9 @@
 // What a member without a quorum answers: a certain refusal where nothing was done.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import { Channel } from "../etcd/wire/channel.ts";
-import { callRpc } from "../etcd/wire/rpcs.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { Channel } from "../support/wire/channel.ts";
+import { callRpc } from "../support/wire/rpcs.ts";
 
 test("what no leader has taken is refused for certain", async (t) => {
   const flags = ["--heartbeat-interval=50", "--election-timeout=500"];

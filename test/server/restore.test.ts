@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
 import { runKeelson } from "./run-serve.ts";
 
 test("a backup becomes a new cluster that has its keys, leases and revision, and takes writes", async () => {

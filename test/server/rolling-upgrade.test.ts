@@ -4,12 +4,12 @@ import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../src/client/index.ts";
-import { NEWEST_VERSION } from "../../src/replica/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import type { MemberProcess } from "../etcd/cluster/member-process.ts";
-import { Channel } from "../etcd/wire/channel.ts";
-import { callRpc, type RequestOf, type ResponseOf, type Rpc } from "../etcd/wire/rpcs.ts";
+import { NEWEST_VERSION } from "../../src/db/replica/index.ts";
 import { checkOut, RELEASES, type Release, skipWithout } from "../releases/releases.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import type { MemberProcess } from "../support/cluster/member-process.ts";
+import { Channel } from "../support/wire/channel.ts";
+import { callRpc, type RequestOf, type ResponseOf, type Rpc } from "../support/wire/rpcs.ts";
 
 /** The newest cluster version of each release. Version 3 brought users. */
 const VERSIONS: Readonly<Record<Release, number>> = { d036a0c: 1, "915ba75": 3 };

@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import tls from "node:tls";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import type { MemberProcess } from "../etcd/cluster/member-process.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
-import { Channel } from "../etcd/wire/channel.ts";
-import type { Message } from "../etcd/wire/messages.ts";
-import { encode } from "../etcd/wire/protobuf.ts";
-import { callRpc, type RequestOf, type Rpc } from "../etcd/wire/rpcs.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import type { MemberProcess } from "../support/cluster/member-process.ts";
+import { freePorts } from "../support/cluster/ports.ts";
+import { Channel } from "../support/wire/channel.ts";
+import type { Message } from "../support/wire/messages.ts";
+import { encode } from "../support/wire/protobuf.ts";
+import { callRpc, type RequestOf, type Rpc } from "../support/wire/rpcs.ts";
 import { TestAuthority } from "./authority.ts";
 
 /** In every password and value, and in every token that the test makes up. */

@@ -6,9 +6,9 @@ import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import tls from "node:tls";
 import { runProgram } from "../etcd/clients/program.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
-import { skipWithout } from "../etcd/programs.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { freePorts } from "../support/cluster/ports.ts";
+import { skipWithout } from "../support/programs.ts";
 import { TestAuthority } from "./authority.ts";
 
 const ALICE = "spiffe://keelson.test/alice";

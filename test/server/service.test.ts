@@ -8,8 +8,8 @@ import path from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
-import { freePorts } from "../etcd/cluster/ports.ts";
-import { PYTHON, skipWithout } from "../etcd/programs.ts";
+import { freePorts } from "../support/cluster/ports.ts";
+import { PYTHON, skipWithout } from "../support/programs.ts";
 
 const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");
 const RECEIVER = path.join(import.meta.dirname, "notify-socket.py");

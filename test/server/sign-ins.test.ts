@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Etcd3 } from "etcd3";
 import { Client } from "../../src/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import { Channel } from "../etcd/wire/channel.ts";
-import { callRpc } from "../etcd/wire/rpcs.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { Channel } from "../support/wire/channel.ts";
+import { callRpc } from "../support/wire/rpcs.ts";
 
 /** Too large to be written on the event loop. */
 const VALUE = "x".repeat(20_000);

@@ -14,7 +14,7 @@ const RESOLV_CONF = "nameserver 127.0.0.1\nsearch db.test\noptions timeout:30 at
 
 /** m1 is in the hosts file. m2 is in the search domain, and listens on the second of its addresses. */
 const NAME_SERVER = `
-import { NameServer } from ${JSON.stringify(import.meta.resolve("../name-server.ts"))};
+import { NameServer } from ${JSON.stringify(import.meta.resolve("../support/name-server.ts"))};
 await NameServer.listen({
   "A m2.db.test": [[127, 0, 0, 9], [127, 0, 0, 1]],
   "A lost.db.test": "silent",

@@ -4,7 +4,7 @@ import { Transform } from "node:stream";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client, IndeterminateError } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
 
 const VALUE_BYTES = 1_400_000;
 /** The value needs 3 s. */

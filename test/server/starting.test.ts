@@ -8,8 +8,8 @@ import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Client, op } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { freePorts } from "../support/cluster/ports.ts";
 
 /** The status and the body. Retries until the port is open. */
 async function get(url: string): Promise<string> {

@@ -5,11 +5,11 @@ import net from "node:net";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { frameOf } from "../../src/adapters/peers/frames.ts";
-import { PREAMBLE, writeHelloAnswer } from "../../src/adapters/peers/hello.ts";
 import { Client } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import { portOf } from "../etcd/cluster/ports.ts";
+import { frameOf } from "../../src/db/adapters/peers/frames.ts";
+import { PREAMBLE, writeHelloAnswer } from "../../src/db/adapters/peers/hello.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { portOf } from "../support/cluster/ports.ts";
 import { runKeelson } from "./run-serve.ts";
 
 interface SilentPeer {

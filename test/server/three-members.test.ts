@@ -5,9 +5,9 @@ import path from "node:path";
 import { after, before, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import type { MemberProcess } from "../etcd/cluster/member-process.ts";
-import { freePorts } from "../etcd/cluster/ports.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import type { MemberProcess } from "../support/cluster/member-process.ts";
+import { freePorts } from "../support/cluster/ports.ts";
 import { joiningMember } from "./joining-member.ts";
 import { runKeelson } from "./run-serve.ts";
 

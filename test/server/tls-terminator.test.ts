@@ -7,7 +7,7 @@ import net from "node:net";
 import { type TestContext, test } from "node:test";
 import tls from "node:tls";
 import { Client } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
 import { TestAuthority, type TestCertificate } from "./authority.ts";
 
 /** Starts a proxy in front of `url`, and returns its https:// URL. */

@@ -5,8 +5,8 @@ import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../src/client/index.ts";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import type { MemberProcess } from "../etcd/cluster/member-process.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { runKeelson } from "./run-serve.ts";
 
 const INVALID = /invalid auth token/;

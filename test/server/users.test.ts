@@ -4,12 +4,12 @@ import { EventEmitter, once } from "node:events";
 import net from "node:net";
 import { after, before, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { Cluster } from "../etcd/cluster/cluster.ts";
-import type { MemberProcess } from "../etcd/cluster/member-process.ts";
-import { Channel } from "../etcd/wire/channel.ts";
-import type { Message } from "../etcd/wire/messages.ts";
-import { decode, encode } from "../etcd/wire/protobuf.ts";
-import { callRpc, type RequestOf, type ResponseOf, type Rpc, WATCH_PATH } from "../etcd/wire/rpcs.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import type { MemberProcess } from "../support/cluster/member-process.ts";
+import { Channel } from "../support/wire/channel.ts";
+import type { Message } from "../support/wire/messages.ts";
+import { decode, encode } from "../support/wire/protobuf.ts";
+import { callRpc, type RequestOf, type ResponseOf, type Rpc, WATCH_PATH } from "../support/wire/rpcs.ts";
 
 let cluster: Cluster;
 let root: string;

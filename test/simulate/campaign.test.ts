@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { Campaign, type CampaignOptions, type CampaignState } from "../../src/cli/simulate/campaign.ts";
-import type { ClusterJob } from "../../src/cli/simulate/job.ts";
-import { provenance } from "../../src/cli/simulate/provenance.ts";
-import { reportOf } from "../../src/cli/simulate/report.ts";
-import { formatCampaign } from "../../src/cli/simulate/summary.ts";
-import type { FailedSeed } from "../../src/cli/simulate/tally.ts";
+import { Campaign, type CampaignOptions, type CampaignState } from "../../src/cli/lab/simulate/campaign.ts";
+import type { ClusterJob } from "../../src/cli/lab/simulate/job.ts";
+import { provenance } from "../../src/cli/lab/simulate/provenance.ts";
+import { reportOf } from "../../src/cli/lab/simulate/report.ts";
+import { formatCampaign } from "../../src/cli/lab/simulate/summary.ts";
+import type { FailedSeed } from "../../src/cli/lab/simulate/tally.ts";
 import type { Oddity } from "./odd-worker.ts";
 
 const JOB: ClusterJob = { kind: "cluster", twice: false };

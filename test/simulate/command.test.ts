@@ -9,8 +9,8 @@ import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
-import { simulateCommand } from "../../src/cli/commands/simulate.ts";
-import type { CampaignReport } from "../../src/cli/simulate/report.ts";
+import { simulateCommand } from "../../src/cli/lab/commands/simulate.ts";
+import type { CampaignReport } from "../../src/cli/lab/simulate/report.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../bin/keelson", import.meta.url));
 const directory = mkdtempSync(path.join(tmpdir(), "keelson-simulate-"));

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { simulateCommand } from "../../src/cli/commands/simulate.ts";
+import { simulateCommand } from "../../src/cli/lab/commands/simulate.ts";
 
 const page = readFileSync(new URL("../../docs/simulator.md", import.meta.url), "utf8");
 

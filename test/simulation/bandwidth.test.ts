@@ -1,7 +1,6 @@
 // The simulator finds leaders that can't cope with a full link.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { TransportKind } from "../../src/raft/index.ts";
 import {
   defaultDatabase,
   defaultSettings,
@@ -10,8 +9,9 @@ import {
   type Settings,
   scenarioOf,
   simulateSeed,
-} from "../../src/simulator/index.ts";
-import { formatScenarioFile, parseScenarioFile } from "../../src/simulator/scenario-file/index.ts";
+} from "../../src/lab/simulator/index.ts";
+import { formatScenarioFile, parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.ts";
+import type { TransportKind } from "../../src/raft/index.ts";
 import { runSeeds } from "../mutations/seed-block.ts";
 
 const NODES = ["a1", "a2", "a3"];

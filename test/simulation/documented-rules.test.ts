@@ -8,7 +8,7 @@ const root = path.resolve(import.meta.dirname, "../..");
 const RULE = /\b[RMLSD]\d+ [^"|;]+/g;
 
 test("the manual's table of rules is the simulator's", () => {
-  const sources = globSync("src/simulator/**/*.ts", { cwd: root }).filter((file) => !file.endsWith(".test.ts"));
+  const sources = globSync("src/lab/simulator/**/*.ts", { cwd: root }).filter((file) => !file.endsWith(".test.ts"));
   const inSource = sources.flatMap((file) => {
     const texts = readFileSync(path.join(root, file), "utf8").match(/"[RMLSD]\d+ [^"]+"/g) ?? [];
     return texts.map((text) => text.slice(1, -1));
@@ -23,7 +23,7 @@ test("the manual's table of rules is the simulator's", () => {
 
 test("the manual names every rule of the database", () => {
   const page = readFileSync(path.join(root, "docs/simulator.md"), "utf8");
-  const sources = globSync("src/simulator/**/*.ts", { cwd: root });
+  const sources = globSync("src/lab/simulator/**/*.ts", { cwd: root });
   const rules = sources.flatMap((file) => {
     const found = readFileSync(path.join(root, file), "utf8").matchAll(
       /(?:(?:broken|violated)\(|RuleBroken\("[a-z-]+",)\s*"([^"]+)"/g,

@@ -1,6 +1,6 @@
 // Runs in a worker: patches what it loads, then searches exhaustively.
 import { parentPort, workerData } from "node:worker_threads";
-import type { Bounds, ExhaustiveResult } from "../../src/simulator/index.ts";
+import type { Bounds, ExhaustiveResult } from "../../src/lab/simulator/index.ts";
 import { patchModules } from "../mutations/patched-modules.ts";
 import type { Patch } from "../mutations/planted-bug.ts";
 
@@ -12,7 +12,7 @@ export interface ExhaustiveTask {
 
 const { patches, bounds } = workerData as ExhaustiveTask;
 patchModules(patches);
-const { searchExhaustively } = await import("../../src/simulator/index.ts");
+const { searchExhaustively } = await import("../../src/lab/simulator/index.ts");
 const steps = searchExhaustively(bounds);
 let step = steps.next();
 while (step.done !== true) step = steps.next();

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { Worker } from "node:worker_threads";
-import type { ExhaustiveResult } from "../../src/simulator/index.ts";
+import type { ExhaustiveResult } from "../../src/lab/simulator/index.ts";
 import { plantedBugs } from "../mutations/catalogue/index.ts";
 import type { ExhaustiveTask } from "./exhaustive-worker.ts";
 

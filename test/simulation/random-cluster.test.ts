@@ -12,7 +12,7 @@ import {
   simulateSeed,
   situations,
   unwanted,
-} from "../../src/simulator/index.ts";
+} from "../../src/lab/simulator/index.ts";
 
 const { KEELSON_SEED: seed, KEELSON_SEEDS: range } = process.env;
 const isWholeDefault = seed === undefined && range === undefined;

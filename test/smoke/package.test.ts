@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { mkdirSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { freePortPairs } from "../etcd/cluster/ports.ts";
-import { entries, env, exportedNames, installPackage, program, run, workshop } from "../installed-package.ts";
+import { freePortPairs } from "../support/cluster/ports.ts";
+import { entries, env, exportedNames, installPackage, program, run, workshop } from "../support/installed-package.ts";
 
 installPackage();
 

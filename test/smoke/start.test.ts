@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
-import { freePortPairs } from "../etcd/cluster/ports.ts";
+import { freePortPairs } from "../support/cluster/ports.ts";
 
 const root = path.resolve(import.meta.dirname, "../..");
 

@@ -2,7 +2,7 @@
 // own history tells of every write whether it took effect.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
-import type { KeyValueInput, KeyValueOutput, Operation } from "../../src/checker/index.ts";
+import type { KeyValueInput, KeyValueOutput, Operation } from "../../src/lab/checker/index.ts";
 import type { Request, Response } from "./callers/caller.ts";
 import { type Addresses, type Library, openCaller } from "./callers/libraries.ts";
 import type { AcknowledgedWrite } from "./outages.ts";

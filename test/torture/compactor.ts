@@ -1,7 +1,7 @@
 // Compacts the history again and again, as far as the watchers that must not miss anything have come.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
-import { callRpc } from "../etcd/wire/rpcs.ts";
+import { callRpc } from "../support/wire/rpcs.ts";
 import { Connection } from "./connection.ts";
 
 export interface CompactorOptions {

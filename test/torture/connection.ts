@@ -1,6 +1,6 @@
 // A client's connection that goes from member to member.
 import { setTimeout as delay } from "node:timers/promises";
-import { Channel } from "../etcd/wire/channel.ts";
+import { Channel } from "../support/wire/channel.ts";
 
 /** Without it, a client would wait for minutes for a host whose packets are lost. */
 export const CONNECT = { timeoutMs: 1000 };

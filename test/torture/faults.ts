@@ -2,9 +2,9 @@
 // ones, and told to defragment.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
-import type { Cluster } from "../etcd/cluster/cluster.ts";
-import { Channel } from "../etcd/wire/channel.ts";
-import { callRpc } from "../etcd/wire/rpcs.ts";
+import type { Cluster } from "../support/cluster/cluster.ts";
+import { Channel } from "../support/wire/channel.ts";
+import { callRpc } from "../support/wire/rpcs.ts";
 import type { Fault } from "./outages.ts";
 import { replaceMember } from "./replace.ts";
 

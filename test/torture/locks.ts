@@ -2,9 +2,9 @@
 // the lock when its key is the oldest, and at last gives the lease back or, as if it had died, forgets it.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
-import type { Channel } from "../etcd/wire/channel.ts";
-import type { Integer } from "../etcd/wire/messages.ts";
-import { callRpc } from "../etcd/wire/rpcs.ts";
+import type { Channel } from "../support/wire/channel.ts";
+import type { Integer } from "../support/wire/messages.ts";
+import { callRpc } from "../support/wire/rpcs.ts";
 import { Connection } from "./connection.ts";
 
 export const LOCK_PREFIX = "lock/";

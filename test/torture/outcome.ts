@@ -1,8 +1,8 @@
 // The end of a run: the stores are read, the watchers are waited for, and all verdicts are put together.
 import { setTimeout as delay } from "node:timers/promises";
-import type { Cluster } from "../etcd/cluster/cluster.ts";
-import { Channel } from "../etcd/wire/channel.ts";
-import { callRpc } from "../etcd/wire/rpcs.ts";
+import type { Cluster } from "../support/cluster/cluster.ts";
+import { Channel } from "../support/wire/channel.ts";
+import { callRpc } from "../support/wire/rpcs.ts";
 import { earlyExpiries, wrongHolders } from "./lock-verdict.ts";
 import { LOCK_PREFIX } from "./locks.ts";
 import { pairViolations } from "./pair-verdict.ts";

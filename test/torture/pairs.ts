@@ -1,8 +1,8 @@
 // Clients of several keys at once: transactions that compare two keys and change both, and reads of all keys, serializable ones too.
 import type { Prng } from "../../src/base/index.ts";
-import type { Channel } from "../etcd/wire/channel.ts";
-import type { Message } from "../etcd/wire/messages.ts";
-import { callRpc } from "../etcd/wire/rpcs.ts";
+import type { Channel } from "../support/wire/channel.ts";
+import type { Message } from "../support/wire/messages.ts";
+import { callRpc } from "../support/wire/rpcs.ts";
 import { Connection } from "./connection.ts";
 
 export const PAIR_PREFIX = "pair/";

@@ -2,10 +2,10 @@
 import { rmSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Cluster } from "../etcd/cluster/cluster.ts";
-import { Channel } from "../etcd/wire/channel.ts";
-import type { Message } from "../etcd/wire/messages.ts";
-import { callRpc, type RequestOf, type Rpc } from "../etcd/wire/rpcs.ts";
+import type { Cluster } from "../support/cluster/cluster.ts";
+import { Channel } from "../support/wire/channel.ts";
+import type { Message } from "../support/wire/messages.ts";
+import { callRpc, type RequestOf, type Rpc } from "../support/wire/rpcs.ts";
 
 const TIMEOUT_MS = 90_000;
 type Member = Message<"Member">;

@@ -1,7 +1,7 @@
 // The verdict finds what it is there to find: each mistake planted into sound evidence is told of.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { KeyValueInput, KeyValueOutput } from "../../src/checker/index.ts";
+import type { KeyValueInput, KeyValueOutput } from "../../src/lab/checker/index.ts";
 import type { RecordedOperation } from "./clients.ts";
 import { type Evidence, napperViolations, violations } from "./verdict.ts";
 import type { SeenEvent } from "./watchers.ts";

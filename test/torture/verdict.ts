@@ -1,5 +1,5 @@
 // What clients and watchers saw, put to the test: linearizable, nothing acknowledged lost, nothing done twice, watchers complete.
-import { checkHistory, keyValueModel } from "../../src/checker/index.ts";
+import { checkHistory, keyValueModel } from "../../src/lab/checker/index.ts";
 import { KEY_PREFIX, MARKER_PREFIX, type RecordedOperation } from "./clients.ts";
 import type { Gap, SeenEvent } from "./watchers.ts";
 

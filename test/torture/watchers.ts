@@ -1,9 +1,9 @@
 // Watchers under fire: each follows everything from the first revision on, from one member after the other, and keeps what it was told.
 import { setTimeout as delay } from "node:timers/promises";
-import { Channel } from "../etcd/wire/channel.ts";
-import type { Message } from "../etcd/wire/messages.ts";
-import { decode, encode } from "../etcd/wire/protobuf.ts";
-import { WATCH_PATH } from "../etcd/wire/rpcs.ts";
+import { Channel } from "../support/wire/channel.ts";
+import type { Message } from "../support/wire/messages.ts";
+import { decode, encode } from "../support/wire/protobuf.ts";
+import { WATCH_PATH } from "../support/wire/rpcs.ts";
 import { CONNECT } from "./connection.ts";
 
 /** One change of one key, as a watcher was told. */

@@ -4,9 +4,9 @@ import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { readTrace } from "../../src/cli/trace/open-trace.ts";
+import { readTrace } from "../../src/cli/lab/trace/open-trace.ts";
 import { parseConfig, resolveReplica, runCampaign } from "../../src/course/runner/index.ts";
-import { RunState, type TraceEvent } from "../../src/trace/index.ts";
+import { RunState, type TraceEvent } from "../../src/lab/trace/index.ts";
 import { configText } from "../course/runs.ts";
 import { temporaryDirectory } from "./traces.ts";
 

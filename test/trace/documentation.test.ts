@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { SHIVIZ_EXPRESSION } from "../../src/cli/trace/export/shiviz.ts";
-import { FIELD_RULES } from "../../src/trace/field-checks.ts";
-import { parseReplicaLine, RunState, TRACE_VERSION, TraceReader, TraceWriter } from "../../src/trace/index.ts";
+import { SHIVIZ_EXPRESSION } from "../../src/cli/lab/trace/export/shiviz.ts";
+import { FIELD_RULES } from "../../src/lab/trace/field-checks.ts";
+import { parseReplicaLine, RunState, TRACE_VERSION, TraceReader, TraceWriter } from "../../src/lab/trace/index.ts";
 
 const page = readFileSync(new URL("../../docs/trace-format.md", import.meta.url), "utf8");
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import type { SendEvent, TraceEvent } from "../../src/trace/index.ts";
+import type { SendEvent, TraceEvent } from "../../src/lab/trace/index.ts";
 import { courseRun, keelsonTrace, SMALL, temporaryDirectory, writeTrace } from "./traces.ts";
 
 const directory = temporaryDirectory();

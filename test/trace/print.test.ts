@@ -4,12 +4,12 @@ import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { tracePrintCommand } from "../../src/cli/commands/trace-print.ts";
 import { ConfigError } from "../../src/cli/flags.ts";
-import { type FilterOptions, filterOf } from "../../src/cli/trace/flags.ts";
-import { readTrace, traceAt } from "../../src/cli/trace/open-trace.ts";
-import { printTrace, type TextOutput } from "../../src/cli/trace/print.ts";
-import { encodeTraceEvent } from "../../src/trace/index.ts";
+import { tracePrintCommand } from "../../src/cli/lab/commands/trace-print.ts";
+import { type FilterOptions, filterOf } from "../../src/cli/lab/trace/flags.ts";
+import { readTrace, traceAt } from "../../src/cli/lab/trace/open-trace.ts";
+import { printTrace, type TextOutput } from "../../src/cli/lab/trace/print.ts";
+import { encodeTraceEvent } from "../../src/lab/trace/index.ts";
 import { courseRun, keelsonTrace, RUN, SMALL, temporaryDirectory, writeTrace } from "./traces.ts";
 
 const directory = temporaryDirectory();

@@ -1,9 +1,9 @@
 // What the simulator emits is a trace: every line is understood, and what it shows holds together.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StatisticsCounter } from "../../src/cli/trace/statistics.ts";
-import { simulateSeed } from "../../src/simulator/index.ts";
-import { RunState, TraceReader, TraceWriter } from "../../src/trace/index.ts";
+import { StatisticsCounter } from "../../src/cli/lab/trace/statistics.ts";
+import { simulateSeed } from "../../src/lab/simulator/index.ts";
+import { RunState, TraceReader, TraceWriter } from "../../src/lab/trace/index.ts";
 
 for (const seed of ["1", "2", "3"]) {
   test(`seed ${seed}: every line is read back, a term has one leader, what is committed is in the log`, () => {

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";
-import { StatisticsCounter, type TraceStatistics } from "../../src/cli/trace/statistics.ts";
-import type { TraceEvent } from "../../src/trace/index.ts";
+import { StatisticsCounter, type TraceStatistics } from "../../src/cli/lab/trace/statistics.ts";
+import type { TraceEvent } from "../../src/lab/trace/index.ts";
 import { courseRun, keelsonTrace, SMALL, temporaryDirectory, writeTrace } from "./traces.ts";
 
 const small = writeTrace(path.join(temporaryDirectory(), "small.jsonl"), SMALL);

@@ -4,9 +4,9 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { type OpenTraceOptions, readTrace, type TraceItem } from "../../src/cli/trace/open-trace.ts";
+import { type OpenTraceOptions, readTrace, type TraceItem } from "../../src/cli/lab/trace/open-trace.ts";
 import { TraceFile } from "../../src/course/log/index.ts";
-import { encodeTraceEvent, parseTraceLine, RunState, type TraceIndex } from "../../src/trace/index.ts";
+import { encodeTraceEvent, parseTraceLine, RunState, type TraceIndex } from "../../src/lab/trace/index.ts";
 import { courseRun, SMALL, temporaryDirectory, writeTrace } from "./traces.ts";
 
 const directory = temporaryDirectory();

@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { runOwnReplica } from "../../src/course/distribution/index.ts";
 import { TraceFile } from "../../src/course/log/index.ts";
 import { parseConfig, runEventOf } from "../../src/course/runner/index.ts";
-import type { RunEvent, TraceEvent } from "../../src/trace/index.ts";
+import type { RunEvent, TraceEvent } from "../../src/lab/trace/index.ts";
 
 const KEELSON = fileURLToPath(new URL("../../bin/keelson", import.meta.url));
 const CONFIGS = fileURLToPath(new URL("../../configs/", import.meta.url));

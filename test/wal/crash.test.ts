@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../src/base/index.ts";
-import { CRASH_CLASSES, type CrashClass, CrashDisk } from "../../src/simulator/index.ts";
-import type { DiskOperation } from "../../src/wal/index.ts";
+import type { DiskOperation } from "../../src/db/wal/index.ts";
+import { CRASH_CLASSES, type CrashClass, CrashDisk } from "../../src/lab/simulator/index.ts";
 import { judge, Life } from "./life.ts";
 import { OPTIONS, openOn } from "./workload.ts";
 

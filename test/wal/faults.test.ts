@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../src/base/index.ts";
-import { CrashDisk, type OperationFault } from "../../src/simulator/index.ts";
-import { CorruptionError, IncompatibleError, StorageError, Wal } from "../../src/wal/index.ts";
+import { CorruptionError, IncompatibleError, StorageError, Wal } from "../../src/db/wal/index.ts";
+import { CrashDisk, type OperationFault } from "../../src/lab/simulator/index.ts";
 import { judge, Life } from "./life.ts";
 import { IDENTITY, OPTIONS, openOn, perform } from "./workload.ts";
 

@@ -4,9 +4,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import test from "node:test";
 import { crc32c } from "../../src/base/index.ts";
+import { IncompatibleError, Wal } from "../../src/db/wal/index.ts";
+import { CrashDisk } from "../../src/lab/simulator/index.ts";
 import { membershipOf } from "../../src/raft/index.ts";
-import { CrashDisk } from "../../src/simulator/index.ts";
-import { IncompatibleError, Wal } from "../../src/wal/index.ts";
 
 const DIRECTORY = path.join(import.meta.dirname, "../fixtures/wal-v1");
 const OPTIONS = { identity: { clusterId: 0xc1n, memberId: 0xa1n }, nonce: 1, segmentBytes: 2048 };

@@ -1,9 +1,9 @@
 // Lives through a seeded life of a log on a disk, and judges what a log finds again.
 import assert from "node:assert/strict";
 import type { Prng } from "../../src/base/index.ts";
+import type { DiskOperation, Recovered, Wal, Work } from "../../src/db/wal/index.ts";
+import type { CrashDisk } from "../../src/lab/simulator/index.ts";
 import type { Snapshot } from "../../src/raft/index.ts";
-import type { CrashDisk } from "../../src/simulator/index.ts";
-import type { DiskOperation, Recovered, Wal, Work } from "../../src/wal/index.ts";
 import {
   describe,
   drawStep,

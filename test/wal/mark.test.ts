@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../src/base/index.ts";
-import { CrashDisk } from "../../src/simulator/index.ts";
-import { CorruptionError, Wal } from "../../src/wal/index.ts";
+import { CorruptionError, Wal } from "../../src/db/wal/index.ts";
+import { CrashDisk } from "../../src/lab/simulator/index.ts";
 import { OPTIONS, openOn, perform } from "./workload.ts";
 
 const SEED = process.env["KEELSON_SEED"] ?? "mark-1";

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../src/base/index.ts";
-import { CrashDisk } from "../../src/simulator/index.ts";
-import type { Batch, DiskOperation } from "../../src/wal/index.ts";
+import type { Batch, DiskOperation } from "../../src/db/wal/index.ts";
+import { CrashDisk } from "../../src/lab/simulator/index.ts";
 import { openOn, perform } from "./workload.ts";
 
 const VOTE = { currentTerm: 1, votedFor: "a", commitIndex: 0 };

@@ -1,6 +1,5 @@
 // A seeded life of a log: batches as a Raft node gives them, local snapshots, snapshots from a leader, and a model of what must be found.
 import type { Prng } from "../../src/base/index.ts";
-import { type Entry, type HardState, membershipOf, type Snapshot } from "../../src/raft/index.ts";
 import {
   type Batch,
   type DiskOperation,
@@ -8,7 +7,8 @@ import {
   Wal,
   type WalOptions,
   type Work,
-} from "../../src/wal/index.ts";
+} from "../../src/db/wal/index.ts";
+import { type Entry, type HardState, membershipOf, type Snapshot } from "../../src/raft/index.ts";
 
 export const IDENTITY = { clusterId: 0xc1a5_7e12_0000_0001n, memberId: 0xfeed_0000_0000_0002n };
 export const OPTIONS: WalOptions = { identity: IDENTITY, nonce: 7, segmentBytes: 8192 };

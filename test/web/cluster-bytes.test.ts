@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../src/base/index.ts";
 import { type Bytes, bytesOf } from "../../web/cluster/bytes.ts";
-import { changesBetween } from "../../web/cluster/difference.ts";
-import { bytesOfDraft, draftOf } from "../../web/cluster/draft.ts";
-import { nameOf, unescaped } from "../../web/cluster/escapes.ts";
-import { fieldsOf, indentedJson } from "../../web/cluster/json.ts";
+import { changesBetween } from "../../web/cluster/keys/difference.ts";
+import { bytesOfDraft, draftOf } from "../../web/cluster/keys/draft.ts";
+import { nameOf, unescaped } from "../../web/cluster/keys/escapes.ts";
+import { fieldsOf, indentedJson } from "../../web/cluster/keys/json.ts";
 import { generatedValue } from "./generated-values.ts";
 
 function forSeeds(check: (random: Prng) => void): void {

@@ -11,7 +11,7 @@ import type { Browser, Page } from "playwright-core";
 import { buildSite } from "../../scripts/build-site.ts";
 import { Prng } from "../../src/base/index.ts";
 import { Client } from "../../src/client/index.ts";
-import { freePortPairs } from "../etcd/cluster/ports.ts";
+import { freePortPairs } from "../support/cluster/ports.ts";
 import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 import { DevCluster, startMember, startServe } from "./dev-cluster.ts";
 import { generatedValue } from "./generated-values.ts";

@@ -1,14 +1,14 @@
 // What the cluster page says: about the members, about changes of a value; and how it reads keys as a tree.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Standing } from "../../src/server/ui/figures.ts";
+import type { Standing } from "../../src/server/ui/status.ts";
 import { bytesOf, endOf } from "../../web/cluster/bytes.ts";
 import type { MemberState } from "../../web/cluster/cluster-state.ts";
-import { changesBetween } from "../../web/cluster/difference.ts";
 import { headlineOf } from "../../web/cluster/headline.ts";
-import { readLevel } from "../../web/cluster/key-tree.ts";
+import { changesBetween } from "../../web/cluster/keys/difference.ts";
+import { readLevel } from "../../web/cluster/keys/key-tree.ts";
+import { mayChange, mayReadPrefix, permittedKeys } from "../../web/cluster/keys/rights.ts";
 import type { KeyValue, MemberCalls, RangeQuestion } from "../../web/cluster/member-calls.ts";
-import { mayChange, mayReadPrefix, permittedKeys } from "../../web/cluster/rights.ts";
 
 /** "L" leads, "F" follows, "-" doesn't answer, "l" is a learner. */
 function said(members: string): string {

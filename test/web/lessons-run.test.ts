@@ -1,8 +1,8 @@
 // A lesson in progress, on the page's model and the real simulator, without a browser.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SteppedRun } from "../../src/simulator/index.ts";
-import type { TraceEvent } from "../../src/trace/index.ts";
+import { SteppedRun } from "../../src/lab/simulator/index.ts";
+import type { TraceEvent } from "../../src/lab/trace/index.ts";
 import { LessonRun, lessons } from "../../web/playground/lessons/index.ts";
 import { formatLink, readLink } from "../../web/playground/link.ts";
 import { Playground } from "../../web/playground/playground.ts";

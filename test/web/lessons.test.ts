@@ -1,9 +1,9 @@
 // The lessons' sentences, checked against the traces of their runs. Each proof follows its lesson's texts in order.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Recording } from "../../src/explain/index.ts";
-import { SteppedRun } from "../../src/simulator/index.ts";
-import type { ReplicaView, TraceEvent } from "../../src/trace/index.ts";
+import { Recording } from "../../src/lab/explain/index.ts";
+import { SteppedRun } from "../../src/lab/simulator/index.ts";
+import type { ReplicaView, TraceEvent } from "../../src/lab/trace/index.ts";
 import { type Lesson, lessons } from "../../web/playground/lessons/index.ts";
 import { scenarioFor } from "../../web/playground/plan.ts";
 

@@ -1,21 +1,21 @@
 // The runs of "Break it", on the core with the page's switches: the trace shows the harm, and every step that the page names.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { TraceEvent } from "../../src/trace/index.ts";
-import type { Demonstration } from "../../web/playground/demonstrations.ts";
-import { plantedBugs, switches, switchOn } from "../../web/playground/planted-bugs.ts";
+import type { TraceEvent } from "../../src/lab/trace/index.ts";
+import type { Demonstration } from "../../web/playground/bugs/demonstrations.ts";
+import { plantedBugs, switches, switchOn } from "../../web/playground/bugs/planted-bugs.ts";
 import { patchModules } from "../mutations/patched-modules.ts";
 
 patchModules(switches);
-const { Recording, textOf } = await import("../../src/explain/index.ts");
-const { defaultSettings, SteppedRun } = await import("../../src/simulator/index.ts");
+const { Recording, textOf } = await import("../../src/lab/explain/index.ts");
+const { defaultSettings, SteppedRun } = await import("../../src/lab/simulator/index.ts");
 const { verdictAt } = await import("../../web/playground/checked.ts");
-const { demonstrations } = await import("../../web/playground/demonstrations.ts");
-const { harmsOf } = await import("../../web/playground/harm.ts");
-const { momentAt } = await import("../../web/playground/moment.ts");
+const { demonstrations } = await import("../../web/playground/bugs/demonstrations.ts");
+const { harmsOf } = await import("../../web/playground/bugs/harm.ts");
+const { momentAt } = await import("../../web/playground/stage/moment.ts");
 const { scenarioFor } = await import("../../web/playground/plan.ts");
-const { Readings } = await import("../../web/playground/readings.ts");
-const { requestsAt } = await import("../../web/playground/requests.ts");
+const { Readings } = await import("../../web/playground/stage/readings.ts");
+const { requestsAt } = await import("../../web/playground/stage/requests.ts");
 
 /** The page simulates this far at once. */
 const UNTIL_MS = 6000;

@@ -1,15 +1,15 @@
 // The playground's drawing and words, held against the runs that they show.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { headline, Recording, textOf } from "../../src/explain/index.ts";
-import { defaultSettings, SteppedRun } from "../../src/simulator/index.ts";
+import { headline, Recording, textOf } from "../../src/lab/explain/index.ts";
+import { defaultSettings, SteppedRun } from "../../src/lab/simulator/index.ts";
 import { actsFrom } from "../../web/playground/acts.ts";
 import { answersAt } from "../../web/playground/checked.ts";
-import { columnsFor, numbersOf } from "../../web/playground/log-columns.ts";
-import { type Moment, momentAt } from "../../web/playground/moment.ts";
 import { type Plan, scenarioFor } from "../../web/playground/plan.ts";
-import { Readings } from "../../web/playground/readings.ts";
-import { requestsAt } from "../../web/playground/requests.ts";
+import { columnsFor, numbersOf } from "../../web/playground/stage/log-columns.ts";
+import { type Moment, momentAt } from "../../web/playground/stage/moment.ts";
+import { Readings } from "../../web/playground/stage/readings.ts";
+import { requestsAt } from "../../web/playground/stage/requests.ts";
 import { actsOn, suggestionsFor } from "../../web/playground/suggestions.ts";
 
 function planOf(acts: string): Plan {

@@ -1,13 +1,13 @@
 // What the trace viewer counts from sorted times is what a look at every message gives.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Recording } from "../../src/explain/index.ts";
-import { simulateSeed } from "../../src/simulator/index.ts";
-import { MessageIndex } from "../../web/trace/message-index.ts";
+import { Recording } from "../../src/lab/explain/index.ts";
+import { simulateSeed } from "../../src/lab/simulator/index.ts";
 import { electionsOf, standingAfter } from "../../web/trace/moment.ts";
-import { nextEvent } from "../../web/trace/navigation.ts";
-import { OperationIndex } from "../../web/trace/operation-index.ts";
-import { countBefore } from "../../web/trace/sorted-times.ts";
+import { MessageIndex } from "../../web/trace/search/message-index.ts";
+import { nextEvent } from "../../web/trace/search/navigation.ts";
+import { OperationIndex } from "../../web/trace/search/operation-index.ts";
+import { countBefore } from "../../web/trace/search/sorted-times.ts";
 import { REPLICAS, Run } from "../course/explain/events.ts";
 import { recordingOf } from "../explain/recordings.ts";
 

@@ -1,7 +1,7 @@
 // The picture of a history that is not linearizable: words fit, and the legal order reads from left to right.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkRecorded, pictureOf, readHistory } from "../../src/checker/index.ts";
+import { checkRecorded, pictureOf, readHistory } from "../../src/lab/checker/index.ts";
 import { layoutOf, timeTexts } from "../../web/trace/violation/layout.ts";
 
 test("operations are as wide as their words, and take effect in their order between call and return", () => {

@@ -3,8 +3,8 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ClusterState } from "./cluster-state.ts";
 import { Dialog } from "./dialog.tsx";
-import { Tolerance } from "./member-acts.tsx";
 import { CallError, type MemberCalls } from "./member-calls.ts";
+import { Tolerance } from "./members/member-acts.tsx";
 import { counted, size } from "./numbers.ts";
 import { saveSnapshot } from "./snapshot.ts";
 

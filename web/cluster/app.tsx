@@ -1,17 +1,17 @@
 // The cluster page: what the cluster is doing, its keys, and what clients hold.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { ClusterFigures } from "../../src/server/ui/figures.ts";
+import type { ClusterFigures } from "../../src/server/ui/status.ts";
 import { type KeyList, KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { Acts } from "./acts.tsx";
-import { Charts } from "./charts-panel.tsx";
 import { ClusterState } from "./cluster-state.ts";
 import { Data } from "./data.tsx";
 import { accessOf, headlineOf, isMajorityUp } from "./headline.ts";
-import { pausesOf } from "./lanes.ts";
 import { CallError, MemberCalls } from "./member-calls.ts";
-import { Members } from "./members.tsx";
+import { Charts } from "./members/charts-panel.tsx";
+import { pausesOf } from "./members/lanes.ts";
+import { Members } from "./members/members.tsx";
 import { ago, counted } from "./numbers.ts";
 import { SignIn } from "./sign-in.tsx";
 import { usePolled } from "./use-polled.ts";

@@ -1,5 +1,5 @@
 // What the page has learned of the cluster, on the page's own clock. Answers add to it, so that a member that is killed keeps its past.
-import type { ClusterFigures, ListedMember, MemberFigures, Second, Standing } from "../../src/server/ui/figures.ts";
+import type { ClusterFigures, ListedMember, MemberFigures, Second, Standing } from "../../src/server/ui/status.ts";
 
 /** How far back the page looks. */
 export const WINDOW_MS = 300_000;

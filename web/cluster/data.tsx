@@ -1,16 +1,16 @@
 // The lower half of the page: keys, the selected key, and leases. All of it belongs to one user, and is dropped at sign-out.
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Rights } from "../../src/server/ui/figures.ts";
+import type { Rights } from "../../src/server/ui/status.ts";
 import type { Bytes } from "./bytes.ts";
-import { unescaped } from "./escapes.ts";
 import { useKeptFocus } from "./focus.ts";
-import { History } from "./history.tsx";
-import { Keys } from "./keys.tsx";
+import { unescaped } from "./keys/escapes.ts";
+import { History } from "./keys/history.tsx";
+import { Keys } from "./keys/keys.tsx";
+import { Live } from "./keys/live.tsx";
+import { mayChange, mayChangeSomeKey, mayReadPrefix } from "./keys/rights.ts";
 import { LeasesPanel } from "./leases-panel.tsx";
-import { Live } from "./live.tsx";
 import type { MemberCalls } from "./member-calls.ts";
-import { mayChange, mayChangeSomeKey, mayReadPrefix } from "./rights.ts";
 import { usePolled } from "./use-polled.ts";
 
 interface DataProps {

@@ -1,9 +1,9 @@
 // The sentences at the top of the page. The first one answers what an operator wants to know: how many more members may fail?
-import type { Rights } from "../../src/server/ui/figures.ts";
+import type { Rights } from "../../src/server/ui/status.ts";
 import type { MemberState } from "./cluster-state.ts";
-import type { Pause } from "./lanes.ts";
+import { mayChangeSomeKey } from "./keys/rights.ts";
+import type { Pause } from "./members/lanes.ts";
 import { ago, counted, duration, inWords } from "./numbers.ts";
-import { mayChangeSomeKey } from "./rights.ts";
 
 export interface Headline {
   readonly first: string;

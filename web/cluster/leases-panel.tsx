@@ -1,14 +1,14 @@
 // Locks, elections and leases, with their holders and their time left.
 import type { JSX } from "preact";
-import type { Contest, Excerpt, ListedLease } from "../../src/server/ui/figures.ts";
+import type { Contest, Excerpt, ListedLease } from "../../src/server/ui/status.ts";
 import { type Bytes, bytesOf, textOf } from "./bytes.ts";
-import { beginningOf, nameOf } from "./escapes.ts";
 import { useButtonList } from "./focus.ts";
+import { beginningOf, nameOf } from "./keys/escapes.ts";
+import { Escaped, KeyName } from "./keys/value.tsx";
 import { type Leases, noneOf, secondsLeft, timeLeft } from "./leases.ts";
 import type { CallError } from "./member-calls.ts";
 import { count } from "./numbers.ts";
 import { wordsOf } from "./refusals.ts";
-import { Escaped, KeyName } from "./value.tsx";
 
 const HOLDER_BYTES_MAX = 80;
 

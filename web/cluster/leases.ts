@@ -1,5 +1,5 @@
 // The member's survey of leases, locks and elections, with times on the page's clock.
-import type { LeaseFigures } from "../../src/server/ui/figures.ts";
+import type { LeaseFigures } from "../../src/server/ui/status.ts";
 
 export interface Leases extends LeaseFigures {
   readonly receivedAt: number;

@@ -1,5 +1,5 @@
 // What the page asks the member that serves it: the JSON gateway of the API, and the figures of the cluster.
-import type { ClusterFigures, LeaseFigures, Rights } from "../../src/server/ui/figures.ts";
+import type { ClusterFigures, LeaseFigures, Rights } from "../../src/server/ui/status.ts";
 import { type Bytes, fromBase64, toBase64 } from "./bytes.ts";
 
 /** The member has refused, or isn't there. */

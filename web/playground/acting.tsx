@@ -2,8 +2,8 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type Act, parseAct } from "./acts.ts";
-import type { Chip, Moment } from "./moment.ts";
 import type { Playground } from "./playground.ts";
+import type { Chip, Moment } from "./stage/moment.ts";
 import {
   actsOn,
   actsOnAll,

@@ -1,5 +1,5 @@
 // What a visitor does to a cluster, and when: as text in a link, in words, and as decisions of the simulator.
-import type { Action, Decision, MemberRequest } from "../../src/simulator/index.ts";
+import type { Action, Decision, MemberRequest } from "../../src/lab/simulator/index.ts";
 
 /** "crash a1 at 1060 ms". In a link: crash:a1@1060. */
 export interface Act {

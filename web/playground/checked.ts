@@ -1,7 +1,7 @@
 // Whether the answers that clients have got can be explained by one order of all operations. Looks at what clients saw, and at nothing else.
-import { checkRecorded, readHistory } from "../../src/checker/index.ts";
-import type { Recording } from "../../src/explain/index.ts";
-import { TRACE_FORMAT, TRACE_VERSION } from "../../src/trace/index.ts";
+import { checkRecorded, readHistory } from "../../src/lab/checker/index.ts";
+import type { Recording } from "../../src/lab/explain/index.ts";
+import { TRACE_FORMAT, TRACE_VERSION } from "../../src/lab/trace/index.ts";
 
 /** Model steps: what can't be decided in a few milliseconds is not claimed. */
 const STEPS_MAX = 50_000;

@@ -1,5 +1,5 @@
 // Runs as files: what `keelson replay` runs, saved from here, and opened here.
-import type { Scenario } from "../../src/simulator/index.ts";
+import type { Scenario } from "../../src/lab/simulator/index.ts";
 import { formatLink, readLink } from "./link.ts";
 import { type Plan, scenarioFor } from "./plan.ts";
 import type { Playground } from "./playground.ts";

@@ -1,9 +1,9 @@
 // The address of a moment: seed, size, the visitor's own acts and the time. Short ones can be read and typed; long ones are compressed.
-import type { Scenario } from "../../src/simulator/index.ts";
+import type { Scenario } from "../../src/lab/simulator/index.ts";
 import { formatAct, parseAct } from "./acts.ts";
+import { plantedBugs } from "./bugs/planted-bugs.ts";
 import { lessons, type Progress } from "./lessons/index.ts";
 import { FIRST_PLAN, keyOf, type Plan, SIZES } from "./plan.ts";
-import { plantedBugs } from "./planted-bugs.ts";
 
 /** What a link leads to. */
 export interface Place {

@@ -2,6 +2,6 @@
 import { render } from "preact";
 import { App } from "./app.tsx";
 import "./playground.css";
-import "./lessons.css";
+import "./lessons/lessons.css";
 
 render(<App />, document.body);

@@ -1,6 +1,6 @@
 // The moments of a run that one can jump to.
-import type { Recording } from "../../src/explain/index.ts";
-import type { TraceEvent } from "../../src/trace/index.ts";
+import type { Recording } from "../../src/lab/explain/index.ts";
+import type { TraceEvent } from "../../src/lab/trace/index.ts";
 
 export type Goal = "election" | "commit" | "violation";
 

@@ -1,5 +1,5 @@
 // A run as the playground knows it: a seed, a size, and what the visitor does. All else follows from these.
-import { type Decision, defaultDatabase, defaultSettings, type Scenario } from "../../src/simulator/index.ts";
+import { type Decision, defaultDatabase, defaultSettings, type Scenario } from "../../src/lab/simulator/index.ts";
 import { type Act, addedBy, decisionsOf, formatAct } from "./acts.ts";
 
 /** Everything that determines a run. */

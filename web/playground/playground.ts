@@ -1,13 +1,13 @@
 // The page's model: a run that is known some seconds ahead, the moment that is shown, and the branches that the visitor's acts have made.
-import { Recording } from "../../src/explain/index.ts";
-import type { Scenario, Violation } from "../../src/simulator/index.ts";
+import { Recording } from "../../src/lab/explain/index.ts";
+import type { Scenario, Violation } from "../../src/lab/simulator/index.ts";
 import type { Act } from "./acts.ts";
-import { demonstrationOf, endOf } from "./demonstrations.ts";
-import { harmsOf } from "./harm.ts";
-import { momentAt } from "./moment.ts";
+import { demonstrationOf, endOf } from "./bugs/demonstrations.ts";
+import { harmsOf } from "./bugs/harm.ts";
 import { type Goal, momentOf, stepFrom } from "./moments.ts";
 import { FIRST_PLAN, keyOf, type Plan, scenarioFor } from "./plan.ts";
-import { Readings } from "./readings.ts";
+import { momentAt } from "./stage/moment.ts";
+import { Readings } from "./stage/readings.ts";
 import { keptDiskText } from "./suggestions.ts";
 import type { News, Order } from "./worker-messages.ts";
 

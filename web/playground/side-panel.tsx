@@ -9,16 +9,16 @@ import {
   type Recording,
   type Story,
   why,
-} from "../../src/explain/index.ts";
+} from "../../src/lab/explain/index.ts";
 import { Causes } from "../shared/causes.tsx";
 import { Words } from "../shared/words.tsx";
 import { wordsOf } from "./acts.ts";
-import { demonstrationOf } from "./demonstrations.ts";
-import { isHousekeeping } from "./log-columns.ts";
-import { candidateOf, type Moment } from "./moment.ts";
+import { demonstrationOf } from "./bugs/demonstrations.ts";
+import { plantedBugs } from "./bugs/planted-bugs.ts";
 import { keyOf } from "./plan.ts";
-import { plantedBugs } from "./planted-bugs.ts";
 import type { Branch, Playground } from "./playground.ts";
+import { isHousekeeping } from "./stage/log-columns.ts";
+import { candidateOf, type Moment } from "./stage/moment.ts";
 import type { Selection } from "./suggestions.ts";
 import { type RunFiles, ThisRun } from "./this-run.tsx";
 

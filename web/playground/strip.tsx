@@ -7,7 +7,7 @@ import { laneY, paintLanes } from "../shared/timeline/lanes.ts";
 import { font } from "../shared/timeline/shapes.ts";
 import { msAt, type TimeScale, xAt } from "../shared/timeline/time-scale.ts";
 import { type Act, formatAct, wordsOf } from "./acts.ts";
-import { demonstrationOf } from "./demonstrations.ts";
+import { demonstrationOf } from "./bugs/demonstrations.ts";
 import type { Playground } from "./playground.ts";
 
 /** Names of members stand before the lanes. */

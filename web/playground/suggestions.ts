@@ -1,8 +1,8 @@
 // What a visitor may do at a moment: a few things that make sense now, and everything that can be done to what is selected.
-import type { Recording } from "../../src/explain/index.ts";
+import type { Recording } from "../../src/lab/explain/index.ts";
 import { type Act, addedBy, listOf, type Verb } from "./acts.ts";
-import { isCut } from "./links.ts";
-import { type Chip, candidateOf, isUp, type Moment } from "./moment.ts";
+import { isCut } from "./stage/links.ts";
+import { type Chip, candidateOf, isUp, type Moment } from "./stage/moment.ts";
 
 /** Something to do, as a button. */
 export interface Suggestion {

@@ -1,6 +1,6 @@
 // The messages between the page and its worker.
-import type { Reading, Scenario, Violation } from "../../src/simulator/index.ts";
-import type { TraceEvent } from "../../src/trace/index.ts";
+import type { Reading, Scenario, Violation } from "../../src/lab/simulator/index.ts";
+import type { TraceEvent } from "../../src/lab/trace/index.ts";
 
 /** What the page asks for. A newer run takes the place of the one before. */
 export type Order =

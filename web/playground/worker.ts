@@ -1,8 +1,8 @@
 // Runs the simulator beside the page, so that the page never waits for it.
-import { type Reading, runScenario, SteppedRun } from "../../src/simulator/index.ts";
-import { formatScenarioFile, parseScenarioFile } from "../../src/simulator/scenario-file/index.ts";
-import type { TraceEvent } from "../../src/trace/index.ts";
-import { switchOn } from "./planted-bugs.ts";
+import { type Reading, runScenario, SteppedRun } from "../../src/lab/simulator/index.ts";
+import { formatScenarioFile, parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.ts";
+import type { TraceEvent } from "../../src/lab/trace/index.ts";
+import { switchOn } from "./bugs/planted-bugs.ts";
 import type { News, Order } from "./worker-messages.ts";
 
 /** After so much virtual time the page gets what there is, and may ask for something else. */

@@ -1,6 +1,6 @@
 // A chain of causes, from what is asked about back to what began it. Each step leads to its moment.
 import type { JSX } from "preact";
-import type { Phrase } from "../../src/explain/index.ts";
+import type { Phrase } from "../../src/lab/explain/index.ts";
 import { Words } from "./words.tsx";
 
 export interface CausesProps {

@@ -1,5 +1,5 @@
 // The standing and the text of an entry in a member's log.
-import type { ReplicaView, TraceEntry } from "../../src/trace/index.ts";
+import type { ReplicaView, TraceEntry } from "../../src/lab/trace/index.ts";
 
 /** How an entry stands in one member's log. */
 export interface EntryStanding {

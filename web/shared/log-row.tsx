@@ -1,6 +1,6 @@
 // A member's log as a row of entries, which stand in one column with the same entries of the others.
 import type { JSX } from "preact";
-import type { TraceEntry } from "../../src/trace/index.ts";
+import type { TraceEntry } from "../../src/lab/trace/index.ts";
 import { type EntryStanding, textOfEntry } from "./log-entry.ts";
 import { termColour } from "./term-colour.ts";
 

@@ -1,6 +1,6 @@
 // A member: its name, and its role and term in form, colour and words.
 import type { JSX } from "preact";
-import type { TraceRole } from "../../src/trace/index.ts";
+import type { TraceRole } from "../../src/lab/trace/index.ts";
 import { termColour } from "./term-colour.ts";
 
 export interface MemberLabelProps {

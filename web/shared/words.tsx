@@ -1,6 +1,6 @@
-// Sentences of src/explain, set in type.
+// Sentences of src/lab/explain, set in type.
 import type { JSX } from "preact";
-import type { Phrase } from "../../src/explain/index.ts";
+import type { Phrase } from "../../src/lab/explain/index.ts";
 
 /** A phrase. What users and programs wrote is text of its own, never markup. */
 export function Words({ phrase }: { readonly phrase: Phrase }): JSX.Element {

@@ -1,6 +1,6 @@
 // Events and messages in one line: for hints, steps, labels and screen readers.
-import { happenings, type Messages, type Phrase, type Recording, textOf } from "../../src/explain/index.ts";
-import type { DropEvent, ProbeEvent, SendEvent, StateEvent, TraceEvent } from "../../src/trace/index.ts";
+import { happenings, type Messages, type Phrase, type Recording, textOf } from "../../src/lab/explain/index.ts";
+import type { DropEvent, ProbeEvent, SendEvent, StateEvent, TraceEvent } from "../../src/lab/trace/index.ts";
 
 const LOST: Readonly<Record<string, string>> = {
   loss: "lost on its way",

@@ -1,8 +1,8 @@
 // The page's keys. The list that `?` shows is made of the same table.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { TraceNodeId } from "../../src/trace/index.ts";
+import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 import type { KeyList } from "../shared/keys-dialog.tsx";
-import type { Goal, Walk } from "./navigation.ts";
+import type { Goal, Walk } from "./search/navigation.ts";
 
 export const KEYS: KeyList = [
   ["← →", "previous, next event; with Shift: of the selected member"],

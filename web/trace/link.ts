@@ -1,5 +1,5 @@
 // What the user looks at is part of the address, so that copying it shows the same to somebody else.
-import type { Question } from "../../src/explain/index.ts";
+import type { Question } from "../../src/lab/explain/index.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
 
 export interface Link {

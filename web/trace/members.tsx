@@ -1,11 +1,11 @@
 // The column to the left of the lanes: steps through the events, the members, and how many operations are shown.
 import type { JSX } from "preact";
-import type { Recording } from "../../src/explain/index.ts";
-import type { TraceNodeId } from "../../src/trace/index.ts";
+import type { Recording } from "../../src/lab/explain/index.ts";
+import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 import { MemberLabel } from "../shared/member-label.tsx";
-import { countOf } from "./headline-bar.tsx";
 import { standingAfter } from "./moment.ts";
-import type { Walk } from "./navigation.ts";
+import { countOf } from "./panels/headline-bar.tsx";
+import type { Walk } from "./search/navigation.ts";
 
 export interface MembersProps {
   readonly recording: Recording;

@@ -1,6 +1,6 @@
 // What the page takes a moment to be, and what it asks about it unless the user does.
-import type { Question, Recording, Standing } from "../../src/explain/index.ts";
-import type { TraceNodeId } from "../../src/trace/index.ts";
+import type { Question, Recording, Standing } from "../../src/lab/explain/index.ts";
+import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 
 /** What a member does at one moment is several events: the page shows it as it is after them. All members start with the run. */
 export function momentEnd(recording: Recording, event: number): number {

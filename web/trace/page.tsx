@@ -1,21 +1,21 @@
 // The page: opens traces that are dropped, chosen or named by its address, and shows their list or one of them.
 import type { JSX } from "preact";
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
-import type { Recording } from "../../src/explain/index.ts";
-import { SAVED_CONTENT_ID } from "../../src/trace/index.ts";
+import type { Recording } from "../../src/lab/explain/index.ts";
+import { SAVED_CONTENT_ID } from "../../src/lab/trace/index.ts";
 import { KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { usePalette } from "../shared/use-palette.ts";
-import { Comparison, type ComparisonProps } from "./comparison.tsx";
 import { KEYS, usePageKeys } from "./keys.ts";
-import { OpenPanel } from "./open-panel.tsx";
 import { nameOf } from "./outcome.ts";
 import { addressSources, embeddedSource, fileSource, type Source } from "./read/source.ts";
-import { namesOf, RunControls, RunList } from "./run-list.tsx";
+import { Comparison, type ComparisonProps } from "./runs/comparison.tsx";
+import { OpenPanel } from "./runs/open-panel.tsx";
+import { namesOf, RunControls, RunList } from "./runs/run-list.tsx";
+import { useSummaries } from "./runs/use-summaries.ts";
 import { saveAsPage } from "./save.ts";
-import { type Found, search } from "./search.ts";
+import { type Found, search } from "./search/search.ts";
 import { useReading } from "./use-reading.ts";
-import { useSummaries } from "./use-summaries.ts";
 import { Viewer } from "./viewer.tsx";
 
 /** Chosen files, and those that the address names: `?file=files/0/run.jsonl`. */

@@ -1,6 +1,6 @@
 // The probes at the end of a course trace: reads that the runner made after the run, which don't change its verdict.
-import type { Recording } from "../../src/explain/index.ts";
-import type { ProbeEvent } from "../../src/trace/index.ts";
+import type { Recording } from "../../src/lab/explain/index.ts";
+import type { ProbeEvent } from "../../src/lab/trace/index.ts";
 
 export interface Probing {
   /** When the run ended, in ms. */

@@ -1,5 +1,5 @@
 // "Save as HTML": the page with its trace as one file.
-import { savedPage } from "../../src/trace/index.ts";
+import { savedPage } from "../../src/lab/trace/index.ts";
 import { isGzip, piecesOf } from "./read/gunzip.ts";
 import type { Source } from "./read/source.ts";
 

@@ -6,7 +6,7 @@ import {
   type Story,
   type StoryStep,
   why,
-} from "../../src/explain/index.ts";
+} from "../../src/lab/explain/index.ts";
 import { rowAt } from "./event-line.ts";
 import type { Highlight } from "./paint/arrows.ts";
 import type { Panel } from "./paint/timeline.ts";

@@ -1,7 +1,7 @@
 // The timeline as part of the page: a canvas that is painted when something changes, and what wheel, drag and click do on it.
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
-import type { Operation } from "../../src/explain/index.ts";
+import type { Operation } from "../../src/lab/explain/index.ts";
 import type { Palette } from "../shared/term-colour.ts";
 import { useCanvas } from "../shared/timeline/canvas.ts";
 import { msAt, type TimeRange } from "../shared/timeline/time-scale.ts";

@@ -1,6 +1,6 @@
 // Reads a source for a component, which is drawn again now and then while the recording grows.
 import { useEffect, useState } from "preact/hooks";
-import type { Recording } from "../../src/explain/index.ts";
+import type { Recording } from "../../src/lab/explain/index.ts";
 import { type Progress, readTrace } from "./read/read-trace.ts";
 import type { Source } from "./read/source.ts";
 

@@ -1,13 +1,13 @@
 // What the user looks at: a range of time, a moment, a member, a question. Keys, clicks and links change it.
 import { useEffect, useMemo, useState } from "preact/hooks";
-import type { Question } from "../../src/explain/index.ts";
-import type { TraceNodeId } from "../../src/trace/index.ts";
+import type { Question } from "../../src/lab/explain/index.ts";
+import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
 import { useKeys } from "./keys.ts";
 import { readLink, writeLink } from "./link.ts";
-import { MessageIndex } from "./message-index.ts";
 import { momentEnd } from "./moment.ts";
-import { closeUp, including, nextEvent, type Walk, within } from "./navigation.ts";
+import { MessageIndex } from "./search/message-index.ts";
+import { closeUp, including, nextEvent, type Walk, within } from "./search/navigation.ts";
 import type { Target } from "./timeline.tsx";
 import type { Reading } from "./use-reading.ts";
 

@@ -1,6 +1,6 @@
 // A verdict in a mark and a word.
 import type { JSX } from "preact";
-import type { Diagnosis } from "../../src/explain/index.ts";
+import type { Diagnosis } from "../../src/lab/explain/index.ts";
 
 const WORDS = { passed: ["✓", "Passed"], failed: ["✕", "Failed"], "not recorded": ["?", "No verdict"] } as const;
 

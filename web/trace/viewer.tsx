@@ -1,32 +1,32 @@
 // One run: its headline, its lanes, the logs at the cursor, and why things are as they are.
 import type { CSSProperties, JSX } from "preact";
 import { useMemo, useRef } from "preact/hooks";
-import { type Explanation, type Recording, story, textOf, why } from "../../src/explain/index.ts";
+import { type Explanation, type Recording, story, textOf, why } from "../../src/lab/explain/index.ts";
 import type { Palette } from "../shared/term-colour.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
-import { DiagnosisPanel, OrderStrip } from "./diagnosis-panel.tsx";
 import { lineOf, plainLine, rowAt, secondsOf } from "./event-line.ts";
-import { Explanations } from "./explanations.tsx";
-import { HeadlineBar } from "./headline-bar.tsx";
-import { hasLogs, Logs } from "./logs.tsx";
 import { lanesOf, Members } from "./members.tsx";
-import { MessagePanel } from "./message-panel.tsx";
 import { momentEnd, standingQuestion } from "./moment.ts";
-import { OperationIndex } from "./operation-index.ts";
 import { diagnosisOf } from "./outcome.ts";
 import type { Highlight } from "./paint/arrows.ts";
 import type { Panel } from "./paint/timeline.ts";
+import { DiagnosisPanel, OrderStrip } from "./panels/diagnosis-panel.tsx";
+import { Explanations } from "./panels/explanations.tsx";
+import { HeadlineBar } from "./panels/headline-bar.tsx";
+import { hasLogs, Logs } from "./panels/logs.tsx";
+import { MessagePanel } from "./panels/message-panel.tsx";
+import { WorthALook } from "./panels/worth-a-look.tsx";
 import { probingOf } from "./probes.ts";
 import type { Progress } from "./read/read-trace.ts";
 import { sceneOf } from "./scene.ts";
-import type { Found } from "./search.ts";
+import { OperationIndex } from "./search/operation-index.ts";
+import type { Found } from "./search/search.ts";
 import { type Target, Timeline } from "./timeline.tsx";
 import { usePanels } from "./use-panels.tsx";
 import type { Reading } from "./use-reading.ts";
 import { useRoom } from "./use-room.ts";
 import { useView } from "./use-view.ts";
 import { WholeRun } from "./whole-run.tsx";
-import { WorthALook } from "./worth-a-look.tsx";
 
 export interface ViewerProps {
   readonly name: string;

@@ -1,7 +1,7 @@
 // The whole run in a few pixels, with a frame around the part that the timeline shows.
 import type { JSX } from "preact";
-import type { Recording } from "../../src/explain/index.ts";
-import type { TraceNodeId } from "../../src/trace/index.ts";
+import type { Recording } from "../../src/lab/explain/index.ts";
+import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 import type { Palette } from "../shared/term-colour.ts";
 import { paintAxis } from "../shared/timeline/axis.ts";
 import { useCanvas } from "../shared/timeline/canvas.ts";

@@ -1,7 +1,7 @@
 // Saves what the trace viewer shows as one HTML file.
 import { writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
-import { savedPage } from "../../trace/index.ts";
+import { savedPage } from "../../lab/trace/index.ts";
 import { ConfigError, messageOf } from "../flags.ts";
 import { readSite } from "./site-files.ts";
 

@@ -7,7 +7,7 @@ import {
   prefixOf,
   type ResponseListener,
   type StreamEnd,
-} from "../../http2/index.ts";
+} from "../../protocol/http2/index.ts";
 import { StatusReader } from "./outcome.ts";
 import { runSoon } from "./spread.ts";
 

@@ -3,7 +3,7 @@
 
 import type { Socket } from "node:net";
 import { assert, TransientMap } from "../../base/index.ts";
-import { ClientConnection, type ClientStream, prefixOf, type ResponseListener } from "../../http2/index.ts";
+import { ClientConnection, type ClientStream, prefixOf, type ResponseListener } from "../../protocol/http2/index.ts";
 import { clearTimeout, performance, RealDate, setImmediate, setTimeout } from "../real-time.ts";
 import { TIMER_MS_MAX } from "../within.ts";
 import { Liveness, type LivenessOptions, type Owed } from "./liveness.ts";

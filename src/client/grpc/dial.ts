@@ -1,7 +1,7 @@
 // Finds a member that speaks: connections to all addresses of all endpoints are tried side by side.
 import net, { type Socket } from "node:net";
 import { assert } from "../../base/index.ts";
-import { RESOLVER } from "../../dns/index.ts";
+import { RESOLVER } from "../../platform/dns/index.ts";
 import type { Endpoint } from "../endpoint.ts";
 import { connectionProblem } from "../tls/connection-problem.ts";
 import type { TlsConnector } from "../tls/tls-connector.ts";

@@ -1,5 +1,5 @@
 // What becomes of a call, as far as gRPC and HTTP/2 say.
-import type { HeaderField, StreamEnd } from "../../http2/index.ts";
+import type { HeaderField, StreamEnd } from "../../protocol/http2/index.ts";
 
 /** How a call ended other than with an answer. */
 export type Failure =

@@ -5,7 +5,7 @@ import {
   PREFIX_BYTES,
   type ResponseListener,
   type StreamEnd,
-} from "../../http2/index.ts";
+} from "../../protocol/http2/index.ts";
 import { type Failure, StatusReader } from "./outcome.ts";
 
 /** The answer's bytes, or why there is none. */

@@ -9,7 +9,7 @@ import {
   presentedOn,
   verify,
   wrongHost,
-} from "../../pki/index.ts";
+} from "../../platform/pki/index.ts";
 import { RealDate } from "../real-time.ts";
 
 export interface Expectation {

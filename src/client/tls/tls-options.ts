@@ -11,7 +11,7 @@ import {
   privateKeyIn,
   serverCasIn,
   weaknessIn,
-} from "../../pki/index.ts";
+} from "../../platform/pki/index.ts";
 
 /**
  * Certificates or a key in PEM format: the text itself, or the file that has it. Files are read again for each search for a member, so that

@@ -1,6 +1,6 @@
 // Many runs of a config as a distribution: what a student may expect of the next run, where one run is one draw. Pure.
 import { type Interval, wilsonInterval } from "../report/summary.ts";
-import type { Tier } from "../runner/result.ts";
+import type { Tier } from "../runner/result/result.ts";
 import { MEASURES, type Measure, type RunSample } from "./sample.ts";
 
 /** One measure over all runs of a config. Quantiles by nearest rank: each is the value of a run that was made. */

@@ -1,8 +1,8 @@
 // A config in virtual time with this project's own replica: what `keelson course` does with processes, in a tenth of a second.
-import type { TraceEvent } from "../../trace/index.ts";
+import type { TraceEvent } from "../../lab/trace/index.ts";
 import { CourseReplica, courseSettings } from "../replica/index.ts";
-import type { CourseConfig } from "../runner/config.ts";
-import type { RunResult } from "../runner/result.ts";
+import type { CourseConfig } from "../runner/config/config.ts";
+import type { RunResult } from "../runner/result/result.ts";
 import { runVirtually, type VirtualReplicaFactory } from "../runner/virtual-host.ts";
 import { MemoryDisk } from "./memory-disk.ts";
 

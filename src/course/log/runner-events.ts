@@ -1,6 +1,6 @@
 // What the runner does to the replicas, as entries of the merged log. Pure.
 
-import type { ProbeEvent, TraceEvent, VerdictEvent } from "../../trace/index.ts";
+import type { ProbeEvent, TraceEvent, VerdictEvent } from "../../lab/trace/index.ts";
 import type { LogLine, LogRole } from "./log-line.ts";
 
 /** Something that the runner did or saw. */

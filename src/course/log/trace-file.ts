@@ -2,7 +2,13 @@
 import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
 import path from "node:path";
 import { gzipSync } from "node:zlib";
-import { type Keyframe, type KeyframePlace, type TraceEvent, type TraceIndex, TraceWriter } from "../../trace/index.ts";
+import {
+  type Keyframe,
+  type KeyframePlace,
+  type TraceEvent,
+  type TraceIndex,
+  TraceWriter,
+} from "../../lab/trace/index.ts";
 
 /** Text is written in pieces of about this many characters; of a gzipped file, each piece is a member that can be read alone. */
 const PIECE_CHARACTERS = 128 * 1024;

@@ -9,7 +9,7 @@ import path from "node:path";
 import { after, test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { parseReplicaLine } from "../../trace/index.ts";
+import { parseReplicaLine } from "../../lab/trace/index.ts";
 
 const program = fileURLToPath(new URL("main.ts", import.meta.url));
 const root = mkdtempSync(path.join(tmpdir(), "keelson-replica-"));

@@ -1,7 +1,7 @@
 // What replicas say to each other, as the JSON of the course's datagrams: Raft's messages, and how far puts have been answered.
 import { crc32 } from "node:zlib";
+import type { JsonValue } from "../../lab/trace/index.ts";
 import type { Entry, Message } from "../../raft/index.ts";
-import type { JsonValue } from "../../trace/index.ts";
 import { type Address, isAddress, type JsonObject } from "../protocol.ts";
 import type { AnsweredReport } from "./answers.ts";
 import { decodeCommand, encodeCommand } from "./store.ts";

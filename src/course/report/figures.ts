@@ -1,6 +1,6 @@
 // How figures are written in tables. Pure.
 
-import type { Metric, Tier } from "../runner/result.ts";
+import type { Metric, Tier } from "../runner/result/result.ts";
 import type { Paint, Style } from "../terminal/index.ts";
 
 /** Stands for a figure that does not exist. */

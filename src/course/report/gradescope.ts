@@ -1,6 +1,6 @@
 // The report for Gradescope's autograder: results.json. Pure.
 
-import type { Metric, RunResult, Tier } from "../runner/result.ts";
+import type { Metric, RunResult, Tier } from "../runner/result/result.ts";
 import { labelledLines } from "./diagnosis-lines.ts";
 import { formatMetric, METRIC_NAMES } from "./figures.ts";
 import { failureReason } from "./summary.ts";

@@ -1,6 +1,6 @@
 // Reports on course runs: tables for people, and JSON, JUnit XML and Gradescope's results.json for programs. All pure.
 
-import type { RunResult } from "../runner/result.ts";
+import type { RunResult } from "../runner/result/result.ts";
 import { formatGradescope } from "./gradescope.ts";
 import { formatJson } from "./json.ts";
 import { formatJUnit } from "./junit.ts";

@@ -1,6 +1,6 @@
 // The report for programs: versioned JSON. Pure. The format is described in docs/course-runner.md.
 
-import type { RunResult } from "../runner/result.ts";
+import type { RunResult } from "../runner/result/result.ts";
 import { type ConfigSummary, summarize } from "./summary.ts";
 
 /** The whole report. `version` grows when a field changes its meaning or goes; new fields alone do not change it. */

@@ -1,6 +1,6 @@
 // The report for continuous integration: JUnit XML, a test suite for each config, a test case for each check and each metric. Pure.
 
-import type { Check, RunResult, Score } from "../runner/result.ts";
+import type { Check, RunResult, Score } from "../runner/result/result.ts";
 import { labelledLines } from "./diagnosis-lines.ts";
 import { formatMetric, formatThreshold, METRIC_NAMES } from "./figures.ts";
 

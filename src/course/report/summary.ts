@@ -1,6 +1,6 @@
 // Many runs of the same configs in a few numbers. Pure.
 
-import type { Metric, RunResult, Tier } from "../runner/result.ts";
+import type { Metric, RunResult, Tier } from "../runner/result/result.ts";
 
 /** A share in 0 .. 1 with the bounds that hold it with 95 % confidence. */
 export interface Interval {

@@ -2,12 +2,12 @@
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { TraceEvent } from "../../trace/index.ts";
-import type { CourseConfig } from "./config.ts";
-import { ProcessRun } from "./process-host.ts";
-import type { ReplicaCommand } from "./replica-command.ts";
-import type { RunResult } from "./result.ts";
-import { RESULT_FILE } from "./run-directory.ts";
+import type { TraceEvent } from "../../lab/trace/index.ts";
+import type { CourseConfig } from "./config/config.ts";
+import { ProcessRun } from "./processes/process-host.ts";
+import type { ReplicaCommand } from "./processes/replica-command.ts";
+import { RESULT_FILE } from "./processes/run-directory.ts";
+import type { RunResult } from "./result/result.ts";
 
 /** A config and where it came from. */
 export interface LoadedConfig {

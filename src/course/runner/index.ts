@@ -1,12 +1,12 @@
 // The course's world: configs in, replicas of any language driven through them, results out.
 export { type CampaignDisplay, type CampaignOptions, type LoadedConfig, runCampaign, seedsFrom } from "./campaign.ts";
-export { type ConfigResult, type CourseConfig, parseConfig } from "./config.ts";
-export { killAllReplicas } from "./process-groups.ts";
+export { type ConfigResult, type CourseConfig, parseConfig } from "./config/config.ts";
+export { killAllReplicas } from "./processes/process-groups.ts";
+export { buildReplica } from "./processes/replica-build.ts";
+export { type ReplicaCommand, resolveReplica } from "./processes/replica-command.ts";
+export { RunDirectoryError } from "./processes/run-directory.ts";
 export { ProgressDisplay } from "./progress-display.ts";
-export { buildReplica } from "./replica-build.ts";
-export { type ReplicaCommand, resolveReplica } from "./replica-command.ts";
-export type { RunResult } from "./result.ts";
-export { RunDirectoryError } from "./run-directory.ts";
+export type { RunResult } from "./result/result.ts";
 export { runEventOf } from "./run-event.ts";
 export {
   runVirtually,

@@ -1,8 +1,8 @@
 // Shows runs under way: live lines on a terminal, otherwise now and then a plain line. Process shell: owns a timer.
 import { NO_LEADER } from "../protocol.ts";
 import type { CampaignDisplay, PlannedRun } from "./campaign.ts";
-import type { ProcessRun } from "./process-host.ts";
-import type { RunResult } from "./result.ts";
+import type { ProcessRun } from "./processes/process-host.ts";
+import type { RunResult } from "./result/result.ts";
 
 /** Where the display goes; standard error in practice. */
 export interface DisplayStream {

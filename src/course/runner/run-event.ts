@@ -1,7 +1,7 @@
 // How the trace of a course run begins.
-import { type RunEvent, TRACE_FORMAT, TRACE_VERSION } from "../../trace/index.ts";
+import { type RunEvent, TRACE_FORMAT, TRACE_VERSION } from "../../lab/trace/index.ts";
 import { clientIds, replicaIds } from "../protocol.ts";
-import type { CourseConfig } from "./config.ts";
+import type { CourseConfig } from "./config/config.ts";
 
 /** `startedAt` and `replay` as in the trace format; `producer` is the program and its version. */
 export function runEventOf(

@@ -1,14 +1,14 @@
 // Runs a config in virtual time against replicas in memory: no processes, no sockets, milliseconds of real time for a whole run.
 // Everything is a function of config, seed and the replicas' code.
 import { Prng } from "../../base/index.ts";
-import type { TraceEvent } from "../../trace/index.ts";
+import type { TraceEvent } from "../../lab/trace/index.ts";
 import { type Address, type JsonObject, parseMessage } from "../protocol.ts";
-import type { CourseConfig } from "./config.ts";
-import type { Effect, Machine } from "./effects.ts";
-import { judge, verdictEventOf } from "./judgement.ts";
-import type { RunResult } from "./result.ts";
-import { TimedQueue } from "./timed-queue.ts";
-import { World } from "./world.ts";
+import type { CourseConfig } from "./config/config.ts";
+import { judge, verdictEventOf } from "./result/judgement.ts";
+import type { RunResult } from "./result/result.ts";
+import type { Effect, Machine } from "./world/effects.ts";
+import { TimedQueue } from "./world/timed-queue.ts";
+import { World } from "./world/world.ts";
 
 /** A replica in memory. Times are in ms; `takeMessages` is called after every other call and empties its outbox. */
 export interface VirtualReplica {

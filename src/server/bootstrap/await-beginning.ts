@@ -1,12 +1,12 @@
-// Asks the other first members until a member with an empty data directory knows whether it may start. newborn.ts has the rule.
+// Asks the other first members until a member with an empty data directory knows whether it may start. first-start.ts has the rule.
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServerConfig } from "../config/server-config.ts";
 import { idText } from "../ids.ts";
-import type { Logger } from "../log.ts";
+import type { Logger } from "../log/log.ts";
 import { firstIdentity, firstMembersOf } from "./bootstrap.ts";
+import { lostPast } from "./data-loss.ts";
+import { type FirstMember, type Verdict, verdictOn } from "./first-start.ts";
 import { type MemberIdentity, unstarted } from "./identity-file.ts";
-import { lostPast } from "./lost-past.ts";
-import { type FirstMember, type Verdict, verdictOn } from "./newborn.ts";
 import type { AskPeers, RemoteMember } from "./remote-cluster.ts";
 
 const ASK_AGAIN_MS = 100;

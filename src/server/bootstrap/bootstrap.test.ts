@@ -8,8 +8,8 @@ import { loadConfig, type ServerConfig } from "../config/server-config.ts";
 import { clusterIdOf, memberIdOf } from "../ids.ts";
 import { awaitBeginning } from "./await-beginning.ts";
 import { bootstrap, dataLayout, firstIdentity } from "./bootstrap.ts";
+import { requireNeverStarted } from "./data-loss.ts";
 import { markRemoved, noteStart, readIdentity, writeIdentity } from "./identity-file.ts";
-import { requireNeverStarted } from "./lost-past.ts";
 import type { RemoteMember } from "./remote-cluster.ts";
 
 const A = "http://127.0.0.1:1001";

@@ -1,15 +1,15 @@
 // Decides which member this is: the one in its data directory, a first member of a new cluster, or one that joins.
 import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
-import { isLockFile } from "../../adapters/index.ts";
-import type { ClusterMember } from "../../replica/index.ts";
+import { isLockFile } from "../../db/adapters/index.ts";
+import type { ClusterMember } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { InitialMember } from "../config/values.ts";
 import { clusterIdOf, idText, memberIdOf } from "../ids.ts";
+import { lostPast } from "./data-loss.ts";
+import type { FirstMember } from "./first-start.ts";
 import { type MemberIdentity, readIdentity, unstarted } from "./identity-file.ts";
-import { lostPast } from "./lost-past.ts";
-import type { FirstMember } from "./newborn.ts";
 import { samePlaces } from "./peer-address.ts";
 import type { AskPeers, RemoteMember } from "./remote-cluster.ts";
 

@@ -1,5 +1,5 @@
 // Locks all directories of a member: --wal-dir may be outside the data directory, even in another member's.
-import { type DirectoryLock, lockDirectory, lockDirectoryForReading } from "../../adapters/index.ts";
+import { type DirectoryLock, lockDirectory, lockDirectoryForReading } from "../../db/adapters/index.ts";
 import type { DataLayout } from "./bootstrap.ts";
 
 type Directories = Pick<DataLayout, "member" | "wal">;

@@ -2,7 +2,7 @@
 import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import path from "node:path";
 import * as z from "zod";
-import type { MemberAttributes } from "../../replica/index.ts";
+import type { MemberAttributes } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 
 const FORMAT_VERSION = 1;

@@ -11,6 +11,7 @@ export {
   requireUnused,
 } from "./bootstrap.ts";
 export { lockData, lockDataForReading } from "./data-lock.ts";
+export { requireNeverStarted } from "./data-loss.ts";
 export {
   type MemberIdentity,
   markCaughtUp,
@@ -20,7 +21,6 @@ export {
   unstarted,
   writeIdentity,
 } from "./identity-file.ts";
-export { requireNeverStarted } from "./lost-past.ts";
 export { ask, credentials, credentialsIn, type PeerAccess } from "./peer-question.ts";
 export { beginReading } from "./reading-mark.ts";
 export { type AskPeers, askBy, MEMBERS_PATH, type RemoteMember, remoteMemberText } from "./remote-cluster.ts";

@@ -1,6 +1,6 @@
 // Whether peer URLs lead to the same addresses: http://[0:0:0:0:0:0:0:1]:2380 is http://[::1]:2380, and a name stands for its addresses.
 // https:// is another place: a member that is called without TLS there refuses the caller.
-import { RESOLVER } from "../../dns/index.ts";
+import { RESOLVER } from "../../platform/dns/index.ts";
 
 type Resolve = (host: string) => Promise<readonly string[]>;
 

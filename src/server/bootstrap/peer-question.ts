@@ -1,4 +1,4 @@
-// A question to a member over HTTP, on its peer port. If the members share a secret, both sides prove that they know it (src/adapters/peers/cluster-secret.ts):
+// A question to a member over HTTP, on its peer port. If the members share a secret, both sides prove that they know it (src/db/adapters/peers/cluster-secret.ts):
 //
 //   GET /members   authorization: Keelson RANDOM_A
 //   401            www-authenticate: Keelson RANDOM_B
@@ -7,8 +7,8 @@
 import http from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { type Address, type ClusterSecret, freshBytes, type PeerSockets } from "../../adapters/index.ts";
 import { printable } from "../../base/index.ts";
+import { type Address, type ClusterSecret, freshBytes, type PeerSockets } from "../../db/adapters/index.ts";
 
 const TIMEOUT_MS = 2000;
 /** Twice of what the longest recording needs (src/server/ui/recorder.ts), and far more than a list of members. */

@@ -1,7 +1,7 @@
 // Records that the data files are being read. lmdb trusts its pages, and some kinds of damage crash the process before it can report them.
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { StorageError } from "../../wal/index.ts";
+import { StorageError } from "../../db/wal/index.ts";
 import type { DataLayout } from "./bootstrap.ts";
 
 /** The reading of the data files at a start. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";
 import { test } from "node:test";
-import { TCP_SOCKETS } from "../../adapters/index.ts";
+import { TCP_SOCKETS } from "../../db/adapters/index.ts";
 import { askBy, MEMBERS_PATH, remoteMemberText } from "./remote-cluster.ts";
 
 /** Some of those that `fetch` refuses, as browsers do. */

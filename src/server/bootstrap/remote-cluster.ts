@@ -1,7 +1,7 @@
 // Asks other members, over the peer port, for their cluster and its members. A member needs this before it can join.
 import * as z from "zod";
-import { addressOf } from "../../adapters/index.ts";
-import type { ClusterMember, StateHash } from "../../replica/index.ts";
+import { addressOf } from "../../db/adapters/index.ts";
+import type { ClusterMember, StateHash } from "../../db/replica/index.ts";
 import { backupHash } from "./identity-file.ts";
 import { ask, type PeerAccess } from "./peer-question.ts";
 

@@ -1,7 +1,7 @@
 // The flags for users' passwords and tokens: etcd's names and meanings.
 import { readFileSync } from "node:fs";
-import { JWT_ALGORITHMS, type JwtOptions, jwtKeys } from "../../api/index.ts";
-import { CertificateError, pemOf, privateKeyIn, publicKeyIn } from "../../pki/index.ts";
+import { JWT_ALGORITHMS, type JwtOptions, jwtKeys } from "../../db/api/index.ts";
+import { CertificateError, pemOf, privateKeyIn, publicKeyIn } from "../../platform/pki/index.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { durationMs, integer, parsed } from "./values.ts";
 

@@ -1,5 +1,5 @@
 // Warnings about values that are valid, but probably not what the operator meant. The values keep their meaning.
-import { STORE_BYTES_MAX } from "../../adapters/index.ts";
+import { STORE_BYTES_MAX } from "../../db/adapters/index.ts";
 import { type FlagValues, isFlagName, isNumeric } from "./flags.ts";
 import { quoted, type Setting } from "./setting.ts";
 

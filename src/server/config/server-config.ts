@@ -1,6 +1,6 @@
 // The configuration of a member: all settings parsed and checked against each other, with etcd's defaults.
 import * as z from "zod";
-import type { JwtOptions } from "../../api/index.ts";
+import type { JwtOptions } from "../../db/api/index.ts";
 import { jwtOf } from "./auth-flags.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { doubtsAbout } from "./doubtful-values.ts";

@@ -1,6 +1,6 @@
 // The syntax of the configuration file: YAML's mappings, with each value as it was written and as YAML reads it.
 import { type Document, isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments, type YAMLMap } from "yaml";
-import { InputError, readTextFile } from "../../input/index.ts";
+import { InputError, readTextFile } from "../../platform/input/index.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { quoted } from "./setting.ts";
 

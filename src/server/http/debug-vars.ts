@@ -1,7 +1,7 @@
 // GET /debug/vars: what Go programs publish there, as far as a program in Node has it. Monitoring agents read it from etcd.
-import type { Member } from "../../api/index.ts";
+import type { Member } from "../../db/api/index.ts";
 import { idText } from "../ids.ts";
-import { openFilesMax } from "../open-files.ts";
+import { openFilesMax } from "../process/open-files.ts";
 
 /** The part of a member that is shown. */
 export type ShownMember = Pick<Member, "memberId" | "leader" | "raftTerm" | "status">;

@@ -1,5 +1,11 @@
 // The HTTP endpoints besides the API: /health, /livez, /readyz, /version, /metrics, /debug/vars, and the pages below /ui.
-import { CLUSTER_VERSION, ETCD_VERSION, gatewayPathOf, type HttpRequest, type HttpResponse } from "../../api/index.ts";
+import {
+  CLUSTER_VERSION,
+  ETCD_VERSION,
+  gatewayPathOf,
+  type HttpRequest,
+  type HttpResponse,
+} from "../../db/api/index.ts";
 import { type BrowserRules, judge } from "./browser-guard.ts";
 import { debugVars, type ShownMember } from "./debug-vars.ts";
 import {

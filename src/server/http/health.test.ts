@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RpcError } from "../../api/index.ts";
-import type { Alarm } from "../../replica/index.ts";
+import type { Alarm } from "../../db/replica/index.ts";
+import { RpcError } from "../../protocol/etcd/index.ts";
 import { type CheckedMember, health, probe } from "./health.ts";
 
 function member(

@@ -1,6 +1,6 @@
 // A member's health, with etcd's endpoints: /health for load balancers and etcdctl, /livez and /readyz for Kubernetes.
-import type { Member } from "../../api/index.ts";
-import type { AlarmType } from "../../replica/index.ts";
+import type { Member } from "../../db/api/index.ts";
+import type { AlarmType } from "../../db/replica/index.ts";
 
 /** The part of a member that the checks use. */
 export type CheckedMember = Pick<Member, "leader" | "isLearner" | "isCatchingUp" | "awaitCatchUp" | "linearize"> & {

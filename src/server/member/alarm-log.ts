@@ -1,9 +1,9 @@
 // Logs which alarms are raised, and what to do about them.
-import type { Alarm, Replica } from "../../replica/index.ts";
+import type { Alarm, Replica } from "../../db/replica/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { idText } from "../ids.ts";
-import type { Logger } from "../log.ts";
-import { memoryBudget } from "../memory-limit.ts";
+import type { Logger } from "../log/log.ts";
+import { memoryBudget } from "../process/memory-limit.ts";
 
 const TEXTS: Readonly<Record<Alarm["type"], string>> = {
   nospace:

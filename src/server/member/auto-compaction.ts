@@ -1,5 +1,5 @@
 // Compacts the history automatically: revisions older than a period, or beyond a number of revisions. Only the leader does it.
-import type { Member } from "../../api/index.ts";
+import type { Member } from "../../db/api/index.ts";
 import type { AutoCompaction } from "../config/server-config.ts";
 
 /** How often etcd checks the number of revisions. */

@@ -3,10 +3,10 @@
 // kubeadm deletes the data directory as soon as `member remove` has returned. The member may then miss its files before or after it learns
 // of its removal. Neither is a failure: the cluster doesn't need the data any more.
 import { isSystemError } from "../../base/index.ts";
-import { StoreTooLargeError } from "../../replica/index.ts";
-import { StorageError } from "../../wal/index.ts";
-import type { Logger } from "../log.ts";
-import { explainTooLarge } from "../memory-limit.ts";
+import { StoreTooLargeError } from "../../db/replica/index.ts";
+import { StorageError } from "../../db/wal/index.ts";
+import type { Logger } from "../log/log.ts";
+import { explainTooLarge } from "../process/memory-limit.ts";
 
 /** Why a member stopped by itself. */
 export type End = "removed" | "failed";

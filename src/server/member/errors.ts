@@ -1,6 +1,7 @@
 // A member's refusals and timeouts, with etcd's codes and texts.
-import { type RpcCode, RpcError } from "../../api/index.ts";
-import type { ProposeResult } from "../../replica/index.ts";
+
+import type { ProposeResult } from "../../db/replica/index.ts";
+import { type RpcCode, RpcError } from "../../protocol/etcd/index.ts";
 
 const TIMED_OUT = "etcdserver: request timed out";
 

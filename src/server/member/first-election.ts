@@ -1,5 +1,5 @@
 // The first election needs no wait for an existing leader: neither in a member that is alone, nor in a new cluster.
-import type { Replica } from "../../replica/index.ts";
+import type { Replica } from "../../db/replica/index.ts";
 import type { ReplicaLoop } from "./replica-loop.ts";
 
 export interface FirstElectionOptions {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { nodeIdOf } from "../../replica/index.ts";
+import { nodeIdOf } from "../../db/replica/index.ts";
 import { handOver } from "./hand-over.ts";
 
 /** A leader, 1, with two followers, of which 3 has less of the log; `connected` are those that answer. */

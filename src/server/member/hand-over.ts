@@ -1,6 +1,6 @@
 // A leader that shuts down transfers leadership first: the cluster then does not have to wait for an election timeout.
 import { setTimeout as delay } from "node:timers/promises";
-import { memberIdOf } from "../../replica/index.ts";
+import { memberIdOf } from "../../db/replica/index.ts";
 import type { Connections } from "./cluster-requests.ts";
 
 const POLL_MS = 20;

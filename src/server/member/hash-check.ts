@@ -1,9 +1,9 @@
 // Finds members whose data differs from the cluster's, as etcd's corruption checks do, and raises the alarm CORRUPT for them.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { StateHash } from "../../replica/index.ts";
+import type { StateHash } from "../../db/replica/index.ts";
 import type { AskPeers } from "../bootstrap/index.ts";
 import { idText } from "../ids.ts";
-import type { Logger } from "../log.ts";
+import type { Logger } from "../log/log.ts";
 import type { ReplicatedMember } from "./replicated-member.ts";
 
 /** How long to retry while members have just started, or lag, and can't be compared. */

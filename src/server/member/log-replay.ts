@@ -5,7 +5,7 @@
 //
 // So calls wait until the member has applied every entry that its log knows to be committed. That needs no other member.
 import { setTimeout as delay } from "node:timers/promises";
-import type { Replica } from "../../replica/index.ts";
+import type { Replica } from "../../db/replica/index.ts";
 import { monotonicMs } from "./clock.ts";
 
 const POLL_MS = 2;

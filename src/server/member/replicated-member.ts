@@ -1,8 +1,8 @@
 // The member that the API's services use: requests become events of the replica, outcomes become answers with etcd's texts.
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
-import { authError, isAuthRefusal, type Member, type MemberStatus, type RpcError } from "../../api/index.ts";
-import type { AuthCommand, AuthState, Signed } from "../../auth/index.ts";
-import type { Command, CommandResult, LeaseId, LeaseTime, Refused, WatchableStore } from "../../mvcc/index.ts";
+import { authError, isAuthRefusal, type Member, type MemberStatus } from "../../db/api/index.ts";
+import type { AuthCommand, AuthState, Signed } from "../../db/auth/index.ts";
+import type { Command, CommandResult, LeaseId, LeaseTime, Refused, WatchableStore } from "../../db/mvcc/index.ts";
 import {
   type Effects,
   type LeaseOutcome,
@@ -11,7 +11,8 @@ import {
   memberIdOf,
   type Outcome,
   type Replica,
-} from "../../replica/index.ts";
+} from "../../db/replica/index.ts";
+import type { RpcError } from "../../protocol/etcd/index.ts";
 import { monotonicMs } from "./clock.ts";
 import { ClusterRequests, type ClusterSettings, type Connections } from "./cluster-requests.ts";
 import {

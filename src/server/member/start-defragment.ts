@@ -1,5 +1,5 @@
 // Defragments the store once after a start, if that frees enough space: --bootstrap-defrag-threshold-megabytes.
-import type { Member } from "../../api/index.ts";
+import type { Member } from "../../db/api/index.ts";
 
 export interface StartDefragmentOptions {
   /** Unused bytes in the store's files from which on it is defragmented; 0: never. */

@@ -1,8 +1,8 @@
 // Reads the figures of a member for its metrics.
-import { CLUSTER_VERSION, ETCD_VERSION } from "../../api/index.ts";
-import type { Replica } from "../../replica/index.ts";
+import { CLUSTER_VERSION, ETCD_VERSION } from "../../db/api/index.ts";
+import type { Replica } from "../../db/replica/index.ts";
 import type { ReplicatedMember } from "../member/replicated-member.ts";
-import type { Peers } from "../peers.ts";
+import type { Peers } from "../peers/peers.ts";
 import { type MemberFigures, MemberMetrics } from "./member-metrics.ts";
 
 /** The metrics of a member that is about to start; `version` is this program's. */

@@ -1,11 +1,11 @@
 // A member's Prometheus metrics, with the names that etcd's dashboards and alerts use. Values are read when they are scraped.
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
-import type { MemberStatus } from "../../api/index.ts";
 import type { Alarm } from "../../base/index.ts";
-import type { OperationCounts, WatchFigures } from "../../mvcc/index.ts";
+import type { MemberStatus } from "../../db/api/index.ts";
+import type { OperationCounts, WatchFigures } from "../../db/mvcc/index.ts";
 import type { CheckReport } from "../http/health.ts";
 import { idText } from "../ids.ts";
-import { openFiles, openFilesMax } from "../open-files.ts";
+import { openFiles, openFilesMax } from "../process/open-files.ts";
 import { FrequentHistogram } from "./frequent-histogram.ts";
 import { DISK_BUCKETS, ROUND_TRIP_BUCKETS } from "./histograms.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Registry } from "prom-client";
-import { METHODS } from "../../api/index.ts";
+import { METHODS } from "../../db/api/index.ts";
 import { countRpcs } from "./rpc-metrics.ts";
 
 function methodNamed(path: string) {

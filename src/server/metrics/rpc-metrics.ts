@@ -1,6 +1,7 @@
 // Metrics of calls, with the names of go-grpc-prometheus and of etcd.
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
-import { METHODS, type Method, RPC_CODES } from "../../api/index.ts";
+import { METHODS, type Method } from "../../db/api/index.ts";
+import { RPC_CODES } from "../../protocol/etcd/index.ts";
 import { FrequentHistogram, type Series } from "./frequent-histogram.ts";
 import {
   DEFRAGMENT_BUCKETS,

@@ -1,8 +1,8 @@
 // Checks that a peer calls from an address that its certificate names, as etcd does: a stolen certificate is useless on another machine.
 import { setMaxListeners } from "node:events";
 import { printable } from "../../base/index.ts";
-import { RESOLVER } from "../../dns/index.ts";
-import { canonicalAddress, type Hosts } from "../../pki/index.ts";
+import { RESOLVER } from "../../platform/dns/index.ts";
+import { canonicalAddress, type Hosts } from "../../platform/pki/index.ts";
 
 /** A lookup that rejects has found nothing. */
 export type Resolver = Readonly<

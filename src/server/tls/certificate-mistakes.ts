@@ -1,5 +1,13 @@
 // Certificates that are set for what they can't do. As in etcd, the member starts nevertheless: some clients check nothing.
-import { type Chain, isSelfSigned, isUsableAs, keyUsageProblem, nameIn, type Role, verify } from "../../pki/index.ts";
+import {
+  type Chain,
+  isSelfSigned,
+  isUsableAs,
+  keyUsageProblem,
+  nameIn,
+  type Role,
+  verify,
+} from "../../platform/pki/index.ts";
 
 /** The certificates in a file. */
 export interface CertificateFile {

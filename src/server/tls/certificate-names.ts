@@ -2,7 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
-import { parseCertificate, textNamesIn } from "../../pki/index.ts";
+import { parseCertificate, textNamesIn } from "../../platform/pki/index.ts";
 
 /** The subject's common name. Of several, Go and etcd use the last one. */
 export function commonNameOf(certificate: X509Certificate): string | undefined {

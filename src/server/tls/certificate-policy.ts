@@ -19,7 +19,7 @@ import {
   type Verdict,
   verify,
   wrongHost,
-} from "../../pki/index.ts";
+} from "../../platform/pki/index.ts";
 import type { TlsSettings } from "../config/tls-flags.ts";
 import { commonNameOf } from "./certificate-names.ts";
 

@@ -1,5 +1,5 @@
 // Warns of certificates that are about to expire: at the start, every day, and when they have changed.
-import type { Logger } from "../log.ts";
+import type { Logger } from "../log/log.ts";
 import type { Expiry } from "./tls-context.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1000;

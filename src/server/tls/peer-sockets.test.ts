@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import tls from "node:tls";
 import { pino } from "pino";
 import { TestAuthority } from "../../../test/server/authority.ts";
-import { ClusterSecret, TcpTransport } from "../../adapters/index.ts";
+import { ClusterSecret, TcpTransport } from "../../db/adapters/index.ts";
 import { askBy, type PeerAccess } from "../bootstrap/index.ts";
 import { loadConfig } from "../config/server-config.ts";
 import { Security } from "./security.ts";

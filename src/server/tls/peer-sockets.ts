@@ -1,6 +1,6 @@
 // Connections between members, with TLS for https:// URLs.
 import type net from "node:net";
-import { dismissCaller, ListenError, type PeerSockets, TCP_SOCKETS } from "../../adapters/index.ts";
+import { dismissCaller, ListenError, type PeerSockets, TCP_SOCKETS } from "../../db/adapters/index.ts";
 import type { SecureSockets } from "./secure-sockets.ts";
 
 /** Callers that haven't finished their handshake. The oldest makes room, so that no number of strangers keeps a member out. */

@@ -1,7 +1,7 @@
 // A value made of files, which is made again when they change. Files are read again every few seconds: watching them fails for links that are
 // replaced, as those of a Kubernetes secret, and on network file systems.
 import { readFile } from "node:fs/promises";
-import type { Logger } from "../log.ts";
+import type { Logger } from "../log/log.ts";
 import type { FileContents } from "./tls-context.ts";
 
 const READ_AGAIN_MS = 5000;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ClusterSecret } from "../../adapters/index.ts";
+import { ClusterSecret } from "../../db/adapters/index.ts";
 import { secretIn } from "./secret-file.ts";
 
 const [SECRET, NEXT] = ["0123456789abcdef".repeat(2), "fedcba9876543210".repeat(2)];

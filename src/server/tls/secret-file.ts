@@ -3,8 +3,8 @@
 // Keelson 0.1 reads every file as UTF-8. From a file in UTF-16 or of random bytes it gets garbled secrets, which work if all members have the same
 // file. While such members may be in the cluster, a proof must be made with their reading. So a member uses that reading if 0.1 accepts the file.
 // It also accepts the garbled forms of its own secrets, because a peer may have the same secret in UTF-16.
-import { ClusterSecret, SECRET_CHARS_MIN } from "../../adapters/index.ts";
-import { InputError, textOf } from "../../input/index.ts";
+import { ClusterSecret, SECRET_CHARS_MIN } from "../../db/adapters/index.ts";
+import { InputError, textOf } from "../../platform/input/index.ts";
 import type { SecuritySettings } from "../config/tls-flags.ts";
 import type { FileContents } from "./tls-context.ts";
 

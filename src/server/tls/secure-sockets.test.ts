@@ -6,7 +6,7 @@ import { Duplex } from "node:stream";
 import { type TestContext, test } from "node:test";
 import tls from "node:tls";
 import fc from "fast-check";
-import "../../../test/seeded-properties.ts";
+import "../../../test/support/seeded-properties.ts";
 import { TestAuthority, type TestCertificate } from "../../../test/server/authority.ts";
 import { loadConfig } from "../config/server-config.ts";
 import type { TlsSettings } from "../config/tls-flags.ts";

@@ -1,10 +1,10 @@
 // TLS for the connections of one side, in both directions: handshakes, checks, and certificates that change meanwhile.
 import net from "node:net";
 import tls, { type TLSSocket } from "node:tls";
-import { TCP_OPTIONS } from "../../adapters/index.ts";
 import { assert } from "../../base/index.ts";
-import { withLookup } from "../../dns/index.ts";
-import { hostsIn, opensslErrorOn, presentedOn } from "../../pki/index.ts";
+import { TCP_OPTIONS } from "../../db/adapters/index.ts";
+import { withLookup } from "../../platform/dns/index.ts";
+import { hostsIn, opensslErrorOn, presentedOn } from "../../platform/pki/index.ts";
 import { callerProblem } from "./caller-address.ts";
 import type { Decision, Identity } from "./certificate-policy.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";

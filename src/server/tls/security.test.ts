@@ -4,12 +4,12 @@ import { copyFileSync, writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import tls from "node:tls";
 import { pino } from "pino";
-import { freePorts } from "../../../test/etcd/cluster/ports.ts";
 import { TestAuthority, type TestCertificate } from "../../../test/server/authority.ts";
+import { freePorts } from "../../../test/support/cluster/ports.ts";
 import { loadConfig } from "../config/server-config.ts";
-import { Listeners } from "../listeners.ts";
-import type { Logger } from "../log.ts";
-import { openPorts } from "../ports.ts";
+import type { Logger } from "../log/log.ts";
+import { Listeners } from "../ports/listeners.ts";
+import { openPorts } from "../ports/ports.ts";
 import { Security } from "./security.ts";
 
 interface Line {

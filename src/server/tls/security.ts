@@ -1,11 +1,11 @@
 // What secures a running member: TLS for its clients and its peers, and the secret that peers share. All of it is made of files, which may change.
-import type { ClusterSecret } from "../../adapters/index.ts";
-import { loadTrustedPemWriter } from "../../certificates/index.ts";
+import type { ClusterSecret } from "../../db/adapters/index.ts";
 import type { PeerAccess } from "../bootstrap/index.ts";
+import { loadTrustedPemWriter } from "../certificates/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { TlsSettings } from "../config/tls-flags.ts";
-import type { Logger } from "../log.ts";
+import type { Logger } from "../log/log.ts";
 import { ExpiryWarnings } from "./expiry-warnings.ts";
 import { peerSockets } from "./peer-sockets.ts";
 import { RefusalLog } from "./refusal-log.ts";

@@ -2,8 +2,8 @@
 
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
-import { hostsOf, isHost, selfSigned, writeCredentials } from "../../certificates/index.ts";
-import { certificatesIn } from "../../pki/index.ts";
+import { certificatesIn } from "../../platform/pki/index.ts";
+import { hostsOf, isHost, selfSigned, writeCredentials } from "../certificates/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { KeyPairFiles, TlsSettings } from "../config/tls-flags.ts";
 

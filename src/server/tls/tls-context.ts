@@ -2,7 +2,6 @@
 // list, an allowed name or a minimum version can't hold on one listener and be missing on another.
 import { constants } from "node:crypto";
 import tls, { type SecureContext, type SecureContextOptions } from "node:tls";
-import type { TrustedPemWriter } from "../../certificates/index.ts";
 import {
   type Certificate,
   CertificateError,
@@ -12,7 +11,8 @@ import {
   privateKeyIn,
   revocationListsIn,
   weaknessIn,
-} from "../../pki/index.ts";
+} from "../../platform/pki/index.ts";
+import type { TrustedPemWriter } from "../certificates/index.ts";
 import type { KeyPairFiles, TlsSettings } from "../config/tls-flags.ts";
 import { type CertificateFile, mistakesIn } from "./certificate-mistakes.ts";
 import { CertificatePolicy } from "./certificate-policy.ts";

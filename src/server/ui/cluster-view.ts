@@ -2,10 +2,10 @@
 // other, by certificates or their secret, whatever their clients need.
 import { randomUUID } from "node:crypto";
 import * as z from "zod";
-import { addressOf } from "../../adapters/index.ts";
-import { inTurns } from "../../api/index.ts";
-import type { Signer } from "../../auth/index.ts";
-import type { Replica } from "../../replica/index.ts";
+import { addressOf } from "../../db/adapters/index.ts";
+import { inTurns } from "../../db/api/index.ts";
+import type { Signer } from "../../db/auth/index.ts";
+import type { Replica } from "../../db/replica/index.ts";
 import { ask, type PeerAccess } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { idText } from "../ids.ts";
@@ -13,10 +13,10 @@ import { monotonicMs } from "../member/clock.ts";
 import type { ReplicatedMember } from "../member/replicated-member.ts";
 import type { Activity } from "./activity.ts";
 import { type Recorded, traceOf } from "./cluster-trace.ts";
-import type { ClusterFigures, ListedMember, MemberFigures, Rights } from "./figures.ts";
 import { lastOf, secondsMissing, withEarlier } from "./known-seconds.ts";
 import { EXPIRING_PATH, LeaseView } from "./lease-view.ts";
 import type { MemberRecording, Recorder } from "./recorder.ts";
+import type { ClusterFigures, ListedMember, MemberFigures, Rights } from "./status.ts";
 
 /** The paths on the peer port. */
 const FIGURES_PATH = "/figures";

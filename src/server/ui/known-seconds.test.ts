@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { MemberFigures } from "./figures.ts";
 import { lastOf, secondsMissing, withEarlier } from "./known-seconds.ts";
+import type { MemberFigures } from "./status.ts";
 
 function figures(run: string, from: number, to: number): MemberFigures {
   const seconds = Array.from({ length: to - from + 1 }, (_, place) => ({

@@ -1,6 +1,6 @@
 // The seconds that another member has told. Each page needs others: one that was just opened all of them, the next one only the last. So this member
 // remembers them, and asks for those that it doesn't know yet.
-import type { MemberFigures, Second } from "./figures.ts";
+import type { MemberFigures, Second } from "./status.ts";
 
 /** As many as a member keeps, and a few more. */
 const SECONDS_MAX = 320;

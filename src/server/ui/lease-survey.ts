@@ -1,7 +1,7 @@
 // A survey of all leases in a store, and of the locks and elections built on them. It runs in steps, and its result has a bounded size.
 import { Heap } from "../../base/index.ts";
-import { isRefused, type KeyRange, type LeaseId, type Steps, type Store } from "../../mvcc/index.ts";
-import type { Contest, Excerpt, ListedLease } from "./figures.ts";
+import { isRefused, type KeyRange, type LeaseId, type Steps, type Store } from "../../db/mvcc/index.ts";
+import type { Contest, Excerpt, ListedLease } from "./status.ts";
 
 export const CONTESTS_LISTED_MAX = 50;
 export const LEASES_LISTED_MAX = 30;
@@ -81,7 +81,7 @@ function prefixOfEntrant(key: string, lease: LeaseId): string | undefined {
   return key.endsWith(`/${id}`) ? key.slice(0, -id.length) : undefined;
 }
 
-/** As in api/recipe.ts, the oldest key under the prefix is ahead of all others, whatever its name. Empty: the queue is gone. */
+/** As in db/api/services/recipe.ts, the oldest key under the prefix is ahead of all others, whatever its name. Empty: the queue is gone. */
 function* contestOf(store: Store, { prefix, length }: Queue): Steps<readonly Contest[]> {
   yield;
   const range = { key: Buffer.from(prefix, "latin1"), rangeEnd: Buffer.from(endOf(prefix), "latin1") };

@@ -3,12 +3,13 @@
 // Keys and holders come from this member's store, so they are available without a majority. Only the leader measures time: it is asked on its
 // peer port which leases expire next, and through the replica how long the listed ones have left.
 import * as z from "zod";
-import { authError, inTurns, type Member, RpcError } from "../../api/index.ts";
-import type { Signer } from "../../auth/index.ts";
-import { keyRange, type LeaseId } from "../../mvcc/index.ts";
-import type { Replica } from "../../replica/index.ts";
-import type { LeaseFigures } from "./figures.ts";
+import { authError, inTurns, type Member } from "../../db/api/index.ts";
+import type { Signer } from "../../db/auth/index.ts";
+import { keyRange, type LeaseId } from "../../db/mvcc/index.ts";
+import type { Replica } from "../../db/replica/index.ts";
+import { RpcError } from "../../protocol/etcd/index.ts";
 import { describeLease, LEASES_LISTED_MAX, type MayRead, rankLeases, surveyContests } from "./lease-survey.ts";
+import type { LeaseFigures } from "./status.ts";
 
 /** The path on the peer port. Its answer has lease ids only. */
 export const EXPIRING_PATH = "/expiring-leases";

@@ -1,5 +1,5 @@
 // The pages of web/ below /ui/: the cluster page first, the others beside it.
-import type { HttpRequest, HttpResponse } from "../../api/index.ts";
+import type { HttpRequest, HttpResponse } from "../../db/api/index.ts";
 import { readSiteFile } from "./site-files.ts";
 
 /** No inline script, and nothing from another origin. Workers are made of text that the page's own script contains. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { PeerMessage } from "../../replica/index.ts";
+import type { PeerMessage } from "../../db/replica/index.ts";
 import { Recorder } from "./recorder.ts";
 
 const indexes = { commitIndex: 5, appliedIndex: 5, lastIndex: 6, entryAt: () => ({ term: 7 }) };

@@ -1,13 +1,8 @@
 // GET /ui and all below it: the pages, and the figures that they show.
-import {
-  type AccessEvent,
-  type HttpRequest,
-  type HttpResponse,
-  type RpcCode,
-  RpcError,
-  routeEvent,
-} from "../../api/index.ts";
-import type { Signer } from "../../auth/index.ts";
+
+import { type AccessEvent, type HttpRequest, type HttpResponse, routeEvent } from "../../db/api/index.ts";
+import type { Signer } from "../../db/auth/index.ts";
+import { type RpcCode, RpcError } from "../../protocol/etcd/index.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { leaseIdOf } from "./lease-view.ts";
 import { servePage } from "./pages.ts";

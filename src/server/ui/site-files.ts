@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import path from "node:path";
 import { getSystemErrorMessage } from "node:util";
-import { withPoolShare } from "../../api/index.ts";
+import { withPoolShare } from "../../db/api/index.ts";
 import { SITE } from "../site-directory.ts";
 
 const TYPES: Readonly<Record<string, string>> = {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeText } from "../../base/index.ts";
+import { encodeProposal, type MemberCommand } from "../../db/replica/index.ts";
+import { RunState } from "../../lab/trace/index.ts";
 import type { Entry } from "../../raft/index.ts";
-import { encodeProposal, type MemberCommand } from "../../replica/index.ts";
-import { RunState } from "../../trace/index.ts";
 import { FollowedLog } from "./trace-log.ts";
 
 const put = (key: string): MemberCommand => ({

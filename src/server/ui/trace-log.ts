@@ -1,8 +1,8 @@
 // The logs side by side in the trace of a cluster. Members note only where their log ended, and in which term. What the entries are is read from the
 // log of the member that makes the trace: entries of equal index and term are equal, and so are all before them (§5.3).
 import { decodeText } from "../../base/index.ts";
+import { decodeProposal, type MemberCommand } from "../../db/replica/index.ts";
 import type { Entry } from "../../raft/index.ts";
-import { decodeProposal, type MemberCommand } from "../../replica/index.ts";
 
 /** If the log has grown by more since the last note, only its newest entries are told. */
 const ENTRIES_MAX = 5;

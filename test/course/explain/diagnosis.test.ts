@@ -1,7 +1,7 @@
 // The diagnosis of short, hand-written runs. Each mistake has a twin that looks similar and must not get the same cause.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { diagnose, Recording } from "../../../src/explain/index.ts";
+import { diagnose, Recording } from "../../../src/lab/explain/index.ts";
 import { diagnosisOf, kindsOf, led, OTHERS, REPLICAS, Run, recorded, storedPut } from "./events.ts";
 
 const WRONG = "incorrect answers";

@@ -1,7 +1,7 @@
 // Writes down a run as trace events, for tests of the diagnosis: times in seconds, five replicas.
 
-import { type Diagnosis, diagnose, Recording } from "../../../src/explain/index.ts";
-import type { JsonValue, TraceEvent, VerdictEvent } from "../../../src/trace/index.ts";
+import { type Diagnosis, diagnose, Recording } from "../../../src/lab/explain/index.ts";
+import type { JsonValue, TraceEvent, VerdictEvent } from "../../../src/lab/trace/index.ts";
 
 export const REPLICAS: readonly string[] = ["0000", "0001", "0002", "0003", "0004"];
 export const OTHERS = REPLICAS.slice(1);

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { runOwnReplica } from "../../../src/course/distribution/index.ts";
 import { type CourseConfig, parseConfig, runEventOf } from "../../../src/course/runner/index.ts";
-import { diagnose, Recording } from "../../../src/explain/index.ts";
+import { diagnose, Recording } from "../../../src/lab/explain/index.ts";
 import { harshWorld } from "../virtual/harsh-worlds.ts";
 
 const folder = fileURLToPath(new URL("../../../configs/", import.meta.url));

@@ -1,7 +1,7 @@
 // Correct replicas of unusual designs, and unusual traces: the diagnosis must not mistake them for broken rules.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { JsonValue } from "../../../src/trace/index.ts";
+import type { JsonValue } from "../../../src/lab/trace/index.ts";
 import { diagnosisOf, kindsOf, led, OTHERS, REPLICAS, Run, storedPut } from "./events.ts";
 
 type Fields = Readonly<Record<string, JsonValue>>;

@@ -1,7 +1,7 @@
 // The diagnosis of known mistakes in every dialect. It must name the mistake first, say nothing false, and accuse no correct replica.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { type CauseKind, type Diagnosis, diagnose, Recording, textOf } from "../../../src/explain/index.ts";
+import { type CauseKind, type Diagnosis, diagnose, Recording, textOf } from "../../../src/lab/explain/index.ts";
 import { harshWorld } from "../virtual/harsh-worlds.ts";
 import { DIALECTS, type DialectName } from "./dialects.ts";
 import { MISTAKES, type Mistake, WORLDS, type WorldName } from "./mistakes.ts";

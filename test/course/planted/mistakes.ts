@@ -1,5 +1,5 @@
 // The mistakes that the test replica can make, each with the kind that describes it and a world in which it fails runs.
-import type { CauseKind } from "../../../src/explain/course/mistakes.ts";
+import type { CauseKind } from "../../../src/lab/explain/course/mistakes.ts";
 
 const IDS = ["0000", "0001", "0002", "0003", "0004"];
 

@@ -7,7 +7,7 @@ import {
   runEventOf,
   runVirtually,
 } from "../../../src/course/runner/index.ts";
-import type { TraceEvent } from "../../../src/trace/index.ts";
+import type { TraceEvent } from "../../../src/lab/trace/index.ts";
 import { configText } from "../runs.ts";
 import { Codec, DIALECTS, type DialectName } from "./dialects.ts";
 import { type Mistake, WORLDS, type WorldName } from "./mistakes.ts";

@@ -1,5 +1,5 @@
 // Fixed results of two course runs, for the tests of the reports.
-import type { RunResult, Score, Statistics, Tier } from "../../../src/course/runner/result.ts";
+import type { RunResult, Score, Statistics, Tier } from "../../../src/course/runner/result/result.ts";
 
 export const STATISTICS: Statistics = {
   leaders: ["0002", "0001"],

@@ -1,9 +1,9 @@
 // A world without processes and sockets: the test plays the host, datagram by datagram.
 import assert from "node:assert/strict";
 import { type ClientRequest, parseMessage, replicaIds } from "../../../src/course/protocol.ts";
-import type { Effect } from "../../../src/course/runner/effects.ts";
 import { parseConfig } from "../../../src/course/runner/index.ts";
-import { World } from "../../../src/course/runner/world.ts";
+import type { Effect } from "../../../src/course/runner/world/effects.ts";
+import { World } from "../../../src/course/runner/world/world.ts";
 
 interface AnswerFields {
   readonly type: "ok" | "fail" | "redirect";

@@ -8,8 +8,8 @@ import {
   type MessageShape,
   toBinary,
 } from "@bufbuild/protobuf";
-import { Auth, Cluster, KV, Lease, Maintenance } from "../../../src/api/proto/index.ts";
-import { Channel } from "../../etcd/wire/channel.ts";
+import { Auth, Cluster, KV, Lease, Maintenance } from "../../../src/protocol/etcd/proto/index.ts";
+import { Channel } from "../../support/wire/channel.ts";
 
 /** Only a member that hangs takes this long. */
 export const TIMEOUT_MS = 300_000;

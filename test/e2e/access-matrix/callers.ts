@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { decodeJwt, SignJWT, UnsecuredJWT } from "jose";
-import type { Credentials } from "../../../src/certificates/index.ts";
+import type { Credentials } from "../../../src/server/certificates/index.ts";
 import { CERTIFICATES, type GuardedCluster, TOKEN_TTL_SECONDS } from "./guarded-cluster.ts";
 import type { Level } from "./requests.ts";
 import { Stage } from "./secrets.ts";
@@ -67,7 +67,7 @@ async function rootToken(cluster: GuardedCluster, { ageSeconds }: { readonly age
   return jwt.setExpirationTime(new Date(issuedMs + 1000 * TOKEN_TTL_SECONDS)).sign(Buffer.from(cluster.jwtKey));
 }
 
-/** A simple token (src/api/tokens.ts) with its signature replaced by that of `key`. */
+/** A simple token (src/db/api/access/tokens.ts) with its signature replaced by that of `key`. */
 function resigned(token: string, key: Uint8Array | undefined): string {
   assert.ok(key !== undefined, "the log has a token key");
   const claim = token.slice(0, token.lastIndexOf("."));

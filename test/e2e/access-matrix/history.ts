@@ -1,6 +1,14 @@
 // The history that every cluster of the matrix goes through: marked data in each stage, authentication, and two users who lose their rights.
 import { hashSync } from "@node-rs/bcrypt";
-import { Auth, Election, KV, type LeaderKey, Lease, Permission_Type, Tokens } from "../../../src/api/proto/index.ts";
+import {
+  Auth,
+  Election,
+  KV,
+  type LeaderKey,
+  Lease,
+  Permission_Type,
+  Tokens,
+} from "../../../src/protocol/etcd/proto/index.ts";
 import type { Admin } from "./admin.ts";
 import { type DataKind, type Secrets, Stage } from "./secrets.ts";
 

@@ -1,9 +1,9 @@
 // A filter for the peer proxies that withholds Raft messages, to hold a member in a state that otherwise lasts milliseconds.
 import { Transform } from "node:stream";
-import { FrameReader, frameOf } from "../../../src/adapters/peers/frames.ts";
-import { PREAMBLE } from "../../../src/adapters/peers/hello.ts";
-import { decodeMessage, encodeMessage } from "../../../src/adapters/peers/message-codec.ts";
-import type { PeerMessage } from "../../../src/replica/index.ts";
+import { FrameReader, frameOf } from "../../../src/db/adapters/peers/frames.ts";
+import { PREAMBLE } from "../../../src/db/adapters/peers/hello.ts";
+import { decodeMessage, encodeMessage } from "../../../src/db/adapters/peers/message-codec.ts";
+import type { PeerMessage } from "../../../src/db/replica/index.ts";
 
 /** Returns the message to deliver instead, or undefined to drop it. */
 export type Rule = (message: PeerMessage) => PeerMessage | undefined;

@@ -1,7 +1,7 @@
 // Requests for every RPC, and who may make them. This is the test's oracle: it follows docs/security.md and docs/etcd-compatibility.md, and
 // shares nothing with the product's own table. A request names no secret, so an answer that repeats the request reveals none.
 import { create, type DescMethod, type DescService, type Message, type MessageInitShape } from "@bufbuild/protobuf";
-import * as proto from "../../../src/api/proto/index.ts";
+import * as proto from "../../../src/protocol/etcd/proto/index.ts";
 import { ALL_DATA, DELETED_USER, ELECTION, KNOWN_KEY, LEASE, LOCK, SPARE, type Targets } from "./history.ts";
 import { DATA_KINDS, type DataKind } from "./secrets.ts";
 

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
-import type { MemberProcess } from "../../etcd/cluster/member-process.ts";
 import { runKeelson } from "../../server/run-serve.ts";
+import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import type { ClusterState } from "./admin.ts";
 import { type Caller, formerRoot } from "./callers.ts";
 import {

@@ -4,7 +4,7 @@ import { copyFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import * as z from "zod";
-import { type Machine, Network, type Process } from "../../etcd/cluster/machines.ts";
+import { type Machine, Network, type Process } from "../../support/cluster/machines.ts";
 import { assertShown, type Block, Section, stepsOf } from "./page.ts";
 
 const READY = "ready to serve client requests";

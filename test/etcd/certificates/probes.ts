@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import tls from "node:tls";
-import { portOf } from "../cluster/ports.ts";
+import { portOf } from "../../support/cluster/ports.ts";
 import type { Offer } from "./generate.ts";
 
 /** Without `ca`, OpenSSL adds nothing to the chain. Level 0 lets it present weak certificates. */

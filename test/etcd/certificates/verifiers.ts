@@ -6,9 +6,9 @@ import path from "node:path";
 import { Client } from "../../../src/client/index.ts";
 import { pem, revocationList } from "../../pki/issuer.ts";
 import { PLAIN } from "../../pki/pem-styles.ts";
-import { Cluster } from "../cluster/cluster.ts";
-import type { MemberProcess, Product } from "../cluster/member-process.ts";
-import { freePorts } from "../cluster/ports.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { MemberProcess, Product } from "../../support/cluster/member-process.ts";
+import { freePorts } from "../../support/cluster/ports.ts";
 import type { Offer, Pki } from "./generate.ts";
 import { type Bait, isServed, serveOffer } from "./probes.ts";
 

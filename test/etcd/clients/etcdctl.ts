@@ -1,6 +1,6 @@
 // Debian's etcdctl, talking to a cluster.
 import assert from "node:assert/strict";
-import type { Cluster } from "../cluster/cluster.ts";
+import type { Cluster } from "../../support/cluster/cluster.ts";
 import { type Outcome, type ProgramOptions, RunningProgram, runProgram } from "./program.ts";
 
 /** Its own limits are 2 s for a connection and 5 s for a command: too short on a busy machine. */

@@ -8,9 +8,9 @@ import path from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Cluster } from "../cluster/cluster.ts";
-import { freePorts } from "../cluster/ports.ts";
-import { kubeApiServer } from "../programs.ts";
+import type { Cluster } from "../../support/cluster/cluster.ts";
+import { freePorts } from "../../support/cluster/ports.ts";
+import { kubeApiServer } from "../../support/programs.ts";
 import { RunningProgram } from "./program.ts";
 
 const NAMESPACE = "/api/v1/namespaces/default";

@@ -1,5 +1,5 @@
 // Whose servers the tests with unmodified clients run against: ours, or etcd itself, which shows that the tests are right.
-import { PRODUCTS, type Product } from "../cluster/member-process.ts";
+import { PRODUCTS, type Product } from "../../support/cluster/member-process.ts";
 
 /** KEELSON_TEST_PRODUCT, or keelson. */
 export function productUnderTest(): Product {

@@ -1,7 +1,7 @@
 // Many sequences on one pair of servers; what differs is shrunk and written as a report with the command that repeats it.
 import { fileURLToPath } from "node:url";
-import { Cluster } from "../cluster/cluster.ts";
-import type { MemberProcess, Product } from "../cluster/member-process.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { MemberProcess, Product } from "../../support/cluster/member-process.ts";
 import { type Difference, type Pair, runSequence } from "./compare.ts";
 import { type Operation, randomSequence } from "./operations.ts";
 import { asText, printed, shrink } from "./shrink.ts";

@@ -1,7 +1,7 @@
 // Runs a sequence on two servers and tells where they first differ.
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import type { AnyMessage } from "../wire/messages.ts";
+import type { AnyMessage } from "../../support/wire/messages.ts";
 import { isOneOfTwoMistakes } from "./exceptions.ts";
 import type { Call, Operation } from "./operations.ts";
 import { type Said, SENTINEL_KEY, type Side } from "./side.ts";

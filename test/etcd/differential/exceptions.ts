@@ -10,7 +10,7 @@
 // One difference is a mistake of etcd 3.4.23 and shows with `--size 3` (seeds 5262 and 5321): asked through a follower, it lists a key among a lease's
 // keys that a refused transaction would have put.
 
-import type { AnyMessage } from "../wire/messages.ts";
+import type { AnyMessage } from "../../support/wire/messages.ts";
 import type { Call, Operation } from "./operations.ts";
 import type { Said } from "./side.ts";
 

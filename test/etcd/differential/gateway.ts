@@ -1,7 +1,7 @@
 // Calls over the JSON gateway, with the messages that the other calls have.
-import { GATEWAY_PATHS } from "../../../src/api/gateway-paths.ts";
-import { type AnyMessage, type AnyValue, fieldsOf, isMessage } from "../wire/messages.ts";
-import { RPCS, type Rpc } from "../wire/rpcs.ts";
+import { GATEWAY_PATHS } from "../../../src/db/api/gateway/gateway-paths.ts";
+import { type AnyMessage, type AnyValue, fieldsOf, isMessage } from "../../support/wire/messages.ts";
+import { RPCS, type Rpc } from "../../support/wire/rpcs.ts";
 
 const PATHS: ReadonlyMap<string, string> = new Map([...GATEWAY_PATHS].map(([path, method]) => [method, path]));
 /** The gateway answers with names. */

@@ -3,7 +3,7 @@
 //
 // 3.4.23 is still the judge. It does check the plain reads and writes that such a request consists of, so it is asked for these, in the branch of a
 // transaction that isn't taken. Our server must refuse what is refused there, with the same code and text, and carry out the rest.
-import type { Message } from "../wire/messages.ts";
+import type { Message } from "../../support/wire/messages.ts";
 import type { Call, Operation } from "./operations.ts";
 import { BY_KEEPER, type Said, type Side } from "./side.ts";
 

@@ -1,7 +1,7 @@
 // What a differential sequence consists of, and random ones: few keys, so that operations meet each other.
 import { Prng } from "../../../src/base/index.ts";
-import type { Message } from "../wire/messages.ts";
-import type { RequestOf, Rpc } from "../wire/rpcs.ts";
+import type { Message } from "../../support/wire/messages.ts";
+import type { RequestOf, Rpc } from "../../support/wire/rpcs.ts";
 
 /** The user whose token comes with a request. */
 export interface Caller {

@@ -1,5 +1,5 @@
 // Makes a sequence on which two servers differ small: fewer operations, then fewer fields.
-import type { AnyMessage, AnyValue } from "../wire/messages.ts";
+import type { AnyMessage, AnyValue } from "../../support/wire/messages.ts";
 import type { Operation } from "./operations.ts";
 
 /** Whether the two servers still differ on a sequence. */

@@ -1,9 +1,9 @@
 // One of the two servers that are compared: calls it, listens to its watch stream, and writes what it says in a form without ids of its own.
-import type { MemberProcess } from "../cluster/member-process.ts";
-import { type Answer, Channel, type Failure, type MessageStream } from "../wire/channel.ts";
-import type { AnyMessage, AnyValue, Integer, Message } from "../wire/messages.ts";
-import { decode, encode } from "../wire/protobuf.ts";
-import { callRpc, type RequestOf, type RPCS, type Rpc, WATCH_PATH } from "../wire/rpcs.ts";
+import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { type Answer, Channel, type Failure, type MessageStream } from "../../support/wire/channel.ts";
+import type { AnyMessage, AnyValue, Integer, Message } from "../../support/wire/messages.ts";
+import { decode, encode } from "../../support/wire/protobuf.ts";
+import { callRpc, type RequestOf, type RPCS, type Rpc, WATCH_PATH } from "../../support/wire/rpcs.ts";
 import { callGateway } from "./gateway.ts";
 import { AUTO_LEASE, type Call, type Caller, type Operation } from "./operations.ts";
 import { asText } from "./shrink.ts";

@@ -1,7 +1,7 @@
 // Random sequences about users: a cluster with a few of them and their roles, and then requests of all kinds by all of them.
 import { Prng } from "../../../src/base/index.ts";
-import type { AnyMessage, Message } from "../wire/messages.ts";
-import type { RequestOf, Rpc } from "../wire/rpcs.ts";
+import type { AnyMessage, Message } from "../../support/wire/messages.ts";
+import type { RequestOf, Rpc } from "../../support/wire/rpcs.ts";
 import { type Call, type Caller, ENDS, KEYS, type Operation, OperationGenerator } from "./operations.ts";
 
 const USERS = ["root", "ann", "ben", "cat"];

@@ -1,7 +1,7 @@
 // Runs a sequence about users on two servers, and finds where they first differ. `left` is etcd 3.4.23, corrected where it is known to be wrong.
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import type { AnyMessage, Message } from "../wire/messages.ts";
+import type { AnyMessage, Message } from "../../support/wire/messages.ts";
 import {
   type Difference,
   isSame,

@@ -82,14 +82,14 @@ export const controls: readonly Control[] = [
   memberControl(
     "longer-grace-for-leases",
     "a new leader gives the leases twice the grace",
-    "src/replica/leader-leases.ts",
+    "src/db/replica/leases/leader-leases.ts",
     "graceMs: this.#settings.graceMs }",
     "graceMs: 2 * this.#settings.graceMs }",
   ),
   memberControl(
     "mark-seldom-raised",
     "the mark of what is synced is raised less often",
-    "src/replica/background.ts",
+    "src/db/replica/background.ts",
     "const isMarkDue = idle ||",
     "const isMarkDue =",
   ),

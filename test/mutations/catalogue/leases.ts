@@ -12,7 +12,7 @@ export const leaseBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "replica/leases.ts",
+      "db/replica/leases/leases.ts",
       "append: (command, at) => proposals.appendOwn(command, at),",
       "append: (command) => proposals.enqueue(command, { isSilent: true }).accepted,",
     ],
@@ -26,7 +26,7 @@ export const leaseBugs: readonly PlantedBug[] = [
       ceiling: 300,
     },
     [
-      "replica/leader-leases.ts",
+      "db/replica/leases/leader-leases.ts",
       '      if (id === undefined || !this.#actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;\n      this.#expired.shift();\n',
       '      this.#expired.shift();\n      if (id === undefined || !this.#actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;\n',
     ],
@@ -39,7 +39,7 @@ export const leaseBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 100,
     },
-    ["replica/leader-leases.ts", "graceMs: this.#settings.graceMs }", "graceMs: -3000 }"],
+    ["db/replica/leases/leader-leases.ts", "graceMs: this.#settings.graceMs }", "graceMs: -3000 }"],
   ),
   memberBug(
     {
@@ -49,7 +49,11 @@ export const leaseBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 100,
     },
-    ["replica/leader-leases.ts", "    this.#clock?.renew(id, Math.max(expiresAt, now + 1000 * ttlSeconds));\n", ""],
+    [
+      "db/replica/leases/leader-leases.ts",
+      "    this.#clock?.renew(id, Math.max(expiresAt, now + 1000 * ttlSeconds));\n",
+      "",
+    ],
   ),
   memberBug(
     {
@@ -60,7 +64,7 @@ export const leaseBugs: readonly PlantedBug[] = [
       ceiling: 300,
     },
     [
-      "mvcc/store-state.ts",
+      "db/mvcc/store-state.ts",
       "      if (tombstone || kv.lease === 0n) leaseOf.delete(key);\n      else leaseOf.set(key, kv.lease);\n",
       "      if (tombstone) leaseOf.delete(key);\n      else if (kv.lease !== 0n) leaseOf.set(key, kv.lease);\n",
     ],
@@ -74,7 +78,7 @@ export const leaseBugs: readonly PlantedBug[] = [
       ceiling: 300,
     },
     [
-      "replica/leader-leases.ts",
+      "db/replica/leases/leader-leases.ts",
       'if (request.action === "keep-alive" && lease.remainingSeconds > 0) {',
       'if (request.action === "keep-alive" && lease.remainingSeconds < 0) {',
     ],

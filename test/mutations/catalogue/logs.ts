@@ -12,17 +12,17 @@ export const logBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "wal/recovery.ts",
+      "db/wal/recovery.ts",
       "      throw new CorruptionError(\n        segmentName(number - 1),\n",
       "      if (number > 0) break;\n      throw new CorruptionError(\n        segmentName(number - 1),\n",
     ],
     [
-      "wal/recovery.ts",
+      "db/wal/recovery.ts",
       "  const last = run[run.length - 1] ?? 0;\n",
       "  const last = segments[segments.length - 1]?.number ?? 0;\n",
     ],
     [
-      "wal/recovery.ts",
+      "db/wal/recovery.ts",
       "    ...rewritten,\n",
       '    ...rewritten,\n    ...run.filter((number) => number > last).map((number) => ({ type: "remove" as const, name: segmentName(number) })),\n',
     ],
@@ -36,7 +36,7 @@ export const logBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "wal/recovery.ts",
+      "db/wal/recovery.ts",
       "const isClean = tornBytes === 0 && mark.sequence === end.sequence - 1;",
       "const isClean = tornBytes === 0;",
     ],
@@ -50,7 +50,7 @@ export const logBugs: readonly PlantedBug[] = [
       ceiling: 300,
     },
     [
-      "wal/wal.ts",
+      "db/wal/wal.ts",
       '    { type: "rename", from, to },\n    { type: "sync-directory" },\n',
       '    { type: "rename", from, to },\n',
     ],
@@ -63,7 +63,7 @@ export const logBugs: readonly PlantedBug[] = [
       kind: "D",
       ceiling: 500,
     },
-    ["wal/snapshot-file.ts", '  yield { type: "sync-directory" };\n', ""],
+    ["db/wal/snapshot-file.ts", '  yield { type: "sync-directory" };\n', ""],
   ),
   memberBug(
     {
@@ -74,12 +74,12 @@ export const logBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "wal/wal.ts",
+      "db/wal/wal.ts",
       "    const operations = this.#write(items, previous);\n",
       '    const isPromise = (item: Item): boolean => item.type === "hard state";\n    const parts = [items.filter(isPromise), items.filter((item) => !isPromise(item))].filter(({ length }) => length > 0);\n    const operations = parts.flatMap((part, at) => {\n      if (at > 0) previous.hardState = position.hardState;\n      return this.#write(part, previous);\n    });\n',
     ],
     [
-      "wal/log-position.ts",
+      "db/wal/log-position.ts",
       "return item.hardState.commitIndex > this.lastIndex\n",
       "return item.hardState.commitIndex < 0\n",
     ],
@@ -93,7 +93,7 @@ export const logBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "replica/log-compactor.ts",
+      "db/replica/snapshots/log-compactor.ts",
       "index >= firstIndex && members(this.#node.membershipAt(index)).length > 0 ? index : undefined;",
       "index >= firstIndex ? index : undefined;",
     ],
@@ -106,7 +106,7 @@ export const logBugs: readonly PlantedBug[] = [
       kind: "D",
       ceiling: 500,
     },
-    ["wal/wal.ts", "const { compactedIndex } = this.#durable;", "const { compactedIndex } = this.#position;"],
+    ["db/wal/wal.ts", "const { compactedIndex } = this.#durable;", "const { compactedIndex } = this.#position;"],
   ),
   memberBug(
     {
@@ -116,7 +116,11 @@ export const logBugs: readonly PlantedBug[] = [
       kind: "D",
       ceiling: 1000,
     },
-    ["wal/wal.ts", "a.currentTerm === b.currentTerm && a.votedFor === b.votedFor;", "a.currentTerm === b.currentTerm;"],
+    [
+      "db/wal/wal.ts",
+      "a.currentTerm === b.currentTerm && a.votedFor === b.votedFor;",
+      "a.currentTerm === b.currentTerm;",
+    ],
   ),
   memberBug(
     {
@@ -127,7 +131,7 @@ export const logBugs: readonly PlantedBug[] = [
       ceiling: 200,
     },
     [
-      "wal/wal.ts",
+      "db/wal/wal.ts",
       "this.#background(this.#mark.raise(this.#syncedSequence), () => undefined);",
       "this.#background(this.#mark.raise(this.#end.sequence - 1), () => undefined);",
     ],

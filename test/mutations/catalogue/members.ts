@@ -12,7 +12,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 100,
     },
     [
-      "replica/reads.ts",
+      "db/replica/reads.ts",
       "const served = this.#confirmed.filter(({ readIndex }) => readIndex <= appliedIndex);",
       "const served = [...this.#confirmed];",
     ],
@@ -25,7 +25,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 200,
     },
-    ["replica/leader-log.ts", "    if (repeated && term === this.#term) return;\n", ""],
+    ["db/replica/writes/leader-log.ts", "    if (repeated && term === this.#term) return;\n", ""],
   ),
   memberBug(
     {
@@ -35,7 +35,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 100,
     },
-    ["replica/proposals.ts", '    if (pending.term !== 0) return "unknown";\n', ""],
+    ["db/replica/writes/proposals.ts", '    if (pending.term !== 0) return "unknown";\n', ""],
   ),
   memberBug(
     {
@@ -46,7 +46,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 200,
     },
     [
-      "replica/proposals.ts",
+      "db/replica/writes/proposals.ts",
       "if (leader !== this.#leader || term !== this.#leaderTerm) this.#isHeldBack = false;",
       "if (leader !== this.#leader || term !== this.#leaderTerm) { this.#isHeldBack = false; this.termBegan(1e9); }",
     ],
@@ -59,7 +59,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 300,
     },
-    ["replica/replica.ts", "    this.#writes.proposals.snapshotInstalled();\n", ""],
+    ["db/replica/replica.ts", "    this.#writes.proposals.snapshotInstalled();\n", ""],
   ),
   memberBug(
     {
@@ -70,7 +70,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 100,
     },
     [
-      "replica/ready-pipeline.ts",
+      "db/replica/ready-pipeline.ts",
       "if (work === undefined) this.#markPersisted(released);",
       "this.#markPersisted(released);",
     ],
@@ -83,7 +83,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "D",
       ceiling: 500,
     },
-    ["replica/ready-pipeline.ts", "      if (next.index > this.#durableIndex) return false;\n", ""],
+    ["db/replica/ready-pipeline.ts", "      if (next.index > this.#durableIndex) return false;\n", ""],
   ),
   memberBug(
     {
@@ -94,7 +94,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 200,
     },
     [
-      "replica/log-compactor.ts",
+      "db/replica/snapshots/log-compactor.ts",
       "const forgettable = Math.min(durableIndex, lastApplied);",
       "const forgettable = lastApplied;",
     ],
@@ -107,7 +107,11 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "D",
       ceiling: 300,
     },
-    ["mvcc/store.ts", "return this.#durableAppliedIndex;", "return this.#durableAppliedIndex || this.#appliedIndex;"],
+    [
+      "db/mvcc/store.ts",
+      "return this.#durableAppliedIndex;",
+      "return this.#durableAppliedIndex || this.#appliedIndex;",
+    ],
   ),
   memberBug(
     {
@@ -118,7 +122,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 200,
     },
     [
-      "replica/snapshot-receiver.ts",
+      "db/replica/snapshots/snapshot-receiver.ts",
       "incoming.engine.flushedCommits >= incoming.engine.commits",
       "incoming.engine.flushedCommits >= 0",
     ],
@@ -132,7 +136,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 200,
     },
     [
-      "replica/snapshot-receiver.ts",
+      "db/replica/snapshots/snapshot-receiver.ts",
       "    this.#reserved.set(name, this.#incoming);\n    this.#incoming = undefined;\n",
       "    this.#reserved.set(name, this.#incoming);\n",
     ],
@@ -145,7 +149,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 200,
     },
-    ["replica/cluster-state.ts", "readMembership(store.getMeta(MEMBERSHIP)) ?? membership", "membership"],
+    ["db/replica/cluster/cluster-state.ts", "readMembership(store.getMeta(MEMBERSHIP)) ?? membership", "membership"],
   ),
   memberBug(
     {
@@ -156,7 +160,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 1000,
     },
     [
-      "replica/proposals.ts",
+      "db/replica/writes/proposals.ts",
       "if (pending?.term !== term || pending.batch !== batch) continue;",
       "if (pending?.term !== term) continue;",
     ],
@@ -170,7 +174,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "replica/snapshot-receiver.ts",
+      "db/replica/snapshots/snapshot-receiver.ts",
       'incoming?.state !== "ready" || incoming.appliedIndex < message.lastIncludedIndex',
       'incoming?.state !== "ready"',
     ],
@@ -184,7 +188,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 300,
     },
     [
-      "replica/proposals.ts",
+      "db/replica/writes/proposals.ts",
       "for (let at = ORIGIN_FROM; at < ORIGIN_TO; at++)",
       "for (let at = ORIGIN_FROM; at < ORIGIN_TO - 4; at++)",
     ],
@@ -197,7 +201,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "D",
       ceiling: 200,
     },
-    ["replica/replica.ts", "maintenance.work(now, this.appliedIndex);", "maintenance.work(now, this.commitIndex);"],
+    ["db/replica/replica.ts", "maintenance.work(now, this.appliedIndex);", "maintenance.work(now, this.commitIndex);"],
   ),
   memberBug(
     {
@@ -207,7 +211,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 300,
     },
-    ["replica/reads.ts", "this.#open = refused < 0 ? [] : this.#open.slice(refused);", ""],
+    ["db/replica/reads.ts", "this.#open = refused < 0 ? [] : this.#open.slice(refused);", ""],
   ),
   memberBug(
     {
@@ -218,17 +222,17 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 300,
     },
     [
-      "replica/leader-log.ts",
+      "db/replica/writes/leader-log.ts",
       "export class LeaderLog {\n",
       "export class LeaderLog {\n  readonly decoded = new Map<number, MemberCommand>();\n",
     ],
     [
-      "replica/leader-log.ts",
+      "db/replica/writes/leader-log.ts",
       '    return "refused" in appended ?',
       '    if ("term" in appended && command.type === "put") this.decoded.set(this.#node.lastIndex, command);\n    return "refused" in appended ?',
     ],
     [
-      "replica/applier.ts",
+      "db/replica/applier.ts",
       "claim?.command ?? decodeProposal(bytes);",
       "claim?.command ?? this.#writes.leaderLog.decoded.get(index) ?? decodeProposal(bytes);",
     ],
@@ -241,7 +245,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 100,
     },
-    ["replica/proposals.ts", "pending.term >= term) continue;", "pending.term > term) continue;"],
+    ["db/replica/writes/proposals.ts", "pending.term >= term) continue;", "pending.term > term) continue;"],
   ),
   memberBug(
     {
@@ -251,7 +255,11 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 2000,
     },
-    ["replica/leader-membership.ts", "    if (leads) {\n      this.#writeFirstMembers(now);\n", "    if (leads) {\n"],
+    [
+      "db/replica/cluster/leader-membership.ts",
+      "    if (leads) {\n      this.#writeFirstMembers(now);\n",
+      "    if (leads) {\n",
+    ],
   ),
   memberBug(
     {
@@ -262,7 +270,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 5000,
     },
     [
-      "replica/snapshot-receiver.ts",
+      "db/replica/snapshots/snapshot-receiver.ts",
       "    this.#reserved.set(name, this.#incoming);\n",
       "    this.#reserved.clear();\n    this.#reserved.set(name, this.#incoming);\n",
     ],
@@ -275,7 +283,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 200,
     },
-    ["auth/auth-state.ts", "    this.#grants.clear();\n", ""],
+    ["db/auth/auth-state.ts", "    this.#grants.clear();\n", ""],
   ),
   memberBug(
     {
@@ -286,7 +294,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 1000,
     },
     [
-      "replica/leader-leases.ts",
+      "db/replica/leases/leader-leases.ts",
       '    if (!(isAlive && request.action === "keep-alive") && askedAt > this.#node.ledAt) return undefined;\n',
       "",
     ],

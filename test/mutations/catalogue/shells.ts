@@ -1,12 +1,12 @@
 // Planted bugs of the shell around the core: its disk, its state machine, its clients' sessions.
 import type { PlantedBug } from "../planted-bug.ts";
 
-const MACHINE = "src/simulator/machine/machine.ts";
-const PIPELINE = "src/simulator/core/ready-pipeline.ts";
-const LOG = "src/simulator/core/replica-log.ts";
-const WAL = "src/wal/wal.ts";
-const RECOVERY = "src/wal/recovery.ts";
-const STORE = "src/simulator/core/key-value-store.ts";
+const MACHINE = "src/lab/simulator/machine/machine.ts";
+const PIPELINE = "src/lab/simulator/core/ready-pipeline.ts";
+const LOG = "src/lab/simulator/core/replica-log.ts";
+const WAL = "src/db/wal/wal.ts";
+const RECOVERY = "src/db/wal/recovery.ts";
+const STORE = "src/lab/simulator/core/key-value-store.ts";
 
 export const shellBugs: readonly PlantedBug[] = [
   {

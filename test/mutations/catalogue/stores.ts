@@ -12,7 +12,7 @@ export const storeBugs: readonly PlantedBug[] = [
       ceiling: 300,
     },
     [
-      "mvcc/store.ts",
+      "db/mvcc/store.ts",
       '    writeNumber(this.#state.buffer, "consistent_index", appliedIndex);\n    writeNumber(this.#state.buffer, "revision", this.#state.revision);\n',
       '    writeNumber(this.#state.buffer, "revision", this.#state.revision);\n    this.#state.buffer.commit();\n    writeNumber(this.#state.buffer, "consistent_index", appliedIndex);\n',
     ],
@@ -25,10 +25,10 @@ export const storeBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 500,
     },
-    ["mvcc/store-state.ts", "      revision = at.main;\n", "      if (!tombstone) revision = at.main;\n"],
-    ["mvcc/store-state.ts", '  const saved = readNumber(buffer, "revision") ?? 1;\n', "  const saved = revision;\n"],
+    ["db/mvcc/store-state.ts", "      revision = at.main;\n", "      if (!tombstone) revision = at.main;\n"],
+    ["db/mvcc/store-state.ts", '  const saved = readNumber(buffer, "revision") ?? 1;\n', "  const saved = revision;\n"],
     [
-      "mvcc/store-state.ts",
+      "db/mvcc/store-state.ts",
       '  assert(saved >= revision && saved >= scheduled, "the store\'s revision is not below that of its records");\n',
       "",
     ],
@@ -42,11 +42,11 @@ export const storeBugs: readonly PlantedBug[] = [
       ceiling: 200,
     },
     [
-      "mvcc/snapshot.ts",
+      "db/mvcc/snapshot.ts",
       '    for (const [key, value] of view.range(table, table === "key" ? { to: keysTo } : {})) {\n',
       '    for (const [key, value] of table === "lease" ? [] : view.range(table, table === "key" ? { to: keysTo } : {})) {\n',
     ],
-    ["mvcc/store-state.ts", "if (checksum !== committedChecksum)", "if (checksum !== checksum)"],
+    ["db/mvcc/store-state.ts", "if (checksum !== committedChecksum)", "if (checksum !== checksum)"],
   ),
   memberBug(
     {
@@ -57,13 +57,13 @@ export const storeBugs: readonly PlantedBug[] = [
       ceiling: 100,
     },
     [
-      "mvcc/lessor.ts",
+      "db/mvcc/lessor.ts",
       "return this.#leases.get(id)?.keys.clone().keys() ?? [];",
       "return [...this.#attached].filter((key) => this.leaseOf(key) === id);",
     ],
-    ["mvcc/lessor.ts", "export class Lessor {", "export class Lessor {\n  #attached = new Set();"],
+    ["db/mvcc/lessor.ts", "export class Lessor {", "export class Lessor {\n  #attached = new Set();"],
     [
-      "mvcc/lessor.ts",
+      "db/mvcc/lessor.ts",
       "held.keys.set(key, undefined);",
       "held.keys.set(key, undefined);\n    this.#attached.add(key);",
     ],
@@ -77,7 +77,7 @@ export const storeBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "mvcc/txn.ts",
+      "db/mvcc/txn.ts",
       "  const { revision, compactRevision } = state;",
       "  const { revision } = state;\n  const compactRevision = state.compaction === undefined ? state.compactRevision : -1;",
     ],
@@ -90,9 +90,9 @@ export const storeBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 200,
     },
-    ["mvcc/key-history.ts", "    if (changes[change + VERSION] === TOMBSTONE) return change;\n", ""],
+    ["db/mvcc/key-history.ts", "    if (changes[change + VERSION] === TOMBSTONE) return change;\n", ""],
     [
-      "mvcc/key-history.ts",
+      "db/mvcc/key-history.ts",
       "this.#older === undefined && this.outlives(at)",
       "this.#older === undefined && this.isLive",
     ],
@@ -105,7 +105,7 @@ export const storeBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 500,
     },
-    ["mvcc/key-index.ts", "      else history.restoreTombstone(revision);\n", ""],
+    ["db/mvcc/key-index.ts", "      else history.restoreTombstone(revision);\n", ""],
   ),
   memberBug(
     {
@@ -116,7 +116,7 @@ export const storeBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "mvcc/store-state.ts",
+      "db/mvcc/store-state.ts",
       'const compaction = scheduled > finished ? { from: "", dropped: [] } : undefined;',
       "const compaction = undefined;",
     ],
@@ -130,7 +130,7 @@ export const storeBugs: readonly PlantedBug[] = [
       ceiling: 200,
     },
     [
-      "mvcc/compaction.ts",
+      "db/mvcc/compaction.ts",
       "state.index.compact(state.compactRevision, {",
       "state.index.compact(state.compactRevision + 1, {",
     ],
@@ -144,7 +144,7 @@ export const storeBugs: readonly PlantedBug[] = [
       ceiling: 200,
     },
     [
-      "mvcc/key-index.ts",
+      "db/mvcc/key-index.ts",
       "history.restore(revision, record);",
       "history.restore(revision, { ...record, version: 1 });",
     ],

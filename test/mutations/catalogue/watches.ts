@@ -12,7 +12,7 @@ export const watchBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "mvcc/watchable-store.ts",
+      "db/mvcc/watch/watchable-store.ts",
       "if (first.next < this.#store.compactRevision) this.#endCompacted(first);",
       "if (first.next < this.#store.compactRevision) first.next = this.#store.compactRevision;",
     ],
@@ -26,7 +26,7 @@ export const watchBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "mvcc/watchable-store.ts",
+      "db/mvcc/watch/watchable-store.ts",
       "next: startRevision > 0 ? startRevision : revision + 1,",
       "next: startRevision > 0 ? Math.min(startRevision, revision) : revision + 1,",
     ],
@@ -40,7 +40,7 @@ export const watchBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "mvcc/watchable-store.ts",
+      "db/mvcc/watch/watchable-store.ts",
       "      this.#watchable.isSynced(watcher) && (watcher.request.startRevision ?? 0) <= revision;",
       "      (watcher.request.startRevision ?? 0) <= revision;",
     ],
@@ -54,7 +54,7 @@ export const watchBugs: readonly PlantedBug[] = [
       ceiling: 300,
     },
     [
-      "mvcc/history.ts",
+      "db/mvcc/watch/history.ts",
       "const version = state.index.at(textOf(kv.key), before);",
       "const version = state.index.at(textOf(kv.key), state.revision - 1);",
     ],
@@ -68,7 +68,7 @@ export const watchBugs: readonly PlantedBug[] = [
       ceiling: 500,
     },
     [
-      "mvcc/watchable-store.ts",
+      "db/mvcc/watch/watchable-store.ts",
       "watcher.next = Math.max(watcher.next, reached + 1);",
       "watcher.next = Math.max(watcher.next, this.#store.revision + 1);",
     ],
@@ -82,7 +82,7 @@ export const watchBugs: readonly PlantedBug[] = [
       ceiling: 100,
     },
     [
-      "mvcc/watchable-store.ts",
+      "db/mvcc/watch/watchable-store.ts",
       "    if (watcher.next > this.#store.revision) {\n      this.#synced.add(watcher);\n",
       "    if (watcher.next >= this.#store.revision) {\n      this.#synced.add(watcher);\n",
     ],
@@ -95,6 +95,10 @@ export const watchBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 200,
     },
-    ["mvcc/watchable-store.ts", "      this.#unsynced.add(watcher);\n    }\n    this.#synced.clear();\n", "    }\n"],
+    [
+      "db/mvcc/watch/watchable-store.ts",
+      "      this.#unsynced.add(watcher);\n    }\n    this.#synced.clear();\n",
+      "    }\n",
+    ],
   ),
 ];

@@ -1,5 +1,5 @@
 // The client libraries that call a cluster under torture.
-import { certificatesFor } from "../../etcd/wire/certificates.ts";
+import { certificatesFor } from "../../support/wire/certificates.ts";
 import type { Caller, CallerOptions } from "./caller.ts";
 import { Etcd3Caller } from "./etcd3-caller.ts";
 import { ThinCaller } from "./thin-caller.ts";

@@ -1,7 +1,7 @@
 // A caller on the tests' own gRPC client, which retries nothing. After a failure it goes on to the next member.
-import type { Channel } from "../../etcd/wire/channel.ts";
-import type { Message } from "../../etcd/wire/messages.ts";
-import { callRpc } from "../../etcd/wire/rpcs.ts";
+import type { Channel } from "../../support/wire/channel.ts";
+import type { Message } from "../../support/wire/messages.ts";
+import { callRpc } from "../../support/wire/rpcs.ts";
 import { Connection } from "../connection.ts";
 import type { Caller, CallerOptions, Request, Response } from "./caller.ts";
 

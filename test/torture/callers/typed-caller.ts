@@ -1,6 +1,6 @@
 // A caller on the typed client, with its default settings.
 import { Client, compare, op, RpcError } from "../../../src/client/index.ts";
-import type { CallerCertificates } from "../../etcd/wire/certificates.ts";
+import type { CallerCertificates } from "../../support/wire/certificates.ts";
 import type { Caller, CallerOptions, Request, Response } from "./caller.ts";
 
 export class TypedCaller implements Caller {

@@ -1,7 +1,7 @@
 // The network faults, by family.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../../src/base/index.ts";
-import { PORTS } from "../../etcd/cluster/cluster.ts";
+import { PORTS } from "../../support/cluster/cluster.ts";
 import type { Host } from "./hosts.ts";
 import type { Impairments, Path } from "./impairments.ts";
 

@@ -1,9 +1,9 @@
 // Times without service of Keelson beside etcd. In each round, a new cluster of each product meets the same faults, side by side.
 import { availableParallelism, loadavg } from "node:os";
 import { Prng } from "../../../src/base/index.ts";
-import { Cluster } from "../../etcd/cluster/cluster.ts";
-import { PRODUCTS, type Product } from "../../etcd/cluster/member-process.ts";
-import { etcdVersion } from "../../etcd/programs.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { PRODUCTS, type Product } from "../../support/cluster/member-process.ts";
+import { etcdVersion } from "../../support/programs.ts";
 import { quantile } from "../outages.ts";
 import { NETWORK_FAULTS, type NetworkFault } from "./catalogue.ts";
 import { Hosts } from "./hosts.ts";

@@ -2,9 +2,9 @@
 //
 // A host has two addresses. The one in 10.0.0.0/24 never changes: the checks call the member there, without a lookup. Its name resolves to
 // the one in 10.0.1.0/24, which can change: peers and client libraries use the name.
-import type { MemberHost } from "../../etcd/cluster/cluster.ts";
-import { type Machine, Network } from "../../etcd/cluster/machines.ts";
-import { NameServer, nameRecord, type Zone } from "../../name-server.ts";
+import type { MemberHost } from "../../support/cluster/cluster.ts";
+import { type Machine, Network } from "../../support/cluster/machines.ts";
+import { NameServer, nameRecord, type Zone } from "../../support/name-server.ts";
 
 /** The hub, or a member's host. */
 export interface Host extends MemberHost {

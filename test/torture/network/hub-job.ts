@@ -1,6 +1,6 @@
 // Runs a function in a process of its own, on the hub of a new network.
 import { once } from "node:events";
-import { spawnOnHub } from "../../etcd/cluster/machines.ts";
+import { spawnOnHub } from "../../support/cluster/machines.ts";
 
 type Job<Options, Result> = (options: Options, onProgress: (line: string) => void) => Promise<Result>;
 type Report<Result> = { readonly progress: string } | { readonly result: Result };

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { Network } from "../../etcd/cluster/machines.ts";
+import { Network } from "../../support/cluster/machines.ts";
 import { torture } from "../run.ts";
 import { summary } from "../summary.ts";
 import { FAMILIES } from "./catalogue.ts";

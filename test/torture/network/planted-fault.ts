@@ -1,5 +1,5 @@
 // A trial that must fail both of its checks: its rule matches no packet, and healing doesn't repair its damage.
-import { Cluster } from "../../etcd/cluster/cluster.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
 import type { NetworkFault } from "./catalogue.ts";
 import { Hosts } from "./hosts.ts";
 import { hubJob } from "./hub-job.ts";

@@ -1,6 +1,6 @@
 // One network fault from beginning to end: cause it, prove that it took effect, heal it, and wait until service has returned.
 import { setTimeout as delay } from "node:timers/promises";
-import type { Cluster } from "../../etcd/cluster/cluster.ts";
+import type { Cluster } from "../../support/cluster/cluster.ts";
 import { type Addresses, openCaller } from "../callers/libraries.ts";
 import { GAP_MS_MAX, type Period, timeWithoutService } from "../outages.ts";
 import type { NetworkFault, Scene } from "./catalogue.ts";

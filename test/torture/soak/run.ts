@@ -2,8 +2,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { Prng } from "../../../src/base/index.ts";
 import { Client, RpcError, type Watcher } from "../../../src/client/index.ts";
-import { Cluster } from "../../etcd/cluster/cluster.ts";
-import type { Product } from "../../etcd/cluster/member-process.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { Product } from "../../support/cluster/member-process.ts";
 import { Compactor } from "../compactor.ts";
 import { type FaultCounts, makeFaultsFor } from "../faults.ts";
 import { Contents, markOf } from "./contents.ts";

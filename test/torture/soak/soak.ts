@@ -1,6 +1,6 @@
 // node test/torture/soak/soak.ts --minutes 30 [--programs 200] [--seed 1] [--product etcd] [--verbose]
 import { parseArgs } from "node:util";
-import { PRODUCTS } from "../../etcd/cluster/member-process.ts";
+import { PRODUCTS } from "../../support/cluster/member-process.ts";
 import { soak } from "./run.ts";
 import { summary } from "./summary.ts";
 

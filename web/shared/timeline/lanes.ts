@@ -1,6 +1,6 @@
 // Paints what every member of a run was, from when to when: a lane for each. Colour is the term, form is the role.
-import type { LaneSpan, Recording } from "../../../src/explain/index.ts";
-import type { TraceNodeId } from "../../../src/trace/index.ts";
+import type { LaneSpan, Recording } from "../../../src/lab/explain/index.ts";
+import type { TraceNodeId } from "../../../src/lab/trace/index.ts";
 import { type Palette, termColour } from "../term-colour.ts";
 import { type Box, cross, font, hatch } from "./shapes.ts";
 import { type TimeScale, xAt } from "./time-scale.ts";

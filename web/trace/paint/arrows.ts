@@ -1,5 +1,5 @@
 // Paints messages as arrows from sending to arrival. Those that answer "why?" have the colour of their term, all others are grey.
-import { FATE, type Recording } from "../../../src/explain/index.ts";
+import { FATE, type Recording } from "../../../src/lab/explain/index.ts";
 import { type Palette, termColour } from "../../shared/term-colour.ts";
 import { type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";
 import { cross } from "../../shared/timeline/shapes.ts";

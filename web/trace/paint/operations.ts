@@ -1,10 +1,10 @@
 // Paints what clients asked, from call to return; where there are too many, the slowest answer and the number of unknown outcomes.
-import type { Operation } from "../../../src/explain/index.ts";
-import type { JsonValue } from "../../../src/trace/index.ts";
+import type { Operation } from "../../../src/lab/explain/index.ts";
+import type { JsonValue } from "../../../src/lab/trace/index.ts";
 import type { Palette } from "../../shared/term-colour.ts";
 import { font } from "../../shared/timeline/shapes.ts";
 import { type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
-import type { OperationIndex } from "../operation-index.ts";
+import type { OperationIndex } from "../search/operation-index.ts";
 
 /** In px, as all sizes here; `unit` is 1.25 when the user has enlarged the type. */
 export const ROW_HEIGHT = 28;

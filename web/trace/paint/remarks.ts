@@ -1,5 +1,5 @@
 // Paints the times in which a lane is not part of the run: a spare machine outside the cluster, and the probes after the end.
-import type { Recording } from "../../../src/explain/index.ts";
+import type { Recording } from "../../../src/lab/explain/index.ts";
 import type { Palette } from "../../shared/term-colour.ts";
 import { type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";
 import { font } from "../../shared/timeline/shapes.ts";

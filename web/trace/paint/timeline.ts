@@ -1,14 +1,14 @@
 // Paints the timeline: lanes with their messages, and below them the clients' operations. One panel, or several with the time between cut out.
-import type { Operation, Recording } from "../../../src/explain/index.ts";
-import type { TraceNodeId } from "../../../src/trace/index.ts";
+import type { Operation, Recording } from "../../../src/lab/explain/index.ts";
+import type { TraceNodeId } from "../../../src/lab/trace/index.ts";
 import type { Palette } from "../../shared/term-colour.ts";
 import { paintAxis, paintCursor } from "../../shared/timeline/axis.ts";
 import { type LanesLayout, paintLanes } from "../../shared/timeline/lanes.ts";
 import { font } from "../../shared/timeline/shapes.ts";
 import { type TimeRange, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
 import { secondsOf } from "../event-line.ts";
-import type { MessageIndex } from "../message-index.ts";
-import type { OperationIndex } from "../operation-index.ts";
+import type { MessageIndex } from "../search/message-index.ts";
+import type { OperationIndex } from "../search/operation-index.ts";
 import { type ArrowsPicture, type Highlight, paintArrows, wayOf } from "./arrows.ts";
 import { Detail } from "./detail.ts";
 import { paintLabels } from "./labels.ts";

@@ -1,6 +1,6 @@
 // Reads a trace in portions, so that the page stays usable while its lanes fill up.
-import { Recording } from "../../../src/explain/index.ts";
-import { TraceReader } from "../../../src/trace/index.ts";
+import { Recording } from "../../../src/lab/explain/index.ts";
+import { TraceReader } from "../../../src/lab/trace/index.ts";
 import { gunzip, isGzip, piecesOf } from "./gunzip.ts";
 import type { Content, Source } from "./source.ts";
 

@@ -1,5 +1,5 @@
 // The sources of traces: a file of the user, an address of the server that served the page, or the page itself.
-import { SAVED_CONTENT_ID, type SavedPage } from "../../../src/trace/index.ts";
+import { SAVED_CONTENT_ID, type SavedPage } from "../../../src/lab/trace/index.ts";
 
 export interface Source {
   /** The file's name, with its folder where that distinguishes runs. */
@@ -55,7 +55,7 @@ function addressSource(place: string): Source {
   };
 }
 
-/** The content of a saved page; undefined on all others. See src/trace/saved-page.ts. */
+/** The content of a saved page; undefined on all others. See src/lab/trace/saved-page.ts. */
 export function embeddedSource(kind: SavedPage["kind"]): Source | undefined {
   const holder = document.getElementById(SAVED_CONTENT_ID);
   if (holder === null || holder.dataset["kind"] !== kind) return undefined;

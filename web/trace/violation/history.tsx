@@ -1,7 +1,7 @@
 // The operations of a history: a row for each process, and in it what it called, from call to return.
 import type { CSSProperties, JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
-import type { PicturedOperation, ViolationPicture } from "../../../src/checker/index.ts";
+import type { PicturedOperation, ViolationPicture } from "../../../src/lab/checker/index.ts";
 import { layoutOf, timeTexts } from "./layout.ts";
 
 export interface HistoryProps {

@@ -1,6 +1,6 @@
 // Where a history's operations stand along its picture. Time is only an order there: each operation is as wide as its words, and long pauses
 // take no room.
-import type { PicturedOperation, ViolationPicture } from "../../../src/checker/index.ts";
+import type { PicturedOperation, ViolationPicture } from "../../../src/lab/checker/index.ts";
 
 /** All lengths are in characters. */
 export interface HistoryLayout {

@@ -1,7 +1,7 @@
 // A recorded history that is not linearizable: the operation that fits nowhere, and the order that it doesn't fit into.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
-import type { PicturedOperation, ViolationPicture } from "../../../src/checker/index.ts";
+import type { PicturedOperation, ViolationPicture } from "../../../src/lab/checker/index.ts";
 import { Causes } from "../../shared/causes.tsx";
 import { type KeyList, KeysDialog } from "../../shared/keys-dialog.tsx";
 import { TopBar } from "../../shared/top-bar.tsx";

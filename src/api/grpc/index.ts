@@ -1,4 +1,0 @@
-// gRPC on the server's side, over our own HTTP/2 (src/http2).
-export type { CallConnection } from "./grpc-call.ts";
-export { type GrpcOptions, openCall } from "./open-call.ts";
-export { readTimeout } from "./request-headers.ts";

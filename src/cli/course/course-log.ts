@@ -1,0 +1,87 @@
+// `keelson course log`: shows what the replicas of a run printed and sent, in columns.
+import { Command, InvalidArgumentError } from "commander";
+import { LOG_FILE, TRACE_FILE } from "../../course/log/index.ts";
+import { paintFor, wantsColors } from "../../course/terminal/index.ts";
+import { ConfigError, existingFile, integer, listOf, type ValueParser } from "../flags.ts";
+import { drawColumns } from "../lab/trace/columns/column-layout.ts";
+import type { Entry } from "../lab/trace/columns/entries.ts";
+import { entriesOf, type RecordedRun, readRun } from "../lab/trace/columns/recorded-run.ts";
+import { select } from "../lab/trace/columns/selection.ts";
+
+interface CourseLogOptions {
+  readonly replica?: readonly string[];
+  readonly type?: readonly string[];
+  readonly from?: number;
+  readonly to?: number;
+  readonly trace?: string;
+  readonly width?: number;
+}
+
+/** The command `keelson course log`. */
+export function courseLogCommand(): Command {
+  return new Command("log")
+    .description(
+      "Prints the output of all replicas of a run in chronological order, with one column per replica.\n" +
+        `PATH is the directory of a run, a merged log (${LOG_FILE}) or a trace (${TRACE_FILE}).\n` +
+        "Messages are in the trace: a merged log alone has none.",
+    )
+    .argument("<path>", "directory of a run, merged log, or trace")
+    .option(
+      "--replica <ids>",
+      "filter by replicas, for example 0000,0001",
+      listOf({ pattern: /^[0-9A-Fa-f]{4}$/, words: "ids of 4 hex digits" }),
+    )
+    .option(
+      "--type <types>",
+      "filter by messages and events, for example put,append,kill,out,err",
+      listOf({ pattern: /./, words: "types of messages, kinds of events, out, err" }),
+    )
+    .option("--from <seconds>", "start time", seconds)
+    .option("--to <seconds>", "end time", seconds)
+    .option("--trace <file>", "trace of the run, if it is not in its directory", existingFile)
+    .option(
+      "--width <columns>",
+      "width of the view (default: the terminal's, else 120)",
+      integer({ from: 40, to: 1000 }),
+    )
+    .addHelpText("after", `\nSymbols: ← received, → sent, ✗ lost, ! printed to stderr. Set NO_COLOR to disable colors.`)
+    .action((path: string, options: CourseLogOptions) => printLog(path, options));
+}
+
+async function printLog(path: string, options: CourseLogOptions): Promise<void> {
+  const run = await readRun(path, { traceFile: options.trace });
+  const replicas = chosenReplicas(run, options.replica);
+  const { type: types, from: fromSeconds, to: toSeconds } = options;
+  if (fromSeconds !== undefined && toSeconds !== undefined && fromSeconds > toSeconds) {
+    throw new ConfigError(`--from ${fromSeconds} is after --to ${toSeconds}`);
+  }
+  const all = entriesOf(run, replicas);
+  const entries = select(all, { replicas, types, fromSeconds, toSeconds });
+  const paint = paintFor({ colors: wantsColors(process.stdout, process.env) });
+  const width = options.width ?? process.stdout.columns ?? 120;
+  process.stdout.write(`${[...drawColumns(entries, { replicas, width, paint })].join("\n")}\n`);
+  if (entries.length === 0)
+    process.stderr.write(`keelson: nothing matches${types === undefined ? "" : hintFor(run, all)}\n`);
+}
+
+function chosenReplicas({ replicas }: RecordedRun, asked: readonly string[] | undefined): readonly string[] {
+  const chosen = asked?.map((id) => id.toUpperCase()) ?? replicas;
+  const unknown = chosen.find((id) => !replicas.includes(id));
+  if (unknown === undefined) return chosen;
+  throw new ConfigError(`--replica ${unknown}: the run has ${replicas.join(", ") || "no replicas"}`);
+}
+
+/** The kinds that there are, when a filter by type found none. */
+function hintFor({ trace }: RecordedRun, entries: readonly Entry[]): string {
+  const kinds = [...new Set(entries.map(({ type }) => type))].sort();
+  const untraced = trace.length > 0 ? "" : "; messages are shown only when the run was traced";
+  return `; this log has ${kinds.slice(0, 20).join(", ") || "nothing"}${untraced}`;
+}
+
+/** Accepts a time in seconds. */
+const seconds: ValueParser<number> = (text) => {
+  const value = Number(text);
+  if (text.trim() === "" || !(value >= 0 && value < Infinity))
+    throw new InvalidArgumentError("Allowed: seconds, 0 or more.");
+  return value;
+};

@@ -1,0 +1,51 @@
+// `keelson alarm`: what members have raised alarm about.
+import { Command } from "commander";
+import {
+  type AlarmMember,
+  AlarmRequest_AlarmAction,
+  type AlarmResponse,
+  Maintenance,
+} from "../../../protocol/etcd/proto/index.ts";
+import { alarmsRendering } from "../output/member-renderings.ts";
+import { type DatabaseFlags, inSession, type Session, withDatabaseFlags } from "../session.ts";
+
+const HELP = `
+NOSPACE  a member's store reached its quota. The cluster rejects writes that need
+         space. Delete keys, compact, defrag, then disarm the alarm.
+CORRUPT  a member's data differs from that of the other members. The cluster
+         rejects writes. Replace the member, then disarm the alarm.`;
+
+/** The command `keelson alarm`, with its subcommands. */
+export function alarmCommand(): Command {
+  return new Command("alarm")
+    .description("Lists and disarms the alarms of the cluster.")
+    .addHelpText("after", HELP)
+    .addCommand(subcommand("list", "list all alarms", listAlarms))
+    .addCommand(subcommand("disarm", "disarm all alarms", disarmAlarms));
+}
+
+function subcommand(name: string, summary: string, act: (session: Session) => Promise<AlarmResponse>): Command {
+  return withDatabaseFlags(new Command(name))
+    .summary(summary)
+    .description(`${summary.slice(0, 1).toUpperCase()}${summary.slice(1)}. Prints the member and type of each alarm.`)
+    .addHelpText("after", HELP)
+    .action((flags: DatabaseFlags) =>
+      inSession(flags, async (session) => session.print(alarmsRendering(await act(session)))),
+    );
+}
+
+function listAlarms({ connection, read }: Session): Promise<AlarmResponse> {
+  return connection.unary(Maintenance.method.alarm, { action: AlarmRequest_AlarmAction.GET }, read);
+}
+
+/** Members disarm one alarm per request. */
+async function disarmAlarms(session: Session): Promise<AlarmResponse> {
+  const { connection, write } = session;
+  const raised = await listAlarms(session);
+  const disarmed: AlarmMember[] = [];
+  for (const { memberID, alarm } of raised.alarms) {
+    const request = { action: AlarmRequest_AlarmAction.DEACTIVATE, memberID, alarm };
+    disarmed.push(...(await connection.unary(Maintenance.method.alarm, request, write)).alarms);
+  }
+  return { ...raised, alarms: disarmed };
+}

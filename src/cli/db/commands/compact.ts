@@ -1,0 +1,27 @@
+// `keelson compact`: forgets history.
+import { Command } from "commander";
+import { KV } from "../../../protocol/etcd/proto/index.ts";
+import { integer } from "../../flags.ts";
+import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
+
+const HELP = `
+Reads and watches at earlier revisions fail afterwards. The latest value of each key
+is kept. Freed space is reused; \`keelson defrag\` returns it to the file system.`;
+
+/** The command `keelson compact`. */
+export function compactCommand(): Command {
+  return withDatabaseFlags(new Command("compact"))
+    .alias("compaction")
+    .description("Discards the history of all keys before a revision.")
+    .argument("<revision>", "oldest revision to keep", integer({ from: 0, to: Number.MAX_SAFE_INTEGER }))
+    .option("--physical", "wait until the history is deleted from disk", false)
+    .addHelpText("after", HELP)
+    .action(async (revision: number, flags: DatabaseFlags & { readonly physical: boolean }) => {
+      await inSession(flags, async ({ connection, write }) => {
+        const request = { revision: BigInt(revision), physical: flags.physical };
+        const timeoutMs = flags.physical ? Number.POSITIVE_INFINITY : write.timeoutMs;
+        await connection.unary(KV.method.compact, request, { ...write, timeoutMs });
+        process.stdout.write(`compacted revision ${revision}\n`);
+      });
+    });
+}

@@ -1,0 +1,31 @@
+// `keelson defrag`: gives unused room back.
+import { Command } from "commander";
+import { printable } from "../../../base/index.ts";
+import { Maintenance } from "../../../protocol/etcd/proto/index.ts";
+import { askEach, endpointsToAsk } from "../each-endpoint.ts";
+import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
+
+/** The command `keelson defrag`. */
+export function defragCommand(): Command {
+  return withDatabaseFlags(new Command("defrag"))
+    .description(
+      "Returns the space that compaction has freed to the file system, on one member after the other.\n" +
+        "A member may respond slowly while it defragments.",
+    )
+    .option("--cluster", "defragment all members of the cluster, not only --endpoints", false)
+    .action(async (flags: DatabaseFlags & { readonly cluster: boolean }) => {
+      await inSession(flags, async (session) => {
+        for (const endpoint of await endpointsToAsk(session, flags)) {
+          const [done] = await askEach([endpoint], session.flags, (connection) =>
+            connection.unary(Maintenance.method.defragment, {}, session.write),
+          );
+          if (done !== undefined && "error" in done) {
+            process.stderr.write(
+              `Failed to defragment etcd member[${printable(endpoint)}] (${printable(done.error.message)})\n`,
+            );
+            process.exitCode = 1;
+          } else process.stdout.write(`Finished defragmenting etcd member[${printable(endpoint)}]\n`);
+        }
+      });
+    });
+}

@@ -1,0 +1,117 @@
+// `keelson endpoint`: what single members say of themselves.
+import { Command } from "commander";
+import { KV, Maintenance } from "../../../protocol/etcd/proto/index.ts";
+import { integer } from "../../flags.ts";
+import { hintLine } from "../cures.ts";
+import { answersOrComplaints, askEach, endpointsToAsk } from "../each-endpoint.ts";
+import {
+  type EndpointHealth,
+  hashesRendering,
+  healthLine,
+  healthRendering,
+  statusRendering,
+} from "../output/endpoint-renderings.ts";
+import { CommandFailure, type DatabaseFlags, inSession, type Session, withDatabaseFlags } from "../session.ts";
+
+interface ClusterFlag {
+  readonly cluster: boolean;
+}
+
+const HELP = `
+The command queries each endpoint of --endpoints. With --cluster it queries every
+member of the cluster at its advertised client URLs.
+
+Exit status: 0 all endpoints answered, 1 at least one did not`;
+
+/** The command `keelson endpoint`, with its subcommands. */
+export function endpointCommand(): Command {
+  return new Command("endpoint")
+    .description("Shows status, health and data hash of each member.")
+    .addHelpText("after", HELP)
+    .addCommand(statusCommand())
+    .addCommand(healthCommand())
+    .addCommand(hashKvCommand());
+}
+
+function statusCommand(): Command {
+  return withDatabaseFlags(new Command("status"))
+    .summary("show version, size, leader and Raft state")
+    .description(
+      "Prints for each endpoint: endpoint, ID, version, size of the store, whether it is the leader, whether it is a\n" +
+        "learner, Raft term, commit index, applied index, and errors.",
+    )
+    .option("--cluster", "query all members of the cluster", false)
+    .addHelpText("after", HELP)
+    .action(async (flags: DatabaseFlags & ClusterFlag) => {
+      await inSession(flags, async (session) => {
+        const endpoints = await endpointsToAsk(session, flags);
+        const answers = await askEach(endpoints, session.flags, (connection) =>
+          connection.unary(Maintenance.method.status, {}, session.read),
+        );
+        const found = answersOrComplaints(
+          answers,
+          (endpoint, why) => `Failed to get the status of endpoint ${endpoint} (${why})`,
+        );
+        session.print(statusRendering(found.map(({ endpoint, answer }) => ({ endpoint, status: answer }))));
+      });
+    });
+}
+
+function healthCommand(): Command {
+  return withDatabaseFlags(new Command("health"))
+    .summary("check that members can serve requests")
+    .description("Sends a linearizable read to each endpoint. It succeeds only while the cluster has a quorum.")
+    .option("--cluster", "query all members of the cluster", false)
+    .addHelpText("after", HELP)
+    .action(async (flags: DatabaseFlags & ClusterFlag) => {
+      await inSession(flags, async (session) => {
+        const endpoints = await endpointsToAsk(session, flags);
+        const healths = await Promise.all(endpoints.map((endpoint) => healthOf(endpoint, session)));
+        session.print(healthRendering(healths));
+        const sick = healths.filter(({ error }) => error !== undefined);
+        if (flags.writeOut === "simple") process.stderr.write(sick.map(healthLine).join(""));
+        if (sick.length === healths.length) process.stderr.write(hintLine(sick[0]?.error ?? "", process.stderr));
+        if (sick.length > 0) throw new CommandFailure("unhealthy cluster");
+      });
+    });
+}
+
+function hashKvCommand(): Command {
+  return withDatabaseFlags(new Command("hashkv"))
+    .summary("print a hash of all keys and their history")
+    .description(
+      "Prints a hash of all keys and their history. At the same revision it is equal on all healthy members.",
+    )
+    .option("--cluster", "query all members of the cluster", false)
+    .option(
+      "--rev <revision>",
+      "hash up to this revision; 0: latest",
+      integer({ from: 0, to: Number.MAX_SAFE_INTEGER }),
+      0,
+    )
+    .addHelpText("after", HELP)
+    .action(async (flags: DatabaseFlags & ClusterFlag & { readonly rev: number }) => {
+      await inSession(flags, async (session) => {
+        const endpoints = await endpointsToAsk(session, flags);
+        const answers = await askEach(endpoints, session.flags, (connection) =>
+          connection.unary(Maintenance.method.hashKV, { revision: BigInt(flags.rev) }, session.read),
+        );
+        const found = answersOrComplaints(
+          answers,
+          (endpoint, why) => `Failed to get the hash of endpoint ${endpoint} (${why})`,
+        );
+        session.print(hashesRendering(found.map(({ endpoint, answer }) => ({ endpoint, hash: answer }))));
+      });
+    });
+}
+
+async function healthOf(endpoint: string, { flags, read }: Session): Promise<EndpointHealth> {
+  const startMs = performance.now();
+  const [answer] = await askEach([endpoint], flags, (connection) =>
+    connection.unary(KV.method.range, { key: Buffer.from("health") }, read),
+  );
+  const failure = answer !== undefined && "error" in answer ? answer.error : undefined;
+  // As in etcdctl: a member that judges the user's permission has answered a linearizable read.
+  const error = failure?.code === "permission-denied" ? undefined : failure?.message;
+  return { endpoint, tookMs: performance.now() - startMs, error };
+}

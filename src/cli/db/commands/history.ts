@@ -1,0 +1,62 @@
+// `keelson history`: what has happened to a key.
+import { Command } from "commander";
+import { history, type KeyValue, type WatchEvent } from "../../../client/index.ts";
+import { type SelectionFlags, selectionOf } from "../kv-requests.ts";
+import type { GoJson } from "../output/go-json.ts";
+import { cell, type Rendering } from "../output/rendering.ts";
+import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
+
+type HistoryFlags = DatabaseFlags & SelectionFlags;
+
+const HELP = `
+Examples:
+  keelson history greeting
+  keelson history users/ --prefix
+
+Changes before the last compaction are gone, except each key's latest value.`;
+
+/** The command `keelson history`. */
+export function historyCommand(): Command {
+  return withDatabaseFlags(new Command("history"))
+    .description("Prints the changes of a key, oldest first: revision, kind, value.")
+    .argument("<key>", "key, or start of the range")
+    .argument("[range_end]", "end of the range, exclusive")
+    .option("--prefix", "select all keys with this prefix")
+    .option("--from-key", "select this key and all greater ones")
+    .addHelpText("after", HELP)
+    .action(async (key: string, end: string | undefined, flags: HistoryFlags) => {
+      const selection = selectionOf(end === undefined ? undefined : Buffer.from(end), flags);
+      const isRange = Object.keys(selection).length > 0;
+      await inSession(flags, async ({ connection, print }) => {
+        for await (const { events } of history(connection, key, selection))
+          for (const event of events) print(changeRendering(event, { isRange }));
+      });
+    });
+}
+
+function changeRendering({ type, kv }: WatchEvent, { isRange }: { readonly isRange: boolean }): Rendering {
+  return {
+    simple: (hex) => {
+      const columns = [`${kv.modRevision}`.padStart(8), type.padEnd(6), ...(isRange ? [cell(kv.key, hex)] : [])];
+      return `${[...columns, ...(type === "put" ? [cell(kv.value, hex)] : [])].join("  ").trimEnd()}\n`;
+    },
+    json: () => jsonOf(type, kv),
+    fields: () => ({
+      lists: [
+        [
+          ["Revision", kv.modRevision],
+          ["Type", type],
+          ["Key", kv.key],
+          ["Value", kv.value],
+          ["Lease", kv.lease],
+        ],
+      ],
+    }),
+  };
+}
+
+function jsonOf(type: WatchEvent["type"], kv: KeyValue): GoJson {
+  const { modRevision, version, lease } = kv;
+  const [key, value] = [kv.key, kv.value].map((bytes) => Buffer.from(bytes).toString("base64"));
+  return { revision: modRevision, type, key: key ?? "", value: value ?? "", version, lease };
+}

@@ -1,0 +1,111 @@
+// `keelson lease`: leases, and the keys that go with them.
+import { Command } from "commander";
+import { RpcError, renewals, renewLease } from "../../../client/index.ts";
+import { Lease } from "../../../protocol/etcd/proto/index.ts";
+import { integer } from "../../flags.ts";
+import {
+  grantRendering,
+  keepAliveRendering,
+  leasesRendering,
+  revokeRendering,
+  timeToLiveRendering,
+} from "../output/lease-renderings.ts";
+import { type DatabaseFlags, inSession, untilInterrupted, withDatabaseFlags } from "../session.ts";
+import { leaseId } from "../values.ts";
+
+const TTL = { from: 0, to: 9_000_000_000 };
+const ID = "lease ID in hexadecimal";
+
+const HELP = `
+Keys can be attached to a lease with \`keelson put --lease ID\`. They are deleted
+when the lease is revoked or expires. Renewing a lease restarts its time.
+
+  keelson lease grant 60
+  keelson put session/42 here --lease 694d8f2ba0d5ce10
+  keelson lease keep-alive 694d8f2ba0d5ce10`;
+
+/** The command `keelson lease`, with its subcommands. */
+export function leaseCommand(): Command {
+  return new Command("lease")
+    .description("Grants, renews, lists and revokes leases.")
+    .addHelpText("after", HELP)
+    .addCommand(grantCommand())
+    .addCommand(revokeCommand())
+    .addCommand(timeToLiveCommand())
+    .addCommand(listCommand())
+    .addCommand(keepAliveCommand());
+}
+
+function grantCommand(): Command {
+  return withDatabaseFlags(new Command("grant"))
+    .summary("grant a lease")
+    .description("Grants a lease and prints its ID. The server raises a TTL that is too short.")
+    .argument("<ttl>", "time to live in seconds", integer(TTL))
+    .action(async (ttl: number, flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, write, print }) => {
+        print(grantRendering(await connection.unary(Lease.method.leaseGrant, { TTL: BigInt(ttl) }, write)));
+      });
+    });
+}
+
+function revokeCommand(): Command {
+  return withDatabaseFlags(new Command("revoke"))
+    .summary("revoke a lease and delete its keys")
+    .description("Revokes a lease and deletes the keys attached to it.")
+    .argument("<id>", ID, leaseId)
+    .action(async (id: bigint, flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, write, print }) => {
+        try {
+          print(revokeRendering(id, await connection.unary(Lease.method.leaseRevoke, { ID: id }, write)));
+        } catch (error) {
+          if (!(error instanceof RpcError) || error.code !== "not-found") throw error;
+          throw new RpcError(error.code, `failed to revoke lease (${error.message})`);
+        }
+      });
+    });
+}
+
+function timeToLiveCommand(): Command {
+  return withDatabaseFlags(new Command("timetolive"))
+    .summary("show the remaining time of a lease")
+    .description("Shows the granted and the remaining time of a lease.")
+    .argument("<id>", ID, leaseId)
+    .option("--keys", "also show the attached keys", false)
+    .action(async (id: bigint, flags: DatabaseFlags & { readonly keys: boolean }) => {
+      await inSession(flags, async ({ connection, read, print }) => {
+        const request = { ID: id, keys: flags.keys };
+        print(timeToLiveRendering(await connection.unary(Lease.method.leaseTimeToLive, request, read), flags));
+      });
+    });
+}
+
+function listCommand(): Command {
+  return withDatabaseFlags(new Command("list"))
+    .summary("list all leases")
+    .description("Lists the IDs of all leases.")
+    .action(async (flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, read, print }) => {
+        print(leasesRendering(await connection.unary(Lease.method.leaseLeases, {}, read)));
+      });
+    });
+}
+
+function keepAliveCommand(): Command {
+  return withDatabaseFlags(new Command("keep-alive"))
+    .summary("keep renewing a lease")
+    .description("Renews a lease each time a third of its TTL has passed, until Ctrl-C or until the lease has expired.")
+    .argument("<id>", ID, leaseId)
+    .option("--once", "renew once, then exit", false)
+    .action(async (id: bigint, flags: DatabaseFlags & { readonly once: boolean }) => {
+      await inSession(flags, async ({ connection, print }) => {
+        const askedMs = performance.now();
+        const first = await renewLease(connection, id, { timeoutMs: flags.commandTimeout });
+        print(keepAliveRendering(first));
+        if (flags.once) return;
+        const { signal, stop } = untilInterrupted();
+        const rest = renewals(connection, { id, ttlSeconds: Number(first.TTL), askedMs, signal });
+        for await (const renewal of rest) print(keepAliveRendering(renewal));
+        stop();
+      });
+    });
+}

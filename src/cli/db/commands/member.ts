@@ -1,0 +1,123 @@
+// `keelson member`: who belongs to the cluster.
+import { Command, InvalidArgumentError } from "commander";
+import { Cluster } from "../../../protocol/etcd/proto/index.ts";
+import { manualPage } from "../../package.ts";
+import {
+  initialClusterOf,
+  memberAddedRendering,
+  memberPromotedRendering,
+  memberRemovedRendering,
+  membersRendering,
+  memberUpdatedRendering,
+} from "../output/member-renderings.ts";
+import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
+import { hexId } from "../values.ts";
+
+interface PeerUrlsFlag {
+  readonly peerUrls: readonly string[];
+}
+
+const ID = "member ID in hexadecimal, as `keelson member list` shows it";
+const PEER_URLS = "comma-separated URLs at which the other members reach it";
+
+const HELP = `
+To replace a lost member: remove it first, then add the new one.
+More: ${manualPage("maintenance")}`;
+
+const ADD_HELP = `
+Standard output has etcdctl's format: four variables, without "export" and
+without the addresses to listen on. Standard error has the complete command.
+
+Example:
+  keelson member add d --peer-urls http://10.0.0.4:2380`;
+
+/** The command `keelson member`, with its subcommands. */
+export function memberCommand(): Command {
+  return new Command("member")
+    .description("Lists and changes the members of the cluster.")
+    .addHelpText("after", HELP)
+    .addCommand(listCommand())
+    .addCommand(addCommand())
+    .addCommand(removeCommand())
+    .addCommand(updateCommand())
+    .addCommand(promoteCommand());
+}
+
+function listCommand(): Command {
+  return withDatabaseFlags(new Command("list"))
+    .summary("list the members")
+    .description("Lists the members: id, status, name, peer URLs, client URLs, whether it is a learner.")
+    .action(async (flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, read, print }) => {
+        print(membersRendering(await connection.unary(Cluster.method.memberList, { linearizable: true }, read)));
+      });
+    });
+}
+
+function addCommand(): Command {
+  return withDatabaseFlags(new Command("add"))
+    .summary("add a member, before you start it")
+    .description(
+      "Adds a member to the cluster and prints the command that starts it. It gets its vote once it has caught up.",
+    )
+    .argument("<name>", "name of the new member")
+    .requiredOption("--peer-urls <list>", PEER_URLS, peerUrls)
+    .option("--learner", "no vote until `member promote`", false)
+    .addHelpText("after", ADD_HELP)
+    .action(async (name: string, flags: DatabaseFlags & PeerUrlsFlag & { readonly learner: boolean }) => {
+      await inSession(flags, async ({ connection, write, print }) => {
+        const request = { peerURLs: [...flags.peerUrls], isLearner: flags.learner };
+        const response = await connection.unary(Cluster.method.memberAdd, request, write);
+        print(memberAddedRendering(name, response));
+        if (flags.writeOut !== "simple") return;
+        const { joinAdvice } = await import("../../server/serve/start-advice.ts"); // loads the server, which no other subcommand needs
+        process.stderr.write(
+          joinAdvice({ name, peerUrls: flags.peerUrls, initialCluster: initialClusterOf(name, response) }),
+        );
+      });
+    });
+}
+
+function removeCommand(): Command {
+  return withDatabaseFlags(new Command("remove"))
+    .summary("remove a member")
+    .description("Removes a member from the cluster for good. The member shuts down.")
+    .argument("<id>", ID, hexId)
+    .action(async (id: bigint, flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, write, print }) => {
+        print(memberRemovedRendering(id, await connection.unary(Cluster.method.memberRemove, { ID: id }, write)));
+      });
+    });
+}
+
+function updateCommand(): Command {
+  return withDatabaseFlags(new Command("update"))
+    .summary("change the peer URLs of a member")
+    .description("Changes the peer URLs of a member.")
+    .argument("<id>", ID, hexId)
+    .requiredOption("--peer-urls <list>", PEER_URLS, peerUrls)
+    .action(async (id: bigint, flags: DatabaseFlags & PeerUrlsFlag) => {
+      await inSession(flags, async ({ connection, write, print }) => {
+        const request = { ID: id, peerURLs: [...flags.peerUrls] };
+        print(memberUpdatedRendering(id, await connection.unary(Cluster.method.memberUpdate, request, write)));
+      });
+    });
+}
+
+function promoteCommand(): Command {
+  return withDatabaseFlags(new Command("promote"))
+    .summary("give a learner its vote")
+    .description("Makes a learner a voting member. It must have caught up with the leader.")
+    .argument("<id>", ID, hexId)
+    .action(async (id: bigint, flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, write, print }) => {
+        print(memberPromotedRendering(id, await connection.unary(Cluster.method.memberPromote, { ID: id }, write)));
+      });
+    });
+}
+
+function peerUrls(text: string): readonly string[] {
+  const urls = text.split(",");
+  if (urls.every((url) => /^https?:\/\/[^/\s]+:\d+$/.test(url))) return urls;
+  throw new InvalidArgumentError("Allowed: http://host:port, several separated by commas.");
+}

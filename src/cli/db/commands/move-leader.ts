@@ -1,0 +1,46 @@
+// `keelson move-leader`: hands leadership over.
+import { Command } from "commander";
+import { Cluster, Maintenance, type StatusResponse } from "../../../protocol/etcd/proto/index.ts";
+import { askEach, type EndpointAnswer } from "../each-endpoint.ts";
+import { CommandFailure, type DatabaseFlags, inSession, type Session, withDatabaseFlags } from "../session.ts";
+import { hexId } from "../values.ts";
+
+/** The command `keelson move-leader`. */
+export function moveLeaderCommand(): Command {
+  return withDatabaseFlags(new Command("move-leader"))
+    .description("Transfers leadership to another member. One of --endpoints must be the current leader.")
+    .argument("<id>", "ID of the new leader, in hexadecimal", hexId)
+    .action(async (target: bigint, flags: DatabaseFlags) => {
+      await inSession(flags, async (session) => moveLeader(session, target));
+    });
+}
+
+async function moveLeader(session: Session, target: bigint): Promise<void> {
+  const { flags, read, write } = session;
+  const statuses = await askEach(flags.endpoints, flags, (connection) =>
+    connection.unary(Maintenance.method.status, {}, read),
+  );
+  const leader = statuses.find((one) => "answer" in one && one.answer.leader === one.answer.header?.memberId);
+  if (leader === undefined || !("answer" in leader)) throw await missingLeader(session, statuses);
+  const [moved] = await askEach([leader.endpoint], flags, (connection) =>
+    connection.unary(Maintenance.method.moveLeader, { targetID: target }, write),
+  );
+  if (moved !== undefined && "error" in moved) throw moved.error;
+  process.stdout.write(`Leadership transferred from ${leader.answer.leader.toString(16)} to ${target.toString(16)}\n`);
+}
+
+/** The error when none of the endpoints leads. It names the leader's endpoint, if a member knows it. */
+async function missingLeader(
+  { connection, flags, read }: Session,
+  statuses: readonly EndpointAnswer<StatusResponse>[],
+): Promise<Error> {
+  const leaders = statuses.flatMap((one) => ("answer" in one ? [one.answer.leader] : []));
+  const [first] = statuses;
+  if (leaders.length === 0 && first !== undefined && "error" in first) return first.error;
+  const problem = `no leader endpoint given at [${flags.endpoints.join(" ")}]`;
+  const id = leaders.find((leader) => leader !== 0n);
+  if (id === undefined) return new CommandFailure(`${problem}; these members know no leader: retry after the election`);
+  const { members } = await connection.unary(Cluster.method.memberList, {}, read);
+  const [url = "URL"] = members.find((member) => member.ID === id)?.clientURLs ?? [];
+  return new CommandFailure(`${problem}; the leader is ${id.toString(16)}: retry with --endpoints ${url}`);
+}

@@ -1,0 +1,38 @@
+// `keelson put`: writes a key.
+import type { Command } from "commander";
+import { put } from "../../../client/kv/index.ts";
+import { readStandardInput } from "../../../platform/input/index.ts";
+import { ConfigError } from "../../flags.ts";
+import { type PutFlags, putRequestOf, putWords } from "../kv-requests.ts";
+import { putRendering } from "../output/kv-renderings.ts";
+import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
+
+const HELP = `
+Examples:
+  keelson put greeting hello
+  keelson put photo < photo.jpg            reads the value from standard input
+  keelson put greeting -- -hello-          a value that starts with -
+  keelson put session x --lease 6a1f2b     deleted when the lease expires
+  keelson put greeting --ignore-value      a new version with the same value`;
+
+/** The command `keelson put`. */
+export function putCommand(): Command {
+  return withDatabaseFlags(putWords())
+    .description("Creates or updates a key.")
+    .addHelpText("after", HELP)
+    .action(async (key: string, value: string | undefined, flags: PutFlags & DatabaseFlags) => {
+      if (flags.ignoreValue === true && value !== undefined) throw new ConfigError("--ignore-value allows no value");
+      const request = putRequestOf(Buffer.from(key), await valueFrom(value, flags), flags);
+      await inSession(flags, async ({ connection, write, print }) => {
+        print(putRendering(await put(connection, request, write)));
+      });
+    });
+}
+
+async function valueFrom(value: string | undefined, { ignoreValue }: PutFlags): Promise<Uint8Array> {
+  if (ignoreValue === true) return new Uint8Array(0);
+  if (value !== undefined && value !== "-") return Buffer.from(value);
+  // Without a word, `put key=value` would seem to hang.
+  if (process.stdin.isTTY === true) process.stderr.write("keelson: no value given; type it and press Ctrl-D\n");
+  return readStandardInput();
+}

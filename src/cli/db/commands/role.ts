@@ -1,0 +1,141 @@
+// `keelson role`: what users may do with which keys.
+import { Command, InvalidArgumentError } from "commander";
+import { keyRange } from "../../../client/index.ts";
+import {
+  Auth,
+  AuthRoleAddResponseSchema,
+  AuthRoleDeleteResponseSchema,
+  AuthRoleGrantPermissionResponseSchema,
+  AuthRoleRevokePermissionResponseSchema,
+  Permission_Type,
+} from "../../../protocol/etcd/proto/index.ts";
+import { type SelectionFlags, selectionOf } from "../kv-requests.ts";
+import { doneRendering, rangeText, roleRendering, rolesRendering } from "../output/auth-renderings.ts";
+import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
+
+const TYPES: Readonly<Record<string, Permission_Type>> = {
+  read: Permission_Type.READ,
+  write: Permission_Type.WRITE,
+  readwrite: Permission_Type.READWRITE,
+};
+
+const HELP = `
+Examples:
+  keelson role add app
+  keelson role grant-permission app readwrite app/ --prefix
+  keelson role revoke-permission app app/ --prefix`;
+
+/** The command `keelson role`, with its subcommands. */
+export function roleCommand(): Command {
+  return new Command("role")
+    .description("Manages roles: what their users may do with which keys.")
+    .addHelpText("after", HELP)
+    .addCommand(addCommand())
+    .addCommand(deleteCommand())
+    .addCommand(getCommand())
+    .addCommand(listCommand())
+    .addCommand(grantCommand())
+    .addCommand(revokeCommand());
+}
+
+function addCommand(): Command {
+  return withDatabaseFlags(new Command("add"))
+    .summary("add a role")
+    .argument("<role>", "name of the role")
+    .action(async (name: string, flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, write, print }) => {
+        const response = await connection.unary(Auth.method.roleAdd, { name }, write);
+        print(doneRendering(AuthRoleAddResponseSchema, response, `Role ${name} created`));
+      });
+    });
+}
+
+function deleteCommand(): Command {
+  return withDatabaseFlags(new Command("delete"))
+    .summary("delete a role")
+    .argument("<role>", "name of the role")
+    .action(async (role: string, flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, write, print }) => {
+        const response = await connection.unary(Auth.method.roleDelete, { role }, write);
+        print(doneRendering(AuthRoleDeleteResponseSchema, response, `Role ${role} deleted`));
+      });
+    });
+}
+
+function getCommand(): Command {
+  return withDatabaseFlags(new Command("get"))
+    .summary("show the permissions of a role")
+    .argument("<role>", "name of the role")
+    .action(async (role: string, flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, read, print }) => {
+        print(roleRendering(role, await connection.unary(Auth.method.roleGet, { role }, read)));
+      });
+    });
+}
+
+function listCommand(): Command {
+  return withDatabaseFlags(new Command("list"))
+    .summary("list all roles")
+    .action(async (flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, read, print }) => {
+        print(rolesRendering(await connection.unary(Auth.method.roleList, {}, read)));
+      });
+    });
+}
+
+function grantCommand(): Command {
+  return withSelection(withDatabaseFlags(new Command("grant-permission")))
+    .summary("let a role read or write keys")
+    .description(
+      "Lets a role read or write a key or a range of keys. It replaces the role's permission for the same range.",
+    )
+    .argument("<role>", "name of the role")
+    .argument("<type>", `type of access: ${Object.keys(TYPES).join(", ")}`, typeOf)
+    .argument("<key>", "key, or start of the range")
+    .argument("[range_end]", "end of the range, exclusive")
+    .action(
+      async (name: string, permType: Permission_Type, key: string, end: string | undefined, flags: RangeFlags) => {
+        const perm = { permType, ...rangeOf(key, end, flags) };
+        await inSession(flags, async ({ connection, write, print }) => {
+          const response = await connection.unary(Auth.method.roleGrantPermission, { name, perm }, write);
+          print(doneRendering(AuthRoleGrantPermissionResponseSchema, response, `Role ${name} updated`));
+        });
+      },
+    );
+}
+
+function revokeCommand(): Command {
+  return withSelection(withDatabaseFlags(new Command("revoke-permission")))
+    .summary("take a permission from a role")
+    .description("Takes a permission from a role. The keys must be those that were granted.")
+    .argument("<role>", "name of the role")
+    .argument("<key>", "key, or start of the range")
+    .argument("[range_end]", "end of the range, exclusive")
+    .action(async (role: string, key: string, end: string | undefined, flags: RangeFlags) => {
+      const range = rangeOf(key, end, flags);
+      const what = `${range.rangeEnd.length === 0 ? "key" : "range"} ${rangeText(range)}`;
+      await inSession(flags, async ({ connection, write, print }) => {
+        const response = await connection.unary(Auth.method.roleRevokePermission, { role, ...range }, write);
+        const text = `Permission of ${what} is revoked from role ${role}`;
+        print(doneRendering(AuthRoleRevokePermissionResponseSchema, response, text));
+      });
+    });
+}
+
+type RangeFlags = DatabaseFlags & SelectionFlags;
+
+function withSelection(command: Command): Command {
+  return command
+    .option("--prefix", "select all keys with this prefix")
+    .option("--from-key", "select this key and all greater ones");
+}
+
+function rangeOf(key: string, end: string | undefined, flags: RangeFlags): ReturnType<typeof keyRange> {
+  return keyRange(key, selectionOf(end === undefined ? undefined : Buffer.from(end), flags));
+}
+
+function typeOf(text: string): Permission_Type {
+  const type = TYPES[text.toLowerCase()];
+  if (type === undefined) throw new InvalidArgumentError(`Allowed: ${Object.keys(TYPES).join(", ")}.`);
+  return type;
+}

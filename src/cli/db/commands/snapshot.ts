@@ -1,0 +1,198 @@
+// `keelson snapshot`: backups.
+import { createHash } from "node:crypto";
+import { Command } from "commander";
+import { isSystemError, printable } from "../../../base/index.ts";
+import { MaintenanceCalls } from "../../../client/index.ts";
+import { Maintenance } from "../../../protocol/etcd/proto/index.ts";
+import { loadConfig, restoreSnapshot, ServerConfigError, withOfflineBackup } from "../../../server/index.ts";
+import { ConfigError, integer, messageOf } from "../../flags.ts";
+import { manualPage } from "../../package.ts";
+import { restoreAdvice } from "../../server/serve/start-advice.ts";
+import { TransferDisplay } from "../output/transfer-display.ts";
+import {
+  CommandFailure,
+  type DatabaseFlags,
+  inSession,
+  type Session,
+  untilInterrupted,
+  withDatabaseFlags,
+} from "../session.ts";
+import { SnapshotFile } from "../snapshot-file.ts";
+
+const HELP = `
+The file appears under its name only when it is complete, verified and synced.
+Give exactly one endpoint: a snapshot is the store of one member.
+
+--data-dir reads the store and the log of a stopped member, and changes neither.
+
+Examples:
+  keelson snapshot save backup.db
+  keelson snapshot save m1.db --data-dir /var/lib/keelson`;
+
+/** The command `keelson snapshot`, with its subcommands. */
+export function snapshotCommand(): Command {
+  return new Command("snapshot")
+    .description("Saves the store of a member to a file, and restores members from it.")
+    .addCommand(saveCommand())
+    .addCommand(restoreCommand());
+}
+
+function saveCommand(): Command {
+  return withDatabaseFlags(new Command("save"))
+    .summary("save a member's store to a file")
+    .description("Saves the current store of a member to a file.")
+    .argument("<file>", "file to write; an existing one is replaced")
+    .option("--data-dir <directory>", "read the data directory of a stopped member instead of an endpoint")
+    .option("--wal-dir <directory>", "with --data-dir: --wal-dir of that member, if set")
+    .addHelpText("after", HELP)
+    .action(async (file: string, flags: DatabaseFlags & OfflineFlags) => {
+      if (flags.dataDir !== undefined) return saveOffline(file, flags);
+      await inSession(flags, async (session) => {
+        const { endpoints } = session.flags;
+        if (endpoints.length === 1) return save(session, file);
+        throw new ConfigError(
+          `snapshot save needs exactly one endpoint, not ${endpoints.length}: ${endpoints.join(", ")}`,
+        );
+      });
+    });
+}
+
+interface OfflineFlags {
+  readonly dataDir?: string;
+  readonly walDir?: string;
+}
+
+async function saveOffline(path: string, { dataDir = "", walDir = "" }: OfflineFlags): Promise<void> {
+  const { config } = loadConfig([`--data-dir=${dataDir}`, `--wal-dir=${walDir}`], {});
+  try {
+    await withOfflineBackup(config, ({ chunks, revision, keys, logError }) => {
+      const file = openFile(path);
+      try {
+        const hash = createHash("sha256");
+        for (const chunk of chunks) {
+          hash.update(chunk);
+          file.write(chunk);
+        }
+        file.write(hash.digest());
+        file.finish();
+      } finally {
+        file.close();
+      }
+      if (logError !== undefined)
+        process.stderr.write(`warning: the log cannot be read (${logError}): the last writes are missing\n`);
+      process.stdout.write(`Snapshot saved at ${path}: ${keys} ${keys === 1 ? "key" : "keys"}, revision ${revision}\n`);
+    });
+  } catch (error) {
+    throw error instanceof ServerConfigError ? new ConfigError(error.message) : error;
+  }
+}
+
+async function save({ connection, read }: Session, path: string): Promise<void> {
+  await connection.unary(Maintenance.method.status, {}, read); // a member that cannot be reached leaves no file behind
+  const { signal, stop } = untilInterrupted();
+  const display = new TransferDisplay(process.stderr);
+  const file = openFile(path);
+  try {
+    for await (const { blob, remainingBytes } of new MaintenanceCalls(connection).snapshot({ signal })) {
+      file.write(blob);
+      display.show({ doneBytes: file.bytes, totalBytes: file.bytes + Number(remainingBytes) });
+    }
+    if (signal.aborted) throw new CommandFailure("interrupted; no snapshot is saved");
+    file.finish();
+    display.close();
+    process.stdout.write(`Snapshot saved at ${path}\n`);
+  } catch (error) {
+    if (signal.aborted) throw new CommandFailure("interrupted; no snapshot is saved");
+    if (isSystemError(error)) throw new CommandFailure(`could not write ${path}.part (${error.message})`);
+    throw error;
+  } finally {
+    display.close();
+    file.close();
+    stop();
+  }
+}
+
+const RESTORE_HELP = `
+Stop the old cluster. Restore every member of the new one from the same file, with
+the same --initial-cluster, token and options. Members restored from different
+files refuse each other.
+
+Then start each member with keelson serve, its data directory, and the addresses
+to listen on. The data directory doesn't store those, and the defaults are on loopback.
+
+Clients that outlive the old cluster, such as Kubernetes controllers, may have
+seen later revisions than the file has. Without --bump-revision their watches miss
+events until the new cluster reaches those revisions. Bump by more than the number
+of writes since the backup; 1000000000 is plenty.
+
+Example, on the first of three machines:
+  keelson snapshot restore backup.db --name a --data-dir /var/lib/keelson-new \\
+    --initial-cluster a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://10.0.0.3:2380 \\
+    --initial-advertise-peer-urls http://10.0.0.1:2380 --initial-cluster-token prod-2
+  keelson serve --name a --data-dir /var/lib/keelson-new --listen-peer-urls http://10.0.0.1:2380 \\
+    --listen-client-urls http://10.0.0.1:2379,http://127.0.0.1:2379 --advertise-client-urls http://10.0.0.1:2379
+
+More: ${manualPage("maintenance")}`;
+
+function restoreCommand(): Command {
+  return new Command("restore")
+    .summary("create a member of a new cluster from a file")
+    .description("Creates a data directory from a file written by snapshot save.")
+    .argument("<file>", "file to restore")
+    .argument(
+      "[flags...]",
+      "flags of keelson serve: --config-file, --name, --data-dir, --wal-dir, --initial-cluster, …",
+    )
+    .allowUnknownOption()
+    .option("--skip-hash-check", "accept a file without a checksum, such as a copy of etcd's member/snap/db")
+    .option("--bump-revision <n>", "raise the revision by n; needs --mark-compacted", integer({ from: 0, to: 1e12 }))
+    .option("--mark-compacted", "compact the history up to the new revision, which ends older watches with an error")
+    .addHelpText("after", RESTORE_HELP)
+    .action((file: string, _flags: readonly string[], options: RestoreFlags, { args }: Command) =>
+      restore(file, args, options),
+    );
+}
+
+interface RestoreFlags {
+  readonly skipHashCheck?: boolean;
+  readonly bumpRevision?: number;
+  readonly markCompacted?: boolean;
+}
+
+async function restore(
+  file: string,
+  words: readonly string[],
+  { skipHashCheck = false, bumpRevision = 0, markCompacted = false }: RestoreFlags,
+): Promise<void> {
+  const display = new TransferDisplay(process.stderr);
+  try {
+    if (file.startsWith("-")) throw new ConfigError("snapshot restore: the file comes first, then the flags");
+    if (markCompacted !== bumpRevision > 0)
+      throw new ConfigError("snapshot restore: use --bump-revision (above 0) and --mark-compacted together");
+    const flags = words.slice(1);
+    const { config, warnings } = loadConfig(flags, process.env);
+    for (const warning of warnings) process.stderr.write(`keelson: warning: ${printable(warning)}\n`);
+    const { revision, keys } = await restoreSnapshot(file, config, {
+      skipHashCheck,
+      bumpRevision,
+      progress: (doneBytes, totalBytes) => display.show({ doneBytes, totalBytes }),
+    });
+    display.close();
+    process.stdout.write(
+      `Restored member ${config.name} in ${config.dataDir}: ${keys} ${keys === 1 ? "key" : "keys"}, revision ${revision}\n`,
+    );
+    process.stderr.write(restoreAdvice(config, flags));
+  } catch (error) {
+    throw error instanceof ServerConfigError ? new ConfigError(error.message) : error;
+  } finally {
+    display.close();
+  }
+}
+
+function openFile(path: string): SnapshotFile {
+  try {
+    return new SnapshotFile(path);
+  } catch (error) {
+    throw new CommandFailure(`could not open ${path}.part (${messageOf(error)})`);
+  }
+}

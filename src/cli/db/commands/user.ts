@@ -1,0 +1,150 @@
+// `keelson user`: who may sign in, and with which roles.
+import { Command, InvalidArgumentError, Option } from "commander";
+import { printable } from "../../../base/index.ts";
+import {
+  Auth,
+  AuthUserAddResponseSchema,
+  AuthUserChangePasswordResponseSchema,
+  AuthUserDeleteResponseSchema,
+  AuthUserGrantRoleResponseSchema,
+  AuthUserRevokeRoleResponseSchema,
+} from "../../../protocol/etcd/proto/index.ts";
+import { doneRendering, roleRendering, userRendering, usersRendering } from "../output/auth-renderings.ts";
+import { newPassword, splitCredentials } from "../passwords.ts";
+import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
+
+interface PasswordFlags extends DatabaseFlags {
+  readonly interactive: boolean;
+}
+
+interface AddFlags extends PasswordFlags {
+  readonly newUserPassword?: string;
+  readonly noPassword?: boolean;
+}
+
+/** The command `keelson user`, with its subcommands. */
+export function userCommand(): Command {
+  return new Command("user")
+    .description("Manages users: who may sign in, and with which roles.")
+    .addCommand(addCommand())
+    .addCommand(deleteCommand())
+    .addCommand(getCommand())
+    .addCommand(listCommand())
+    .addCommand(passwordCommand())
+    .addCommand(grantCommand())
+    .addCommand(revokeCommand());
+}
+
+function addCommand(): Command {
+  // For commander, `--no-password` would be the opposite of the shared flag `--password`.
+  const noPassword = Object.assign(new Option("--no-password", "the user signs in by certificate only"), {
+    negate: false,
+  });
+  return withDatabaseFlags(new Command("add").addOption(noPassword).addOption(interactive()))
+    .summary("add a user")
+    .description("Adds a user, and asks for the password if none is given.")
+    .argument("<name>", "name, or name:password")
+    .option("--new-user-password <password>", "password of the new user")
+    .action(async (text: string, flags: AddFlags) => {
+      const { user, password } = splitCredentials(text);
+      const given = flags.noPassword === true ? "" : (flags.newUserPassword ?? password);
+      const request = {
+        name: user,
+        password: given ?? (await newPassword(user, { isInteractive: flags.interactive })),
+        options: { noPassword: flags.noPassword === true },
+      };
+      await inSession(flags, async ({ connection, write, print }) => {
+        const response = await connection.unary(Auth.method.userAdd, request, write);
+        print(doneRendering(AuthUserAddResponseSchema, response, `User ${user} created`));
+      });
+    });
+}
+
+function deleteCommand(): Command {
+  return withDatabaseFlags(new Command("delete"))
+    .summary("delete a user")
+    .argument("<name>", "name of the user")
+    .action(async (name: string, flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, write, print }) => {
+        const response = await connection.unary(Auth.method.userDelete, { name }, write);
+        print(doneRendering(AuthUserDeleteResponseSchema, response, `User ${name} deleted`));
+      });
+    });
+}
+
+function getCommand(): Command {
+  return withDatabaseFlags(new Command("get"))
+    .summary("show the roles of a user")
+    .argument("<name>", "name of the user")
+    .option("--detail", "also print the permissions of the roles")
+    .action(async (name: string, flags: DatabaseFlags & { readonly detail?: boolean }) => {
+      await inSession(flags, async ({ connection, read, print }) => {
+        const response = await connection.unary(Auth.method.userGet, { name }, read);
+        if (flags.detail !== true) return print(userRendering(name, response));
+        process.stdout.write(`User: ${printable(name)}\n`);
+        for (const role of response.roles) {
+          process.stdout.write("\n");
+          print(roleRendering(role, await connection.unary(Auth.method.roleGet, { role }, read)));
+        }
+      });
+    });
+}
+
+function listCommand(): Command {
+  return withDatabaseFlags(new Command("list"))
+    .summary("list all users")
+    .action(async (flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, read, print }) => {
+        print(usersRendering(await connection.unary(Auth.method.userList, {}, read)));
+      });
+    });
+}
+
+function passwordCommand(): Command {
+  return withDatabaseFlags(new Command("passwd").addOption(interactive()))
+    .summary("change the password of a user")
+    .description("Changes the password of a user, who has to sign in again everywhere.")
+    .argument("<name>", "name of the user")
+    .action(async (name: string, flags: PasswordFlags) => {
+      const password = await newPassword(name, { isInteractive: flags.interactive });
+      await inSession(flags, async ({ connection, write, print }) => {
+        const response = await connection.unary(Auth.method.userChangePassword, { name, password }, write);
+        print(doneRendering(AuthUserChangePasswordResponseSchema, response, "Password updated"));
+      });
+    });
+}
+
+function grantCommand(): Command {
+  return withDatabaseFlags(new Command("grant-role"))
+    .summary("give a user a role")
+    .argument("<name>", "name of the user")
+    .argument("<role>", "name of the role")
+    .action(async (user: string, role: string, flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, write, print }) => {
+        const response = await connection.unary(Auth.method.userGrantRole, { user, role }, write);
+        print(doneRendering(AuthUserGrantRoleResponseSchema, response, `Role ${role} is granted to user ${user}`));
+      });
+    });
+}
+
+function revokeCommand(): Command {
+  return withDatabaseFlags(new Command("revoke-role"))
+    .summary("take a role from a user")
+    .argument("<name>", "name of the user")
+    .argument("<role>", "name of the role")
+    .action(async (name: string, role: string, flags: DatabaseFlags) => {
+      await inSession(flags, async ({ connection, write, print }) => {
+        const response = await connection.unary(Auth.method.userRevokeRole, { name, role }, write);
+        print(doneRendering(AuthUserRevokeRoleResponseSchema, response, `Role ${role} is revoked from user ${name}`));
+      });
+    });
+}
+
+function interactive(): Option {
+  return new Option("--interactive <boolean>", "false: read the password from standard input, also on a terminal")
+    .default(true)
+    .argParser((text) => {
+      if (text === "true" || text === "false") return text === "true";
+      throw new InvalidArgumentError("Allowed: true, false.");
+    });
+}

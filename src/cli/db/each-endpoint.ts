@@ -1,0 +1,59 @@
+// Commands that ask each endpoint for itself.
+
+import { printable } from "../../base/index.ts";
+import { type Connection, RpcError } from "../../client/index.ts";
+import { Cluster } from "../../protocol/etcd/proto/index.ts";
+import { connectTo } from "./connect.ts";
+import { hintLine } from "./cures.ts";
+import type { DatabaseFlags, Session } from "./session.ts";
+
+/** What one endpoint answered, or why it did not. */
+export type EndpointAnswer<T> = { readonly endpoint: string } & ({ readonly answer: T } | { readonly error: RpcError });
+
+/** The endpoints to ask: those of the flags, or with `cluster` the client URLs of all members. */
+export async function endpointsToAsk(
+  { connection, read, flags }: Session,
+  { cluster }: { readonly cluster: boolean },
+): Promise<readonly string[]> {
+  if (!cluster) return flags.endpoints;
+  const { members } = await connection.unary(Cluster.method.memberList, { linearizable: true }, read);
+  return members.flatMap(({ clientURLs }) => clientURLs);
+}
+
+/** Calls `ask` with a connection to each endpoint alone, all at once; the answers are in the order of the endpoints. */
+export async function askEach<T>(
+  endpoints: readonly string[],
+  flags: DatabaseFlags,
+  ask: (connection: Connection, endpoint: string) => Promise<T>,
+): Promise<readonly EndpointAnswer<T>[]> {
+  return Promise.all(
+    endpoints.map(async (endpoint) => {
+      const connection = connectTo([endpoint], flags);
+      try {
+        return { endpoint, answer: await ask(connection, endpoint) };
+      } catch (error) {
+        if (error instanceof RpcError) return { endpoint, error };
+        throw error;
+      } finally {
+        connection.close();
+      }
+    }),
+  );
+}
+
+/** Returns the answers. Prints each failure to standard error, and sets the exit status. */
+export function answersOrComplaints<T>(
+  answers: readonly EndpointAnswer<T>[],
+  complain: (endpoint: string, reason: string) => string,
+): readonly { readonly endpoint: string; readonly answer: T }[] {
+  const answered = answers.flatMap((one) => {
+    if ("answer" in one) return [one];
+    process.stderr.write(`${printable(complain(one.endpoint, one.error.message))}\n`);
+    process.exitCode = 1;
+    return [];
+  });
+  const [first] = answers;
+  if (answered.length === 0 && first !== undefined && "error" in first)
+    process.stderr.write(hintLine(first.error.message, process.stderr));
+  return answered;
+}

@@ -1,0 +1,145 @@
+// get, put and del: their words and the requests that these make. The commands use them, and so do the lines of a transaction.
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { Command, Option } from "commander";
+import { type KeySelection, keyRange } from "../../client/index.ts";
+import {
+  type DeleteRangeRequestSchema,
+  type PutRequestSchema,
+  RangeRequest_SortOrder,
+  RangeRequest_SortTarget,
+  type RangeRequestSchema,
+} from "../../protocol/etcd/proto/index.ts";
+import { ConfigError, integer } from "../flags.ts";
+import { leaseId, oneOf } from "./values.ts";
+
+export interface SelectionFlags {
+  readonly prefix?: boolean;
+  readonly fromKey?: boolean;
+}
+
+export interface GetFlags extends SelectionFlags {
+  readonly limit: number;
+  readonly order?: keyof typeof ORDERS;
+  readonly sortBy?: keyof typeof TARGETS;
+  readonly rev: number;
+  readonly keysOnly?: boolean;
+  readonly countOnly?: boolean;
+  readonly printValueOnly?: boolean;
+  readonly consistency: "L" | "S";
+}
+
+export interface PutFlags {
+  readonly lease: bigint;
+  readonly prevKv?: boolean;
+  readonly ignoreValue?: boolean;
+  readonly ignoreLease?: boolean;
+}
+
+export interface DeleteFlags extends SelectionFlags {
+  readonly prevKv?: boolean;
+}
+
+const REVISION = { from: 0, to: Number.MAX_SAFE_INTEGER };
+const ORDERS = { ASCEND: RangeRequest_SortOrder.ASCEND, DESCEND: RangeRequest_SortOrder.DESCEND };
+const TARGETS = {
+  CREATE: RangeRequest_SortTarget.CREATE,
+  KEY: RangeRequest_SortTarget.KEY,
+  MODIFY: RangeRequest_SortTarget.MOD,
+  VALUE: RangeRequest_SortTarget.VALUE,
+  VERSION: RangeRequest_SortTarget.VERSION,
+};
+
+export function getWords(): Command {
+  return new Command("get")
+    .argument("<key>", "key, or start of the range")
+    .argument("[range_end]", "end of the range, exclusive")
+    .option("--prefix", "select all keys with this prefix")
+    .option("--from-key", "select this key and all greater ones")
+    .option("--limit <count>", "maximum number of keys; 0: no limit", integer(REVISION), 0)
+    .option("--order <order>", "sort order: ASCEND or DESCEND", oneOf("ASCEND", "DESCEND"))
+    .option(
+      "--sort-by <field>",
+      "sort by CREATE, KEY, MODIFY, VALUE or VERSION",
+      oneOf("CREATE", "KEY", "MODIFY", "VALUE", "VERSION"),
+    )
+    .option("--rev <revision>", "read at this revision; 0: latest", integer(REVISION), 0)
+    .option("--keys-only", "print keys only")
+    .option("--count-only", "print the number of keys only")
+    .option("--print-value-only", "print values only; needs --write-out=simple")
+    .option("--consistency <level>", "L: linearizable; S: serializable, faster but may be stale", oneOf("L", "S"), "L");
+}
+
+export function putWords(): Command {
+  return new Command("put")
+    .argument("<key>", "key to write")
+    .argument("[value]", "value; omitted or -: read standard input")
+    .addOption(
+      new Option("--lease <id>", "attach the key to this lease (hexadecimal)").argParser(leaseId).default(0n, "none"),
+    )
+    .option("--prev-kv", "print the previous key and value")
+    .option("--ignore-value", "keep the current value")
+    .option("--ignore-lease", "keep the current lease");
+}
+
+export function deleteWords(): Command {
+  return new Command("del")
+    .argument("<key>", "key, or start of the range")
+    .argument("[range_end]", "end of the range, exclusive")
+    .option("--prefix", "select all keys with this prefix")
+    .option("--from-key", "select this key and all greater ones")
+    .option("--prev-kv", "print the deleted keys and values");
+}
+
+export function rangeRequestOf(
+  key: Uint8Array,
+  rangeEnd: Uint8Array | undefined,
+  flags: GetFlags,
+): MessageInitShape<typeof RangeRequestSchema> {
+  return {
+    ...keyRange(key, selectionOf(rangeEnd, flags)),
+    limit: BigInt(flags.limit),
+    revision: BigInt(flags.rev),
+    // Without --order, the server's rule for an unordered answer holds, as with etcdctl.
+    sortOrder: flags.order === undefined ? RangeRequest_SortOrder.NONE : ORDERS[flags.order],
+    sortTarget: TARGETS[flags.sortBy ?? "KEY"],
+    serializable: flags.consistency === "S",
+    keysOnly: flags.keysOnly ?? false,
+    countOnly: flags.countOnly ?? false,
+  };
+}
+
+export function putRequestOf(
+  key: Uint8Array,
+  value: Uint8Array,
+  flags: PutFlags,
+): MessageInitShape<typeof PutRequestSchema> {
+  return {
+    key,
+    value,
+    lease: flags.lease,
+    prevKv: flags.prevKv ?? false,
+    ignoreValue: flags.ignoreValue ?? false,
+    ignoreLease: flags.ignoreLease ?? false,
+  };
+}
+
+export function deleteRequestOf(
+  key: Uint8Array,
+  rangeEnd: Uint8Array | undefined,
+  flags: DeleteFlags,
+): MessageInitShape<typeof DeleteRangeRequestSchema> {
+  return { ...keyRange(key, selectionOf(rangeEnd, flags)), prevKv: flags.prevKv ?? false };
+}
+
+/** The way in which keys are selected; throws ConfigError when there is more than one. */
+export function selectionOf(rangeEnd: Uint8Array | undefined, { prefix, fromKey }: SelectionFlags): KeySelection {
+  if (prefix === true && fromKey === true) throw new ConfigError("--prefix and --from-key exclude each other");
+  if (rangeEnd !== undefined && (prefix === true || fromKey === true)) {
+    throw new ConfigError("with --prefix or --from-key only a key is allowed, no range_end");
+  }
+  return {
+    ...(rangeEnd === undefined ? {} : { rangeEnd }),
+    ...(prefix === undefined ? {} : { prefix }),
+    ...(fromKey === undefined ? {} : { fromKey }),
+  };
+}

@@ -1,0 +1,102 @@
+// An answer in the four forms of --write-out.
+import Table from "cli-table3";
+import { printable, printableLines } from "../../../base/index.ts";
+import type { Header } from "../../../client/index.ts";
+import type { ResponseHeader } from "../../../protocol/etcd/proto/index.ts";
+import { quote } from "../quoted-text.ts";
+import { type GoJson, writeJson } from "./go-json.ts";
+
+export const FORMATS = ["simple", "json", "fields", "table"] as const;
+export type Format = (typeof FORMATS)[number];
+
+/** A name and what stands behind it: text is quoted, the rest is printed as it is. */
+export type Field = readonly [
+  name: string,
+  value: Uint8Array | string | number | bigint | boolean | { readonly bare: string },
+];
+
+/** A table: its headings, and a row for each thing. */
+export interface Rows {
+  readonly head: readonly string[];
+  readonly rows: readonly (readonly string[])[];
+  /** Columns of numbers, which are aligned to the right. */
+  readonly numbers?: readonly number[];
+}
+
+/** How one answer looks. The text forms end with an end of line, or are empty. */
+export interface Rendering {
+  simple(hex: boolean): string | Uint8Array;
+  json(): GoJson;
+  /** One list; or several, each of which an empty line follows. */
+  fields(): { readonly list: readonly Field[] } | { readonly lists: readonly (readonly Field[])[] };
+  /** Left out: the fields as a table. */
+  rows?(hex: boolean): Rows;
+}
+
+export interface RenderOptions {
+  readonly format: Format;
+  readonly hex: boolean;
+  /** Keys and values in the simple form are escaped for a terminal. A pipe or a file gets their exact bytes. */
+  readonly isTerminal?: boolean;
+}
+
+/** The output of a command. Names and messages from a server are always escaped. */
+export function render(rendering: Rendering, { format, hex, isTerminal = false }: RenderOptions): string | Uint8Array {
+  switch (format) {
+    case "simple": {
+      const output = rendering.simple(hex);
+      return isTerminal ? printableLines(Buffer.from(output).toString()) : output;
+    }
+    case "json":
+      return `${printable(writeJson(rendering.json()))}\n`;
+    case "fields": {
+      const fields = rendering.fields();
+      if ("list" in fields) return fieldLines(fields.list);
+      return fields.lists.map((list) => `${fieldLines(list)}\n`).join("");
+    }
+    case "table":
+      return `${formatTable(rendering.rows?.(hex) ?? rowsOf(rendering))}\n`;
+  }
+}
+
+export function headerFields(header: Header | ResponseHeader | undefined): readonly Field[] {
+  return [
+    ["ClusterID", header?.clusterId ?? 0n],
+    ["MemberID", header?.memberId ?? 0n],
+    ["Revision", header?.revision ?? 0n],
+    ["RaftTerm", header?.raftTerm ?? 0n],
+  ];
+}
+
+/** A text for a cell: control characters would break the table. */
+export function cell(bytes: Uint8Array, hex: boolean): string {
+  const quoted = quote(bytes);
+  if (hex) return Buffer.from(bytes).toString("hex");
+  return quoted.includes("\\") ? quoted : quoted.slice(1, -1);
+}
+
+function formatTable({ head, rows, numbers = [] }: Rows): string {
+  const table = new Table({
+    head: [...head],
+    colAligns: head.map((_, column) => (numbers.includes(column) ? "right" : "left")),
+    style: { head: [], border: [], compact: true },
+  });
+  table.push(...rows.map((row) => row.map(printableLines)));
+  return table.toString();
+}
+
+function rowsOf(rendering: Rendering): Rows {
+  const fields = rendering.fields();
+  const lists = "list" in fields ? [fields.list] : fields.lists;
+  return { head: ["FIELD", "VALUE"], rows: lists.flat().map((field) => [field[0], valueText(field)]) };
+}
+
+function fieldLines(fields: readonly Field[]): string {
+  return fields.map((field) => `"${field[0]}" : ${valueText(field)}\n`).join("");
+}
+
+function valueText([, value]: Field): string {
+  if (value instanceof Uint8Array) return quote(value);
+  if (typeof value === "string") return quote(Buffer.from(value));
+  return typeof value === "object" ? printable(value.bare) : String(value);
+}

@@ -1,0 +1,43 @@
+// How far a transfer is: a bar that is redrawn on a terminal, and nothing elsewhere.
+import { formatBytes } from "../units.ts";
+
+/** Where it is shown; standard error in practice. */
+interface DisplayStream {
+  readonly isTTY?: boolean | undefined;
+  write(text: string): unknown;
+}
+
+const REDRAW_MS = 100;
+const BAR_WIDTH = 30;
+const CLEAR_LINE = "\r\u001b[K";
+
+export class TransferDisplay {
+  readonly #stream: DisplayStream;
+  readonly #startMs: number;
+  readonly #now: () => number;
+  #drawnMs = Number.NEGATIVE_INFINITY;
+
+  constructor(stream: DisplayStream, now: () => number = () => performance.now()) {
+    this.#stream = stream;
+    this.#now = now;
+    this.#startMs = now();
+  }
+
+  show({ doneBytes, totalBytes }: { readonly doneBytes: number; readonly totalBytes: number }): void {
+    const nowMs = this.#now();
+    if (this.#stream.isTTY !== true || nowMs - this.#drawnMs < REDRAW_MS) return;
+    this.#drawnMs = nowMs;
+    const share = totalBytes === 0 ? 1 : doneBytes / totalBytes;
+    const filled = Math.round(share * BAR_WIDTH);
+    const bar = `${"#".repeat(filled)}${"-".repeat(BAR_WIDTH - filled)}`;
+    const rate = doneBytes / Math.max(0.001, (nowMs - this.#startMs) / 1000);
+    this.#stream.write(
+      `${CLEAR_LINE}[${bar}] ${Math.floor(share * 100)}%  ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}  ${formatBytes(Math.round(rate))}/s`,
+    );
+  }
+
+  close(): void {
+    if (this.#stream.isTTY === true && this.#drawnMs !== Number.NEGATIVE_INFINITY) this.#stream.write(CLEAR_LINE);
+    this.#drawnMs = Number.NEGATIVE_INFINITY;
+  }
+}

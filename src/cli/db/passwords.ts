@@ -1,0 +1,68 @@
+// Passwords that are typed: without an echo, and twice if they are new.
+import { Writable } from "node:stream";
+import type { Credentials } from "../../client/index.ts";
+import { nextLine } from "../../platform/input/index.ts";
+import { ConfigError } from "../flags.ts";
+
+export interface CredentialFlags {
+  readonly user?: string;
+  readonly password?: string;
+}
+
+/** Whom a command signs in as. Asks for the password if the flags lack it; undefined: nobody. */
+export async function credentialsOf(flags: CredentialFlags): Promise<Credentials | undefined> {
+  if (flags.user === undefined || flags.user === "") return undefined;
+  const { user, password } = splitCredentials(flags.user);
+  // As in etcdctl, a colon belongs to the name if --password is given.
+  if (flags.password !== undefined) return { user: flags.user, password: flags.password };
+  return { user, password: password ?? (await typedPassword("Password: ")) };
+}
+
+/** `name` or `name:password`, as etcdctl takes them. */
+export function splitCredentials(text: string): { readonly user: string; readonly password: string | undefined } {
+  const at = text.indexOf(":");
+  return at < 0 ? { user: text, password: undefined } : { user: text.slice(0, at), password: text.slice(at + 1) };
+}
+
+/** Asks on the terminal; otherwise takes the next line of standard input. Throws ConfigError if there is none. */
+async function typedPassword(question: string): Promise<string> {
+  const password = process.stdin.isTTY === true ? await typedLine(question) : await pipedLine();
+  if (password === undefined) throw new ConfigError("no password given");
+  return password;
+}
+
+/** Undefined: closed by Ctrl-C or Ctrl-D. */
+async function typedLine(question: string): Promise<string | undefined> {
+  process.stderr.write(question);
+  const { createInterface } = await import("node:readline"); // most commands do without
+  const silent = new Writable({ write: (_bytes, _encoding, done) => done() });
+  const lines = createInterface({ input: process.stdin, output: silent, terminal: true });
+  try {
+    return await new Promise((resolve) => lines.once("line", resolve).once("close", () => resolve(undefined)));
+  } finally {
+    lines.close();
+    process.stderr.write("\n");
+  }
+}
+
+/** What follows the line stays in the stream: a command may need two passwords. Throws InputError. */
+async function pipedLine(): Promise<string | undefined> {
+  const { stdin } = process;
+  stdin.ref?.(); // files have neither ref nor unref
+  try {
+    return await nextLine(stdin);
+  } finally {
+    stdin.unref?.(); // an open pipe must not keep the command from ending
+  }
+}
+
+/** Asked for twice on a terminal. `isInteractive` false: the next line of standard input in any case. */
+export async function newPassword(
+  user: string,
+  { isInteractive }: { readonly isInteractive: boolean },
+): Promise<string> {
+  if (!isInteractive || process.stdin.isTTY !== true) return typedPassword("");
+  const password = await typedPassword(`Password of ${user}: `);
+  if ((await typedPassword(`Type password of ${user} again for confirmation: `)) === password) return password;
+  throw new ConfigError("the two passwords differ; nothing was changed");
+}

@@ -1,0 +1,148 @@
+// What all commands on a database share: the flags that say where it is and how to print, and the connection while a command runs.
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { printable } from "../../base/index.ts";
+import { addressOf, type Connection, EndpointError, IndeterminateError, RpcError } from "../../client/index.ts";
+import { ConfigError, messageOf } from "../flags.ts";
+import { type ConnectionFlags, connectTo } from "./connect.ts";
+import { cureOfUnreachable, hintLine } from "./cures.ts";
+import { type DiscoveryFlags, discover, discoveryOptions } from "./discovery.ts";
+import { FORMATS, type Format, type Rendering, render } from "./output/rendering.ts";
+import { type CredentialFlags, credentialsOf } from "./passwords.ts";
+import { tlsOptions } from "./tls-flags.ts";
+import { duration } from "./units.ts";
+import { misspeltVariables } from "./variables.ts";
+
+/** The values of the shared flags. */
+export interface DatabaseFlags extends CredentialFlags, ConnectionFlags, DiscoveryFlags {
+  readonly endpoints: readonly string[];
+  readonly writeOut: Format;
+  readonly hex: boolean;
+}
+
+/** A command at work. */
+export interface Session {
+  readonly connection: Connection;
+  /** With the endpoints that were discovered. */
+  readonly flags: DatabaseFlags;
+  readonly read: { readonly kind: "read"; readonly timeoutMs: number };
+  readonly write: { readonly kind: "write"; readonly timeoutMs: number };
+  print(rendering: Rendering): void;
+}
+
+const DEFAULT_ENDPOINT = "127.0.0.1:2379";
+const FLAGS_HEADING = "Connection and output:";
+
+/** Adds the shared flags. Their defaults come from the environment: KEELSON_ENDPOINTS, else etcdctl's ETCDCTL_ variables. */
+export function withDatabaseFlags(command: Command, environment: NodeJS.ProcessEnv = process.env): Command {
+  const variable = (name: string): string | undefined => environment[name] || undefined;
+  const endpoints = variable("KEELSON_ENDPOINTS") === undefined ? "ETCDCTL_ENDPOINTS" : "KEELSON_ENDPOINTS";
+  const from = <T>(name: string, parse: (text: string) => T, otherwise: string): T => {
+    try {
+      return parse(variable(name) ?? otherwise);
+    } catch (error) {
+      throw new ConfigError(`${name}: ${messageOf(error)}`);
+    }
+  };
+  const shared = [
+    new Option("--endpoints <list>", "client addresses of members, separated by commas; https:// for TLS")
+      .argParser(endpointList)
+      .default(from(endpoints, endpointList, DEFAULT_ENDPOINT), variable(endpoints) ?? DEFAULT_ENDPOINT),
+    new Option("-w, --write-out <format>", "output format")
+      .choices(FORMATS)
+      .default(from("ETCDCTL_WRITE_OUT", formatOf, "simple")),
+    new Option("--hex", "print keys and values in hexadecimal").default(variable("ETCDCTL_HEX") === "true"),
+    new Option("--dial-timeout <time>", "timeout for connecting")
+      .argParser(duration)
+      .default(from("ETCDCTL_DIAL_TIMEOUT", duration, "2s"), variable("ETCDCTL_DIAL_TIMEOUT") ?? "2s"),
+    new Option("--command-timeout <time>", "timeout for a request")
+      .argParser(duration)
+      .default(from("ETCDCTL_COMMAND_TIMEOUT", duration, "5s"), variable("ETCDCTL_COMMAND_TIMEOUT") ?? "5s"),
+    // The help names these two variables, because their values may hold a password.
+    new Option("--user <name>", "user, or user:password; without a password you are asked for it").default(
+      variable("ETCDCTL_USER"),
+      "$ETCDCTL_USER",
+    ),
+    new Option("--password <password>", "password of --user").default(
+      variable("ETCDCTL_PASSWORD"),
+      "$ETCDCTL_PASSWORD",
+    ),
+    ...tlsOptions(variable),
+    ...discoveryOptions(variable),
+  ];
+  for (const option of shared) command.addOption(option.helpGroup(FLAGS_HEADING));
+  return command;
+}
+
+/**
+ * Runs what a command does. An answer that refuses is one line on standard error and exit status 1, like etcdctl's; a mistake in the
+ * flags stays a ConfigError.
+ */
+export async function inSession(given: DatabaseFlags, action: (session: Session) => Promise<void>): Promise<void> {
+  for (const warning of misspeltVariables(process.env))
+    process.stderr.write(`keelson: warning: ${printable(warning)}\n`);
+  const flags = { ...given, ...(await discover(given)), credentials: await credentialsOf(given) };
+  const connection = connectTo(flags.endpoints, flags);
+  try {
+    await action({
+      connection,
+      flags,
+      read: { kind: "read", timeoutMs: flags.commandTimeout },
+      write: { kind: "write", timeoutMs: flags.commandTimeout },
+      print: (rendering) => {
+        const { writeOut: format, hex } = flags;
+        process.stdout.write(render(rendering, { format, hex, isTerminal: process.stdout.isTTY }));
+      },
+    });
+  } catch (error) {
+    reportFailure(error);
+  } finally {
+    connection.close();
+  }
+}
+
+/** A command found something wrong that is no mistake in its words. */
+export class CommandFailure extends Error {
+  override readonly name = "CommandFailure";
+}
+
+/** Prints an error of a call and sets the exit status; throws what is none. */
+function reportFailure(error: unknown): void {
+  if (!(error instanceof RpcError) && !(error instanceof CommandFailure)) throw error;
+  const doubt = error instanceof IndeterminateError ? " (whether it was carried out is unknown)" : "";
+  const cure = cureOfUnreachable(error.message);
+  const end = cure === undefined ? `\n${hintLine(error.message, process.stderr)}` : `; ${cure}\n`;
+  process.stderr.write(`Error: ${printable(error.message)}${doubt}${end}`);
+  process.exitCode = 1;
+}
+
+/** Aborted by Ctrl-C or SIGTERM; `stop` gives the signals their usual effect back. */
+export function untilInterrupted(): { readonly signal: AbortSignal; readonly stop: () => void } {
+  const controller = new AbortController();
+  const abort = (): void => controller.abort();
+  process.once("SIGINT", abort).once("SIGTERM", abort);
+  return {
+    signal: controller.signal,
+    stop: () => {
+      process.off("SIGINT", abort).off("SIGTERM", abort);
+    },
+  };
+}
+
+function endpointList(text: string): readonly string[] {
+  const endpoints = text.split(",").filter((endpoint) => endpoint.trim() !== "");
+  if (endpoints.length === 0)
+    throw new InvalidArgumentError("Allowed: host:port or https://host:port, several separated by commas.");
+  try {
+    for (const endpoint of endpoints) addressOf(endpoint);
+  } catch (error) {
+    if (error instanceof EndpointError) throw new InvalidArgumentError(error.message);
+    throw error;
+  }
+  return endpoints;
+}
+
+function formatOf(text: string): Format {
+  const format = FORMATS.find((one) => one === text);
+  if (format === undefined) throw new InvalidArgumentError(`Allowed: ${FORMATS.join(", ")}.`);
+  return format;
+}

@@ -1,0 +1,89 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { create, toJson } from "@bufbuild/protobuf";
+import { CompareSchema, RequestOpSchema, TxnRequestSchema } from "../../protocol/etcd/proto/index.ts";
+import { ConfigError } from "../flags.ts";
+import { parseComparison, parseOperation, TxnReader } from "./txn-grammar.ts";
+
+const base64 = (text: string): string => Buffer.from(text).toString("base64");
+const comparison = (line: string): unknown => toJson(CompareSchema, create(CompareSchema, parseComparison(line)));
+const operation = (line: string): unknown => toJson(RequestOpSchema, create(RequestOpSchema, parseOperation(line)));
+
+/** The message with which a line is refused. */
+function refusal(parse: (line: string) => unknown, line: string): string {
+  try {
+    parse(line);
+  } catch (error) {
+    assert.ok(error instanceof ConfigError, String(error));
+    return error.message;
+  }
+  return "accepted";
+}
+
+test("a comparison names a target, a key, a relation and an operand", () => {
+  const key = base64("k");
+  assert.deepEqual(comparison('value("k") = "v"'), { target: "VALUE", key, value: base64("v") });
+  assert.deepEqual(comparison('val( "k" )!="v"'), { target: "VALUE", result: "NOT_EQUAL", key, value: base64("v") });
+  assert.deepEqual(comparison('version("k") > "3"'), { result: "GREATER", key, version: "3" });
+  assert.deepEqual(comparison('create("k") < "4"'), { target: "CREATE", result: "LESS", key, createRevision: "4" });
+  assert.deepEqual(comparison('MOD("k") = "5"'), { target: "MOD", key, modRevision: "5" });
+  assert.deepEqual(comparison('lease("k") = "ff"'), { target: "LEASE", key, lease: "255" });
+  assert.deepEqual(comparison('value("a\\nb") = "\\x00"'), { target: "VALUE", key: base64("a\nb"), value: "AA==" });
+});
+
+test("a malformed comparison says what is expected", () => {
+  assert.match(refusal(parseComparison, "bad"), /malformed comparison: bad \(expected something like value/);
+  assert.match(refusal(parseComparison, 'foo("k") = "1"'), /unknown target foo; allowed: create, mod, version/);
+  assert.match(refusal(parseComparison, "value(k) = 1"), /the key must stand in double quotes/);
+  assert.match(refusal(parseComparison, 'value("k" = "1"'), /after the key: \) and =, !=, < or >/);
+  assert.match(refusal(parseComparison, 'value("k") ! "1"'), /after the key/);
+  assert.match(refusal(parseComparison, 'value("k") = 1'), /the operand must stand in double quotes/);
+  assert.match(refusal(parseComparison, 'value("k") = "1" x'), /end the line/);
+  assert.match(refusal(parseComparison, 'mod("k") = "zz"'), /must be an integer/);
+  assert.match(refusal(parseComparison, 'mod("k") = "99999999999999999999"'), /must be an integer/);
+  assert.match(refusal(parseComparison, 'lease("k") = "zz"'), /hexadecimal/);
+});
+
+test("an operation is a command line: words, quotes, flags, a remark", () => {
+  const key = base64("a b");
+  assert.deepEqual(operation('put "a b" c'), { requestPut: { key, value: base64("c") } });
+  assert.deepEqual(operation("put 'a b' '\\n' --prev-kv  # why"), {
+    requestPut: { key, value: base64("\\n"), prevKv: true },
+  });
+  assert.deepEqual(operation('put ü "\\xff" --lease=ff'), {
+    requestPut: { key: base64("ü"), value: "/w==", lease: "255" },
+  });
+  assert.deepEqual(operation("get a --prefix --limit 2 --order DESCEND --sort-by MODIFY"), {
+    requestRange: { key: base64("a"), rangeEnd: base64("b"), limit: "2", sortOrder: "DESCEND", sortTarget: "MOD" },
+  });
+  assert.deepEqual(operation('del "" --from-key --prev-kv'), {
+    requestDeleteRange: { key: "AA==", rangeEnd: "AA==", prevKv: true },
+  });
+});
+
+test("a malformed operation says what is wrong with the line", () => {
+  assert.match(refusal(parseOperation, "frob a"), /invalid request in a transaction: frob a; allowed: get, put, del/);
+  assert.match(refusal(parseOperation, "put a"), /put a: put needs a key and a value/);
+  assert.match(refusal(parseOperation, "get"), /get: missing required argument 'key'/);
+  assert.match(refusal(parseOperation, "get a --frob"), /unknown option '--frob'/);
+  assert.match(refusal(parseOperation, "get a b --prefix"), /no range_end/);
+  assert.match(refusal(parseOperation, "get a --limit x"), /Allowed: an integer/);
+});
+
+test("empty lines part a transaction; the last one may be left out", () => {
+  const reader = new TxnReader();
+  const lines = ['version("k") = "0"', "", "put k 1", "get k", "", "del k"];
+  for (const line of lines) assert.equal(reader.take(line), false);
+  assert.equal(reader.partsRead, 2);
+  const request = create(TxnRequestSchema, reader.request());
+  assert.deepEqual([request.compare.length, request.success.length, request.failure.length], [1, 2, 1]);
+  assert.equal(reader.take(""), true);
+});
+
+test("a transaction without its second part is refused, not carried out in half", () => {
+  const reader = new TxnReader();
+  reader.take('version("k") = "0"');
+  assert.throws(() => reader.request(), /cut short/);
+  reader.take("");
+  assert.throws(() => reader.request(), /cut short/);
+});

@@ -1,0 +1,194 @@
+// `keelson check` as a user runs it: what it prints, which page it writes, and its exit status.
+
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { gunzipSync, gzipSync } from "node:zlib";
+import { registerHistory } from "../../../../bench/checker-histories.ts";
+
+const PROGRAM = fileURLToPath(new URL("../../../../bin/keelson", import.meta.url));
+const FOLDER = mkdtempSync(join(tmpdir(), "keelson-check-"));
+
+after(() => rmSync(FOLDER, { recursive: true }));
+
+function file(name: string, content: string | Uint8Array): string {
+  const path = join(FOLDER, name);
+  writeFileSync(path, content);
+  return path;
+}
+
+function check(words: readonly string[], input = ""): { status: number | null; stdout: string; stderr: string } {
+  const { status, stdout, stderr } = spawnSync(PROGRAM, ["check", ...words], {
+    encoding: "utf8",
+    input,
+  });
+  return { status, stdout, stderr };
+}
+
+const RIGHT = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t1\n";
+const WRONG = RIGHT.replace(/1\n$/, "2\n");
+const right = file("right.log", RIGHT);
+const wrong = file("wrong.log", WRONG);
+const malformed = file("malformed.log", `${RIGHT}0\t:ok\t:read\t1\n`);
+// Dozens of clients at a time, and no value that says whose it is.
+const hard = file(
+  "hard.jsonl",
+  registerHistory({ seed: "hard", clients: 60, operations: 400, values: 50, reads: 0.5, cas: 0.1, unknown: 0 })
+    .map(({ process, input, invokedAt, returned }) =>
+      JSON.stringify({
+        process,
+        f: input.kind,
+        value: input.kind === "cas" ? [input.from, input.to] : input.kind === "write" ? input.value : undefined,
+        call: invokedAt,
+        return: returned?.at,
+        output: returned?.output,
+      }),
+    )
+    .join("\n"),
+);
+
+test("a linearizable history: status 0 and one line", () => {
+  const { status, stdout, stderr } = check([right]);
+  assert.deepEqual([status, stderr], [0, ""]);
+  assert.match(stdout, /^.*right\.log: linearizable \(2 operations, model register, 1 part, \d+ steps\)\n$/);
+});
+
+test("a violation: status 1, the operation that cannot be placed and where it is", () => {
+  const { status, stdout } = check([wrong]);
+  assert.equal(status, 1);
+  assert.match(stdout, /not linearizable: read\(\) -> 2 by 1 \(2 \.\. 3\) cannot be placed/);
+  assert.match(stdout, /write\(1\) by 0 \(0 \.\. 1\), then the value is 1/);
+  assert.match(stdout, /it is in lines 3 and 4/);
+});
+
+test("a history may be gzipped, in PowerShell's UTF-16, or come from standard input", () => {
+  assert.equal(check([file("right.log.gz", gzipSync(RIGHT))]).status, 0);
+  assert.equal(
+    check([file("utf-16.log", Buffer.from(`\uFEFF${RIGHT.replaceAll("\n", "\r\n")}`, "utf16le"))]).status,
+    0,
+  );
+  assert.equal(check(["-"], RIGHT).status, 0);
+  assert.equal(check(["-"], WRONG).status, 1);
+});
+
+test("a missing file is not called malformed, nor free of violations", () => {
+  const { status, stdout, stderr } = check([join(FOLDER, "missing.edn"), "--html", join(FOLDER, "missing.html")]);
+  assert.equal(status, 2);
+  assert.match(stdout, /missing\.edn: not checked\n$/);
+  assert.match(stderr, /missing\.edn: no such file\nkeelson: no violation to show, .* is not written\n$/);
+});
+
+test("malformed input: status 2, the file, the line and the reason, no stack trace", () => {
+  const { status, stderr } = check([malformed]);
+  assert.equal(status, 2);
+  assert.match(stderr, /^keelson: .*malformed\.log:5: process 0 ends read without having begun it\n$/);
+  for (const [name, content, reason] of [
+    ["cut.gz", gzipSync(RIGHT).subarray(0, 20), /damaged or truncated gzip/],
+    ["bytes.log", Uint8Array.of(0x30, 0xff, 0xfe), /not text in UTF-8/],
+    ["empty.log", "", /the history is empty/],
+  ] as const) {
+    const found = check([file(name, content)]);
+    assert.equal(found.status, 2, name);
+    assert.match(found.stderr, reason);
+  }
+  assert.match(check([join(FOLDER, "none.log")]).stderr, /^keelson: .*none\.log: no such file\n$/);
+});
+
+test("a limit that is reached is unknown: status 3", () => {
+  for (const limit of [
+    ["--step-limit", "1000"],
+    ["--time-limit", "0.001"],
+  ]) {
+    const { status, stdout } = check([hard, ...limit]);
+    assert.equal(status, 3, limit[0]);
+    assert.match(stdout, /unknown .*\n {2}.*no verdict within/);
+  }
+});
+
+test("of several files the worst decides: 2, 1, 3, 0", () => {
+  const limit = ["--step-limit", "1000"];
+  assert.equal(check([right, hard, ...limit]).status, 3);
+  assert.equal(check([hard, wrong, right, ...limit]).status, 1);
+  assert.equal(check([wrong, malformed, hard, ...limit]).status, 2);
+});
+
+test("--html writes one page that needs nothing else", () => {
+  const page = join(FOLDER, "page.html");
+  const evil = file("evil.jsonl", '{"process":"<b>","f":"get","key":"</script><i>","call":0,"return":1,"output":"&"}');
+  assert.equal(check([right, evil, "--html", page]).status, 1);
+  const html = readFileSync(page, "utf8");
+  assert.match(html, /^<!doctype html>/);
+  assert.match(html, /Content-Security-Policy" content="default-src 'none'/);
+  const content = /data-kind="violation" data-name="evil.jsonl">([^<]*)</.exec(html)?.[1] ?? "";
+  assert.match(gunzipSync(Buffer.from(content, "base64")).toString(), /<\/script><i>/);
+  assert.doesNotMatch(html, /<i>/);
+  const none = join(FOLDER, "none.html");
+  assert.match(check([right, "--html", none]).stderr, /no violation to show/);
+  assert.ok(!existsSync(none));
+});
+
+test("--order prints an order for what is linearizable, as text and as JSON", () => {
+  const { status, stdout } = check([right, "--order"]);
+  assert.equal(status, 0);
+  const order = [
+    "  a legal order:",
+    "    1. write(1) by 0 (line 1), then the value is 1",
+    "    2. read() -> 1 by 1 (line 3), then the value is 1",
+  ];
+  assert.deepEqual(stdout.trimEnd().split("\n").slice(1), order);
+  const json = JSON.parse(check([right, "--order", "--json"]).stdout) as {
+    orders: { steps: { description: string }[] }[];
+  };
+  assert.deepEqual(
+    json.orders[0]?.steps.map(({ description }) => description),
+    ["write(1)", "read() -> 1"],
+  );
+});
+
+test("--json prints one object for each file", () => {
+  const { stdout } = check([right, wrong, malformed, "--json"]);
+  const [first, second, third] = stdout
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line) as Record<string, unknown>);
+  assert.deepEqual([first?.["verdict"], first?.["operations"], first?.["model"]], ["linearizable", 2, "register"]);
+  assert.equal(second?.["verdict"], "not-linearizable");
+  assert.deepEqual([third?.["verdict"], third?.["line"]], ["malformed", 5]);
+});
+
+test("mistakes in flags: status 2 and one line", () => {
+  for (const words of [
+    [],
+    [right, "--model", "stack"],
+    [right, "--initial", "("],
+    [right, "--time-limit", "0"],
+    ["-", "-"],
+  ]) {
+    const { status, stderr } = check(words);
+    assert.equal(status, 2, words.join(" "));
+    assert.match(stderr, /^keelson: [^\n]+\n$/);
+  }
+});
+
+test("ignored input is a warning on standard error and in the JSON; a misspelt return is refused", () => {
+  const write = '{"process":"a","f":"write","value":1,"call":0,"return":1,"node":"n1"}\n';
+  const { status, stdout, stderr } = check(["--json", "-"], write + write);
+  assert.deepEqual([status, stderr], [0, 'keelson: -:1: warning: ignoring the unknown field "node"\n']);
+  assert.deepEqual(JSON.parse(stdout).warnings, [{ line: 1, reason: 'ignoring the unknown field "node"' }]);
+  assert.deepEqual(check(["-"], `${write}{"process":"a","f":"write","value":2,"call":2,"end":3}`), {
+    status: 2,
+    stdout: "-: malformed\n",
+    stderr: 'keelson: -:2: unknown field "end", and no "return": rename or remove it\n',
+  });
+});
+
+test("the example history is linearizable, and is not after the change that it suggests", () => {
+  const example = fileURLToPath(new URL("../../../../examples/history.edn", import.meta.url));
+  const { status, stderr } = check([example]);
+  assert.deepEqual([status, stderr], [0, ""]);
+  assert.equal(check(["-"], readFileSync(example, "utf8").replace(":value 2}]", ":value 1}]")).status, 1);
+});

@@ -1,0 +1,224 @@
+// `keelson check`: whether recorded histories are linearizable.
+import path from "node:path";
+import { Command, InvalidArgumentError, Option } from "commander";
+import { printable, printableLines } from "../../../base/index.ts";
+import {
+  type CellValue,
+  checkRecorded,
+  DEFAULT_BYTES_MAX,
+  FAILED_CAS,
+  type FailedCas,
+  MODEL_NAMES,
+  type ModelName,
+  pictureOf,
+  type RecordedCheckResult,
+  type RecordedOrder,
+  type RecordedViolation,
+  readHistory,
+  readValue,
+  type ViolationPicture,
+} from "../../../lab/checker/index.ts";
+import { InputError, readText } from "../../../platform/input/index.ts";
+import { ConfigError, integer, type ValueParser } from "../../flags.ts";
+import { manualPage } from "../../package.ts";
+import { writePage } from "../../site/index.ts";
+
+interface CheckOptions {
+  readonly model?: ModelName;
+  readonly initial?: { readonly value: CellValue };
+  readonly failedCas?: FailedCas;
+  readonly timeLimit: number;
+  readonly memoryLimit: number;
+  readonly stepLimit?: number;
+  readonly order?: true;
+  readonly html?: string;
+  readonly json?: true;
+}
+
+/** Exit status of each verdict. */
+const STATUS = { malformed: 2, "not-linearizable": 1, unknown: 3, linearizable: 0 } as const;
+const WORST_FIRST = [2, 1, 3, 0];
+
+const MIB = 1024 * 1024;
+
+/** The command `keelson check`. */
+export function checkCommand(): Command {
+  return new Command("check")
+    .description(
+      "Checks whether recorded histories are linearizable: whether each operation can have taken effect at a single point\n" +
+        "between its call and its return.\n" +
+        "Reads JSON lines, Keelson traces, Jepsen logs and EDN operation maps, plain or gzipped.",
+    )
+    .argument("<files...>", "history files; - for standard input")
+    .addOption(
+      new Option("--model <model>", "data type under test (default: inferred from the operations)").choices(
+        MODEL_NAMES,
+      ),
+    )
+    .option("--initial <value>", "initial value of registers and keys (default: none, or 0 if reads return it)", value)
+    .addOption(
+      new Option(
+        "--failed-cas <reading>",
+        "meaning of a failed cas: refused (the value differed) or no-effect (default: refused in logs, else no-effect)",
+      ).choices(FAILED_CAS),
+    )
+    .option("--time-limit <seconds>", "time limit per file", seconds, 300)
+    .option("--memory-limit <MiB>", "memory limit per file", integer({ from: 1, to: 16_384 }), DEFAULT_BYTES_MAX / MIB)
+    .option("--step-limit <steps>", "limit on model steps per file (default: none)", steps)
+    .option("--order", "print a legal order of each linearizable history")
+    .option("--html <file>", "write the first violation and its viewer as one HTML file")
+    .option("--json", "print one JSON object for each file instead of text")
+    .addHelpText(
+      "after",
+      `
+Models: register (read, write), cas-register (and cas), key-value (get, put, append, delete, cas; by key), mutex and
+owner-aware-mutex (acquire, release), counter (add, increment, decrement, read), set (add, remove, contains, read),
+fifo-queue and unordered-queue (enqueue, dequeue, drain), transactions (lists of steps on several keys).
+Models, formats and limits: ${manualPage("checker")}
+
+Exit status: 0 linearizable, 1 not linearizable, 2 invalid input or flags, 3 unknown because a limit was reached.
+With several files, the first of 2, 1, 3, 0 that occurred.
+
+Examples:
+  keelson check examples/history.edn
+  keelson check --model cas-register --initial 0 --html violation.html jepsen.log.gz
+  keelson simulate --seed 7 --trace trace.jsonl && keelson check trace.jsonl`,
+    )
+    .action(async (files: readonly string[], options: CheckOptions) => checkFiles(files, options));
+}
+
+async function checkFiles(files: readonly string[], options: CheckOptions): Promise<void> {
+  if (files.filter((file) => file === "-").length > 1)
+    throw new ConfigError("standard input (-) can be given only once");
+  let shown: { readonly name: string; readonly picture: ViolationPicture } | undefined;
+  const statuses: number[] = [];
+  for (const file of files) {
+    const result = await checkFile(file, options);
+    report(file, result, options);
+    if (result.verdict === "not-linearizable" && result.violations[0] !== undefined) {
+      const name = file === "-" ? "standard input" : path.basename(file);
+      shown ??= { name, picture: pictureOf(result.violations[0], result) };
+    }
+    statuses.push(STATUS[result.verdict]);
+  }
+  if (options.html !== undefined && shown === undefined) {
+    process.stderr.write(`keelson: no violation to show, ${options.html} is not written\n`);
+  } else if (options.html !== undefined && shown !== undefined) {
+    const content = Buffer.from(JSON.stringify(shown.picture));
+    await writePage({ name: shown.name, kind: "violation", content, file: options.html, flag: "--html" });
+  }
+  process.exitCode = WORST_FIRST.find((status) => statuses.includes(status)) ?? 0;
+}
+
+async function checkFile(file: string, options: CheckOptions): Promise<RecordedCheckResult> {
+  let text: string;
+  try {
+    text = await readText(file);
+  } catch (error) {
+    if (error instanceof InputError) return { verdict: "malformed", line: 0, reason: error.message };
+    throw error;
+  }
+  const read = readHistory(text);
+  if (read.kind === "malformed") return { verdict: "malformed", line: read.line, reason: read.reason };
+  const watch = new Stopwatch(file, options.timeLimit);
+  const result = checkRecorded(read.history, {
+    model: options.model,
+    failedCas: options.failedCas,
+    ...(options.initial === undefined ? {} : { initial: options.initial.value }),
+    stepsMax: options.stepLimit ?? Number.MAX_SAFE_INTEGER,
+    bytesMax: options.memoryLimit * MIB,
+    shouldStop: (stepsSoFar) => watch.isOver(stepsSoFar),
+    withOrders: options.order === true,
+  });
+  watch.end();
+  return result;
+}
+
+/** Stops a check that takes too long, and shows its progress on a terminal. */
+class Stopwatch {
+  readonly #file: string;
+  readonly #began = performance.now();
+  readonly #limitMs: number;
+  #nextReport = 1000;
+  #hasReported = false;
+
+  constructor(file: string, limitSeconds: number) {
+    this.#file = file;
+    this.#limitMs = limitSeconds * 1000;
+  }
+
+  isOver(stepsSoFar: number): boolean {
+    const elapsed = performance.now() - this.#began;
+    if (process.stderr.isTTY && elapsed > this.#nextReport) {
+      this.#nextReport = elapsed + 500;
+      this.#hasReported = true;
+      const millions = (stepsSoFar / 1e6).toFixed(1);
+      process.stderr.write(`\r\u001b[K${this.#file}: ${(elapsed / 1000).toFixed(0)} s, ${millions} million steps`);
+    }
+    return elapsed > this.#limitMs;
+  }
+
+  end(): void {
+    if (this.#hasReported) process.stderr.write("\r\u001b[K");
+  }
+}
+
+function report(file: string, result: RecordedCheckResult, options: CheckOptions): void {
+  const tell = (line: number, text: string): void => {
+    process.stderr.write(`keelson: ${printable(`${file}${line === 0 ? "" : `:${line}`}: ${text}`)}\n`);
+  };
+  if (result.verdict === "malformed") tell(result.line, result.reason);
+  else for (const { line, reason } of result.warnings ?? []) tell(line, `warning: ${reason}`);
+  if (options.json === true) process.stdout.write(`${JSON.stringify({ file, ...jsonOf(result) })}\n`);
+  else process.stdout.write(printableLines(textOf(file, result)));
+}
+
+function textOf(file: string, result: RecordedCheckResult): string {
+  // Without a line there was no history to judge: a missing file, or damaged gzip.
+  if (result.verdict === "malformed") return `${file}: ${result.line === 0 ? "not checked" : "malformed"}\n`;
+  const { model, operations, parts, steps: taken, initial } = result;
+  const beginning = initial === null || model === "mutex" ? "" : `, beginning with ${JSON.stringify(initial)}`;
+  const facts = `${operations} operations, model ${model}${beginning}, ${parts} ${parts === 1 ? "part" : "parts"}, ${taken} steps`;
+  const head = `${file}: ${result.verdict.replace("-", " ")} (${facts})\n`;
+  if (result.verdict === "unknown") return `${head}${indent(result.reason)}\n`;
+  if (result.verdict === "not-linearizable")
+    return `${head}${result.violations.map(({ explanation }) => `${indent(explanation)}\n`).join("\n")}`;
+  return `${head}${(result.orders ?? []).map(orderText).join("")}`;
+}
+
+function orderText({ part, steps: order }: RecordedOrder): string {
+  const lines = order.map(({ operation, description, state }, index) => {
+    return `    ${index + 1}. ${description} by ${operation.process} (line ${operation.line}), then the value is ${state}\n`;
+  });
+  return `  a legal order${part === "" ? "" : ` of ${part}`}:\n${lines.join("")}`;
+}
+
+function indent(text: string): string {
+  return text.replaceAll(/^/gm, "  ");
+}
+
+function jsonOf(result: RecordedCheckResult): object {
+  if (result.verdict !== "not-linearizable") return result;
+  // All operations of a part would say the history again.
+  return {
+    ...result,
+    violations: result.violations.map(({ operations: _, ...violation }: RecordedViolation) => violation),
+  };
+}
+
+const value: ValueParser<{ readonly value: CellValue }> = (text) => {
+  const read = readValue(text);
+  if (read === undefined)
+    throw new InvalidArgumentError('Allowed: one value: nil, a number, true, false, "text", [1 2].');
+  return read;
+};
+
+const steps = integer({ from: 1, to: Number.MAX_SAFE_INTEGER });
+
+const seconds: ValueParser<number> = (text) => {
+  const number = Number(text);
+  if (text.trim() === "" || !(number > 0 && number < Infinity)) {
+    throw new InvalidArgumentError("Allowed: seconds, more than 0.");
+  }
+  return number;
+};

@@ -1,0 +1,104 @@
+// The command `keelson replay`: runs scenario files, tells what happens, and says whether each ends as it is to end.
+import path from "node:path";
+import { Command } from "commander";
+import { runScenario, type SeedReport } from "../../../lab/simulator/index.ts";
+import {
+  type Expectation,
+  isExpected,
+  parseScenarioFile,
+  type ScenarioFile,
+  ScenarioFileError,
+} from "../../../lab/simulator/scenario-file/index.ts";
+import { readTextFile } from "../../../platform/input/index.ts";
+import { ConfigError, existingFile, messageOf } from "../../flags.ts";
+import { manualPage } from "../../package.ts";
+import { viewRun } from "../../site/index.ts";
+import { traced } from "../../traced-run.ts";
+import { Account, outcomeText } from "../scenario-text.ts";
+import { storyOfRun } from "../trace/explained.ts";
+
+interface ReplayFlags {
+  readonly trace?: string;
+  readonly view?: boolean;
+  readonly quiet?: boolean;
+  readonly json?: boolean;
+}
+
+/** The command `keelson replay`. */
+export function replayCommand(): Command {
+  return new Command("replay")
+    .description("Runs scenario files written by keelson shrink, prints their events, and checks their outcomes.")
+    .argument("<files...>", "scenario files", collectFiles)
+    .option("--trace <file>", "write a trace of a single scenario; gzipped if the name ends with .gz")
+    .option("--view", "show a single scenario in the browser")
+    .option("--quiet", "print only the outcome of each")
+    .option("--json", "print the results as JSON")
+    .addHelpText("after", HELP)
+    .action(async (files: readonly string[], flags: ReplayFlags) => {
+      if (flags.view !== true) return replay(files, flags);
+      if (files.length > 1) throw new ConfigError("--view needs a single scenario file");
+      const name = path.parse(files[0] ?? "").name;
+      await viewRun({ name, trace: flags.trace, run: (trace) => replay(files, { ...flags, trace }) });
+    });
+}
+
+const HELP = `
+Examples:
+  keelson replay lost-vote.scenario                      print events and outcome
+  keelson replay --trace t.jsonl lost-vote.scenario      then run: keelson trace print t.jsonl
+  keelson replay --view lost-vote.scenario               look at it in the browser
+  keelson replay --quiet test/replay/*.scenario          run regression tests
+
+Exit status: 0 every scenario had its expected outcome, 1 at least one had not, 2 invalid flags or files
+File format: ${manualPage("scenarios")}`;
+
+function collectFiles(file: string, before: readonly string[] = []): readonly string[] {
+  return [...before, existingFile(file)];
+}
+
+function replay(files: readonly string[], flags: ReplayFlags): void {
+  if (flags.trace !== undefined && files.length > 1) throw new ConfigError("--trace needs a single scenario file");
+  const loaded = files.map((file) => ({ file, ...read(file) }));
+  const results = loaded.map(({ file, scenario, expect }) => {
+    const account = new Account(scenario);
+    const report = traced(flags.trace, (write) => {
+      return runScenario(scenario, (event) => {
+        account.take(event);
+        write?.(event);
+      });
+    });
+    const asExpected = isExpected(expect, report.violation);
+    if (flags.json !== true) {
+      const lines = flags.quiet === true ? [] : account.lines();
+      const isUnexplained = flags.quiet === true || report.violation === undefined;
+      const told = isUnexplained ? undefined : storyOfRun((observe) => runScenario(scenario, observe));
+      const end = told === undefined ? [] : ["", told];
+      process.stdout.write(`${[...lines, verdict({ file, expect, report, asExpected }), ...end].join("\n")}\n`);
+    }
+    const { violation, virtualMs, traceHash } = report;
+    return { file, expect, asExpected, ...(violation && { violation }), virtualMs, traceHash };
+  });
+  if (flags.json === true) process.stdout.write(`${JSON.stringify(results, null, 2)}\n`);
+  if (results.some(({ asExpected }) => !asExpected)) process.exitCode = 1;
+}
+
+function verdict(result: { file: string; expect: Expectation; report: SeedReport; asExpected: boolean }): string {
+  const { file, expect, report, asExpected } = result;
+  const expected = expect === "passes" ? "no violation" : `${expect.oracle}: ${expect.rule}`;
+  const word = asExpected ? "as expected" : `NOT AS EXPECTED (${expected})`;
+  return `${file}: ${word}: ${outcomeText(report)}`;
+}
+
+function read(file: string): ScenarioFile {
+  let text: string;
+  try {
+    text = readTextFile(file);
+  } catch (error) {
+    throw new ConfigError(`cannot read ${file}: ${messageOf(error)}`);
+  }
+  try {
+    return parseScenarioFile(text, file);
+  } catch (error) {
+    throw error instanceof ScenarioFileError ? new ConfigError(error.message) : error;
+  }
+}

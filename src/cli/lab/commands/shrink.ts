@@ -1,0 +1,145 @@
+// The command `keelson shrink`: makes of a failing seed a scenario file with the little that the failure needs.
+import { writeFileSync } from "node:fs";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { Command } from "commander";
+import {
+  drawSettings,
+  type Sameness,
+  type Scenario,
+  type SeedReport,
+  type ShrinkProgress,
+  type SystemName,
+  scenarioOf,
+  shrinking,
+  simulateSeed,
+} from "../../../lab/simulator/index.ts";
+import { formatScenarioFile, parseScenarioFile } from "../../../lab/simulator/scenario-file/index.ts";
+import { ConfigError, integer, messageOf } from "../../flags.ts";
+import { packageVersion, programName } from "../../package.ts";
+import { SEED_MAX } from "../simulate/seed-ranges.ts";
+import { systemOption } from "../simulate/system-option.ts";
+
+interface ShrinkFlags {
+  readonly seed: number;
+  readonly out: string;
+  readonly system: SystemName;
+  readonly replicas?: number;
+  readonly oracle?: boolean;
+  readonly seconds: number;
+}
+
+/** The command `keelson shrink`. */
+export function shrinkCommand(): Command {
+  const command = new Command("shrink");
+  command.on("option:output", (file: string) => command.setOptionValueWithSource("out", file, "cli"));
+  return command
+    .description("Minimizes a failing seed to a scenario file that fails the same way. keelson replay runs the file.")
+    .requiredOption("--seed <number>", "failing seed", integer({ from: 0, to: SEED_MAX }))
+    .requiredOption("-o, --out <file>", "scenario file to write")
+    .option("--output <file>", "same as --out")
+    .addOption(systemOption())
+    .option("--replicas <count>", "cluster size, as given to keelson simulate", integer({ from: 1, to: 9 }))
+    .option("--oracle", "accept a violation of any rule of the same oracle (default: the same rule only)")
+    .option("--seconds <number>", "start no replay after this time", integer({ from: 1, to: 86_400 }), 60)
+    .addHelpText("after", HELP)
+    .action(async (flags: ShrinkFlags) => shrinkSeed(flags));
+}
+
+const HELP = `
+Example, for a SEED that keelson simulate has reported as failed:
+  keelson shrink --seed "$SEED" -o failure.scenario && keelson replay failure.scenario
+
+Ctrl-C stops the search and writes the smallest scenario found so far.
+
+Exit status: 0 scenario written, 1 the seed fails but its replay does not, 2 invalid flags
+or a seed that does not fail, 130 interrupted and scenario written`;
+
+async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
+  const seed = String(flags.seed);
+  const settings = drawSettings(seed, { system: flags.system, voters: flags.replicas });
+  const report = simulateSeed(seed, { settings, record: true });
+  if (report.violation === undefined)
+    throw new ConfigError(
+      `--seed ${seed}: this seed does not fail; give one that keelson simulate reports as failed, with the same --system and --replicas`,
+    );
+  writeOutput(flags.out, ""); // an unwritable file should not cost the whole search
+  process.stderr.write(`keelson: seed ${seed} breaks ${report.violation.oracle}: ${report.violation.rule}\n`);
+  const { last, how } = await shrinkUntil(scenarioOf(report), flags);
+  if (last === undefined) {
+    process.stdout.write(`seed ${seed} fails, but replaying its decisions does not; no scenario written\n`);
+    process.exitCode = 1;
+    return;
+  }
+  writeOutput(flags.out, textOf(last, report));
+  const { best, replays } = last;
+  process.stdout.write(
+    `${flags.out}: ${best.decisions.length} decisions of ${report.decisions?.length ?? 0}, ${best.settings.nodes.length} replicas of ` +
+      `${settings.nodes.length}, after ${replays} replays (${how})\n  ${programName()} replay ${flags.out}\n`,
+  );
+  if (how === "interrupted") process.exitCode = 130;
+}
+
+type Ending = "nothing more can go" | "time is up" | "interrupted";
+
+/** Gives signals a turn between replays. */
+async function shrinkUntil(
+  start: Scenario,
+  { oracle, seconds }: ShrinkFlags,
+): Promise<{ last: ShrinkProgress | undefined; how: Ending }> {
+  const same: Sameness = oracle === true ? "oracle" : "rule";
+  const until = performance.now() + seconds * 1000;
+  const interrupted = { yet: false };
+  const interrupt = () => {
+    interrupted.yet = true;
+  };
+  process.once("SIGINT", interrupt).once("SIGTERM", interrupt);
+  const show = progressLine();
+  try {
+    for (const steps = shrinking(start, { same }); ; ) {
+      const { done, value } = steps.next();
+      if (done === true) return { last: value, how: "nothing more can go" };
+      show(value);
+      await nextTurn();
+      if (interrupted.yet) return { last: value, how: "interrupted" };
+      if (performance.now() >= until) return { last: value, how: "time is up" };
+    }
+  } finally {
+    process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
+    if (process.stderr.isTTY) process.stderr.write("\r\u001b[K");
+  }
+}
+
+const REDRAW_MS = 200;
+const PLAIN_LINE_MS = 10_000;
+
+function progressLine(): (progress: ShrinkProgress) => void {
+  let shownAt = performance.now();
+  return ({ stage, replays, best }) => {
+    const { isTTY, columns = 80 } = process.stderr;
+    if (performance.now() - shownAt < (isTTY ? REDRAW_MS : PLAIN_LINE_MS)) return;
+    shownAt = performance.now();
+    const text = `${best.decisions.length} decisions, ${best.settings.nodes.length} replicas; ${replays} replays; trying ${stage}`;
+    process.stderr.write(isTTY ? `\r\u001b[K${text.slice(0, columns - 1)}` : `${text}\n`);
+  };
+}
+
+function textOf({ best, violation }: ShrinkProgress, { seed }: SeedReport): string {
+  const { oracle, rule, detail } = violation;
+  const remarks = [
+    `Shrunk from seed ${seed}. ${oracle}: ${rule}`,
+    ...detail.split("\n"),
+    "",
+    "keelson replay runs this file; lines like these are comments.",
+  ];
+  const text = formatScenarioFile({ scenario: best, expect: { oracle, rule } }, { keelson: packageVersion(), remarks });
+  parseScenarioFile(text, "the scenario");
+  return text;
+}
+
+function writeOutput(file: string, text: string): void {
+  try {
+    writeFileSync(file, text);
+  } catch (error) {
+    throw new ConfigError(`--out ${file}: ${messageOf(error)}`);
+  }
+}

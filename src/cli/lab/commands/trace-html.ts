@@ -1,0 +1,26 @@
+// `keelson trace html`: saves a trace with its viewer as one HTML file.
+import { readFileSync } from "node:fs";
+import path from "node:path";
+import { Command } from "commander";
+import { manualPage } from "../../package.ts";
+import { writePage } from "../../site/index.ts";
+import { readTrace, traceAt } from "../trace/open-trace.ts";
+
+/** The command `keelson trace html`. */
+export function traceHtmlCommand(): Command {
+  return new Command("html")
+    .description(
+      "Writes a trace and its viewer as one HTML file, for example to attach to a bug report.\n" +
+        "The file opens in any browser, from disk, and makes no requests.",
+    )
+    .argument("<file>", "trace file, plain or gzipped, or the directory of a run", traceAt)
+    .requiredOption("-o, --out <file>", "output file")
+    .addHelpText("after", `\nThe viewer: ${manualPage("viewer")}`)
+    .action(async (file: string, { out }: { readonly out: string }) => {
+      // A file that is no trace is refused; of a damaged one, the page shows what precedes the damage.
+      for await (const _ of readTrace(file)) break;
+      const name = path.basename(file);
+      const bytes = await writePage({ name, kind: "trace", content: readFileSync(file), file: out, flag: "--out" });
+      process.stderr.write(`keelson: wrote ${out} (${(bytes / 1024).toFixed(0)} KiB)\n`);
+    });
+}

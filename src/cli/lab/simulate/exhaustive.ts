@@ -1,0 +1,95 @@
+// `keelson simulate --exhaustive`: shows the search, and ends it when its time is up or the user has seen enough.
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { InvalidArgumentError } from "commander";
+import {
+  type Bounds,
+  type ExhaustiveProgress,
+  type ExhaustiveResult,
+  searchExhaustively,
+} from "../../../lab/simulator/index.ts";
+import type { ValueParser } from "../../flags.ts";
+import { formatDuration } from "./progress.ts";
+
+/** Finished in a few minutes. */
+export const DEFAULT_BOUNDS: Bounds = { timeouts: 2, proposals: 1, crashes: 1 };
+const REDRAW_MS = 1000;
+
+/** What a search came to. */
+export interface ExhaustiveReport extends ExhaustiveResult {
+  readonly bounds: Bounds;
+  /** Every state within the bounds was visited, or a rule is broken. */
+  readonly isComplete: boolean;
+  readonly wallMs: number;
+}
+
+/** Accepts timeouts=2,proposals=1,crashes=1; what isn't named keeps its default. */
+export const bounds: ValueParser<Bounds> = (text) => {
+  const given = text.split(",").map((part) => part.split("="));
+  const isRight = ([name = "", value = ""]: readonly string[]) => name in DEFAULT_BOUNDS && /^[0-9]$/.test(value);
+  if (!given.every(isRight)) {
+    throw new InvalidArgumentError(
+      "Allowed: timeouts, proposals and crashes from 0 to 9, such as timeouts=3,crashes=0.",
+    );
+  }
+  return { ...DEFAULT_BOUNDS, ...Object.fromEntries(given.map(([name, value]) => [name, Number(value)])) };
+};
+
+/** Searches until everything was visited, a rule is broken, or `limitMs` have passed. Signals get a turn in between. */
+export async function runExhaustive(
+  within: Bounds,
+  { limitMs = Number.POSITIVE_INFINITY, signal }: { readonly limitMs?: number; readonly signal: AbortSignal },
+): Promise<ExhaustiveReport> {
+  const began = performance.now();
+  const steps = searchExhaustively(within);
+  let shownAt = began;
+  try {
+    for (;;) {
+      const { done, value } = steps.next();
+      const now = performance.now();
+      const report = { bounds: within, wallMs: now - began };
+      if (done === true) return { ...value, ...report, isComplete: true };
+      if (signal.aborted || now - began >= limitMs) return { ...value, ...report, path: [], isComplete: false };
+      if (now - shownAt >= REDRAW_MS) {
+        shownAt = now;
+        show(value);
+        await nextTurn();
+      }
+    }
+  } finally {
+    if (process.stderr.isTTY) process.stderr.write("\r\u001b[K");
+  }
+}
+
+/** The result for people. Ends without an end of line. */
+export function formatExhaustive({
+  bounds: within,
+  states,
+  steps,
+  violation,
+  path,
+  isComplete,
+  wallMs,
+}: ExhaustiveReport): string {
+  const { timeouts, proposals, crashes } = within;
+  const outcome =
+    violation === undefined
+      ? isComplete
+        ? "no rule is broken"
+        : "stopped before the end; no rule was broken so far"
+      : "a rule is BROKEN";
+  return [
+    `3 replicas, up to ${times(timeouts, "timeout")}, ${times(proposals, "proposal")} and ${times(crashes, "crash", "crashes")}; messages lost, late and repeated`,
+    `${states.toLocaleString("en-US")} states, ${steps.toLocaleString("en-US")} steps in ${formatDuration(wallMs)}: ${outcome}`,
+    ...(violation === undefined ? [] : [`${violation.oracle}: ${violation.rule}: ${violation.detail}`]),
+    ...path.map((step, at) => `${String(at + 1).padStart(4)}  ${step}`),
+  ].join("\n");
+}
+
+function times(count: number, one: string, several = `${one}s`): string {
+  return `${count} ${count === 1 ? one : several}`;
+}
+
+function show({ states, open }: ExhaustiveProgress): void {
+  if (!process.stderr.isTTY) return;
+  process.stderr.write(`\r\u001b[K${states.toLocaleString("en-US")} states, ${open.toLocaleString("en-US")} open`);
+}

@@ -1,0 +1,109 @@
+// Turns events into entries of the column view, for `keelson trace print` and `keelson course log`. Pure.
+import { lineOf, logEventOf } from "../../../../course/log/index.ts";
+import type { RunState, TraceEvent } from "../../../../lab/trace/index.ts";
+import { type Entry, type EntryCell, entryOfLine } from "./entries.ts";
+import { clockText, invokeText, persistText, returnText, stateText, timerText } from "./event-text.ts";
+import { type EventContext, MessageRows, named } from "./message-rows.ts";
+
+/** The column in which the clients' operations stand. */
+export const CLIENTS_COLUMN = "clients";
+
+/** Makes rows, event by event. */
+export class EventRows {
+  readonly #rows: MessageRows;
+  readonly #state: RunState;
+  #heartbeats = 0;
+
+  /** `columns`: the replicas that are shown; `state` is kept up to date by the caller, who applies each event before `add`. */
+  constructor({ columns, state }: { readonly columns: readonly string[]; readonly state: RunState }) {
+    this.#rows = new MessageRows(columns);
+    this.#state = state;
+  }
+
+  /** Counts a heartbeat that is not shown. It takes its place among the rows, so that the right row tells of it. */
+  fold({ at }: TraceEvent): readonly Entry[] {
+    return this.#numbered(this.#rows.add({ at, type: HEARTBEAT, cells: [] }));
+  }
+
+  /** Takes an event; returns the rows that are finished by now. `begun` is the operation that a client-return ends. */
+  add(
+    event: TraceEvent,
+    { number, marked = false, begun }: EventContext & { readonly begun?: Begun | undefined } = {},
+  ): readonly Entry[] {
+    if (event.type === "send") return this.#numbered(this.#rows.send(event, { number, marked }));
+    if (event.type === "deliver" || event.type === "drop") {
+      return this.#numbered(this.#rows.fate(event, { number, marked }));
+    }
+    const entry = entryOf(event, begun);
+    return this.#numbered(this.#rows.add({ ...entry, ...named(number, marked) }));
+  }
+
+  /** The last rows. */
+  end(): readonly Entry[] {
+    return this.#numbered(this.#rows.end());
+  }
+
+  /** Tells the roles, and how many heartbeats were left out. */
+  #numbered(entries: readonly Entry[]): readonly Entry[] {
+    return entries.flatMap((entry) => {
+      if (entry.type === HEARTBEAT && entry.cells.length === 0) {
+        this.#heartbeats += 1;
+        return [];
+      }
+      // A message between nodes that are not shown.
+      if (entry.cells.length === 0 && entry.banner === undefined) return [];
+      const cells = entry.cells.map((cell) => ({ ...cell, role: this.#state.roleOf(cell.replica) }));
+      const folded = this.#heartbeats;
+      this.#heartbeats = 0;
+      return [folded === 0 ? { ...entry, cells } : { ...entry, cells, folded }];
+    });
+  }
+}
+
+const HEARTBEAT = "heartbeat";
+
+type Begun = { readonly name: string; readonly key: string; readonly invokedAt: number };
+
+function entryOf(event: Exclude<TraceEvent, { type: "send" | "deliver" | "drop" }>, begun: Begun | undefined): Entry {
+  const { at, type } = event;
+  const cell = (replica: string, text: string, tone?: EntryCell["tone"]): Entry => ({
+    at,
+    type,
+    cells: [tone === undefined ? { replica, text } : { replica, text, tone }],
+  });
+  switch (event.type) {
+    case "state":
+      return { ...cell(event.replica, stateText(event)), type: event.role === "leader" ? "leader" : type };
+    case "timer":
+      return cell(event.replica, timerText(event));
+    case "persist":
+      return cell(event.replica, persistText(event), isBad(event.phase) ? "error" : undefined);
+    case "client-invoke":
+      return cell(CLIENTS_COLUMN, invokeText(event));
+    case "client-return":
+      return cell(CLIENTS_COLUMN, returnText(event, begun), event.outcome === "ok" ? undefined : "lost");
+    case "clock":
+      return cell(event.replica, clockText(event), "runner");
+    case "annotation":
+      return remarkEntry(event);
+    case "replica-output": {
+      const { replica, stream, text } = event;
+      return entryOfLine({ at, replica, role: undefined, source: stream === "stderr" ? "err" : "out", text });
+    }
+    default: {
+      const told = logEventOf(event);
+      return told === undefined ? { at, type, banner: type, cells: [] } : entryOfLine(lineOf(told));
+    }
+  }
+}
+
+function isBad(phase: string): boolean {
+  return phase === "failed" || phase === "lost";
+}
+
+function remarkEntry({ at, text, detail, topic, replica }: Extract<TraceEvent, { type: "annotation" }>): Entry {
+  const words = [topic === undefined ? undefined : `${topic}:`, text, detail === undefined ? undefined : `(${detail})`];
+  const remark = words.filter((word) => word !== undefined).join(" ");
+  if (replica !== undefined) return { at, type: "remark", cells: [{ replica, text: remark, tone: "runner" }] };
+  return { at, type: "remark", banner: remark, cells: [] };
+}

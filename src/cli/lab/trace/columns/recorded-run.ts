@@ -1,0 +1,116 @@
+// Reads the merged log and the trace of a course run and makes entries for the column view of them. Shell: reads files.
+import { existsSync, statSync } from "node:fs";
+import path from "node:path";
+import {
+  GZIPPED_TRACE_FILE,
+  LOG_FILE,
+  LOG_HEADER,
+  type LogLine,
+  logEventOf,
+  parseLogLine,
+  TRACE_FILE,
+} from "../../../../course/log/index.ts";
+import { RunState, type TraceEvent } from "../../../../lab/trace/index.ts";
+import { InputError, readTextFile } from "../../../../platform/input/index.ts";
+import { ConfigError } from "../../../flags.ts";
+import { readTrace } from "../open-trace.ts";
+import { type Entry, entryOfLine } from "./entries.ts";
+import { EventRows } from "./event-rows.ts";
+
+/** The contents of a run's files. */
+export interface RecordedRun {
+  readonly replicas: readonly string[];
+  /** Undefined without a merged log. */
+  readonly lines: readonly LogLine[] | undefined;
+  /** Empty without a trace. */
+  readonly trace: readonly TraceEvent[];
+}
+
+/**
+ * Reads a run's directory, a merged log or a trace. `traceFile` names a trace that is elsewhere. Throws ConfigError, which names the file
+ * and what is wrong with it.
+ */
+export async function readRun(
+  place: string,
+  { traceFile }: { readonly traceFile?: string | undefined } = {},
+): Promise<RecordedRun> {
+  const files = filesOf(place, traceFile);
+  const lines = files.log === undefined ? undefined : readLog(files.log);
+  const trace = files.trace === undefined ? [] : await eventsOf(files.trace);
+  const named = trace.flatMap((event) => (event.type === "run" ? event.replicas : []));
+  const printed = (lines ?? []).flatMap(({ replica }) => replica ?? []);
+  return { replicas: [...new Set([...named, ...printed])].sort(), lines, trace };
+}
+
+/** All entries of a run in order of time. Messages come from the trace; everything else from the log, or from the trace if there is no log. */
+export function entriesOf(
+  { lines, trace }: Omit<RecordedRun, "replicas">,
+  columns: readonly string[],
+): readonly Entry[] {
+  const state = new RunState();
+  const rows = new EventRows({ columns, state });
+  const entries: Entry[] = [];
+  for (const event of trace) {
+    state.apply(event);
+    if (isMessage(event) || (lines === undefined && isLogged(event))) entries.push(...rows.add(event));
+  }
+  const told = (lines ?? []).map(entryOfLine);
+  return [...entries, ...rows.end(), ...told].sort((left, right) => left.at - right.at);
+}
+
+function isMessage({ type }: TraceEvent): boolean {
+  return type === "send" || type === "deliver" || type === "drop";
+}
+
+/** Whether the runner writes it to the merged log. */
+function isLogged(event: TraceEvent): boolean {
+  return event.type === "replica-output" || logEventOf(event) !== undefined;
+}
+
+function filesOf(
+  place: string,
+  traceElsewhere: string | undefined,
+): { readonly log?: string | undefined; readonly trace?: string | undefined } {
+  if (!existsSync(place)) throw new ConfigError(`${place}: no such file or directory`);
+  if (!statSync(place).isDirectory()) {
+    const isTrace = traceElsewhere === undefined && textOf(place).trimStart().startsWith("{");
+    return isTrace ? { trace: place } : { log: place, trace: traceElsewhere };
+  }
+  const [log, trace, gzippedTrace] = [LOG_FILE, TRACE_FILE, GZIPPED_TRACE_FILE].map((name) => {
+    const file = path.join(place, name);
+    return existsSync(file) ? file : undefined;
+  });
+  const files = { log, trace: traceElsewhere ?? trace ?? gzippedTrace };
+  if (files.log !== undefined || files.trace !== undefined) return files;
+  throw new ConfigError(`${place}: holds neither ${LOG_FILE} nor ${TRACE_FILE}`);
+}
+
+function readLog(file: string): readonly LogLine[] {
+  const [heading, ...lines] = textOf(file).split("\n");
+  if (heading !== LOG_HEADER) {
+    throw new ConfigError(`${file}:1: not a merged log: the first line must be "${LOG_HEADER}"`);
+  }
+  return lines.flatMap((line, index) => {
+    const parsed = parseLogLine(line);
+    if (parsed !== undefined) return [parsed];
+    // A run that was killed may have left half a line at the end.
+    if (line === "" || index === lines.length - 1) return [];
+    throw new ConfigError(`${file}:${index + 2}: not a line of a merged log`);
+  });
+}
+
+function textOf(file: string): string {
+  try {
+    return readTextFile(file);
+  } catch (error) {
+    throw error instanceof InputError ? new ConfigError(`${file}: ${error.message}`) : error;
+  }
+}
+
+async function eventsOf(file: string): Promise<readonly TraceEvent[]> {
+  const events: TraceEvent[] = [];
+  for await (const items of readTrace(file)) {
+    for (const item of items) if (item.kind === "event") events.push(item.event);
+  }
+  return events;
+}

@@ -1,0 +1,124 @@
+// A trace as a log for ShiViz: events with vector clocks. Pure.
+import { probeText } from "../../../../course/log/index.ts";
+import type { TraceEvent } from "../../../../lab/trace/index.ts";
+import { ConfigError } from "../../../flags.ts";
+import { invokeText, persistText, returnText, stateText, timerText } from "../columns/event-text.ts";
+import type { SelectedEvent } from "../selected-events.ts";
+import type { Exporter } from "./exporter.ts";
+import { RecentMessages } from "./recent-messages.ts";
+
+/** What ShiViz is told about the log, in its first line. */
+export const SHIVIZ_EXPRESSION = String.raw`(?<seconds>\d+\.\d+) (?<event>.*)\n(?<host>\S+) (?<clock>\{.*\})`;
+
+type Clock = Readonly<Record<string, number>>;
+
+/** Writes each event of a replica or a client with its vector clock. */
+export class ShivizExporter implements Exporter {
+  readonly #eventsMax: number;
+  readonly #names = new Map<string, string>();
+  readonly #clocks = new Map<string, Clock>();
+  readonly #sent = new RecentMessages<Clock>();
+  #events = 0;
+
+  /** More events than `eventsMax` ShiViz does not show in bearable time. */
+  constructor({ eventsMax }: { readonly eventsMax: number }) {
+    this.#eventsMax = eventsMax;
+  }
+
+  add({ event, begun }: SelectedEvent): string {
+    if (event.type === "run") {
+      // Ids that are names already keep them, whatever the others become.
+      for (const id of [...event.replicas, ...event.clients]) if (wordOf(id) === id) this.#names.set(id, id);
+      // The second line would tell several executions apart; there is one.
+      return `${SHIVIZ_EXPRESSION}\n\n`;
+    }
+    const host = hostOf(event);
+    if (host === undefined) return "";
+    const heard = event.type === "deliver" ? this.#sent.get(event.id) : undefined;
+    const clock = this.#advance(host, heard);
+    if (event.type === "send") this.#sent.set(event.id, clock);
+    this.#events += 1;
+    if (this.#events > this.#eventsMax) {
+      throw new ConfigError(
+        `more than ${this.#eventsMax} events: ShiViz cannot show so many; ` +
+          "narrow it by --from and --to, --node, --type or --term, or raise --max",
+      );
+    }
+    const text = textOf(event, begun).replaceAll(/\s+/g, " ");
+    return `${(event.at / 1000).toFixed(6)} ${text}\n${this.#named(host)} ${JSON.stringify(clock)}\n`;
+  }
+
+  end(): string {
+    return "";
+  }
+
+  /** The host's name, which is no other one's: "node 1" and "node_1" may both be there. */
+  #named(host: string): string {
+    const known = this.#names.get(host);
+    if (known !== undefined) return known;
+    const taken = new Set(this.#names.values());
+    let name = wordOf(host);
+    for (let count = 2; taken.has(name); count++) name = `${wordOf(host)}_${count}`;
+    this.#names.set(host, name);
+    return name;
+  }
+
+  /** The host's clock at its next event, which knows of all that `heard` knows of. */
+  #advance(host: string, heard: Clock = {}): Clock {
+    const before = this.#clocks.get(host) ?? {};
+    const clock: Record<string, number> = { ...before };
+    for (const [other, count] of Object.entries(heard)) clock[other] = Math.max(count, clock[other] ?? 0);
+    const own = this.#named(host);
+    clock[own] = (before[own] ?? 0) + 1;
+    this.#clocks.set(host, clock);
+    return clock;
+  }
+}
+
+/** A host's name must be one word, and no number, which would come first in its clock. */
+function wordOf(id: string): string {
+  return `${/^[0-9]/.test(id) ? "n" : ""}${id.replaceAll(/\s/g, "_")}`;
+}
+
+/** At whom an event happens; undefined for the network's and the run's own. A loss is nobody's. */
+function hostOf(event: TraceEvent): string | undefined {
+  switch (event.type) {
+    case "send":
+      return event.from;
+    case "deliver":
+      return event.to;
+    case "client-invoke":
+    case "client-return":
+      return event.client;
+    default:
+      return "replica" in event ? event.replica : undefined;
+  }
+}
+
+function textOf(event: TraceEvent, begun: SelectedEvent["begun"]): string {
+  switch (event.type) {
+    case "send":
+      return `send ${event.message} to ${event.to}${event.summary === undefined ? "" : `: ${event.summary}`}`;
+    case "deliver":
+      return `receive ${event.message} from ${event.from}`;
+    case "state":
+      return stateText(event);
+    case "timer":
+      return timerText(event);
+    case "persist":
+      return persistText(event);
+    case "client-invoke":
+      return invokeText(event);
+    case "client-return":
+      return returnText(event, begun);
+    case "annotation":
+    case "replica-output":
+      return event.text;
+    case "violation":
+      return `VIOLATION ${event.rule}: ${event.detail}`;
+    case "probe":
+      return `probe ${probeText(event)}`;
+    default:
+      return event.type;
+  }
+}

@@ -1,0 +1,143 @@
+// Opens traces: plain or gzipped files and standard input, read in pieces, from the start or from a keyframe. Shell: reads files.
+import { existsSync, statSync } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
+import path from "node:path";
+import { GZIPPED_TRACE_FILE, TRACE_FILE } from "../../../course/log/index.ts";
+import { TraceReader, type TraceReadResult } from "../../../lab/trace/index.ts";
+import { InputError, textPieces } from "../../../platform/input/index.ts";
+import { ConfigError, messageOf } from "../../flags.ts";
+import { findSeekPoint } from "./seek-point.ts";
+
+/** What reading a trace gives, in order. */
+export type TraceItem = Extract<TraceReadResult, { kind: "event" | "keyframe" }>;
+
+/** How to read. */
+export interface OpenTraceOptions {
+  /** Events before this time, in ms, are not needed: the reader may begin at a keyframe before it. */
+  readonly fromMs?: number | undefined;
+  /** Told, in one line, what a reader should know though the trace can be read. Default: to stderr. */
+  readonly warn?: (text: string) => void;
+}
+
+const STDIN = "-";
+const PIECE_BYTES = 256 * 1024;
+
+/**
+ * Reads a trace, many items at a time. Begins with the run event, also when it then goes on at a keyframe: that is its second item.
+ * Throws ConfigError, naming file, line and reason, when it is no trace. A trace that ends in the middle of a line (its writer was
+ * killed) ends before that line, with a warning on stderr.
+ */
+export async function* readTrace(
+  file: string,
+  { fromMs, warn = toStderr }: OpenTraceOptions = {},
+): AsyncGenerator<readonly TraceItem[], void, undefined> {
+  const parser = new TraceParser(file, warn);
+  if (file === STDIN) {
+    yield* parser.parse(textPieces(process.stdin));
+    return;
+  }
+  const handle = await openFile(traceAt(file));
+  try {
+    const seek = fromMs === undefined ? undefined : await findSeekPoint(handle, fromMs);
+    if (seek !== undefined) {
+      yield parser.first(seek.runLine);
+      parser.continueAt(seek);
+    }
+    const start = seek?.offset ?? 0;
+    yield* parser.parse(textPieces(handle.createReadStream({ start, highWaterMark: PIECE_BYTES, autoClose: false })));
+  } finally {
+    await handle.close();
+  }
+}
+
+/** The file of a trace, given by itself or by the directory of its run. Throws ConfigError. */
+export function traceAt(place: string): string {
+  try {
+    if (!statSync(place).isDirectory()) return place;
+  } catch (error) {
+    throw new ConfigError(`${place}: ${messageOf(error)}`);
+  }
+  const file = [TRACE_FILE, GZIPPED_TRACE_FILE].map((name) => path.join(place, name)).find(existsSync);
+  if (file !== undefined) return file;
+  throw new ConfigError(
+    `${place}: this is a directory; give the trace in it, or the directory of one run, which has ${TRACE_FILE}`,
+  );
+}
+
+function toStderr(text: string): void {
+  process.stderr.write(`keelson: warning: ${text}\n`);
+}
+
+async function openFile(file: string): Promise<FileHandle> {
+  try {
+    return await open(file);
+  } catch (error) {
+    throw new ConfigError(`${file}: ${messageOf(error)}`);
+  }
+}
+
+/** Turns bytes into items and names the place of what is wrong. */
+class TraceParser {
+  readonly #file: string;
+  readonly #warn: (text: string) => void;
+  readonly #reader = new TraceReader();
+  /** Where lines are counted from. */
+  #origin = "";
+
+  constructor(file: string, warn: (text: string) => void) {
+    this.#file = file === STDIN ? "standard input" : file;
+    this.#warn = warn;
+  }
+
+  /** Reads the run line alone. */
+  first(line: string): readonly TraceItem[] {
+    return this.#parseLines([line]);
+  }
+
+  /** Goes on at a keyframe, whose line comes next. */
+  continueAt({ at, events }: { readonly at: number; readonly events: number }): void {
+    this.#reader.seek({ at, events });
+    this.#origin = `(after event ${events})+`;
+  }
+
+  async *parse(pieces: AsyncIterable<string>): AsyncGenerator<readonly TraceItem[]> {
+    let rest = "";
+    try {
+      for await (const piece of pieces) {
+        const text = rest + piece;
+        const end = text.lastIndexOf("\n");
+        rest = text.slice(end + 1);
+        if (end >= 0) yield this.#parseLines(text.slice(0, end).split("\n"));
+      }
+    } catch (error) {
+      throw error instanceof InputError ? new ConfigError(`${this.#file}: ${error.message}`) : error;
+    }
+    if (rest.trim() !== "") yield this.#parseLast(rest);
+    if (this.#reader.run === undefined) throw new ConfigError(`${this.#file}:1: not a trace: it is empty`);
+  }
+
+  #parseLines(lines: readonly string[]): readonly TraceItem[] {
+    const items: TraceItem[] = [];
+    for (const line of lines) {
+      const result = this.#reader.read(line);
+      if (result.kind === "event" || result.kind === "keyframe") items.push(result);
+      else if (result.kind === "error") {
+        throw new ConfigError(`${this.#file}:${this.#origin}${this.#reader.lineNumber}: ${result.reason}`);
+      }
+    }
+    return items;
+  }
+
+  /** The last line has no end: it is whole or was cut off. */
+  #parseLast(line: string): readonly TraceItem[] {
+    try {
+      JSON.parse(line);
+    } catch {
+      if (this.#reader.run !== undefined) {
+        this.#warn(`${this.#file}: ends in the middle of a line; read up to there`);
+        return [];
+      }
+    }
+    return this.#parseLines([line]);
+  }
+}

@@ -1,0 +1,39 @@
+// Certificates in words.
+import { printable } from "../../../base/index.ts";
+import { type CertificateFacts, certificateFacts } from "../../../server/certificates/index.ts";
+
+const DAY_MS = 86_400_000;
+
+/** "valid until 2027-12-23", of the first certificate in a PEM text. */
+export function validityOf(cert: string): string {
+  const [first] = certificateFacts(cert);
+  return `valid until ${first === undefined ? "?" : dateOf(first.notAfter)}`;
+}
+
+/** What `keelson cert show` prints of a certificate in `file`. */
+export function describeCertificate(file: string, facts: CertificateFacts): string {
+  const { name, purpose, hosts, issuer, notBefore, notAfter, serialNumber } = facts;
+  const rows = [
+    ["name", name],
+    ["for", purpose],
+    ...(hosts.length === 0 ? [] : [["hosts", hosts.join(", ")]]),
+    ["issuer", issuer],
+    ["valid", `${dateOf(notBefore)} to ${dateOf(notAfter)}, ${remainingOf(facts)}`],
+    ["serial", serialNumber],
+  ];
+  return `${file}\n${rows.map(([label = "", value = ""]) => `  ${label.padEnd(8)}${printable(value)}\n`).join("")}`;
+}
+
+export function isExpired({ notAfter }: CertificateFacts): boolean {
+  return notAfter.getTime() <= Date.now();
+}
+
+function remainingOf(facts: CertificateFacts): string {
+  if (isExpired(facts)) return "EXPIRED";
+  const days = Math.floor((facts.notAfter.getTime() - Date.now()) / DAY_MS);
+  return `${days} ${days === 1 ? "day" : "days"} left`;
+}
+
+function dateOf(date: Date): string {
+  return date.toISOString().slice(0, 10);
+}

@@ -1,0 +1,91 @@
+// The revocation list of an authority: revoked.crl, beside ca.crt.
+//
+// A renewed certificate has a new serial number, and the one before it stays valid until it expires. A thief may have either. So `renew` keeps replaced
+// certificates in NAME.crt.old, and all of them are revoked together.
+import { appendFileSync, existsSync } from "node:fs";
+import path from "node:path";
+import { InvalidArgumentError } from "commander";
+import {
+  certificatesIn,
+  isRevokedByIssuer,
+  isSelfSigned,
+  listsSerialNumber,
+  parseCertificate,
+  type RevocationList,
+  revocationListsIn,
+} from "../../../platform/pki/index.ts";
+import {
+  CertificateError,
+  type Credentials,
+  certificateFacts,
+  isIssuedBy,
+  replaceFile,
+  revokeCertificates,
+} from "../../../server/certificates/index.ts";
+import { readText } from "./certificate-files.ts";
+
+/** Collects the values of a flag that may be repeated. Programs print serial numbers as hexadecimal digits, some with colons. */
+export function addSerials(text: string, before: readonly string[] = []): readonly string[] {
+  const numbers = text.split(",").map((number) => number.trim().replaceAll(":", "").toUpperCase());
+  if (numbers.every((number) => /^[0-9A-F]{1,40}$/.test(number))) return [...before, ...numbers];
+  throw new InvalidArgumentError("Allowed: hexadecimal numbers, separated by commas; `keelson cert show` prints them.");
+}
+
+export function revocationListFile(directory: string): string {
+  return path.join(directory, "revoked.crl");
+}
+
+/** Adds certificates to a list, which is created if there is none. Returns how many it has then. */
+export async function extendList(
+  listFile: string,
+  { authority, serialNumbers }: { readonly authority: Credentials; readonly serialNumbers: readonly string[] },
+): Promise<number> {
+  const before = existsSync(listFile) ? readText(listFile) : undefined;
+  const list = await revokeCertificates(authority, { serialNumbers, list: before });
+  replaceFile(listFile, list);
+  return listsIn(list).reduce((count, { serialNumbers }) => count + serialNumbers.size, 0);
+}
+
+/** The serial numbers of a certificate, and of those that it has replaced. Throws CertificateError if another authority signed it. */
+export function serialNumbersOf(certFile: string, authority: Credentials): readonly string[] {
+  const text = readText(certFile);
+  const [current] = certificateFacts(text);
+  if (current === undefined || !isIssuedBy(text, authority))
+    throw new CertificateError("another authority signed it; name the directory of that one with --dir");
+  const replaced = replacedFile(certFile);
+  return [current, ...(existsSync(replaced) ? certificateFacts(readText(replaced)) : [])].map(
+    ({ serialNumber }) => serialNumber,
+  );
+}
+
+/** Replaces a certificate by a renewed one with the same key. */
+export function replaceCertificate(
+  certFile: string,
+  { before, renewed }: Readonly<Record<"before" | "renewed", Credentials>>,
+): void {
+  appendFileSync(replacedFile(certFile), certificatesIn(before.cert)[0].toString(), { flush: true });
+  replaceFile(certFile, renewed.cert);
+}
+
+/** False if there is no list. Throws CertificateError if it is damaged. */
+export function isRevoked({ cert }: Credentials, listFile: string): boolean {
+  if (!existsSync(listFile)) return false;
+  const lists = listsIn(readText(listFile));
+  const [own, ...chain] = certificatesIn(cert);
+  const certificate = parseCertificate(own);
+  // A root's list has the numbers of the certificates that it signed, and one of them may equal its own.
+  if (!isSelfSigned(certificate) && listsSerialNumber(lists, certificate)) return true;
+  return chain.some((ca) => isRevokedByIssuer(lists, parseCertificate(ca)));
+}
+
+function listsIn(text: string): readonly RevocationList[] {
+  try {
+    return revocationListsIn(Buffer.from(text, "latin1"));
+  } catch (error) {
+    throw new CertificateError("it is no revocation list, or damaged", { cause: error });
+  }
+}
+
+function replacedFile(certFile: string): string {
+  return `${certFile}.old`;
+}

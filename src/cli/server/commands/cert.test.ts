@@ -1,0 +1,190 @@
+// `keelson cert` as a user runs it: what it writes and prints, and its exit status.
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { X509Certificate } from "node:crypto";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { after, test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { issueCa, issueLeaf } from "../../../../test/pki/issuer.ts";
+import { PEM_STYLES } from "../../../../test/pki/pem-styles.ts";
+
+const PROGRAM = fileURLToPath(new URL("../../../../bin/keelson", import.meta.url));
+const directory = mkdtempSync(path.join(tmpdir(), "keelson-cert-"));
+after(() => rmSync(directory, { recursive: true }));
+
+interface Outcome {
+  readonly status: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+function cert(...words: readonly string[]): Outcome {
+  const { status, stdout, stderr } = spawnSync(PROGRAM, ["cert", ...words], {
+    cwd: directory,
+    encoding: "utf8",
+  });
+  return { status, stdout, stderr };
+}
+
+/** Runs a command that must succeed; gives what it prints. */
+function ok(...words: readonly string[]): string {
+  const { status, stdout, stderr } = cert(...words);
+  assert.deepEqual({ status, stderr }, { status: 0, stderr: "" });
+  return stdout;
+}
+
+const certificate = (name: string): X509Certificate =>
+  new X509Certificate(readFileSync(path.join(directory, "certs", `${name}.crt`)));
+
+test("without an authority, one line says how to create it", () => {
+  const { status, stderr } = cert("member", "m1");
+  assert.equal(status, 2);
+  assert.match(stderr, /^keelson: certs\/ca\.crt: no such file; create an authority with `\S*keelson cert ca`.*\n$/);
+});
+
+test("three commands create an authority, a member and a client, and print the flags that use them", () => {
+  ok("ca", "--name", "Example CA");
+  const member = ok("member", "m1", "--host", "https://10.0.0.1:2379,db-1", "--host", "[fd00::1]");
+  assert.match(member, /--cert-file certs\/m1\.crt --key-file certs\/m1\.key/);
+  const client = ok("client", "alice", "--days", "30");
+  assert.match(client, /--cacert certs\/ca\.crt --cert certs\/alice\.crt --key certs\/alice\.key/);
+  for (const name of ["m1", "alice"]) assert.ok(certificate(name).verify(certificate("ca").publicKey));
+  for (const address of ["10.0.0.1", "fd00::1", "127.0.0.1", "::1"]) assert.ok(certificate("m1").checkIP(address));
+  for (const host of ["db-1", "m1", "localhost"]) assert.ok(certificate("m1").checkHost(host), host);
+});
+
+test("show prints names, purpose, hosts and expiry", () => {
+  const { status, stdout } = cert("show", "certs/m1.crt", "certs/alice.crt");
+  assert.equal(status, 0);
+  const shown = stdout.replaceAll(/\d{4}-\d\d-\d\d/g, "DATE").replaceAll(/[0-9A-F]{30,32}$/gm, "SERIAL");
+  assert.equal(
+    shown,
+    `certs/m1.crt
+  name    m1
+  for     servers and clients
+  hosts   10.0.0.1, db-1, fd00::1, m1, localhost, 127.0.0.1, ::1
+  issuer  Example CA
+  valid   DATE to DATE, 364 days left
+  serial  SERIAL
+certs/alice.crt
+  name    alice
+  for     clients
+  issuer  Example CA
+  valid   DATE to DATE, 29 days left
+  serial  SERIAL
+`,
+  );
+});
+
+test("renew extends certificates, and the authority itself", () => {
+  const before = certificate("alice");
+  assert.match(
+    ok("renew", "certs/ca.crt", "certs/alice.crt", "--days", "300"),
+    /^certs\/ca\.crt: valid until .*\n.*\n$/,
+  );
+  const renewed = certificate("alice");
+  assert.ok(renewed.validToDate > before.validToDate);
+  assert.deepEqual(renewed.publicKey.export({ format: "jwk" }), before.publicKey.export({ format: "jwk" }));
+  for (const name of ["m1", "alice"]) assert.ok(certificate(name).checkIssued(certificate("ca")));
+});
+
+/** The flags in a text that are about certificates, each with its value. */
+function certificateFlags(text: string): readonly string[] {
+  const flags = text.match(/--[\w-]+( [^-\\\s]\S*)?/g) ?? [];
+  return flags.filter((flag) => /^--\S*(cert|key|ca)-/.test(flag)).sort();
+}
+
+test("docs/security.md starts a member with the flags that `cert member` prints", () => {
+  const page = readFileSync(new URL("../../../../docs/security.md", import.meta.url), "utf8");
+  const [command = ""] = /^keelson serve --name m1[^`]+/m.exec(page) ?? [];
+  ok("ca", "--dir", "documented");
+  const printed = ok("member", "m1", "--dir", "documented").replaceAll("documented/", "certs/");
+  assert.deepEqual(certificateFlags(command), certificateFlags(printed.replace("OTHER_MEMBERS", "m2,m3")));
+});
+
+test("revoke extends the list of its authority, which OpenSSL accepts", () => {
+  const openssl = (...words: readonly string[]): string => {
+    const { stdout, stderr } = spawnSync("openssl", words, { cwd: directory, encoding: "utf8" });
+    return stdout + stderr;
+  };
+  const verify = (name: string): string =>
+    openssl("verify", "-crl_check", "-CAfile", "certs/ca.crt", "-CRLfile", "certs/revoked.crl", `certs/${name}.crt`);
+  assert.match(ok("revoke"), /^certs\/revoked\.crl: lists 0 certificates\n/);
+  for (const name of ["alice", "m1"]) assert.match(verify(name), /: OK\n$/);
+  const replaced = certificate("alice").serialNumber;
+  ok("renew", "certs/alice.crt");
+  assert.match(
+    ok("revoke", "certs/alice.crt", "--serial", "0a:ff"),
+    /^certs\/alice\.crt: revoked\n0AFF: revoked\n.*: lists 4 certificates\n\n.*\n {2}--client-crl-file certs\/revoked\.crl --peer-crl-file certs\/revoked\.crl\n$/,
+  );
+  ok("revoke", "certs/alice.crt");
+  assert.match(verify("alice"), /certificate revoked/);
+  assert.match(verify("m1"), /: OK\n$/);
+  const list = openssl("crl", "-in", "certs/revoked.crl", "-noout", "-text");
+  for (const serial of [certificate("alice").serialNumber, replaced, "0AFF"]) assert.ok(list.includes(serial), serial);
+  assert.match(list, /CRL Number: \n? *3\n/);
+  assert.match(ok("renew", "certs/alice.crt"), /not renewed, because it was revoked/);
+  writeFileSync(path.join(directory, "certs", "revoked.crl"), "something else");
+  for (const command of ["renew", "revoke"])
+    assert.equal(
+      cert(command, "certs/m1.crt").stderr,
+      "keelson: certs/revoked.crl: it is no revocation list, or damaged\n",
+    );
+  rmSync(path.join(directory, "certs", "revoked.crl"));
+});
+
+test("show reads every certificate of a bundle, however it was saved, and escapes the names", () => {
+  const bundle = [issueCa("first"), issueLeaf("a\n\u001b[2J", { hosts: ["b\r"] }, undefined)].map(({ cert }) => cert);
+  for (const [at, { join }] of PEM_STYLES.entries()) writeFileSync(path.join(directory, `${at}.pem`), join(bundle));
+  const values = ok("show", ...PEM_STYLES.map((_, at) => `${at}.pem`)).match(/(?<=^ {2}(name|hosts) +)\S.*/gm);
+  assert.deepEqual(
+    values,
+    PEM_STYLES.flatMap(() => ["first", "a\\n\\u001b[2J", "b\\r"]),
+  );
+});
+
+test("an intermediate CA renews a certificate with its chain, and revokes one with its own serial number", () => {
+  const issuing = issueCa("issuing", { serial: 0x1000n }, issueCa("root"));
+  const [gone, kept] = [
+    issueLeaf("gone", { serial: 0x1000n }, issuing),
+    issueLeaf("kept", { serial: 0x1001n }, issuing),
+  ];
+  const file = (name: string): string => path.join(directory, "issuing", name);
+  mkdirSync(file(""));
+  for (const [name, { cert, key }] of Object.entries({ ca: issuing, gone, kept })) {
+    writeFileSync(file(`${name}.crt`), name === "ca" ? cert : cert + issuing.cert);
+    writeFileSync(file(`${name}.key`), key);
+  }
+  assert.match(ok("revoke", "issuing/gone.crt"), /lists 1 certificate\n/);
+  assert.match(ok("renew", "issuing/kept.crt"), /valid until/);
+  assert.ok(readFileSync(file("kept.crt"), "utf8").endsWith(`-----\n${issuing.cert}`));
+  writeFileSync(
+    file("ca.key"),
+    issuing.privateKey.export({ type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase: "x" }),
+  );
+  assert.match(cert("client", "bob", "--dir", "issuing").stderr, /the authority's key file is encrypted; decrypt it/);
+});
+
+for (const [words, message] of [
+  [
+    ["ca"],
+    /^keelson: certs\/ca\.key exists already; to keep the key, renew it with `\S+ cert renew certs\/ca\.crt`; for a new key, .* move both/,
+  ],
+  [["client", "m1"], /^keelson: certs\/m1\.key exists already/],
+  [["member", "m2", "--host", "0.0.0.0"], /No one connects to 0\.0\.0\.0/],
+  [["member", "m2", "--host", "a b"], /Allowed: host names, IP addresses or URLs/],
+  [["client", "x".repeat(65)], /has 65 characters; allowed: 1 to 64/],
+  [["show", "certs/m1.key"], /^keelson: certs\/m1\.key: it has no certificate in PEM format/],
+  [["revoke", "certs/ca.crt"], /^keelson: certs\/revoked\.crl: an authority can't revoke itself/],
+  [["revoke", "certs/m1.crt", "--dir", "documented"], /^keelson: certs\/m1\.crt: another authority signed it/],
+  [["revoke", "--serial", "alice"], /Allowed: hexadecimal numbers, separated by commas/],
+  [["renew", "certs/m9.crt"], /^keelson: certs\/m9\.crt: no such file/],
+] as const) {
+  test(`refused in one line: keelson cert ${words.join(" ").slice(0, 40)}`, () => {
+    const { status, stdout, stderr } = cert(...words);
+    assert.deepEqual({ status, stdout, lines: stderr.split("\n").length }, { status: 2, stdout: "", lines: 2 });
+    assert.match(stderr, message);
+  });
+}

@@ -1,0 +1,239 @@
+// `keelson cert`: the certificates of a cluster with TLS.
+import path from "node:path";
+import { Command } from "commander";
+import { printable, printableLines } from "../../../base/index.ts";
+import {
+  CertificateError,
+  certificateFacts,
+  createAuthority,
+  issueCertificate,
+  renewCertificate,
+  replaceFile,
+} from "../../../server/certificates/index.ts";
+import { ConfigError, integer } from "../../flags.ts";
+import { programName } from "../../package.ts";
+import { shellWords } from "../../shell-words.ts";
+import {
+  authorityFiles,
+  filesBeside,
+  filesOf,
+  keepCredentials,
+  readAuthority,
+  readCredentials,
+  readText,
+} from "../cert/certificate-files.ts";
+import { describeCertificate, isExpired, validityOf } from "../cert/certificate-text.ts";
+import { addHosts, hostsOfMember } from "../cert/hosts.ts";
+import {
+  addSerials,
+  extendList,
+  isRevoked,
+  replaceCertificate,
+  revocationListFile,
+  serialNumbersOf,
+} from "../cert/revocation.ts";
+
+interface CertFlags {
+  readonly dir: string;
+  readonly days?: number;
+}
+
+const HELP = `
+Mutual TLS takes three commands:
+  keelson cert ca
+  keelson cert member m1 --host 10.0.0.1
+  keelson cert client alice
+
+Each of them prints how to use its files: NAME.crt and NAME.key in PEM format. Keys
+can be read only by you. Existing files are not overwritten.`;
+
+/** The command `keelson cert`, with its subcommands. */
+export function certCommand(): Command {
+  return new Command("cert")
+    .description("Creates, renews, revokes and shows the certificates of a cluster with TLS.")
+    .addHelpText("after", HELP)
+    .addCommand(authorityCommand())
+    .addCommand(memberCommand())
+    .addCommand(clientCommand())
+    .addCommand(renewCommand())
+    .addCommand(revokeCommand())
+    .addCommand(showCommand());
+}
+
+function authorityCommand(): Command {
+  return withDays(new Command("ca"), "3650")
+    .summary("create the authority that signs the other certificates")
+    .description("Creates a certificate authority. Members and clients of the cluster accept what it signs.")
+    .option("--dir <directory>", "directory for ca.crt and ca.key", "certs")
+    .option("--name <name>", "common name of the authority", "Keelson CA")
+    .action(({ dir, name, days }: CertFlags & { readonly name: string }) =>
+      creating(async () => {
+        const authority = await createAuthority({ name, days });
+        const { certFile, keyFile } = authorityFiles(dir);
+        keepCredentials(authority, { certFile, keyFile });
+        print(`${certFile}: ${validityOf(authority.cert)}. All members and clients need this file.`);
+        print(`${keyFile}: creates certificates that the cluster accepts. Keep it secret, and off the members.`);
+      }),
+    );
+}
+
+function memberCommand(): Command {
+  return withDays(new Command("member"), "365")
+    .summary("create the certificate of a member")
+    .description("Creates the certificate that a member shows to its clients and to the other members.")
+    .argument("<name>", "name of the member")
+    .option(
+      "--host <list>",
+      "host names, IP addresses or URLs at which it is reached, separated by commas; its name and localhost are added",
+      addHosts,
+      [],
+    )
+    .option("--dir <directory>", "directory of the authority, and for the new files", "certs")
+    .action((name: string, { dir, days, host }: CertFlags & { readonly host: readonly string[] }) =>
+      creating(async () => {
+        const hosts = hostsOfMember(name, host);
+        const member = await issueCertificate(readAuthority(dir), { name, hosts, days });
+        const { certFile, keyFile } = filesOf(dir, name);
+        keepCredentials(member, { certFile, keyFile });
+        const { certFile: caFile } = authorityFiles(dir);
+        print(`${certFile}: ${validityOf(member.cert)} for ${hosts.join(", ")}`);
+        print(`${keyFile}: its key`);
+        print(`\nCopy both files and ${caFile} to the member, and start it with https:// URLs and these flags:`);
+        print(`  ${shellWords(["--cert-file", certFile, "--key-file", keyFile])} \\`);
+        print(`  ${shellWords(["--trusted-ca-file", caFile, "--client-cert-auth"])} \\`);
+        print(`  ${shellWords(["--peer-cert-file", certFile, "--peer-key-file", keyFile])} \\`);
+        print(`  ${shellWords(["--peer-trusted-ca-file", caFile, "--peer-cert-allowed-cn", `${name},OTHER_MEMBERS`])}`);
+        print("OTHER_MEMBERS: the names of the others, separated by commas. No one else can join the cluster.");
+      }),
+    );
+}
+
+function clientCommand(): Command {
+  return withDays(new Command("client"), "365")
+    .summary("create the certificate of a client")
+    .description("Creates the certificate of a client. In a cluster with users, the client acts as the user <name>.")
+    .argument("<name>", "name of the user")
+    .option("--dir <directory>", "directory of the authority, and for the new files", "certs")
+    .action((name: string, { dir, days }: CertFlags) =>
+      creating(async () => {
+        const client = await issueCertificate(readAuthority(dir), { name, days });
+        const { certFile, keyFile } = filesOf(dir, name);
+        keepCredentials(client, { certFile, keyFile });
+        const { certFile: caFile } = authorityFiles(dir);
+        print(`${certFile}: ${validityOf(client.cert)} for the user ${printable(name)}`);
+        print(`${keyFile}: its key`);
+        print(`\nCopy both files and ${caFile} to the client, and connect with these flags:`);
+        print(`  ${programName()} endpoint status --endpoints https://HOST:2379 \\`);
+        print(`  ${shellWords(["--cacert", caFile, "--cert", certFile, "--key", keyFile])}`);
+      }),
+    );
+}
+
+function renewCommand(): Command {
+  return withDays(new Command("renew"), "as before")
+    .summary("sign certificates again before they expire")
+    .description(
+      "Replaces certificates by ones that are valid from now on, with the same names and the same key. Each needs its\n" +
+        "key beside it. A renewed authority accepts what it signed before.",
+    )
+    .argument("<files...>", "certificates, such as certs/m1.crt")
+    .option("--dir <directory>", "directory of the authority (default: that of the certificate)")
+    .action((certFiles: readonly string[], { dir, days }: Partial<CertFlags>) =>
+      creating(async () => {
+        for (const certFile of certFiles) await renew(certFile, { dir, days });
+      }),
+    );
+}
+
+async function renew(
+  certFile: string,
+  { dir = path.dirname(certFile), days }: { readonly dir: string | undefined; readonly days: number | undefined },
+): Promise<void> {
+  const before = readCredentials(filesBeside(certFile));
+  const listFile = revocationListFile(dir);
+  const [facts] = await inFile(certFile, () => certificateFacts(before.cert));
+  if (await inFile(listFile, () => isRevoked(before, listFile)))
+    return print(`${certFile}: not renewed, because it was revoked`);
+  await inFile(certFile, async () => {
+    const isSelfSigned = facts?.isSelfSigned === true;
+    const renewed = await renewCertificate(before, { authority: isSelfSigned ? undefined : readAuthority(dir), days });
+    if (isSelfSigned) replaceFile(certFile, renewed.cert);
+    else replaceCertificate(certFile, { before, renewed });
+    print(`${certFile}: ${validityOf(renewed.cert)}`);
+  });
+}
+
+function revokeCommand(): Command {
+  return new Command("revoke")
+    .summary("withdraw certificates before they expire")
+    .description(
+      "Adds certificates to the revocation list revoked.crl, beside ca.crt. Members\n" +
+        "with the list refuse them, and close their connections. Without arguments it\n" +
+        "creates an empty list, so that a later revocation needs no restart.",
+    )
+    .argument("[files...]", "certificates, such as certs/alice.crt")
+    .option("--serial <list>", "certificates without a file, by their serial numbers, separated by commas", addSerials)
+    .option("--dir <directory>", "directory of the authority (default: that of the first certificate, or certs)")
+    .action((files: readonly string[], { dir, serial }: RevokeFlags) => creating(() => revoke(files, { dir, serial })));
+}
+
+interface RevokeFlags {
+  readonly dir?: string | undefined;
+  readonly serial?: readonly string[] | undefined;
+}
+
+async function revoke(files: readonly string[], { dir, serial = [] }: RevokeFlags): Promise<void> {
+  const directory = dir ?? (files[0] === undefined ? "certs" : path.dirname(files[0]));
+  const authority = readAuthority(directory);
+  const serialNumbers = [...serial];
+  for (const file of files) serialNumbers.push(...(await inFile(file, () => serialNumbersOf(file, authority))));
+  const listFile = revocationListFile(directory);
+  const count = await inFile(listFile, () => extendList(listFile, { authority, serialNumbers }));
+  for (const name of [...files, ...serial]) print(`${name}: revoked`);
+  print(`${listFile}: lists ${count} ${count === 1 ? "certificate" : "certificates"}`);
+  print(`\nCopy ${listFile} to all members. They use it within 10 seconds if they run with these flags:`);
+  print(`  ${shellWords(["--client-crl-file", listFile, "--peer-crl-file", listFile])}`);
+}
+
+function showCommand(): Command {
+  return new Command("show")
+    .summary("print names, purpose, expiry and serial number of certificates")
+    .description("Prints what certificates say.")
+    .argument("<files...>", "certificates in PEM format")
+    .addHelpText("after", "\nExit status: 0 all certificates are valid, 1 one has expired, 2 a file cannot be read")
+    .action(async (files: readonly string[]) => {
+      for (const file of files) {
+        for (const facts of await inFile(file, () => certificateFacts(readText(file)))) {
+          process.stdout.write(describeCertificate(file, facts));
+          if (isExpired(facts)) process.exitCode = 1;
+        }
+      }
+    });
+}
+
+function withDays(command: Command, otherwise: string): Command {
+  const description = `how long the certificate is valid (default: ${otherwise})`;
+  return command.option("--days <days>", description, integer({ from: 1, to: 36_500 }));
+}
+
+/** What the authority or the flags make impossible is one line. */
+async function creating(action: () => Promise<void>): Promise<void> {
+  try {
+    await action();
+  } catch (error) {
+    throw error instanceof CertificateError ? new ConfigError(error.message) : error;
+  }
+}
+
+/** The same for what a file contains; the line begins with its name. */
+async function inFile<T>(file: string, action: () => T | Promise<T>): Promise<T> {
+  try {
+    return await action();
+  } catch (error) {
+    throw error instanceof CertificateError ? new ConfigError(`${file}: ${error.message}`) : error;
+  }
+}
+
+function print(line: string): void {
+  process.stdout.write(`${printableLines(line)}\n`);
+}

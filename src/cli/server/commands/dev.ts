@@ -1,0 +1,169 @@
+// The command `keelson dev`: a cluster of three real members on this machine, to try things out.
+import path from "node:path";
+import { Command } from "commander";
+import { printableLines } from "../../../base/index.ts";
+import { ConfigError, integer, listOf } from "../../flags.ts";
+import { buildPages } from "../dev/build-pages.ts";
+import {
+  type ClusterPlan,
+  keepPlan,
+  planCluster,
+  portsFrom,
+  requireFreePorts,
+  serveFlags,
+} from "../dev/cluster-plan.ts";
+import { keepCertificates } from "../dev/dev-certificates.ts";
+import { MemberProcess } from "../dev/member-process.ts";
+import { whatToTry } from "../dev/what-to-try.ts";
+
+interface DevFlags {
+  readonly dataDir: string;
+  readonly basePort?: number;
+  readonly ports?: readonly string[];
+  readonly tls: boolean;
+  readonly for?: number;
+  readonly once?: boolean;
+}
+
+/** The command `keelson dev`. */
+export function devCommand(): Command {
+  return new Command("dev")
+    .description(
+      "Runs a cluster of three members on 127.0.0.1, each in its own process. Members that exit are restarted.",
+    )
+    .argument("[flags...]", "after --: flags of keelson serve for every member, such as --election-timeout=500")
+    .option("--data-dir <directory>", "directory for data and logs", ".keelson")
+    .option(
+      "--base-port <port>",
+      "client ports <port>, +10 and +20; each peer port is one above",
+      integer({ from: 1, to: 65_500 }),
+    )
+    .option(
+      "--ports <ports>",
+      "three client ports; each peer port is one above",
+      listOf({ pattern: /^\d{1,5}$/, words: "ports" }),
+    )
+    .option("--tls", "mutual TLS for a new cluster, with certificates in <directory>/certs", false)
+    .option("--for <seconds>", "stop this long after the cluster is ready", integer({ from: 0, to: 1e6 }))
+    .option("--once", "stop as soon as the cluster is ready")
+    .addHelpText("after", HELP)
+    .action((extra: readonly string[], flags: DevFlags) => dev(flags, extra));
+}
+
+const HELP = `
+Clients connect to the ports 2379, 22379 and 32379. Ctrl-C stops all members; the next start continues with their data.
+
+Exit status: 0 stopped, 1 a member cannot start, 2 invalid flags or a port in use`;
+
+async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
+  const plan = planCluster(path.resolve(flags.dataDir), { askedPorts: askedPorts(flags), hasTls: flags.tls });
+  await requireFreePorts(plan);
+  keepPlan(plan);
+  const names = plan.members.map(({ name }) => name);
+  if (plan.hasTls) await keepCertificates(plan.directory, names);
+  print(`starting three members on 127.0.0.1, data and logs in ${path.relative("", plan.directory) || "."}`);
+  const cluster = new DevCluster(plan, extra);
+  const signal = nextSignal();
+  const end = await Promise.race([cluster.ready, signal, cluster.failed]);
+  if (end === "ready") {
+    print(`ready, ${cluster.leaderText}\n\n${whatToTry(plan, cluster.pids)}\n`);
+    if (flags.once !== true) buildPages((reason) => print(`cannot build the pages of /ui: ${reason}`));
+    await Promise.race([signal, cluster.failed, ...stopAfter(flags)]);
+  }
+  print("stopping");
+  await cluster.stop();
+  print("stopped");
+}
+
+function askedPorts({ basePort, ports }: DevFlags): readonly number[] | undefined {
+  if (basePort !== undefined && ports !== undefined)
+    throw new ConfigError("--base-port and --ports exclude each other");
+  if (basePort !== undefined) return portsFrom(basePort);
+  if (ports === undefined) return undefined;
+  const numbers = ports.map(Number);
+  if (numbers.length !== 3 || numbers.some((port) => port < 1 || port > 65_534))
+    throw new ConfigError(`--ports is ${ports.join(",")}; allowed: three ports from 1 to 65534`);
+  return numbers;
+}
+
+function stopAfter(flags: DevFlags): Promise<unknown>[] {
+  const seconds = flags.once === true ? 0 : flags.for;
+  return seconds === undefined ? [] : [new Promise((resolve) => setTimeout(resolve, seconds * 1000))];
+}
+
+/** The first signal stops the cluster cleanly. The second one exits at once; the members follow when they notice. */
+function nextSignal(): Promise<string> {
+  return new Promise((resolve) => {
+    let received = 0;
+    const handle = (): void => {
+      if (received++ > 0) process.exit(130);
+      resolve("signal");
+    };
+    process.on("SIGINT", handle);
+    process.on("SIGTERM", handle);
+    process.on("SIGHUP", handle);
+  });
+}
+
+/** Three member processes, and what they report. */
+class DevCluster {
+  readonly ready: Promise<"ready">;
+  readonly failed: Promise<"failed">;
+  readonly #plan: ClusterPlan;
+  readonly #processes: readonly MemberProcess[];
+  readonly #nameOf = new Map<string, string>();
+  #leader: { readonly member: string; readonly term: number } | undefined;
+
+  constructor(plan: ClusterPlan, extra: readonly string[]) {
+    this.#plan = plan;
+    const ready = Promise.withResolvers<"ready">();
+    const failed = Promise.withResolvers<"failed">();
+    this.ready = ready.promise;
+    this.failed = failed.promise;
+    const waiting = new Set(plan.members.map(({ name }) => name));
+    this.#processes = plan.members.map((member) => {
+      const { name } = member;
+      return new MemberProcess([...serveFlags(plan, member), ...extra], {
+        news: (news) => {
+          if (news.type === "started") this.#nameOf.set(news.member, name);
+          else if (news.type === "leader") this.#leaderIs(news);
+          else if (waiting.delete(name) && waiting.size === 0) ready.resolve("ready");
+          else if (waiting.size === 0) print(`${name} is ready again`);
+        },
+        restarting: (how) => print(`${name} ${how}; restarting it`),
+        hopeless: (words) => {
+          process.stderr.write(
+            `keelson dev: ${name} cannot start: ${printableLines(words) || `see ${member.logFile}`}\n`,
+          );
+          process.exitCode = 1;
+          failed.resolve("failed");
+        },
+      });
+    });
+  }
+
+  get leaderText(): string {
+    const name = this.#nameOf.get(this.#leader?.member ?? "");
+    return name === undefined ? "no leader yet" : `${name} is the leader`;
+  }
+
+  get pids(): readonly (number | undefined)[] {
+    return this.#processes.map(({ pid }) => pid);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#processes.map((member) => member.stop()));
+  }
+
+  #leaderIs({ member, term }: { readonly member: string; readonly term: number }): void {
+    if (member === "0" || term < (this.#leader?.term ?? 0)) return;
+    const before = this.#leader;
+    this.#leader = { member, term };
+    if (before !== undefined && before.member !== member && this.#nameOf.size === this.#plan.members.length)
+      print(`${this.leaderText} (term ${term})`);
+  }
+}
+
+function print(text: string): void {
+  process.stdout.write(`keelson dev: ${text}\n`);
+}

@@ -1,0 +1,170 @@
+// What the three members of `keelson dev` are started with: names, ports, directories, flags.
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import path from "node:path";
+import * as z from "zod";
+import { ConfigError, messageOf } from "../../flags.ts";
+import { certificateFiles } from "./dev-certificates.ts";
+
+export interface PlannedMember {
+  readonly name: string;
+  readonly clientPort: number;
+  readonly peerPort: number;
+  readonly dataDirectory: string;
+  readonly logFile: string;
+}
+
+export interface ClusterPlan {
+  readonly directory: string;
+  /** Whether clients and members speak TLS, and need certificates. */
+  readonly hasTls: boolean;
+  readonly members: readonly PlannedMember[];
+}
+
+/** etcd's own examples for several members on one machine. */
+const DEFAULT_PORTS: readonly number[] = [2379, 22379, 32379];
+const PORT_STEP = 10;
+
+/** The client ports that `--base-port` means; each member's peer port is the one after its client port. */
+export function portsFrom(base: number): readonly number[] {
+  return [base, base + PORT_STEP, base + 2 * PORT_STEP];
+}
+
+const planFileSchema = z.object({
+  version: z.literal(1),
+  clientPorts: z.array(z.int()).length(3),
+  tls: z.boolean().optional(),
+  /** The `keelson dev` that wrote it. */
+  process: z.int().optional(),
+});
+
+type PlanFile = z.infer<typeof planFileSchema>;
+
+/**
+ * The plan for a directory. The members of an existing cluster know each other by their URLs: throws ConfigError if `askedPorts` are others, or if it
+ * has no TLS and `hasTls` asks for it.
+ */
+export function planCluster(
+  directory: string,
+  { askedPorts, hasTls }: { readonly askedPorts: readonly number[] | undefined; readonly hasTls: boolean },
+): ClusterPlan {
+  const file = readPlanFile(directory);
+  const known = file?.clientPorts;
+  if (file !== undefined && hasTls && file.tls !== true)
+    throw new ConfigError(`the cluster in ${directory} was created without --tls; choose another --data-dir`);
+  if (known !== undefined && askedPorts !== undefined && known.join() !== askedPorts.join())
+    throw new ConfigError(
+      `the cluster in ${directory} uses the ports ${known.join(", ")}; start it without --base-port and --ports, or choose another --data-dir`,
+    );
+  const ports = known ?? askedPorts ?? DEFAULT_PORTS;
+  const members = ports.map((clientPort, at): PlannedMember => {
+    const name = `m${at + 1}`;
+    const dataDirectory = path.join(directory, name);
+    return { name, clientPort, peerPort: clientPort + 1, dataDirectory, logFile: path.join(directory, `${name}.log`) };
+  });
+  return { directory, members, hasTls: hasTls || file?.tls === true };
+}
+
+/** Writes the plan to its directory, which is created if it does not exist. Throws ConfigError if that fails. */
+export function keepPlan({ directory, members, hasTls }: ClusterPlan): void {
+  const clientPorts = members.map(({ clientPort }) => clientPort);
+  const content: PlanFile = { version: 1, clientPorts, tls: hasTls, process: process.pid };
+  try {
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    writeFileSync(planFile(directory), `${JSON.stringify(content)}\n`);
+  } catch (error) {
+    throw new ConfigError(`cannot write to --data-dir ${directory}: ${messageOf(error)}`);
+  }
+}
+
+/** The command line of a member, for `keelson serve`. */
+export function serveFlags(plan: ClusterPlan, member: PlannedMember): readonly string[] {
+  const { members } = plan;
+  const urlOf = (port: number): string => urlAt(plan, port);
+  return [
+    `--name=${member.name}`,
+    `--data-dir=${member.dataDirectory}`,
+    `--listen-client-urls=${urlOf(member.clientPort)}`,
+    `--advertise-client-urls=${urlOf(member.clientPort)}`,
+    `--listen-peer-urls=${urlOf(member.peerPort)}`,
+    `--initial-advertise-peer-urls=${urlOf(member.peerPort)}`,
+    `--initial-cluster=${members.map(({ name, peerPort }) => `${name}=${urlOf(peerPort)}`).join(",")}`,
+    "--initial-cluster-token=keelson-dev",
+    `--log-outputs=${member.logFile}`,
+    "--log-format=console",
+    "--ui=write",
+    ...(plan.hasTls ? tlsFlags(plan, member) : []),
+  ];
+}
+
+export function urlAt({ hasTls }: ClusterPlan, port: number): string {
+  return `${hasTls ? "https" : "http"}://127.0.0.1:${port}`;
+}
+
+function tlsFlags({ directory }: ClusterPlan, { name }: PlannedMember): readonly string[] {
+  const { certFile, keyFile, caFile } = certificateFiles(directory, name);
+  return ["", "peer-"].flatMap((peer) => [
+    `--${peer}cert-file=${certFile}`,
+    `--${peer}key-file=${keyFile}`,
+    `--${peer}trusted-ca-file=${caFile}`,
+    `--${peer}client-cert-auth`,
+  ]);
+}
+
+/** Throws ConfigError if a port of the plan is in use, by another process or by two of the members. */
+export async function requireFreePorts({ directory, members }: ClusterPlan): Promise<void> {
+  const ports = members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]);
+  const twice = ports.find((port, at) => ports.indexOf(port) !== at);
+  if (twice !== undefined)
+    throw new ConfigError(`two members would use port ${twice}: each member also uses the port above its client port`);
+  for (const port of ports) {
+    if (!(await isFree(port))) throw new ConfigError(await portInUse(port, directory));
+  }
+}
+
+async function portInUse(port: number, directory: string): Promise<string> {
+  const plan = readPlanFile(directory);
+  if (plan?.process !== undefined && isAlive(plan.process))
+    return `the cluster in ${directory} is already running: process ${plan.process}, clients connect to 127.0.0.1:${plan.clientPorts[0]}`;
+  const others = `--base-port ${await freeBasePort()}`;
+  if (plan === undefined) return `port ${port} on 127.0.0.1 is in use; choose others, for example with ${others}`;
+  return `port ${port} on 127.0.0.1 is in use, and the cluster in ${directory} needs it; stop the process that uses it, or start another cluster with --data-dir and ${others}`;
+}
+
+/** A base port for the suggestion: itself, +10 and +20 are free, and so are the ports above them. */
+async function freeBasePort(): Promise<number> {
+  for (let base = 12_379; base < 65_000; base += 1000) {
+    const ports = portsFrom(base).flatMap((port) => [port, port + 1]);
+    if ((await Promise.all(ports.map(isFree))).every(Boolean)) return base;
+  }
+  return 12_379;
+}
+
+function isFree(port: number): Promise<boolean> {
+  const server = createServer();
+  return new Promise((resolve) => {
+    server.once("error", () => resolve(false));
+    server.listen({ host: "127.0.0.1", port }, () => server.close(() => resolve(true)));
+  });
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}
+
+/** Undefined if there is no cluster yet. */
+function readPlanFile(directory: string): PlanFile | undefined {
+  const file = planFile(directory);
+  if (!existsSync(file)) return undefined;
+  try {
+    return planFileSchema.parse(JSON.parse(readFileSync(file, "utf8")));
+  } catch {
+    throw new ConfigError(`${file} is damaged; move ${directory} away, or choose another --data-dir`);
+  }
+}
+
+const planFile = (directory: string): string => path.join(directory, "cluster.json");

@@ -1,0 +1,73 @@
+// The `keelson serve` command for a member that was just added or restored, ready to paste. It is advice for people, and goes to standard error.
+import { isIP } from "node:net";
+import { printable } from "../../../base/index.ts";
+import { isLoopback, type ServerConfig, unreachableUrls } from "../../../server/index.ts";
+import { shellWords } from "../../shell-words.ts";
+
+/** The words on one line of a command. */
+type Line = readonly string[];
+
+const DEFAULT_CLIENT_URL = "http://localhost:2379";
+/** Scheme, host and port. `URL` would drop the ports 80 and 443. */
+const URL_PARTS = /^(https?):\/\/(.+):(\d+)$/;
+
+export interface AddedMember {
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+  /** The value of --initial-cluster, with this member. */
+  readonly initialCluster: string;
+}
+
+/** How to start a member that was added to a running cluster. */
+export function joinAdvice({ name, peerUrls, initialCluster }: AddedMember): string {
+  const hasTls = peerUrls.some((url) => url.startsWith("https:"));
+  return advice(
+    `Start the member on its machine. Adjust the data directory, which must be empty, and the client URLs${hasTls ? ", and add the TLS flags" : ""}:`,
+    [
+      ["--name", name, "--data-dir", `${name}.etcd`, "--initial-cluster-state", "existing"],
+      ["--initial-cluster", initialCluster],
+      ["--initial-advertise-peer-urls", peerUrls.join(","), ...peerListenFlags(peerUrls)],
+      clientFlags(peerUrls),
+    ],
+  );
+}
+
+/** How to start a member that was restored with these flags. Empty if the flags suffice. */
+export function restoreAdvice(config: ServerConfig, flags: readonly string[]): string {
+  const { initialAdvertisePeerUrls: peerUrls, listenPeerUrls, listenClientUrls, advertiseClientUrls } = config;
+  const clientUrls = [...listenClientUrls.map(({ url }) => url), ...advertiseClientUrls];
+  if (unreachableUrls(listenPeerUrls, peerUrls).length === 0) return "";
+  const lacksClientUrls = clientUrls.every((url) => url === DEFAULT_CLIENT_URL);
+  return advice(
+    `To start the member, add the addresses to listen on.${lacksClientUrls ? " Adjust the client URLs:" : ""}`,
+    [flags, peerListenFlags(peerUrls), lacksClientUrls ? clientFlags(peerUrls) : []],
+  );
+}
+
+function advice(introduction: string, lines: readonly Line[]): string {
+  const flags = lines.filter((words) => words.length > 0).map((words) => printable(shellWords(words)));
+  return `\n${introduction}\n\n  keelson serve ${flags.join(" \\\n    ")}\n`;
+}
+
+function peerListenFlags(peerUrls: readonly string[]): Line {
+  return ["--listen-peer-urls", [...new Set(peerUrls.map(listenUrlOf))].join(",")];
+}
+
+/** By convention the client port is the one below the peer port. Commands on the member's machine connect to 127.0.0.1. */
+function clientFlags([peerUrl = ""]: readonly string[]): Line {
+  const [, scheme, host, peerPort] = URL_PARTS.exec(peerUrl) ?? [];
+  if (peerPort === undefined) return [];
+  const urlAt = (address = ""): string => `${scheme}://${address}:${Number(peerPort) - 1}`;
+  const advertised = urlAt(host);
+  const listening = listenUrlOf(advertised);
+  const coversLoopback = listening !== advertised || isLoopback(advertised);
+  const urls = coversLoopback ? [listening] : [listening, urlAt("127.0.0.1")];
+  return ["--listen-client-urls", urls.join(","), "--advertise-client-urls", advertised];
+}
+
+/** A member can't listen on a host name, so it listens on all addresses instead. */
+function listenUrlOf(url: string): string {
+  const [, scheme, host, port] = URL_PARTS.exec(url) ?? [];
+  if (host === undefined || host === "localhost" || isIP(host.replaceAll(/[[\]]/g, "")) !== 0) return url;
+  return `${scheme}://0.0.0.0:${port}`;
+}

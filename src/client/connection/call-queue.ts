@@ -1,0 +1,49 @@
+// The queue of calls that wait for a connection with a free stream.
+import type { UnreachableError } from "../errors.ts";
+
+/** A call's place in the queue. */
+export interface Place {
+  /** Resolves when a stream is free, or with the reason why no member was found. Another call may take the stream first. */
+  readonly turn: Promise<UnreachableError | undefined>;
+  leave(): void;
+}
+
+type Wake = (failure: UnreachableError | undefined) => void;
+
+/** First in, first out; urgent calls before all others. */
+export class CallQueue {
+  readonly #urgent = new Set<Wake>();
+  readonly #others = new Set<Wake>();
+
+  get isEmpty(): boolean {
+    return this.#urgent.size + this.#others.size === 0;
+  }
+
+  enter({ isUrgent }: { readonly isUrgent: boolean }): Place {
+    const calls = isUrgent ? this.#urgent : this.#others;
+    const { promise, resolve } = Promise.withResolvers<UnreachableError | undefined>();
+    calls.add(resolve);
+    return { turn: promise, leave: () => void calls.delete(resolve) };
+  }
+
+  /** Wakes one call for each free stream. */
+  admit(streams: number): void {
+    if (!this.isEmpty) this.#wake(streams, undefined);
+  }
+
+  /** Wakes all calls. */
+  fail(failure: UnreachableError): void {
+    this.#wake(Number.POSITIVE_INFINITY, failure);
+  }
+
+  #wake(count: number, failure: UnreachableError | undefined): void {
+    let left = count;
+    for (const calls of [this.#urgent, this.#others]) {
+      for (const wake of calls) {
+        if (left-- <= 0) return;
+        calls.delete(wake);
+        wake(failure);
+      }
+    }
+  }
+}

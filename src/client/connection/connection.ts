@@ -1,0 +1,297 @@
+// A connection to a cluster: what programs call, over the member in use.
+import {
+  create,
+  type DescMessage,
+  type DescMethodBiDiStreaming,
+  type DescMethodServerStreaming,
+  type DescMethodUnary,
+  fromBinary,
+  type MessageInitShape,
+  type MessageShape,
+  toBinary,
+} from "@bufbuild/protobuf";
+import { RpcError } from "../../protocol/etcd/index.ts";
+import { Auth, Maintenance } from "../../protocol/etcd/proto/index.ts";
+import type { ResponseListener } from "../../protocol/http2/index.ts";
+import { EndpointError, endpointOf } from "../endpoint.ts";
+import { rpcErrorOf } from "../errors.ts";
+import { CallStream } from "../grpc/call-stream.ts";
+import type { Channel } from "../grpc/channel.ts";
+import { isSameAddress, type Link } from "../grpc/dial.ts";
+import type { Outcome } from "../grpc/unary-call.ts";
+import { performance } from "../real-time.ts";
+import { TlsConnector } from "../tls/tls-connector.ts";
+import type { TlsOptions } from "../tls/tls-options.ts";
+import { type Farewell, PickFirst } from "./pick-first.ts";
+import { openStream, type Request, send } from "./request.ts";
+import { headersOf } from "./request-headers.ts";
+import { type Credentials, SignIn } from "./sign-in.ts";
+
+export interface ConnectionOptions {
+  /**
+   * `host:port`, `http://host:port` or `https://host:port`, of any members of one cluster. The first that answers is used. Without `http://` or
+   * `https://`, the client speaks TLS if the option `tls` is given.
+   */
+  readonly endpoints: readonly string[];
+  /** For members that speak TLS. */
+  readonly tls?: TlsOptions | undefined;
+  /** For clusters with authentication. Signs in with the first call, and again when a token is refused. */
+  readonly credentials?: Credentials | undefined;
+  /** How long to look for an endpoint that can be reached; 2 s. */
+  readonly dialTimeoutMs?: number | undefined;
+  /** How long a call may take, with all its tries; 10 s, so that a member's own "request timed out" comes first. */
+  readonly requestTimeoutMs?: number | undefined;
+  /** A member that owes an answer for so long is pinged; 300 ms. */
+  readonly dialKeepAliveTimeMs?: number | undefined;
+  /** A member that sends nothing for so long after a ping is left for another one; 500 ms. */
+  readonly dialKeepAliveTimeoutMs?: number | undefined;
+}
+
+export interface CallOptions {
+  /**
+   * A read is repeated at another member whatever happened, and so is an idempotent write, for which twice is as good as once; any other
+   * write only if it was certainly not carried out.
+   */
+  readonly kind: "read" | "idempotent write" | "write";
+  /** Instead of the connection's requestTimeoutMs. Infinity: none. */
+  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** Whether a member without a leader should say so at once, so that the call goes on elsewhere. Left out: where an answer needs a leader. */
+  readonly requireLeader?: boolean | undefined;
+  /** Further gRPC metadata; names in lower case. */
+  readonly metadata?: Readonly<Record<string, string>> | undefined;
+}
+
+interface StreamOptions extends Omit<CallOptions, "kind"> {
+  readonly owesAnswer?: boolean | undefined;
+  readonly bypass?: boolean | undefined;
+}
+
+/** The part of a link that a program passes back. Programs' types must not depend on the rest of a channel. */
+interface StreamLink extends Omit<Link, "channel"> {
+  readonly channel: { readonly canOpen: boolean; call(...args: Parameters<Channel["call"]>): void };
+}
+
+const DIAL_TIMEOUT_MS = 2000;
+const REQUEST_TIMEOUT_MS = 10_000;
+const KEEP_ALIVE_TIME_MS = 300;
+const KEEP_ALIVE_TIMEOUT_MS = 500;
+/** The first version that tells only root its version; 3.5.32 tells all users again. */
+const DENYING_VERSION = "3.5.28";
+
+export class Connection {
+  readonly #members: PickFirst;
+  /** For urgent streams that must not wait behind the calls of `#members`. Connects with the first of them. */
+  readonly #bypass: PickFirst;
+  readonly #dialTimeoutMs: number;
+  /** How long a call may take that says nothing else. */
+  readonly requestTimeoutMs: number;
+  /** An answer that takes longer is late. */
+  readonly lateAfterMs: number;
+  readonly #signIn: SignIn | undefined;
+  readonly #end = new AbortController();
+  readonly #farewells = new Set<Farewell>();
+  readonly #versions = new WeakMap<StreamLink["channel"], Promise<string | undefined>>();
+
+  /** Throws EndpointError for an endpoint that cannot be one, TlsOptionsError for certificates that cannot be used. Connects with the first call. */
+  constructor({ tls, ...options }: ConnectionOptions) {
+    if (options.endpoints.length === 0) throw new EndpointError("no endpoint is given");
+    const endpoints = options.endpoints.map((text) => endpointOf(text, { hasTls: tls !== undefined }));
+    this.#dialTimeoutMs = options.dialTimeoutMs ?? DIAL_TIMEOUT_MS;
+    this.requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
+    const { credentials } = options;
+    this.#signIn = credentials && new SignIn(() => this.#authenticate(credentials));
+    this.lateAfterMs = options.dialKeepAliveTimeMs ?? KEEP_ALIVE_TIME_MS;
+    const dialing = {
+      endpoints,
+      tls: endpoints.some(({ isSecure }) => isSecure) ? new TlsConnector(tls ?? {}) : undefined,
+      dialTimeoutMs: this.#dialTimeoutMs,
+      pingAfterMs: this.lateAfterMs,
+      silentAfterMs: options.dialKeepAliveTimeoutMs ?? KEEP_ALIVE_TIMEOUT_MS,
+    };
+    this.#members = new PickFirst(dialing);
+    this.#bypass = new PickFirst(dialing);
+  }
+
+  /** Whether an error speaks of the token of the credentials. The next call then signs in anew. */
+  refusesToken(error: unknown): boolean {
+    return this.#signIn?.refuses(error) === true;
+  }
+
+  /** Aborted by `close()`. */
+  get ended(): AbortSignal {
+    return this.#end.signal;
+  }
+
+  /** Ends all calls under way: writes that were sent reject with IndeterminateError, everything else with "cancelled". */
+  close(): void {
+    this.#end.abort();
+    this.#members.close([...this.#farewells]);
+    this.#bypass.close([]);
+  }
+
+  /**
+   * Has `close()` send a request, for what would otherwise stay behind and block others: the place of somebody who does not wait any longer.
+   * Gives what takes that back.
+   */
+  atClose<I extends DescMessage>(method: DescMethodUnary<I, DescMessage>, request: MessageInitShape<I>): () => void {
+    const farewell = { path: pathOf(method), message: toBinary(method.input, create(method.input, request)) };
+    this.#farewells.add(farewell);
+    return () => void this.#farewells.delete(farewell);
+  }
+
+  /**
+   * One request, one answer. Rejects with RpcError: what a member answered, "unavailable" if no endpoint could be reached,
+   * "deadline-exceeded", "cancelled"; with IndeterminateError if it is a write whose outcome is unknown.
+   */
+  async unary<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+    options: CallOptions,
+  ): Promise<MessageShape<O>> {
+    const message = toBinary(method.input, create(method.input, request));
+    const requireLeader = options.requireLeader ?? needsLeader(method, request);
+    const key = "key" in request && request.key instanceof Uint8Array ? request.key : undefined;
+    return fromBinary(method.output, await this.request(pathOf(method), message, { ...options, requireLeader, key }));
+  }
+
+  /** As `unary`, for the path of a method ("/package.Service/Method") and the bytes of its messages. `key`: named by errors. */
+  async request(
+    path: string,
+    message: Uint8Array,
+    options: CallOptions & { readonly key?: Uint8Array | undefined },
+  ): Promise<Uint8Array> {
+    const call = (metadata: CallOptions["metadata"]) =>
+      send(this.#members, this.#requestOf(path, message, { ...options, metadata }));
+    try {
+      return await (this.#signIn?.signed(options, call) ?? call(options.metadata));
+    } catch (error) {
+      if (error instanceof RpcError) error.call = nameOf(path, options.key);
+      throw error;
+    }
+  }
+
+  /**
+   * Opens a stream of messages both ways at the member in use, as a Node stream: with `cancel()`, the events `metadata` and `status`, and errors
+   * with `code` and `details`. `endpoint` is for `moveOn`, should it fail. `owesAnswer`: the member is to answer at once, as a call is answered, and
+   * is left when it is silent. Such a stream goes first among the calls that wait for a connection. `bypass`: use a second connection, which
+   * carries no calls.
+   */
+  async duplex<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodBiDiStreaming<I, O>,
+    options: Pick<CallOptions, "signal" | "metadata"> & {
+      readonly requireLeader: boolean;
+      readonly owesAnswer?: boolean | undefined;
+      readonly bypass?: boolean | undefined;
+    },
+  ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly endpoint: Link }> {
+    const { stream, link } = await this.#stream(method, options);
+    return { stream, endpoint: link };
+  }
+
+  /** Opens a stream of answers to one request at the member in use. */
+  async answers<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodServerStreaming<I, O>,
+    request: MessageInitShape<I>,
+    options: Pick<CallOptions, "signal" | "metadata" | "requireLeader"> = {},
+  ): Promise<CallStream<MessageShape<I>, MessageShape<O>>> {
+    const { stream } = await this.#stream(method, { requireLeader: false, ...options });
+    stream.end(create(method.input, request));
+    return stream;
+  }
+
+  /** The version of etcd whose contract the member at the other end keeps; undefined: it did not say. Asked until a connection's member has said it. */
+  versionOf(link: StreamLink): Promise<string | undefined> {
+    const known = this.#versions.get(link.channel);
+    if (known !== undefined) return known;
+    const version = this.#askVersion(link).catch(() => undefined); // it cannot be read
+    this.#versions.set(link.channel, version);
+    void version.then((text) => text ?? this.#versions.delete(link.channel)); // the next token may be accepted
+    return version;
+  }
+
+  async #askVersion(link: StreamLink): Promise<string | undefined> {
+    const { status } = Maintenance.method;
+    const metadata = await this.#signIn?.metadata({});
+    const request = this.#requestOf(pathOf(status), new Uint8Array(0), {
+      kind: "read",
+      requireLeader: false,
+      metadata,
+    });
+    const ask = ({ channel, endpoint }: StreamLink): Promise<Outcome> =>
+      new Promise((finished) => {
+        channel.call(headersOf({ ...request, endpoint }), request.message, { isMovable: true, finished });
+      });
+    // Watchers may take all streams of their connection, and keep it open after a GOAWAY. Another connection to that address answers for it.
+    const askOther = (other: Link) => (isSameAddress(other, link) ? ask(other) : undefined);
+    const outcome = await (link.channel.canOpen ? ask(link) : openStream(this.#members, request, askOther));
+    if (outcome === undefined) return undefined;
+    if (outcome instanceof Uint8Array) return fromBinary(status.output, outcome).version;
+    const refusal = rpcErrorOf(outcome);
+    this.refusesToken(refusal);
+    return refusal.code === "permission-denied" ? DENYING_VERSION : undefined;
+  }
+
+  /** Leaves a member that failed, unless that has been done. */
+  moveOn(endpoint: StreamLink): void {
+    this.#members.leave(endpoint);
+    this.#bypass.leave(endpoint);
+  }
+
+  async #stream<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodBiDiStreaming<I, O> | DescMethodServerStreaming<I, O>,
+    { owesAnswer = false, bypass = false, ...options }: StreamOptions,
+  ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly link: Link }> {
+    const metadata = (await this.#signIn?.metadata(options)) ?? options.metadata;
+    const request = this.#requestOf(pathOf(method), new Uint8Array(0), { ...options, metadata, kind: "read" });
+    const codec = {
+      encode: (message: MessageShape<I>) => toBinary(method.input, message),
+      decode: (bytes: Uint8Array) => fromBinary(method.output, bytes),
+    };
+    return await openStream(bypass ? this.#bypass : this.#members, { ...request, isUrgent: owesAnswer }, (link) => {
+      const headers = headersOf({ ...request, endpoint: link.endpoint });
+      const open = (listener: ResponseListener) => link.channel.stream(headers, listener, { owesAnswer });
+      return { stream: new CallStream(codec, open), link };
+    });
+  }
+
+  async #authenticate({ user: name, password }: Credentials): Promise<string> {
+    const { authenticate } = Auth.method;
+    const message = toBinary(authenticate.input, create(authenticate.input, { name, password }));
+    const request = this.#requestOf(pathOf(authenticate), message, { kind: "read" });
+    return fromBinary(authenticate.output, await send(this.#members, request)).token;
+  }
+
+  #requestOf(path: string, message: Uint8Array, options: CallOptions): Request {
+    const nowMs = performance.now();
+    const deadlineMs = nowMs + (options.timeoutMs ?? this.requestTimeoutMs);
+    return {
+      path,
+      message,
+      kind: options.kind,
+      requireLeader: options.requireLeader ?? true,
+      metadata: options.metadata,
+      dialDeadlineMs: Math.min(deadlineMs, nowMs + this.#dialTimeoutMs),
+      deadlineMs,
+      signal: options.signal,
+      closed: this.#end.signal,
+    };
+  }
+}
+
+/** gRPC's name of a method. */
+function pathOf(method: { readonly name: string; readonly parent: { readonly typeName: string } }): string {
+  return `/${method.parent.typeName}/${method.name}`;
+}
+
+/** `Put "greeting"`. */
+function nameOf(path: string, key: Uint8Array | undefined): string {
+  const method = path.slice(path.lastIndexOf("/") + 1);
+  return key === undefined ? method : `${method} ${JSON.stringify(Buffer.from(key).toString())}`;
+}
+
+/** Whether only a member that is in touch with the others can answer: not what it can say of itself. */
+function needsLeader(method: DescMethodUnary, request: object): boolean {
+  if (method.parent.typeName === "etcdserverpb.Maintenance") return false;
+  return !("serializable" in request && request.serializable === true);
+}

@@ -1,0 +1,194 @@
+// Which member is in use: the first that speaks, until it fails. (gRPC calls this policy pick_first.)
+import { LinkedAbort } from "../abort.ts";
+import type { Endpoint } from "../endpoint.ts";
+import { UnreachableError } from "../errors.ts";
+import type { Channel } from "../grpc/channel.ts";
+import { dial, isSameAddress, type Link } from "../grpc/dial.ts";
+import type { LivenessOptions } from "../grpc/liveness.ts";
+import { performance } from "../real-time.ts";
+import type { TlsConnector } from "../tls/tls-connector.ts";
+import { expectAnswer, within } from "../within.ts";
+import { CallQueue, type Place } from "./call-queue.ts";
+import { headersOf } from "./request-headers.ts";
+
+export interface PickFirstOptions extends LivenessOptions {
+  /** In the order in which they are tried; one at least. */
+  readonly endpoints: readonly Endpoint[];
+  /** For the secure ones among them. */
+  readonly tls: TlsConnector | undefined;
+  /** How long one search for a member may take. */
+  readonly dialTimeoutMs: number;
+}
+
+/** The next endpoint is tried beside one that has not answered for this long. */
+const STAGGER_MS = 250;
+/** The minimum time between new connections to an address that has just failed. */
+const REDIAL_PAUSE_MS = 250;
+const NOT_IN_TIME = "no connection in time";
+const NO_STREAMS = "the server accepts no calls on a new connection";
+
+/** A request to be sent without waiting for its answer. */
+export interface Farewell {
+  /** "/package.Service/Method". */
+  readonly path: string;
+  readonly message: Uint8Array;
+}
+
+export class PickFirst {
+  readonly #options: PickFirstOptions;
+  readonly #end = new AbortController();
+  /** In the order in which they are tried next: the one in use first, those that were left at the end. */
+  #endpoints: readonly Endpoint[];
+  /** Addresses that were left, the latest last: an endpoint may have several. */
+  #leftAddresses: readonly string[] = [];
+  /** Connections to the member in use. One suffices until its server allows no more streams on it. */
+  #links: readonly Link[] = [];
+  /** Connections that were left, on which calls may still be under way. */
+  #left: readonly Channel[] = [];
+  readonly #queue = new CallQueue();
+  #isSearching = false;
+  /** When a connection was last made, and when a member was last left. */
+  #connectedMs = Number.NEGATIVE_INFINITY;
+  #leftMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: PickFirstOptions) {
+    this.#options = options;
+    this.#endpoints = options.endpoints;
+  }
+
+  /** A connection on which a call can be made now. */
+  get link(): Link | undefined {
+    return this.#links.find(({ channel }) => channel.canOpen);
+  }
+
+  /** Whether a member is in use, or a connection was made since `timeMs`. It may have no free stream. */
+  wasReachedSince(timeMs: number): boolean {
+    return this.#isConnected || this.#connectedMs >= timeMs;
+  }
+
+  /** Queues a call that found no `link`. Connections are added while calls are queued. */
+  enqueue(call: { readonly isUrgent: boolean }): Place {
+    const place = this.#queue.enter(call);
+    if (!this.#isSearching) void this.#search();
+    return place;
+  }
+
+  /**
+   * Takes another member for new calls, unless that has been done. Calls in flight continue. A single address may be a balancer's, so the client
+   * reconnects to it, but not for every call that fails.
+   */
+  leave({ channel }: { readonly channel: object }): void {
+    const link = this.#links.find((one) => one.channel === channel);
+    const nowMs = performance.now();
+    if (link === undefined || (link.isOnlyOne && nowMs < this.#leftMs + REDIAL_PAUSE_MS)) return;
+    this.#leftMs = nowMs;
+    this.#dropAllLike(link);
+  }
+
+  /** For those who cannot wait for the end of the search. */
+  notInTime(): UnreachableError {
+    return new UnreachableError(this.#endpoints.map(({ text }) => [text, NOT_IN_TIME]));
+  }
+
+  /** Ends all calls; `farewells` are still sent, if a member is in use. */
+  close(farewells: readonly Farewell[]): void {
+    let unsent = farewells;
+    for (const { channel, endpoint } of this.#links) {
+      const headersFor = (path: string) => headersOf({ path, endpoint, requireLeader: false });
+      const sent = channel.finish(unsent.map(({ path, message }) => ({ headers: headersFor(path), message })));
+      unsent = unsent.slice(sent);
+    }
+    for (const channel of this.#left) channel.finish([]);
+    this.#links = [];
+    this.#left = [];
+    this.#end.abort();
+  }
+
+  get #isConnected(): boolean {
+    return this.#links.some(({ channel }) => channel.isUsable);
+  }
+
+  async #search(): Promise<void> {
+    const { signal } = this.#end;
+    this.#isSearching = true;
+    while (!this.#queue.isEmpty && !signal.aborted) {
+      const found = await this.#dial();
+      if (!(found instanceof UnreachableError)) this.#use(found);
+      else if (!this.#isConnected) this.#queue.fail(found);
+      else await this.#shareConnections();
+    }
+    this.#isSearching = false;
+  }
+
+  /** The server may limit connections as well. Meanwhile the queue moves as streams end, unless the call that was woken for one gave up. */
+  async #shareConnections(): Promise<void> {
+    this.#queue.admit(this.link?.channel.freeStreams ?? 0);
+    await within(undefined, { timeMs: performance.now() + REDIAL_PAUSE_MS, signals: [this.#end.signal] });
+  }
+
+  async #dial(): Promise<Link | UnreachableError> {
+    const endpoints = this.#endpoints;
+    this.#options.tls?.refresh();
+    using end = new LinkedAbort([this.#end.signal]);
+    const dialed = expectAnswer(this.#options.dialTimeoutMs, () => end.abort());
+    try {
+      const link = await dial(endpoints, {
+        ...this.#options,
+        staggerMs: STAGGER_MS,
+        lastAddresses: this.#leftAddresses,
+        signal: end.signal,
+        failed: (channel) => this.#failed(channel),
+      });
+      if (link.channel.canOpen && !this.#end.signal.aborted) return link;
+      link.destroy();
+      this.#demote(link);
+      return new UnreachableError([[link.endpoint.text, NO_STREAMS]]);
+    } catch (error) {
+      return new UnreachableError(endpoints.map((endpoint, at) => [endpoint.text, reasonOf(error, at)]));
+    } finally {
+      dialed();
+    }
+  }
+
+  #use(link: Link): void {
+    this.#connectedMs = performance.now();
+    this.#drop(({ channel }) => !channel.isUsable);
+    this.#links = [...this.#links, link];
+    this.#endpoints = [link.endpoint, ...this.#endpoints.filter((one) => one !== link.endpoint)];
+    link.channel.onFreeStream = () => this.#queue.admit(1);
+    this.#queue.admit(link.channel.freeStreams);
+  }
+
+  /** The other connections to a silent server would take as long again to fail, one after another. */
+  #failed(channel: Channel): void {
+    const link = this.#links.find((one) => one.channel === channel);
+    if (link !== undefined && channel.isSilent) this.#dropAllLike(link);
+    else this.#drop((one) => one === link);
+  }
+
+  #dropAllLike(link: Link): void {
+    this.#drop((other) => isSameAddress(other, link));
+  }
+
+  /** Its address is tried last from now on. */
+  #demote({ endpoint, address }: Link): void {
+    this.#endpoints = [...this.#endpoints.filter((one) => one !== endpoint), endpoint];
+    this.#leftAddresses = [...this.#leftAddresses.filter((one) => one !== address), address];
+  }
+
+  #drop(isDropped: (link: Link) => boolean): void {
+    const dropped = this.#links.filter(isDropped);
+    for (const link of dropped) {
+      this.#demote(link);
+      link.channel.retire();
+    }
+    this.#left = [...this.#left, ...dropped.map(({ channel }) => channel)].filter(({ isOver }) => !isOver);
+    this.#links = this.#links.filter((link) => !dropped.includes(link));
+  }
+}
+
+/** Why the endpoint at a place in the list was not reached. */
+function reasonOf(error: unknown, at: number): string {
+  const one: unknown = error instanceof AggregateError ? error.errors[at] : undefined;
+  return one instanceof Error ? one.message : NOT_IN_TIME;
+}

@@ -1,0 +1,45 @@
+// The header blocks of calls, made once for each method.
+import { encodeHeaders } from "../../protocol/http2/index.ts";
+import type { Endpoint } from "../endpoint.ts";
+
+export interface CallHeaders {
+  /** The server as the program knows it: proxies choose by its host and port. */
+  readonly endpoint: Endpoint;
+  /** "/package.Service/Method". */
+  readonly path: string;
+  /** The member is to refuse the call when it knows no leader. */
+  readonly requireLeader: boolean;
+  /** Further headers, with names in lower case. */
+  readonly metadata?: Readonly<Record<string, string>> | undefined;
+}
+
+const blocks = new Map<string, Uint8Array>();
+
+/** What the request of a call begins with. */
+export function headersOf(call: CallHeaders): Uint8Array {
+  if (call.metadata !== undefined) return encoded(call);
+  const key = `${schemeOf(call.endpoint)}${call.endpoint.authority}${call.path}${call.requireLeader ? "" : "?"}`;
+  const known = blocks.get(key);
+  if (known !== undefined) return known;
+  const block = encoded(call);
+  blocks.set(key, block);
+  return block;
+}
+
+function schemeOf({ isSecure }: Endpoint): string {
+  return isSecure ? "https" : "http";
+}
+
+function encoded({ endpoint, path, requireLeader, metadata = {} }: CallHeaders): Uint8Array {
+  return encodeHeaders([
+    { name: ":method", value: "POST" },
+    { name: ":scheme", value: schemeOf(endpoint) },
+    { name: ":path", value: path },
+    { name: ":authority", value: endpoint.authority },
+    { name: "content-type", value: "application/grpc" },
+    { name: "te", value: "trailers" },
+    { name: "user-agent", value: "keelson" },
+    ...(requireLeader ? [{ name: "hasleader", value: "true" }] : []),
+    ...Object.entries(metadata).map(([name, value]) => ({ name, value })),
+  ]);
+}

@@ -1,0 +1,197 @@
+// One request with all its tries: which of them may follow another, and what is known when none does.
+import { RpcError } from "../../protocol/etcd/index.ts";
+import { onAbort } from "../abort.ts";
+import { IndeterminateError, leavesMember, meaningOf, rpcErrorOf, type UnreachableError } from "../errors.ts";
+import type { Link } from "../grpc/dial.ts";
+import type { Failure } from "../grpc/outcome.ts";
+import { PATIENCE_MS } from "../grpc/unanswered-calls.ts";
+import type { Outcome } from "../grpc/unary-call.ts";
+import { performance } from "../real-time.ts";
+import { expectAnswer, TIMER_MS_MAX, within } from "../within.ts";
+import type { PickFirst } from "./pick-first.ts";
+import { headersOf } from "./request-headers.ts";
+
+export interface Request {
+  /** "/package.Service/Method". */
+  readonly path: string;
+  readonly message: Uint8Array;
+  readonly kind: "read" | "idempotent write" | "write";
+  readonly requireLeader: boolean;
+  readonly metadata?: Readonly<Record<string, string>> | undefined;
+  /** Goes first among the requests that wait for a connection. */
+  readonly isUrgent?: boolean | undefined;
+  /** When to stop looking for a member, and when to stop waiting for an answer: times of performance.now. */
+  readonly dialDeadlineMs: number;
+  readonly deadlineMs: number;
+  /** Aborted when the program gives up. */
+  readonly signal?: AbortSignal | undefined;
+  /** Aborted when the client is closed. */
+  readonly closed: AbortSignal;
+}
+
+/** A pause before the third try and each further one; doubled each time. */
+const PAUSE_MS = { first: 20, last: 500 };
+/** A timer that comes so late says that the program stood still. */
+const STANDSTILL_MS = 100;
+/** What etcd's clients say. */
+const LATE: Outcome = { type: "status", code: 4, details: "context deadline exceeded" };
+const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
+const GIVEN_UP: Outcome = { type: "lost", reason: "the program gave up waiting for the answer" };
+
+/** The answer's bytes. Rejects as `Connection.unary` does. */
+export async function send(members: PickFirst, request: Request): Promise<Uint8Array> {
+  const { kind, deadlineMs } = request;
+  let { dialDeadlineMs } = request;
+  /** An earlier try of an idempotent write may have been carried out: no later one can say that nothing was. */
+  let doubt: IndeterminateError | undefined;
+  /** What a member said that did nothing: a better reason than that no other one could be reached afterwards. */
+  let refusal: RpcError | undefined;
+  for (let tries = 1; ; tries++) {
+    throwIfOver(request, doubt);
+    let link = linkFor(members, request);
+    while (link === undefined) {
+      await waitForLink(members, { ...request, dialDeadlineMs }, { doubt, refusal });
+      throwIfOver(request, doubt);
+      link = linkFor(members, request);
+    }
+    const sentMs = performance.now();
+    const outcome = await attempt(link, request);
+    if (outcome instanceof Uint8Array) return outcome;
+    const nowMs = performance.now();
+    if (showsBadMember(link, outcome, { sentMs, endedMs: nowMs })) members.leave(link);
+    const meaning = isBusySignIn(request, outcome) ? "not-now" : meaningOf(outcome, link);
+    if (meaning === "refused") throw Object.assign(rpcErrorOf(outcome), doubt && { cause: doubt });
+
+    const error = cancellation(request) ?? rpcErrorOf(outcome);
+    if (meaning === "not-now") refusal = error;
+    if (meaning === "unknown" && kind !== "read") doubt = new IndeterminateError(error.code, error.message);
+    const isFinal = (meaning === "unknown" && kind === "write") || nowMs >= deadlineMs || error.code === "cancelled";
+    if (isFinal) throw doubt ?? error;
+    dialDeadlineMs = deadlineMs; // the cluster is there: patience is worth it
+    // A proxy that limits the calls per connection refuses the surplus with each GOAWAY. Longer pauses would only leave it idle.
+    if (meaning === "unsent") tries = Math.min(tries, 2);
+    await pause(tries, request);
+    // A try without time could only report a timeout, which would hide this cause.
+    if (Math.max(nowMs + pauseMs(tries), performance.now()) >= deadlineMs)
+      throw doubt ?? cancellation(request) ?? error;
+  }
+}
+
+/** Opens a stream at the member in use. `open` runs in the turn in which the connection has a free stream. */
+export async function openStream<T>(members: PickFirst, request: Request, open: (link: Link) => T): Promise<T> {
+  for (;;) {
+    throwIfOver(request, undefined);
+    const link = linkFor(members, request);
+    if (link !== undefined) return open(link);
+    await waitForLink(members, request, {});
+  }
+}
+
+/** Whether a failed try is reason to take another member. */
+function showsBadMember(
+  { channel }: Link,
+  failure: Failure,
+  times: { readonly sentMs: number; readonly endedMs: number },
+): boolean {
+  if (failure !== LATE && failure !== GIVEN_UP) return leavesMember(failure);
+  return channel.unanswered.add(times) || (failure === LATE && times.endedMs - times.sentMs >= PATIENCE_MS);
+}
+
+/** A member whose queue of sign-ins is full has room again when a burst has passed. */
+function isBusySignIn({ path }: Request, failure: Failure): boolean {
+  return path === AUTHENTICATE && failure.type === "status" && failure.details === "etcdserver: too many requests";
+}
+
+/** What is known from earlier tries of a request. */
+interface Past {
+  readonly doubt?: IndeterminateError | undefined;
+  readonly refusal?: RpcError | undefined;
+}
+
+/** The connection for a request, valid until the next `await`: other calls may then take its last stream. A write can't be retried, so it takes no risk. */
+function linkFor({ link }: PickFirst, { kind }: Request): Link | undefined {
+  return kind === "write" && link?.channel.needsProof === true ? undefined : link;
+}
+
+/**
+ * Waits until `linkFor` has a connection. Rejects when the time for that is over: with what is known of the `past`, else with UnreachableError. If the
+ * program stood still meanwhile, the time begins again: no member could be heard.
+ */
+async function waitForLink(members: PickFirst, request: Request, { doubt, refusal }: Past): Promise<void> {
+  const { deadlineMs, isUrgent = false } = request;
+  const signals = [request.signal, request.closed];
+  const beganMs = performance.now();
+  const patienceMs = request.dialDeadlineMs - beganMs;
+  // The dial timeout is for a cluster that can't be reached, not for one that is busy.
+  let timeMs = members.wasReachedSince(beganMs) ? deadlineMs : request.dialDeadlineMs;
+  let unreachable: UnreachableError | undefined;
+  for (let failures = 0; linkFor(members, request) === undefined; ) {
+    const unproved = members.link?.channel;
+    const place = unproved === undefined ? members.enqueue({ isUrgent }) : undefined;
+    const failure = await within(place?.turn ?? unproved?.prove().then(() => undefined), { timeMs, signals });
+    place?.leave();
+    throwIfOver(request, doubt);
+    unreachable = failure ?? unreachable; // the last search may not end in time
+    const nowMs = performance.now();
+    if (members.wasReachedSince(beganMs)) timeMs = deadlineMs;
+    else if (nowMs - timeMs > STANDSTILL_MS) timeMs = Math.min(deadlineMs, nowMs + patienceMs);
+    if (nowMs >= timeMs) throw doubt ?? refusal ?? unreachable ?? members.notInTime();
+    if (failure !== undefined) await pause(++failures + 1, { ...request, deadlineMs: timeMs }); // a longer one would look like a standstill
+    throwIfOver(request, doubt);
+  }
+}
+
+/** One try. A request that is not waited for any longer is reset: a member that hangs must not carry it out when it wakes. */
+function attempt({ channel, endpoint, isOnlyOne }: Link, request: Request): Promise<Outcome> {
+  const { kind, signal, deadlineMs, message } = request;
+  const headers = headersOf({ ...request, endpoint });
+  return new Promise((resolve) => {
+    const settle = (outcome: Outcome): void => {
+      stopWaiting?.();
+      stopListening?.();
+      resolve(outcome);
+    };
+    const stream = channel.call(headers, message, { isMovable: kind !== "write", finished: settle });
+    const stop = (outcome: Outcome): void => {
+      stream.reset();
+      settle(outcome);
+    };
+    const stopListening = signal && onAbort(signal, () => stop(GIVEN_UP));
+    const wait = ({ isRepeatable }: { readonly isRepeatable: boolean }): (() => void) | undefined => {
+      const waitMs = timeFor(deadlineMs - performance.now(), { isRepeatable });
+      if (waitMs > TIMER_MS_MAX) return undefined;
+      return expectAnswer(waitMs, () => {
+        // A long answer on a slow link would take as long from another member.
+        if (isRepeatable && stream.hasResponse) stopWaiting = wait({ isRepeatable: false });
+        else stop(LATE);
+      });
+    };
+    let stopWaiting = wait({ isRepeatable: kind !== "write" && !isOnlyOne });
+  });
+}
+
+/** How long one try may take, of the time that is left. What can be repeated leaves time for another member. */
+export function timeFor(leftMs: number, { isRepeatable }: { readonly isRepeatable: boolean }): number {
+  return Math.max(0, Math.ceil(isRepeatable ? Math.min(leftMs, Math.max(1000, leftMs / 2)) : leftMs));
+}
+
+/** Nothing is sent after the end of the client, or of the program's patience. */
+function throwIfOver(request: Request, doubt: IndeterminateError | undefined): void {
+  const error = cancellation(request);
+  if (error !== undefined) throw doubt ?? error;
+}
+
+function cancellation({ closed, signal }: Request): RpcError | undefined {
+  if (closed.aborted) return new RpcError("cancelled", "the client is closed");
+  return signal?.aborted === true ? new RpcError("cancelled", "the program gave up waiting for the answer") : undefined;
+}
+
+async function pause(tries: number, { signal, closed, deadlineMs }: Request): Promise<void> {
+  if (tries < 2) return;
+  const endMs = Math.min(deadlineMs, performance.now() + pauseMs(tries));
+  await within(undefined, { timeMs: endMs, signals: [signal, closed] });
+}
+
+function pauseMs(tries: number): number {
+  return tries < 2 ? 0 : Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** (tries - 2));
+}

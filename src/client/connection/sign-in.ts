@@ -1,0 +1,73 @@
+// Signs in with a password, and keeps the token. When a member refuses it, because authentication was turned on or off meanwhile or the cluster
+// was restored, a new one is fetched, and the call is made again: a refused call was not carried out.
+import { RpcError } from "../../protocol/etcd/index.ts";
+import { within } from "../within.ts";
+
+/** A user of the cluster (`keelson user`). */
+export interface Credentials {
+  readonly user: string;
+  readonly password: string;
+}
+
+type Metadata = Readonly<Record<string, string>> | undefined;
+
+interface Unsigned {
+  readonly metadata?: Metadata;
+  /** Ends this call's wait for the token. The call then rejects as cancelled, before anything is sent. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const NOT_ENABLED = "etcdserver: authentication is not enabled";
+/** What members say to a call without a valid token. */
+const TOKEN_REFUSALS: readonly string[] = [
+  "etcdserver: invalid auth token",
+  "etcdserver: revision of auth store is old",
+  "etcdserver: user name is empty",
+];
+
+export class SignIn {
+  readonly #authenticate: () => Promise<string>;
+  /** The token, or that none is needed. */
+  #token: Promise<string | undefined> | undefined;
+
+  constructor(authenticate: () => Promise<string>) {
+    this.#authenticate = authenticate;
+  }
+
+  /** Makes a call with a token in its metadata. */
+  async signed<Answer>(unsigned: Unsigned, call: (metadata: Metadata) => Promise<Answer>): Promise<Answer> {
+    const token = this.#current();
+    try {
+      return await call(await withToken(unsigned, token));
+    } catch (error) {
+      if (!this.refuses(error, token)) throw error;
+      return call(await this.metadata(unsigned));
+    }
+  }
+
+  /** The metadata with a token, for a stream. */
+  metadata(unsigned: Unsigned): Promise<Metadata> {
+    return withToken(unsigned, this.#current());
+  }
+
+  /** Whether an error speaks of the token. It is then forgotten, unless somebody else has fetched a new one. */
+  refuses(error: unknown, token = this.#token): boolean {
+    if (!(error instanceof RpcError) || !TOKEN_REFUSALS.includes(error.message)) return false;
+    if (this.#token === token) this.#token = undefined;
+    return true;
+  }
+
+  #current(): Promise<string | undefined> {
+    this.#token ??= this.#authenticate().catch((error: unknown) => {
+      if (error instanceof RpcError && error.message === NOT_ENABLED) return undefined;
+      this.#token = undefined;
+      throw error;
+    });
+    return this.#token;
+  }
+}
+
+async function withToken({ metadata, signal }: Unsigned, pending: Promise<string | undefined>): Promise<Metadata> {
+  const token = await (signal ? within(pending, { timeMs: Number.POSITIVE_INFINITY, signals: [signal] }) : pending);
+  return token === undefined ? metadata : { ...metadata, token };
+}

@@ -1,0 +1,49 @@
+// The calls on keys, in the form that costs least.
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import type {
+  DeleteRangeRequestSchema,
+  PutRequestSchema,
+  RangeRequestSchema,
+  TxnRequestSchema,
+} from "../../protocol/etcd/proto/index.ts";
+import type { CallOptions, Connection } from "../connection/connection.ts";
+import { encodeDelete, encodePut, encodeRange, encodeTxn } from "./kv-requests.ts";
+import { decodeDelete, decodePut, decodeRange, decodeTxn } from "./kv-responses.ts";
+import type { DeleteResult, GetResult, PutResult, TxnResult } from "./results.ts";
+
+type Call = Pick<CallOptions, "signal" | "timeoutMs">;
+
+export async function put(
+  connection: Connection,
+  request: MessageInitShape<typeof PutRequestSchema>,
+  call: Call,
+): Promise<PutResult> {
+  const options = { ...call, kind: "write", key: request.key } as const;
+  return decodePut(await connection.request("/etcdserverpb.KV/Put", encodePut(request), options));
+}
+
+export async function range(
+  connection: Connection,
+  request: MessageInitShape<typeof RangeRequestSchema>,
+  call: Call,
+): Promise<GetResult> {
+  const options = { ...call, kind: "read", key: request.key, requireLeader: request.serializable !== true } as const;
+  return decodeRange(await connection.request("/etcdserverpb.KV/Range", encodeRange(request), options));
+}
+
+export async function deleteRange(
+  connection: Connection,
+  request: MessageInitShape<typeof DeleteRangeRequestSchema>,
+  call: Call,
+): Promise<DeleteResult> {
+  const options = { ...call, kind: "write", key: request.key } as const;
+  return decodeDelete(await connection.request("/etcdserverpb.KV/DeleteRange", encodeDelete(request), options));
+}
+
+export async function commitTxn(
+  connection: Connection,
+  request: MessageInitShape<typeof TxnRequestSchema>,
+  call: Call & Pick<CallOptions, "kind">,
+): Promise<TxnResult> {
+  return decodeTxn(await connection.request("/etcdserverpb.KV/Txn", encodeTxn(request), call));
+}

@@ -1,0 +1,150 @@
+// Keys, values and headers as a program sees them. Revisions, versions and terms are numbers: they count changes, and 2^53 of them take
+// 285 years at a million a second. Ids of leases, members and clusters use all 64 bits: they are bigints.
+import type { ResponseHeader } from "../../protocol/etcd/proto/index.ts";
+
+/** A key or a value as it is given: text is taken as UTF-8. */
+export type Bytes = string | Uint8Array;
+
+/** What every answer begins with. */
+export interface Header {
+  readonly clusterId: bigint;
+  /** The member that answered. */
+  readonly memberId: bigint;
+  /** The revision of the store when the request was carried out. */
+  readonly revision: number;
+  readonly raftTerm: number;
+}
+
+type Counter = "createRevision" | "modRevision" | "version";
+
+/** A key with its value, as it stood at some revision. */
+export class KeyValue {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  /** The revision that created the key, since it was last deleted. */
+  readonly createRevision: number;
+  /** The revision that changed it last. */
+  readonly modRevision: number;
+  /** Counts the changes since the creation, which is 1. */
+  readonly version: number;
+  /** 0n: none. */
+  readonly lease: bigint;
+
+  /** Takes the fields of another KeyValue, or the API's message. */
+  constructor(fields: Pick<KeyValue, "key" | "value" | "lease"> & Record<Counter, number | bigint>) {
+    this.key = fields.key;
+    this.value = fields.value;
+    this.createRevision = Number(fields.createRevision);
+    this.modRevision = Number(fields.modRevision);
+    this.version = Number(fields.version);
+    this.lease = fields.lease;
+  }
+
+  /** For JSON.stringify, which cannot write bigints or bytes: key and value as text, the lease's id in decimal. */
+  toJSON(): object {
+    return { ...this, key: this.keyText, value: this.text, lease: String(this.lease) };
+  }
+
+  /** The key as text; bytes that are not UTF-8 become U+FFFD. */
+  get keyText(): string {
+    return textOf(this.key);
+  }
+
+  /** The value as text; bytes that are not UTF-8 become U+FFFD. */
+  get text(): string {
+    return textOf(this.value);
+  }
+}
+
+const ENCODER = new TextEncoder();
+const DECODER = new TextDecoder("utf-8", { ignoreBOM: true }); // a byte order mark is part of the text
+const NO_BYTES = new Uint8Array(0);
+/** As a range's end: everything from its begin on. */
+const OPEN_END = Uint8Array.of(0);
+
+/** Throws TypeError for anything else, which JavaScript programs may give: stored, it would be an empty value, or not what was meant. */
+export function bytesOf(bytes: Bytes): Uint8Array {
+  if (typeof bytes === "string") return ENCODER.encode(bytes);
+  if (bytes instanceof Uint8Array) return bytes;
+  throw new TypeError(`keys and values are strings or Uint8Arrays, not ${kindOf(bytes)}`);
+}
+
+function kindOf(value: unknown): string {
+  return typeof value === "object" && value !== null ? (value.constructor?.name ?? "object") : String(value);
+}
+
+export function textOf(bytes: Uint8Array): string {
+  return DECODER.decode(bytes);
+}
+
+/** A header that JSON.stringify can write. */
+export class AnswerHeader implements Header {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  readonly revision: number;
+  readonly raftTerm: number;
+
+  constructor({ clusterId, memberId, revision, raftTerm }: Header) {
+    this.clusterId = clusterId;
+    this.memberId = memberId;
+    this.revision = revision;
+    this.raftTerm = raftTerm;
+  }
+
+  /** The ids in decimal. */
+  toJSON(): object {
+    return { ...this, clusterId: String(this.clusterId), memberId: String(this.memberId) };
+  }
+}
+
+export function headerOf(header: ResponseHeader | undefined): Header {
+  return new AnswerHeader({
+    clusterId: header?.clusterId ?? 0n,
+    memberId: header?.memberId ?? 0n,
+    revision: Number(header?.revision ?? 0n),
+    raftTerm: Number(header?.raftTerm ?? 0n),
+  });
+}
+
+/** Which keys, beside the one that is named. At most one of the three. */
+export interface KeySelection {
+  /** All keys that begin with the key; with the empty key, all keys. */
+  readonly prefix?: boolean | undefined;
+  /** All keys from the key on; with the empty key, all keys. */
+  readonly fromKey?: boolean | undefined;
+  /** The keys from the key on, before this one. */
+  readonly rangeEnd?: Bytes | undefined;
+}
+
+/** The two ends of a range, as the API wants them; no end: the key alone. */
+export interface KeyRange {
+  readonly key: Uint8Array;
+  readonly rangeEnd: Uint8Array;
+}
+
+/** The range that `selection` makes of `key`. Throws TypeError when more than one way to select is given. */
+export function keyRange(key: Bytes, { prefix, fromKey, rangeEnd }: KeySelection): KeyRange {
+  const ways = [prefix === true, fromKey === true, rangeEnd !== undefined].filter(Boolean).length;
+  if (ways > 1) throw new TypeError("prefix, fromKey and rangeEnd exclude each other");
+  const begin = bytesOf(key);
+  if (rangeEnd !== undefined) return { key: begin, rangeEnd: bytesOf(rangeEnd) };
+  if (prefix !== true && fromKey !== true) return { key: begin, rangeEnd: NO_BYTES };
+  if (begin.length === 0) return { key: OPEN_END, rangeEnd: OPEN_END };
+  return { key: begin, rangeEnd: prefix === true ? endOfPrefix(begin) : OPEN_END };
+}
+
+/** Whether `range` includes the key. */
+export function isInRange(key: Uint8Array, range: KeyRange): boolean {
+  const order = Buffer.compare(key, range.key);
+  if (range.rangeEnd.length === 0) return order === 0;
+  return order >= 0 && (Buffer.compare(range.rangeEnd, OPEN_END) === 0 || Buffer.compare(key, range.rangeEnd) < 0);
+}
+
+/** The first key after all that begin with `prefix`: its last byte that is not 0xff raised by one; "\0" if there is none. */
+function endOfPrefix(prefix: Uint8Array): Uint8Array {
+  const last = prefix.findLastIndex((byte) => byte !== 0xff);
+  if (last === -1) return OPEN_END;
+  const end = Uint8Array.from(prefix.subarray(0, last + 1)); // a Buffer's own slice would share its bytes
+  end[last] = (prefix[last] ?? 0) + 1;
+  return end;
+}

@@ -1,0 +1,108 @@
+// Our bytes are those of the library, and we read what it writes.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { create, type DescMessage, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { RpcError } from "../../protocol/etcd/index.ts";
+import {
+  DeleteRangeResponseSchema,
+  PutRequestSchema,
+  PutResponseSchema,
+  RangeRequestSchema,
+  RangeResponseSchema,
+  TxnRequestSchema,
+  TxnResponseSchema,
+} from "../../protocol/etcd/proto/index.ts";
+import { headerOf, KeyValue } from "./key-value.ts";
+import { putRequest, rangeRequest } from "./kv.ts";
+import { encodePut, encodeRange, encodeTxn } from "./kv-requests.ts";
+import { decodeDelete, decodePut, decodeRange, decodeTxn } from "./kv-responses.ts";
+import { compare, op, txnRequest } from "./txn.ts";
+
+/** Asserts that the library reads `bytes` as the message that `init` stands for. */
+function assertSame<S extends DescMessage>(schema: S, bytes: Uint8Array, init: MessageInitShape<S>): void {
+  assert.deepEqual(
+    fromBinary(schema, new Uint8Array(bytes)),
+    fromBinary(schema, toBinary(schema, create(schema, init))),
+  );
+}
+
+const long = "k".repeat(300);
+
+test("requests are written as the library writes them, whatever is left out", () => {
+  const puts = [
+    putRequest("", "", {}),
+    putRequest(long, "v", { lease: 2n ** 62n + 5n, prevKv: true, ignoreLease: true }),
+  ];
+  for (const put of puts) assertSame(PutRequestSchema, encodePut(put), put);
+  const ranges = [
+    rangeRequest("k", {}),
+    rangeRequest(long, { prefix: true, limit: 2 ** 40, revision: 7, sortBy: "value", order: "descend" }),
+    rangeRequest("", { fromKey: true, serializable: true, keysOnly: true, minModRevision: 1, maxCreateRevision: 300 }),
+  ];
+  for (const range of ranges) assertSame(RangeRequestSchema, encodeRange(range), range);
+  const txn = txnRequest({
+    when: [
+      compare.version("a", "=", 0),
+      compare.value("b", "!=", ""),
+      compare.lease("c", ">", 2n ** 62n, { prefix: true }),
+      compare.modRevision("d", "<", 5),
+    ],
+    do: [op.put(long, "v"), op.txn({ do: [op.get("k")], otherwise: [op.delete("k", { prevKv: true })] })],
+    otherwise: [op.get("", { prefix: true })],
+  });
+  assertSame(TxnRequestSchema, encodeTxn(txn), txn);
+});
+
+const header = { clusterId: 2n ** 64n - 1n, memberId: 2n ** 63n, revision: 2n ** 52n, raftTerm: 3n };
+const kv = {
+  key: Uint8Array.from(Buffer.from("k")),
+  value: Uint8Array.from(Buffer.from(long)),
+  createRevision: 5n,
+  modRevision: 300n,
+  version: 2n,
+  lease: 2n ** 62n,
+};
+
+test("answers are read as the library reads them", () => {
+  const put = create(PutResponseSchema, { header, prevKv: kv });
+  const kvs = [create(PutResponseSchema, { prevKv: kv }).prevKv, create(PutResponseSchema, { prevKv: {} }).prevKv];
+  const expected = kvs.map((one) => one && new KeyValue(one));
+  const expectedHeader = headerOf(put.header);
+  for (let round = 0; round < 2; round++) {
+    // The second time the ids are known.
+    assert.deepEqual(decodePut(toBinary(PutResponseSchema, put)), { header: expectedHeader, prevKv: expected[0] });
+  }
+  const range = create(RangeResponseSchema, { header, kvs: [kv, {}], more: true, count: 1000n });
+  assert.deepEqual(decodeRange(toBinary(RangeResponseSchema, range)), {
+    header: expectedHeader,
+    kvs: expected,
+    more: true,
+    count: 1000,
+  });
+  const deletion = create(DeleteRangeResponseSchema, { header, deleted: 2n, prevKvs: [kv] });
+  assert.deepEqual(decodeDelete(toBinary(DeleteRangeResponseSchema, deletion)).prevKvs, [expected[0]]);
+  const txn = create(TxnResponseSchema, {
+    header,
+    succeeded: true,
+    responses: [
+      { response: { case: "responsePut", value: { header: { revision: 9n } } } },
+      { response: { case: "responseRange", value: { kvs: [kv] } } },
+      {
+        response: {
+          case: "responseTxn",
+          value: { responses: [{ response: { case: "responseDeleteRange", value: {} } }] },
+        },
+      },
+    ],
+  });
+  const read = decodeTxn(toBinary(TxnResponseSchema, txn));
+  assert.deepEqual([read.succeeded, read.responses.map(({ type }) => type)], [true, ["put", "get", "txn"]]);
+  assert.equal(read.responses[0]?.header.revision, 9);
+});
+
+test("an answer that is no message is an error of the call", () => {
+  assert.throws(
+    () => decodePut(Buffer.from([10, 200])),
+    (error) => error instanceof RpcError && error.code === "internal",
+  );
+});

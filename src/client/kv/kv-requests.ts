@@ -1,0 +1,110 @@
+// Puts, gets, deletions and transactions as protobuf's bytes. Written by hand, since these calls are most of what a program makes: the library takes 20 us
+// for a put.
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { MessageWriter } from "../../base/index.ts";
+import type {
+  CompareSchema,
+  DeleteRangeRequestSchema,
+  PutRequestSchema,
+  RangeRequestSchema,
+  RequestOpSchema,
+  TxnRequestSchema,
+} from "../../protocol/etcd/proto/index.ts";
+
+/** Room for the numbers of a message, with their tags: at most twelve of eleven bytes. */
+const NUMBERS_BYTES_MAX = 160;
+
+function writerFor(...strings: readonly (Uint8Array | undefined)[]): MessageWriter {
+  const bytes = strings.reduce((sum, string) => sum + (string?.length ?? 0), NUMBERS_BYTES_MAX);
+  return new MessageWriter(Buffer.allocUnsafe(bytes));
+}
+
+export function encodePut(request: MessageInitShape<typeof PutRequestSchema>): Uint8Array {
+  const { key = NO_BYTES, value = NO_BYTES } = request;
+  const writer = writerFor(key, value);
+  writer.bytes(1, key);
+  writer.bytes(2, value);
+  writer.int64(3, request.lease ?? 0n);
+  writer.number(4, Number(request.prevKv ?? false));
+  writer.number(5, Number(request.ignoreValue ?? false));
+  writer.number(6, Number(request.ignoreLease ?? false));
+  return writer.written();
+}
+
+export function encodeRange(request: MessageInitShape<typeof RangeRequestSchema>): Uint8Array {
+  const { key = NO_BYTES, rangeEnd = NO_BYTES } = request;
+  const writer = writerFor(key, rangeEnd);
+  writer.bytes(1, key);
+  writer.bytes(2, rangeEnd);
+  writer.int64(3, request.limit ?? 0n);
+  writer.int64(4, request.revision ?? 0n);
+  writer.number(5, request.sortOrder ?? 0);
+  writer.number(6, request.sortTarget ?? 0);
+  writer.number(7, Number(request.serializable ?? false));
+  writer.number(8, Number(request.keysOnly ?? false));
+  writer.number(9, Number(request.countOnly ?? false));
+  writer.int64(10, request.minModRevision ?? 0n);
+  writer.int64(11, request.maxModRevision ?? 0n);
+  writer.int64(12, request.minCreateRevision ?? 0n);
+  writer.int64(13, request.maxCreateRevision ?? 0n);
+  return writer.written();
+}
+
+export function encodeDelete(request: MessageInitShape<typeof DeleteRangeRequestSchema>): Uint8Array {
+  const { key = NO_BYTES, rangeEnd = NO_BYTES } = request;
+  const writer = writerFor(key, rangeEnd);
+  writer.bytes(1, key);
+  writer.bytes(2, rangeEnd);
+  writer.number(3, Number(request.prevKv ?? false));
+  return writer.written();
+}
+
+export function encodeTxn(request: MessageInitShape<typeof TxnRequestSchema>): Uint8Array {
+  const parts = [
+    ...(request.compare ?? []).map((comparison) => [1, encodeCompare(comparison)] as const),
+    ...(request.success ?? []).map((operation) => [2, encodeOperation(operation)] as const),
+    ...(request.failure ?? []).map((operation) => [3, encodeOperation(operation)] as const),
+  ];
+  const bytes = parts.reduce((sum, [, part]) => sum + MessageWriter.nestedLength(part.length), 0);
+  const writer = new MessageWriter(Buffer.allocUnsafe(bytes));
+  for (const [field, part] of parts) writer.explicitBytes(field, part);
+  return writer.written();
+}
+
+function encodeOperation({ request }: MessageInitShape<typeof RequestOpSchema>): Uint8Array {
+  switch (request?.case) {
+    case "requestRange":
+      return nested(1, encodeRange(request.value));
+    case "requestPut":
+      return nested(2, encodePut(request.value));
+    case "requestDeleteRange":
+      return nested(3, encodeDelete(request.value));
+    case "requestTxn":
+      return nested(4, encodeTxn(request.value));
+    default:
+      return NO_BYTES;
+  }
+}
+
+function nested(field: number, message: Uint8Array): Uint8Array {
+  const writer = new MessageWriter(Buffer.allocUnsafe(MessageWriter.nestedLength(message.length)));
+  writer.explicitBytes(field, message);
+  return writer.written();
+}
+
+/** The value to compare with says by its presence which one is meant: it is written also when it is zero. */
+function encodeCompare(comparison: MessageInitShape<typeof CompareSchema>): Uint8Array {
+  const { key = NO_BYTES, rangeEnd = NO_BYTES, targetUnion } = comparison;
+  const value = targetUnion?.case === "value" ? targetUnion.value : undefined;
+  const writer = writerFor(key, rangeEnd, value);
+  writer.number(1, comparison.result ?? 0);
+  writer.number(2, comparison.target ?? 0);
+  writer.bytes(3, key);
+  if (targetUnion?.case === "value") writer.explicitBytes(7, targetUnion.value);
+  else if (targetUnion?.case !== undefined) writer.explicitInt64(COMPARED[targetUnion.case], targetUnion.value);
+  writer.bytes(64, rangeEnd);
+  return writer.written();
+}
+
+const COMPARED = { version: 4, createRevision: 5, modRevision: 6, lease: 8 } as const;
+const NO_BYTES = new Uint8Array(0);

@@ -1,0 +1,133 @@
+// The answers to puts, gets, deletions and transactions: from protobuf's bytes straight to what programs get.
+
+import { AssertionError, MessageReader } from "../../base/index.ts";
+import { RpcError } from "../../protocol/etcd/index.ts";
+import { AnswerHeader, type Header, KeyValue } from "./key-value.ts";
+import type { DeleteResult, GetResult, OperationResult, PutResult, TxnResult } from "./results.ts";
+
+/** Reads an answer that came over the network: what is odd in it is an error of the call. */
+function reading<T>(read: (reader: MessageReader) => T): (bytes: Uint8Array) => T {
+  return (bytes) => {
+    try {
+      return read(new MessageReader(bytes));
+    } catch (error) {
+      if (!(error instanceof AssertionError)) throw error;
+      throw new RpcError("internal", `the answer cannot be read: ${error.message}`);
+    }
+  };
+}
+
+export const decodePut = reading<PutResult>((reader) => {
+  let header: Header = NO_HEADER;
+  let prevKv: KeyValue | undefined;
+  for (let field = reader.next(); field !== 0; field = reader.next()) {
+    if (field === 1) header = readHeader(reader.bytes());
+    else if (field === 2) prevKv = readKeyValue(reader.bytes());
+    else reader.skip();
+  }
+  return { header, prevKv };
+});
+
+export const decodeRange = reading<GetResult>((reader) => {
+  let header: Header = NO_HEADER;
+  const kvs: KeyValue[] = [];
+  let more = false;
+  let count = 0;
+  for (let field = reader.next(); field !== 0; field = reader.next()) {
+    if (field === 1) header = readHeader(reader.bytes());
+    else if (field === 2) kvs.push(readKeyValue(reader.bytes()));
+    else if (field === 3) more = reader.number() !== 0;
+    else if (field === 4) count = reader.number();
+    else reader.skip();
+  }
+  return { header, kvs, more, count };
+});
+
+export const decodeDelete = reading<DeleteResult>((reader) => {
+  let header: Header = NO_HEADER;
+  let deleted = 0;
+  const prevKvs: KeyValue[] = [];
+  for (let field = reader.next(); field !== 0; field = reader.next()) {
+    if (field === 1) header = readHeader(reader.bytes());
+    else if (field === 2) deleted = reader.number();
+    else if (field === 3) prevKvs.push(readKeyValue(reader.bytes()));
+    else reader.skip();
+  }
+  return { header, deleted, prevKvs };
+});
+
+export const decodeTxn = reading<TxnResult>((reader) => {
+  let header: Header = NO_HEADER;
+  let succeeded = false;
+  const responses: OperationResult[] = [];
+  for (let field = reader.next(); field !== 0; field = reader.next()) {
+    if (field === 1) header = readHeader(reader.bytes());
+    else if (field === 2) succeeded = reader.number() !== 0;
+    else if (field === 3) responses.push(readOperation(new MessageReader(reader.bytes())));
+    else reader.skip();
+  }
+  return { header, succeeded, responses };
+});
+
+function readOperation(reader: MessageReader): OperationResult {
+  const field = reader.next();
+  if (field === 1) return { type: "get", ...decodeRange(reader.bytes()) };
+  if (field === 2) return { type: "put", ...decodePut(reader.bytes()) };
+  if (field === 3) return { type: "delete", ...decodeDelete(reader.bytes()) };
+  if (field === 4) return { type: "txn", ...decodeTxn(reader.bytes()) };
+  throw new RpcError("internal", "the answer cannot be read: an operation's answer without an operation");
+}
+
+function readKeyValue(bytes: Uint8Array): KeyValue {
+  const reader = new MessageReader(bytes);
+  const kv = {
+    key: NO_BYTES as Uint8Array,
+    value: NO_BYTES as Uint8Array,
+    createRevision: 0,
+    modRevision: 0,
+    version: 0,
+    lease: 0n,
+  };
+  for (let field = reader.next(); field !== 0; field = reader.next()) {
+    if (field === 1) kv.key = reader.bytes();
+    else if (field === 2) kv.createRevision = reader.number();
+    else if (field === 3) kv.modRevision = reader.number();
+    else if (field === 4) kv.version = reader.number();
+    else if (field === 5) kv.value = reader.bytes();
+    else if (field === 6) kv.lease = reader.int64();
+    else reader.skip();
+  }
+  return new KeyValue(kv);
+}
+
+/** The ids of the last header: most answers have the same, and bigints are slow to read. */
+let ids = { bytes: new Uint8Array(0), clusterId: 0n, memberId: 0n };
+
+function readHeader(bytes: Uint8Array): Header {
+  const isKnown = ids.bytes.length > 0 && startsWith(bytes, ids.bytes);
+  const reader = new MessageReader(isKnown ? bytes.subarray(ids.bytes.length) : bytes);
+  const header = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
+  if (isKnown) {
+    header.clusterId = ids.clusterId;
+    header.memberId = ids.memberId;
+  }
+  for (let field = reader.next(); field !== 0; field = reader.next()) {
+    if (field === 1) header.clusterId = BigInt.asUintN(64, reader.int64());
+    else if (field === 2) {
+      header.memberId = BigInt.asUintN(64, reader.int64());
+      if (header.revision === 0) ids = { bytes: bytes.slice(0, reader.position), ...header };
+    } else if (field === 3) header.revision = reader.number();
+    else if (field === 4) header.raftTerm = reader.number();
+    else reader.skip();
+  }
+  return new AnswerHeader(header);
+}
+
+function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
+  if (bytes.length < prefix.length) return false;
+  for (let at = 0; at < prefix.length; at++) if (bytes[at] !== prefix[at]) return false;
+  return true;
+}
+
+const NO_BYTES = new Uint8Array(0);
+const NO_HEADER = new AnswerHeader({ clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 });

@@ -1,0 +1,120 @@
+// The changes of a key, or of a range, that the cluster still knows.
+//
+// A watch replays them, but never ends, and no read says which change is the last: it may be a deletion. So the client asks for the watcher's
+// progress. etcd's gRPC proxy ignores that request, and old versions of etcd answer it too early. There the client watches all keys instead:
+// every revision changes some key, so the history is complete when the current revision arrives.
+import { randomBytes } from "node:crypto";
+import { RpcError } from "../../protocol/etcd/index.ts";
+import { LinkedAbort } from "../abort.ts";
+import type { Connection } from "../connection/connection.ts";
+import { CompactedError } from "../errors.ts";
+import { range } from "../kv/index.ts";
+import { type Bytes, isInRange, type KeyRange, type KeySelection, keyRange } from "../kv/key-value.ts";
+import { rangeRequest } from "../kv/kv.ts";
+import { performance } from "../real-time.ts";
+import { within } from "../within.ts";
+import { NoProgressError } from "./progress.ts";
+import { changeOf, type WatchedChange } from "./watch.ts";
+import { watchMessages } from "./watch-messages.ts";
+
+/** How often the member is asked whether everything has been sent. */
+const PROGRESS_EVERY_MS = 20;
+/** The revision of an empty store; it has no events. */
+const EMPTY_REVISION = 1;
+const ADVICE = "connect directly to a member of Keelson, or of etcd 3.4.25, 3.5.8 or later";
+
+export interface HistoryOptions extends KeySelection {
+  /** Ends the history early. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The revisions `from` to `to`, inclusive, of some keys. */
+interface Replay {
+  readonly keys: KeyRange;
+  readonly from: number;
+  readonly to: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** The changes up to now, oldest first, from the first one that was not compacted away. */
+export async function* history(
+  connection: Connection,
+  key: Bytes,
+  { signal, ...selection }: HistoryOptions,
+): AsyncGenerator<WatchedChange, void, undefined> {
+  const { header } = await range(connection, rangeRequest(key, { ...selection, countOnly: true }), { signal });
+  const [keys, to] = [keyRange(key, selection), header.revision];
+  let noProgress: NoProgressError | undefined;
+  for (let from = EMPTY_REVISION + 1; from <= to; ) {
+    const replay = { keys, from, to, signal };
+    const changes = noProgress ? replayAllKeys(connection, replay, noProgress) : replayKeys(connection, replay);
+    try {
+      for await (const change of changes) {
+        const events = change.events.filter(({ kv }) => kv.modRevision <= to && isInRange(kv.key, keys));
+        if (events.length > 0) yield { ...change, events };
+        from = Math.max(from, reachedBy(change) + 1);
+        if (from > to) return;
+      }
+      return; // the program gave up, or closed the client
+    } catch (error) {
+      if (error instanceof CompactedError) from = error.compactRevision;
+      else if (error instanceof NoProgressError) noProgress = error;
+      else throw error;
+    }
+  }
+}
+
+/** The revision up to which all events have arrived. A message without events is a progress notification. */
+function reachedBy({ header, events }: WatchedChange): number {
+  return events.at(-1)?.kv.modRevision ?? header.revision;
+}
+
+/** The changes of the keys, and progress notifications. Throws NoProgressError if the server sends none. */
+async function* replayKeys(
+  connection: Connection,
+  { keys, from, signal }: Replay,
+): AsyncGenerator<WatchedChange, void, undefined> {
+  using end = new LinkedAbort([signal]);
+  const request = { ...keys, startRevision: BigInt(from), prevKv: true, progressNotify: true };
+  const options = { signal: end.signal, requireLeader: false, needsProgress: true, progressEveryMs: PROGRESS_EVERY_MS };
+  for await (const message of watchMessages(connection, request, options)) {
+    if (!message.created) yield changeOf(message);
+  }
+}
+
+/** The changes of all keys. Throws if the user may not read them, or a revision is missing, as behind a proxy with a namespace. */
+async function* replayAllKeys(
+  connection: Connection,
+  { from, to, signal }: Replay,
+  noProgress: NoProgressError,
+): AsyncGenerator<WatchedChange, void, undefined> {
+  const failure = (reason: string): RpcError =>
+    new RpcError(noProgress.code, `${noProgress.message}, and watching all keys instead failed: ${reason}; ${ADVICE}`);
+  using end = new LinkedAbort([signal, connection.ended]);
+  const request = { ...allKeysUnshared(), startRevision: BigInt(from), prevKv: true };
+  const messages = watchMessages(connection, request, { signal: end.signal, requireLeader: false });
+  /** Undefined before the first event: a compaction may have removed the events of its own revision. */
+  let last: number | undefined;
+  for (;;) {
+    const timeMs = performance.now() + connection.requestTimeoutMs;
+    const next = await within(messages.next(), { timeMs, signals: [] }).catch((error: unknown) => {
+      throw error instanceof RpcError && error.code === "permission-denied" ? failure(error.message) : error;
+    });
+    if (next === undefined) throw failure(`revision ${to} didn't arrive in time`);
+    if (next.done === true) return;
+    const change = changeOf(next.value);
+    for (const { kv } of change.events) {
+      if (last !== undefined && kv.modRevision > last + 1) throw failure(`revision ${last + 1} is missing`);
+      last = kv.modRevision;
+    }
+    if (change.events.length > 0) yield change;
+  }
+}
+
+/**
+ * A range that no other watcher has, with all keys but those that begin with 256 bytes of 0xff. The proxy merges watchers of equal ranges, even one
+ * that is still catching up: that one then misses events.
+ */
+function allKeysUnshared(): KeyRange {
+  return { key: Uint8Array.of(0), rangeEnd: Buffer.concat([Buffer.alloc(256, 0xff), randomBytes(8)]) };
+}

@@ -1,0 +1,219 @@
+// A watch that outlives its connections: the stream of a watcher's messages, begun again after each loss where it had come to.
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { type RpcCode, RpcError } from "../../protocol/etcd/index.ts";
+import {
+  type Event,
+  Watch,
+  type WatchCreateRequestSchema,
+  WatchRequestSchema,
+  type WatchResponse,
+} from "../../protocol/etcd/proto/index.ts";
+import { LinkedAbort, onAbort } from "../abort.ts";
+import type { Connection } from "../connection/connection.ts";
+import { timeFor } from "../connection/request.ts";
+import { CompactedError, leavesMember, rpcErrorOf, UnreachableError } from "../errors.ts";
+import { etcdCodeOf } from "../etcd-codes.ts";
+import { StreamError } from "../grpc/call-stream.ts";
+import { pacersOf } from "../pacer.ts";
+import { performance } from "../real-time.ts";
+import { expectAnswer, within } from "../within.ts";
+import { NoProgressError, ProgressRequests, requireTrueProgress } from "./progress.ts";
+import { WatchedHistory } from "./watched-history.ts";
+
+export interface WatchMessagesOptions {
+  /** Ends the watch, without an error, as the end of the connection does. */
+  readonly signal: AbortSignal;
+  /** Leave a member that has lost its leader for another one. */
+  readonly requireLeader: boolean;
+  /** How often a quiet watch asks how far it has come; 10 s. */
+  readonly progressEveryMs?: number;
+  /** Throw NoProgressError at a server that can't be asked. */
+  readonly needsProgress?: boolean;
+  /** The watch has no connection, and is looking for one. */
+  readonly lost?: (reason: string) => void;
+  /** It has one again, and continues where it was. */
+  readonly resumed?: () => void;
+}
+
+/** A stream that breaks with one of these would break again. */
+const FINAL_CODES: readonly string[] = [
+  "invalid-argument",
+  "out-of-range",
+  "permission-denied",
+  "unauthenticated",
+  "unimplemented",
+];
+/** Codes as the reason of a cancelled watch spells them. */
+const CODE_BY_NAME = new Map<string, RpcCode>([
+  ["PermissionDenied", "permission-denied"],
+  ["Unauthenticated", "unauthenticated"],
+  ["Unavailable", "unavailable"],
+]);
+const PAUSE_MS = { first: 50, last: 2000 };
+const PROGRESS_EVERY_MS = 10_000;
+/**
+ * Identifies etcd's gRPC proxy, which logs an error for each progress request and answers none. A member gives a watcher the id that the client
+ * chooses; the proxy numbers the watchers of a stream from 0.
+ */
+const WATCH_ID = 1n;
+
+/**
+ * Yields the message that says the watcher is created (once), then its events: every revision whole, none twice, none left out, whatever
+ * becomes of connections and members. Throws CompactedError if what comes next was compacted away, RestoredError if the cluster was restored
+ * from a backup, RpcError if the members refuse the watch, if no endpoint can be reached at the beginning, or if none has begun to watch
+ * within the time of a request.
+ */
+export async function* watchMessages(
+  connection: Connection,
+  request: MessageInitShape<typeof WatchCreateRequestSchema>,
+  { signal: given, lost, resumed, ...options }: WatchMessagesOptions,
+): AsyncGenerator<WatchResponse, void, undefined> {
+  using end = new LinkedAbort([given, connection.ended]);
+  const { signal } = end;
+  const position = new WatchPosition(request.startRevision ?? 0n);
+  const history = new WatchedHistory();
+  const patientUntilMs = performance.now() + connection.requestTimeoutMs;
+  let isLost = false;
+  for (let losses = 0; !signal.aborted; losses += 1) {
+    let reason = "the member closed the connection";
+    try {
+      // A new watcher that gets no slot in its time tries without one, and so learns why the others fail.
+      const deadlineMs = position.isCreated ? Number.POSITIVE_INFINITY : patientUntilMs;
+      using slot = await pacersOf(connection).watches.acquire({ deadlineMs, signals: [signal] });
+      if (signal.aborted) return;
+      for await (const response of oneStream(connection, position.continued(request), { ...options, signal })) {
+        slot?.[Symbol.dispose]();
+        const isFirst = !position.isCreated;
+        const { created, header } = response;
+        if (created && !isFirst && header)
+          await history.requireSame(connection, request.key ?? new Uint8Array(1), header);
+        if (header) history.note(header);
+        if (isLost) resumed?.();
+        isLost = false;
+        const message = position.take(response);
+        losses = 0;
+        if (message === undefined || (message.created && !isFirst)) continue;
+        if (message.created || message.events.length > 0 || request.progressNotify === true) yield message;
+      }
+    } catch (error) {
+      if (signal.aborted) return;
+      if (!(error instanceof RpcError)) throw error;
+      if (FINAL_CODES.includes(error.code) && !connection.refusesToken(error)) throw error;
+      const isPatient = performance.now() < patientUntilMs && !(error instanceof UnreachableError);
+      if (!position.isCreated && !isPatient) throw error;
+      reason = error.message;
+    }
+    if (position.isCreated && !isLost && !signal.aborted) {
+      isLost = true;
+      lost?.(reason);
+    }
+    const pauseMs = Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** losses);
+    await within(undefined, { timeMs: performance.now() + pauseMs, signals: [signal] });
+  }
+}
+
+/** The messages of one stream, until it ends or breaks. */
+async function* oneStream(
+  connection: Connection,
+  request: MessageInitShape<typeof WatchCreateRequestSchema>,
+  { signal, requireLeader, progressEveryMs = PROGRESS_EVERY_MS, needsProgress = false }: WatchMessagesOptions,
+): AsyncGenerator<WatchResponse, void, undefined> {
+  const { stream, endpoint } = await connection.duplex(Watch.method.watch, { requireLeader, signal });
+  const send = (requestUnion: NonNullable<MessageInitShape<typeof WatchRequestSchema>["requestUnion"]>): void => {
+    if (stream.writable) stream.write(create(WatchRequestSchema, { requestUnion }));
+  };
+  const ask = (): void => send({ case: "progressRequest", value: {} });
+  let progress: ProgressRequests | undefined;
+  // etcd's gRPC proxy stays silent when the member behind it refuses the watcher, or can't be reached.
+  const answered = expectAnswer(timeFor(connection.requestTimeoutMs, { isRepeatable: !endpoint.isOnlyOne }), () => {
+    connection.moveOn(endpoint);
+    stream.destroy(new RpcError("deadline-exceeded", `${endpoint.endpoint.text} didn't create the watcher in time`));
+  });
+  const cancel = (): void => {
+    answered();
+    progress?.close(); // here, too: nobody may ever ask for the next message
+    stream.cancel();
+  };
+  stream.on("error", () => {}); // told by the iteration; a stream that we cancel has nobody to tell
+  const stopListening = onAbort(signal, cancel);
+  if (signal.aborted) cancel(); // while the stream was being opened
+  try {
+    send({ case: "createRequest", value: { ...request, watchId: WATCH_ID } });
+    // A stream is read no faster than its messages are taken: what a slow program has not taken waits at the server.
+    for await (const response of stream as AsyncIterable<WatchResponse>) {
+      if (response.created && !response.canceled) {
+        answered();
+        const isProxy = response.watchId !== WATCH_ID;
+        if (needsProgress && isProxy) throw new NoProgressError("the gRPC proxy");
+        if (needsProgress) requireTrueProgress(await connection.versionOf(endpoint));
+        if (!isProxy && !signal.aborted)
+          progress ??= new ProgressRequests(connection, endpoint, { everyMs: progressEveryMs, ask });
+      }
+      progress?.heard();
+      if (response.watchId === WATCH_ID) response.watchId = request.watchId ?? 0n;
+      yield response;
+    }
+    connection.moveOn(endpoint); // members end streams when they are about to exit
+  } catch (error) {
+    if (!(error instanceof StreamError)) throw error;
+    if (leavesMember({ type: "status", ...error })) connection.moveOn(endpoint);
+    throw rpcErrorOf(error);
+  } finally {
+    stopListening();
+    cancel();
+  }
+}
+
+/** How far a watch has come: what was told, and what is next. */
+class WatchPosition {
+  isCreated = false;
+  /** The first revision that has not been told; 0n: whatever comes after the creation. */
+  #next: bigint;
+  /** The events of a message that comes in fragments. */
+  #fragments: Event[] = [];
+
+  constructor(startRevision: bigint) {
+    this.#next = startRevision;
+  }
+
+  /** The request that goes on where the last stream broke off; what had come of an unfinished message is forgotten. */
+  continued(
+    request: MessageInitShape<typeof WatchCreateRequestSchema>,
+  ): MessageInitShape<typeof WatchCreateRequestSchema> {
+    this.#fragments = [];
+    // Also a watch of keys that rest has to know how far it has come: what lies behind may be compacted.
+    return { ...request, startRevision: this.#next, progressNotify: true };
+  }
+
+  /** Notes a message, and gives what the program is to see of it. Throws when the server has cancelled the watch. */
+  take(response: WatchResponse): WatchResponse | undefined {
+    if (response.canceled) throw cancellation(response);
+    const revision = response.header?.revision ?? 0n;
+    if (response.created) {
+      this.isCreated = true;
+      if (this.#next === 0n) this.#next = revision + 1n;
+      return response;
+    }
+    if (response.fragment) {
+      for (const event of response.events) this.#fragments.push(event); // too many for the arguments of one call
+      return undefined;
+    }
+    const events = [...this.#fragments, ...response.events].filter(
+      (event) => (event.kv?.modRevision ?? 0n) >= this.#next,
+    );
+    const isProgress = this.#fragments.length === 0 && response.events.length === 0;
+    this.#fragments = [];
+    // A message without events says that all events up to its revision have been sent.
+    const told = isProgress ? revision : (events.at(-1)?.kv?.modRevision ?? 0n);
+    if (told >= this.#next) this.#next = told + 1n;
+    return events.length === 0 && !isProgress ? undefined : { ...response, events };
+  }
+}
+
+function cancellation(response: WatchResponse): RpcError {
+  if (response.compactRevision > 0n) return new CompactedError(Number(response.compactRevision));
+  const reason = response.cancelReason === "" ? "etcdserver: watch canceled" : response.cancelReason;
+  // A member names the code. etcd's gRPC proxy gives only the text of the errors that it knows.
+  const [, name = "", text = reason] = /^rpc error: code = (\w+) desc = (.*)$/.exec(reason) ?? [];
+  return new RpcError(CODE_BY_NAME.get(name) ?? etcdCodeOf(text) ?? "invalid-argument", text);
+}

@@ -1,0 +1,114 @@
+// Watches, as a program sees them.
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { RpcError } from "../../protocol/etcd/index.ts";
+import {
+  Event_EventType,
+  type Event as EventMessage,
+  WatchCreateRequest_FilterType,
+  type WatchCreateRequestSchema,
+  type WatchResponse,
+} from "../../protocol/etcd/proto/index.ts";
+import { LinkedAbort } from "../abort.ts";
+import type { Connection } from "../connection/connection.ts";
+import { type Bytes, type Header, headerOf, type KeySelection, KeyValue, keyRange } from "../kv/key-value.ts";
+import { watchMessages } from "./watch-messages.ts";
+
+export interface WatchOptions extends KeySelection {
+  /** The first revision to tell; may be in the future. Left out: whatever comes after the watch is created. */
+  readonly startRevision?: number | undefined;
+  /** Tell with each event what the key was before. */
+  readonly prevKv?: boolean | undefined;
+  /** Leave out one kind of event. */
+  readonly without?: "puts" | "deletes" | undefined;
+  /** Tell about every ten minutes how far the watch has come, when nothing happens: a change without events. */
+  readonly progressNotify?: boolean | undefined;
+  /** Leave a member that has lost its leader for another one; true unless said otherwise. */
+  readonly requireLeader?: boolean | undefined;
+  /** Ends the watch, as `close()` does. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export type WatchEvent =
+  | { readonly type: "put"; readonly kv: KeyValue; readonly prevKv: KeyValue | undefined }
+  /** Of `kv` only the key and `modRevision`, the revision of the deletion, say something. */
+  | { readonly type: "delete"; readonly kv: KeyValue; readonly prevKv: KeyValue | undefined };
+
+/** Events in order of revision; those of one revision are together. */
+export interface WatchedChange {
+  readonly header: Header;
+  readonly events: readonly WatchEvent[];
+}
+
+/**
+ * A watch under way: iterate over its changes, once. It lives through lost connections and members: no event is told twice or left
+ * out. A program that takes changes slowly is waited for, and holds up nobody else. The iteration throws CompactedError
+ * when what is next was compacted away; it ends, without an error, after `close()`.
+ */
+export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
+  readonly #messages: AsyncGenerator<WatchResponse, void, undefined>;
+  readonly #created: Promise<IteratorResult<WatchResponse, void>>;
+  readonly #end: LinkedAbort;
+
+  constructor(connection: Connection, key: Bytes, options: WatchOptions) {
+    this.#end = new LinkedAbort([options.signal, connection.ended]);
+    const { signal } = this.#end;
+    const requireLeader = options.requireLeader ?? true;
+    this.#messages = watchMessages(connection, createRequest(key, options), { signal, requireLeader });
+    this.#created = this.#messages.next();
+    this.#created.catch(() => this.close()); // ready() and the iteration report the error
+  }
+
+  /** Resolves when a member has begun to watch: changes made from now on will be delivered. Rejects when the watch ends before. */
+  async ready(): Promise<void> {
+    const { done } = await this.#created;
+    if (done === true) throw new RpcError("cancelled", "the watch was closed before it began");
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<WatchedChange, void, undefined> {
+    try {
+      await this.#created;
+      for await (const message of this.#messages) {
+        yield changeOf(message);
+      }
+    } finally {
+      this.close();
+    }
+  }
+
+  close(): void {
+    this.#end.abort();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+  }
+}
+
+export function changeOf({ header, events }: WatchResponse): WatchedChange {
+  return { header: headerOf(header), events: events.map(eventOf) };
+}
+
+function createRequest(key: Bytes, options: WatchOptions): MessageInitShape<typeof WatchCreateRequestSchema> {
+  return {
+    ...keyRange(key, options),
+    startRevision: BigInt(options.startRevision ?? 0),
+    progressNotify: options.progressNotify ?? false,
+    filters: filtersOf(options.without),
+    prevKv: options.prevKv ?? false,
+    fragment: true,
+  };
+}
+
+function filtersOf(without: WatchOptions["without"]): WatchCreateRequest_FilterType[] {
+  if (without === undefined) return [];
+  return [without === "puts" ? WatchCreateRequest_FilterType.NOPUT : WatchCreateRequest_FilterType.NODELETE];
+}
+
+function eventOf({ type, kv, prevKv }: EventMessage): WatchEvent {
+  if (kv === undefined) throw new TypeError("an event without a key");
+  return {
+    type: type === Event_EventType.DELETE ? "delete" : "put",
+    kv: new KeyValue(kv),
+    prevKv: prevKv === undefined ? undefined : new KeyValue(prevKv),
+  };
+}

@@ -1,0 +1,54 @@
+// Foresees from the schedule alone how many gets will find no acknowledged key to ask for.
+import type { Address } from "../../protocol.ts";
+import type { CourseConfig } from "./config.ts";
+
+/** What matters here of a scheduled request. */
+interface Request {
+  readonly atMs: number;
+  readonly client: Address;
+  readonly operation: { readonly type: "get" | "put" };
+}
+
+/** A put is taken to be acknowledged after this time, which is plenty for a cluster in calm times. */
+const ACKNOWLEDGEMENT_MS = 1000;
+
+/** A kill or a partition may keep clients waiting for this long: through an election, or until the partition ends. */
+const RECOVERY_MS = 5000;
+
+/**
+ * Whether a replica can keep the limit on gets that cannot be made, even one that recovers slowly: puts from shortly before an event until some
+ * time after it are taken to be lost. Seeds whose first requests leave too many clients without a key would fail every replica.
+ */
+export function suppliesGets(config: CourseConfig, requests: readonly Request[]): boolean {
+  const gets = requests.filter(({ operation }) => operation.type === "get").length;
+  return countStarvedGets(config, requests) <= config.tests.maximumGetGenerationFailFraction * gets;
+}
+
+/** The gets that find no key with any replica: each is the first request of an owner of keys. */
+export function countKeylessGets(config: CourseConfig, requests: readonly Request[]): number {
+  const byOwner = Map.groupBy(requests, ({ client }) => ownerOf(config, client));
+  return [...byOwner.values()].filter(([first]) => first?.operation.type === "get").length;
+}
+
+function countStarvedGets(config: CourseConfig, requests: readonly Request[]): number {
+  /** When the first put of each owner of keys is acknowledged. */
+  const suppliedAt = new Map<string, number>();
+  let starved = 0;
+  for (const { atMs, client, operation } of requests) {
+    const owner = ownerOf(config, client);
+    const isSupplied = (suppliedAt.get(owner) ?? Number.POSITIVE_INFINITY) <= atMs;
+    if (operation.type === "get" && isSupplied) continue;
+    if (operation.type === "get") starved++;
+    if (!suppliedAt.has(owner) && isCalm(config, atMs)) suppliedAt.set(owner, atMs + ACKNOWLEDGEMENT_MS);
+  }
+  return starved;
+}
+
+/** With shared keys all clients are one owner. */
+function ownerOf({ sharedKeys }: CourseConfig, client: Address): string {
+  return sharedKeys > 0 ? "all" : client;
+}
+
+function isCalm({ events }: CourseConfig, atMs: number): boolean {
+  return !events.some((event) => event.atMs - ACKNOWLEDGEMENT_MS <= atMs && atMs <= event.atMs + RECOVERY_MS);
+}

@@ -1,0 +1,363 @@
+// Runs a config against real replica processes: moves bytes between sockets and the pure world, and runs the world's effects.
+import { isUtf8 } from "node:buffer";
+import { mkdirSync, readdirSync } from "node:fs";
+import path from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { Prng } from "../../../base/index.ts";
+import { type Cause, diagnosing, Recording } from "../../../lab/explain/index.ts";
+import type { TraceEvent } from "../../../lab/trace/index.ts";
+import type { LogRole } from "../../log/index.ts";
+import { type Address, parseDatagram } from "../../protocol.ts";
+import type { CourseConfig } from "../config/config.ts";
+import { type Judgement, judge, verdictEventOf } from "../result/judgement.ts";
+import type { RunResult } from "../result/result.ts";
+import { runEventOf } from "../run-event.ts";
+import type { Effect, Machine } from "../world/effects.ts";
+import { type Progress, World } from "../world/world.ts";
+import { Arrivals } from "./arrivals.ts";
+import { killMarked, MARK_VARIABLE, runMark } from "./leftovers.ts";
+import { ProjectCopy } from "./project-copy.ts";
+import type { ReplicaCommand } from "./replica-command.ts";
+import { type Ending, ReplicaProcess } from "./replica-process.ts";
+import {
+  claimDirectory,
+  inDirectory,
+  noteLeftovers,
+  releaseDirectory,
+  STATE_FOLDER,
+  throwAsDirectoryError,
+} from "./run-directory.ts";
+import { RunRecorder } from "./run-recorder.ts";
+import { readSocketLosses } from "./socket-losses.ts";
+
+/** One run to be made. */
+export interface ProcessRunOptions {
+  readonly config: CourseConfig;
+  readonly configPath: string;
+  readonly seed: string;
+  readonly command: ReplicaCommand;
+  /** Where log and state go, and the replicas' working directory; made if missing. */
+  readonly directory: string;
+  readonly traceFile?: string | undefined;
+  readonly strict?: boolean | undefined;
+  /** The command that makes this run again. */
+  readonly replay: string;
+  /** The command that shows the run's log, without its filters. */
+  readonly logCommand: string;
+  /** The program and its version, for traces. */
+  readonly producer: string;
+  /** Told everything that happens, what replicas print included. */
+  readonly observe: (event: TraceEvent) => void;
+}
+
+interface Datagram {
+  readonly bytes: Buffer;
+  readonly port: number;
+}
+
+/** An ending that takes longer than this is worth a warning: the original simulator stands still meanwhile. */
+const SLOW_ENDING_MS = 300;
+
+/** A run under way. */
+export class ProcessRun {
+  readonly #options: ProcessRunOptions;
+  readonly #world: World<Buffer>;
+  readonly #recorder: RunRecorder;
+  /** The events of the trace file, so that a reader of the file comes to the same diagnosis. */
+  readonly #recording = new Recording({ skipsRetries: true });
+  readonly #replicas = new Map<Address, ReplicaProcess>();
+  readonly #endings: Promise<void>[] = [];
+  readonly #arrivals = new Arrivals<Datagram>();
+  /** Whatever the replicas start carries it. */
+  readonly #mark: string;
+  #machine: Machine<Buffer>;
+  #startedAt = performance.now();
+  #timer: NodeJS.Timeout | undefined;
+  /** What the timer is set for. */
+  #timerDue = Number.POSITIVE_INFINITY;
+  #finish: () => void = () => {};
+
+  /** Throws RunDirectoryError when the run's directory or its files cannot be had. */
+  constructor(options: ProcessRunOptions) {
+    this.#options = options;
+    const { config, seed, strict, directory, traceFile } = options;
+    this.#mark = runMark(path.resolve(directory));
+    claimDirectory(directory);
+    const roleOf = (id: Address): LogRole => this.#roleOf(id);
+    const traced = (event: TraceEvent): void => this.#recording.add(event);
+    const recorder = inDirectory(
+      () => new RunRecorder({ directory, traceFile, roleOf, tell: options.observe, traced }),
+    );
+    this.#recorder = recorder;
+    this.#world = new World({
+      config,
+      seed,
+      strict,
+      observe: (event) => recorder.event(event),
+      observeMessage: (event) => recorder.message(event),
+    });
+    this.#machine = this.#world;
+  }
+
+  /** How it stands. */
+  get progress(): Progress & { readonly now: number; readonly endsAt: number } {
+    return { ...this.#world.progress, now: this.#now(), endsAt: this.#world.endsAt };
+  }
+
+  /** Runs from start to end. Ends whatever the replicas do, at most some seconds after the config's time. */
+  async run(): Promise<RunResult> {
+    const tidy = await this.#furnish().catch(throwAsDirectoryError);
+    const finished = this.#nextFinish();
+    await this.#start();
+    await finished;
+    const durationMs = this.#now();
+    this.#reportSocketLosses(durationMs);
+    await this.#probe();
+    for (const id of this.#world.fleet.ids) this.#end(id);
+    await Promise.all(this.#endings);
+    killMarked(this.#mark);
+    for (const replica of this.#replicas.values()) replica.close();
+    await tidy();
+    const judgement = judge(this.#options.config, this.#world.outcome());
+    this.#recorder.close(verdictEventOf(judgement, { at: this.#now(), endedAt: durationMs }));
+    releaseDirectory(this.#options.directory);
+    this.#reportRecorderFailure(durationMs);
+    return this.#result({ ...judgement, verdicts: this.#world.verdicts.list() }, durationMs);
+  }
+
+  /** Puts into the run's directory what the replicas need. Gives the function that tidies it after them. */
+  async #furnish(): Promise<() => Promise<void>> {
+    const { directory, command } = this.#options;
+    const { project } = command;
+    const replicas = this.#world.fleet.ids;
+    for (const id of replicas) mkdirSync(this.#stateDirectory(id), { recursive: true });
+    const before = readdirSync(directory);
+    const copy = project === undefined ? undefined : new ProjectCopy({ project, directory, replicas });
+    // Noted first, because an interrupted run leaves its copy behind.
+    if (project !== undefined) noteLeftovers(directory, { names: readdirSync(project), before });
+    await copy?.make();
+    return async () => {
+      await copy?.remove();
+      inDirectory(() => noteLeftovers(directory, { names: readdirSync(directory), before }));
+    };
+  }
+
+  #nextFinish(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#finish = resolve;
+    });
+  }
+
+  async #probe(): Promise<void> {
+    const probes = this.#world.probe(this.#now());
+    if (probes === undefined) return;
+    const finished = this.#nextFinish();
+    this.#recorder.beginProbes();
+    this.#machine = probes;
+    this.#act();
+    await finished;
+  }
+
+  async #start(): Promise<void> {
+    const { ids } = this.#world.fleet;
+    for (const id of ids) this.#replicas.set(id, await this.#open(id));
+    this.#traceStart();
+    for (const replica of this.#replicas.values()) await replica.start();
+    for (const replica of this.#replicas.values()) replica.release();
+    // As in the original, the time until clients ask begins when all processes do. None of them has been heard yet.
+    this.#startedAt = performance.now();
+    this.#act();
+  }
+
+  async #restart(id: Address): Promise<void> {
+    const replica = this.#replicas.get(id);
+    await replica?.start();
+    replica?.release();
+  }
+
+  #open(id: Address): Promise<ReplicaProcess> {
+    const { seed, directory, command } = this.#options;
+    const others = this.#world.fleet.ids.filter((other) => other !== id);
+    const environment = {
+      KEELSON_STATE_DIR: this.#stateDirectory(id),
+      [MARK_VARIABLE]: this.#mark,
+      KEELSON_TRACE: "1",
+    };
+    return ReplicaProcess.open({
+      id,
+      others: new Prng(`${seed}/arguments/${id}`).shuffle(others),
+      command,
+      directory,
+      environment,
+      listener: {
+        datagram: (bytes, port) => this.#arrived(id, { bytes, port }),
+        output: (stream, text) => this.#recorder.output({ replica: id, stream, text, at: this.#now() }),
+        died: (how) => {
+          this.#machine.exited(id, how, this.#now());
+          this.#act();
+        },
+      },
+    });
+  }
+
+  /** A datagram is handled once everything that has arrived with it is read. */
+  #arrived(from: Address, datagram: Datagram): void {
+    if (this.#arrivals.isEmpty) {
+      setImmediate(() => {
+        for (const arrival of this.#arrivals.take()) this.#receive(arrival.from, arrival.datagram);
+      });
+    }
+    this.#arrivals.add(from, datagram);
+  }
+
+  #receive(from: Address, { bytes, port }: Datagram): void {
+    const now = this.#now();
+    const text = utf8Text(bytes);
+    if (text === undefined) {
+      this.#machine.receiveNotUtf8(from, now);
+    } else {
+      const parsed = parseDatagram(text, { from, replicas: this.#options.config.replicas });
+      if (parsed.kind === "hello") this.#replicas.get(from)?.learnPort(port);
+      this.#machine.receive(from, { parsed, packet: bytes, bytes: bytes.length, now });
+    }
+    this.#act();
+  }
+
+  /** Runs the world's effects and sets the timer for its next deadline. */
+  #act(): void {
+    for (const effect of this.#world.takeEffects()) this.#apply(effect);
+    const due = this.#machine.nextDeadline();
+    if (due === this.#timerDue) return;
+    clearTimeout(this.#timer);
+    this.#timerDue = due;
+    if (due === Number.POSITIVE_INFINITY) return;
+    this.#timer = setTimeout(() => this.#wake(), Math.max(0, Math.ceil(due - this.#now())));
+  }
+
+  #wake(): void {
+    this.#timerDue = Number.POSITIVE_INFINITY;
+    this.#machine.advance(this.#now());
+    this.#act();
+  }
+
+  #apply(effect: Effect<Buffer>): void {
+    switch (effect.type) {
+      case "deliver":
+        return this.#replicas.get(effect.to)?.send(effect.packet);
+      case "request":
+        return this.#replicas.get(effect.to)?.send(JSON.stringify(effect.message));
+      case "kill":
+        return this.#end(effect.replica);
+      case "pause":
+        return this.#replicas.get(effect.replica)?.pause();
+      case "resume":
+        return this.#replicas.get(effect.replica)?.resume();
+      case "restart":
+        this.#remarkEmptyState(effect.replica);
+        void this.#restart(effect.replica);
+        return;
+      case "finish":
+        return this.#finish();
+    }
+  }
+
+  /** Most replicas that forget their vote forget everything: they never wrote it down. */
+  #remarkEmptyState(replica: Address): void {
+    if (readdirSync(this.#stateDirectory(replica)).length > 0) return;
+    const text =
+      "was restarted with an empty KEELSON_STATE_DIR: unless it keeps its term, vote and log elsewhere, it votes again in a term " +
+      "and lacks what it acknowledged (Figure 2)";
+    this.#world.remark({ severity: "warning", code: "empty-state", replica, at: this.#now(), text });
+  }
+
+  #stateDirectory(replica: Address): string {
+    return path.join(path.resolve(this.#options.directory), STATE_FOLDER, replica);
+  }
+
+  #end(id: Address): void {
+    const ending = this.#replicas.get(id)?.end();
+    if (ending !== undefined) this.#endings.push(ending.then((how) => this.#remarkEnding(id, how)));
+  }
+
+  #remarkEnding(replica: Address, { tookMs, ignoredSigterm }: Ending): void {
+    const at = this.#now();
+    if (ignoredSigterm) {
+      const text = "ignored SIGTERM for 2 s and was killed with SIGKILL; the original simulator would wait forever";
+      this.#world.remark({ severity: "failure", code: "ignored-sigterm", replica, at, text });
+    } else if (tookMs > SLOW_ENDING_MS) {
+      const text = `took ${Math.round(tookMs)} ms to end after SIGTERM; the original simulator stands still meanwhile`;
+      this.#world.remark({ severity: "warning", code: "slow-sigterm", replica, at, text });
+    }
+  }
+
+  #reportSocketLosses(at: number): void {
+    const losses = readSocketLosses();
+    for (const [replica, { localPort, replicaPort }] of this.#replicas) {
+      const fromReplica = losses.get(localPort) ?? 0;
+      const toReplica = replicaPort === undefined ? 0 : (losses.get(replicaPort) ?? 0);
+      if (fromReplica + toReplica === 0) continue;
+      this.#world.counts.blockedMessages += fromReplica + toReplica;
+      const text = `full sockets lost ${toReplica} datagrams to it and ${fromReplica} from it`;
+      this.#world.remark({ severity: "warning", code: "datagrams-lost", replica, at, text });
+    }
+  }
+
+  #reportRecorderFailure(at: number): void {
+    const { failure } = this.#recorder;
+    if (failure === undefined) return;
+    const text = `logs or trace are incomplete: ${failure}`;
+    this.#world.verdicts.add({ severity: "warning", code: "log-incomplete", at, text });
+  }
+
+  #traceStart(): void {
+    const { config, seed, producer, replay } = this.#options;
+    const startedAt = new Date().toISOString();
+    this.#recorder.message(runEventOf(config, { seed, producer, startedAt, replay }));
+  }
+
+  #roleOf(replica: Address): LogRole {
+    const { fleet, leader } = this.#world;
+    if (!fleet.isLiving(replica)) return "dead";
+    if (fleet.isPaused(replica)) return "paused";
+    return replica === leader ? "leader" : "follower";
+  }
+
+  #now(): number {
+    return performance.now() - this.#startedAt;
+  }
+
+  async #result(judgement: Judgement, durationMs: number): Promise<RunResult> {
+    const { config, configPath, seed, command, directory, replay, logCommand } = this.#options;
+    // Other runs share the event loop, and a stall there would look like a lost heartbeat.
+    const steps = diagnosing(this.#recording);
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) await nextTurn();
+    const { failures, causes } = step.value;
+    return {
+      config: config.name,
+      configPath,
+      seed,
+      replica: command.text,
+      ...judgement,
+      failures,
+      causes: causes.map((cause) => reported(cause, logCommand)),
+      durationMs,
+      directory,
+      replay,
+    };
+  }
+}
+
+/** A cause as results hold it, with the command that shows it in the run's log. */
+function reported(
+  { kind, certainty, text, show }: Cause,
+  logCommand: string,
+): NonNullable<RunResult["causes"]>[number] {
+  const replicas = show.replicas.length === 0 ? "" : ` --replica ${show.replicas.join()}`;
+  const range = `--from ${Math.floor(show.from / 100) / 10} --to ${Math.ceil(show.to / 100) / 10}`;
+  return { kind, certainty, text, command: `${logCommand} ${range}${replicas}` };
+}
+
+function utf8Text(bytes: Buffer): string | undefined {
+  return isUtf8(bytes) ? bytes.toString("utf8") : undefined;
+}

@@ -1,0 +1,132 @@
+// A copy of the user's project in a run's directory, for commands that look for files in their working directory. Process shell.
+//
+// Links to the project's files would do for reading, but a replica that writes `data/log.json` would write through them, into the project
+// and into every other run. So files are copied. Only what tools own, or what is too large, is linked. When the run is over the copy is
+// removed, and the files that replicas created or changed remain.
+import { constants, type Dirent, existsSync } from "node:fs";
+import { copyFile, lstat, mkdir, readdir, realpath, rmdir, symlink, unlink, utimes } from "node:fs/promises";
+import path from "node:path";
+import type { Address } from "../../protocol.ts";
+import { isRunDirectory, isRunnersFile } from "./run-directory.ts";
+
+/** Dependencies, build caches and hidden files: large or private, and no place for a replica's files. */
+const LINKED = /^(?:node_modules|venv|target|\..*)$/;
+const LEFT_OUT = /^(?:\.git|__pycache__)$/;
+
+/** The most that one entry of the project may take to be copied. The command may have been typed in a home directory. */
+const ENTRY_MAX: Size = { files: 1000, bytes: 64 * 1024 * 1024 };
+/** And all entries together. */
+const TOTAL_MAX: Size = { files: 5000, bytes: 256 * 1024 * 1024 };
+
+interface Size {
+  files: number;
+  bytes: number;
+}
+
+/** One thing to create; `name` is relative to the project. */
+interface Item {
+  readonly name: string;
+  readonly kind: "folder" | "file" | "link";
+}
+
+/** The copy in one run's directory. */
+export class ProjectCopy {
+  readonly #project: string;
+  readonly #directory: string;
+  readonly #replicas: readonly Address[];
+  /** What was created, parents first, with each file's state then. */
+  readonly #made: (Item & { readonly stamp?: string })[] = [];
+
+  constructor({ project, directory, replicas }: { project: string; directory: string; replicas: readonly Address[] }) {
+    this.#project = project;
+    this.#directory = directory;
+    this.#replicas = replicas;
+  }
+
+  /** Makes the copy. What the run's directory already has is kept. Rejects with the file system's error when it cannot be written. */
+  async make(): Promise<void> {
+    const out = path.dirname(await realpath(this.#directory));
+    const total = { ...TOTAL_MAX };
+    for (const entry of await readdir(this.#project, { withFileTypes: true })) {
+      // The file `run` is the simulator. In the copy it would make `make run` say that its target is up to date.
+      if (isRunnersFile(entry.name) || (entry.name === "run" && !entry.isDirectory())) continue;
+      const allowed = { files: Math.min(ENTRY_MAX.files, total.files), bytes: Math.min(ENTRY_MAX.bytes, total.bytes) };
+      const left = { ...allowed };
+      const items = await this.#plan(entry, { left, out }).catch(() => undefined);
+      total.files -= allowed.files - Math.max(0, left.files);
+      if (items !== undefined) total.bytes -= allowed.bytes - left.bytes;
+      for (const item of items ?? [{ name: entry.name, kind: "link" }]) await this.#create(item);
+    }
+  }
+
+  /** Removes what the replicas have not changed. Never rejects. */
+  async remove(): Promise<void> {
+    for (const { name, kind, stamp } of this.#made.splice(0).reverse()) {
+      const file = path.join(this.#directory, name);
+      try {
+        if (kind === "folder") await rmdir(file);
+        else if ((await stampOf(file)) === stamp) await unlink(file);
+      } catch {
+        // A replica has removed it, or has put files into the folder.
+      }
+    }
+  }
+
+  /** The items for one entry, paid from `left`; undefined if that does not suffice. Rejects if a part cannot be read. */
+  async #plan(entry: Dirent, context: { readonly left: Size; readonly out: string }): Promise<Item[] | undefined> {
+    const { left, out } = context;
+    const file = path.join(entry.parentPath, entry.name);
+    const name = path.relative(this.#project, file);
+    if (LEFT_OUT.test(entry.name) || file === out || this.#isOfReplica(entry.name)) return [];
+    if (LINKED.test(entry.name) || !(entry.isFile() || entry.isDirectory())) return [{ name, kind: "link" }];
+    if (--left.files < 0) return undefined;
+    if (entry.isFile()) {
+      left.bytes -= (await lstat(file)).size;
+      return left.bytes < 0 ? undefined : [{ name, kind: "file" }];
+    }
+    if (isRunDirectory(file)) return [];
+    const items: Item[] = [{ name, kind: "folder" }];
+    for (const child of await readdir(file, { withFileTypes: true })) {
+      const more = await this.#plan(child, context);
+      if (more === undefined) return undefined;
+      items.push(...more);
+    }
+    return items;
+  }
+
+  /** `0001` or `state-0001.json` is left over from a run elsewhere; the course's simulator deletes the former, too. */
+  #isOfReplica(name: string): boolean {
+    return name.split(/[^0-9A-F]/).some((word) => this.#replicas.includes(word));
+  }
+
+  async #create({ name, kind }: Item): Promise<void> {
+    const [source, copy] = [path.join(this.#project, name), path.join(this.#directory, name)];
+    if (existsSync(copy)) return;
+    if (kind === "folder") {
+      await mkdir(copy);
+      this.#made.push({ name, kind });
+      return;
+    }
+    if (kind === "link" || !(await copyWithTimes(source, copy))) await symlink(source, copy);
+    this.#made.push({ name, kind, stamp: await stampOf(copy) });
+  }
+}
+
+/** Keeps the times, by which make and cargo decide what to build. False if the source is unreadable or gone. */
+async function copyWithTimes(source: string, copy: string): Promise<boolean> {
+  try {
+    const { atimeMs, mtimeMs } = await lstat(source);
+    await copyFile(source, copy, constants.COPYFILE_FICLONE);
+    await utimes(copy, atimeMs / 1000, mtimeMs / 1000);
+    return true;
+  } catch (error) {
+    if (error instanceof Error && "code" in error && (error.code === "EACCES" || error.code === "ENOENT")) return false;
+    throw error;
+  }
+}
+
+/** Changes when the file is written or replaced. */
+async function stampOf(file: string): Promise<string> {
+  const { ino, size, mtimeMs } = await lstat(file);
+  return `${ino}/${size}/${mtimeMs}`;
+}

@@ -1,0 +1,105 @@
+// The directory of one run: made, cleared of an earlier run's state, and claimed, so that two runs never mix their files.
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { GZIPPED_TRACE_FILE, LOG_FILE, REPLICA_LOG, TRACE_FILE } from "../../log/index.ts";
+
+/** Where replicas keep what is to outlive a restart, one folder each. */
+export const STATE_FOLDER = "state";
+
+/** Everything known about the run, once it is over. */
+export const RESULT_FILE = "result.json";
+
+/** Lists what a run left beside the runner's files, for the next run in the directory to delete. A user's files are not on it. */
+const LEFTOVERS_FILE = ".replica-files";
+
+/** Names the process that writes to the directory, by its id and its birth; gone when the run is over. */
+const CLAIM_FILE = "running.pid";
+
+/** A directory that cannot be used, in one line for its user. */
+export class RunDirectoryError extends Error {
+  override readonly name = "RunDirectoryError";
+}
+
+/** Whether the runner writes a file of this name in a run's directory. */
+export function isRunnersFile(name: string): boolean {
+  const names = [LOG_FILE, TRACE_FILE, GZIPPED_TRACE_FILE, RESULT_FILE, CLAIM_FILE, LEFTOVERS_FILE];
+  return names.includes(name) || REPLICA_LOG.test(name);
+}
+
+/** Whether a run has used the directory, or is using it. */
+export function isRunDirectory(directory: string): boolean {
+  const has = (name: string): boolean => existsSync(path.join(directory, name));
+  return has(CLAIM_FILE) || (has(LOG_FILE) && has(RESULT_FILE));
+}
+
+/** Notes `names` for the next run to delete, except the runner's and those that were there `before` the replicas started. */
+export function noteLeftovers(
+  directory: string,
+  { names, before }: Record<"names" | "before", readonly string[]>,
+): void {
+  const leftovers = names.filter((name) => !before.includes(name) && !isRunnersFile(name));
+  const list = path.join(directory, LEFTOVERS_FILE);
+  if (leftovers.length > 0) writeFileSync(list, leftovers.join("\n"));
+  else rmSync(list, { force: true });
+}
+
+/** Makes the directory, claims it, and deletes what earlier replicas wrote. Throws RunDirectoryError when it cannot be made, or a run that still goes on has it. */
+export function claimDirectory(directory: string): void {
+  const holder = livingHolder(directory);
+  if (holder !== undefined) {
+    throw new RunDirectoryError(`${directory} is in use by a run of process ${holder}; name another with --out`);
+  }
+  inDirectory(() => {
+    mkdirSync(directory, { recursive: true });
+    writeFileSync(path.join(directory, CLAIM_FILE), `${process.pid} ${birthOf(process.pid)}\n`);
+    const list = path.join(directory, LEFTOVERS_FILE);
+    const stale = new Set([STATE_FOLDER, ...(existsSync(list) ? readFileSync(list, "utf8").split("\n") : [])]);
+    for (const name of readdirSync(directory)) {
+      if (stale.has(name)) rmSync(path.join(directory, name), { recursive: true, force: true });
+    }
+  });
+}
+
+/** Does something with files; what the file system refuses is thrown as RunDirectoryError. */
+export function inDirectory<T>(action: () => T): T {
+  try {
+    return action();
+  } catch (error) {
+    return throwAsDirectoryError(error);
+  }
+}
+
+/** Throws an error of the file system as RunDirectoryError. */
+export function throwAsDirectoryError(error: unknown): never {
+  throw new RunDirectoryError(error instanceof Error ? error.message : String(error), { cause: error });
+}
+
+/** Gives a claimed directory free. */
+export function releaseDirectory(directory: string): void {
+  rmSync(path.join(directory, CLAIM_FILE), { force: true });
+}
+
+/** The process that claims the directory, unless it has ended without saying so; another one may have its id by now. */
+function livingHolder(directory: string): number | undefined {
+  let claim: string;
+  try {
+    claim = readFileSync(path.join(directory, CLAIM_FILE), "utf8");
+  } catch {
+    return undefined;
+  }
+  const [, id, birth] = /^(\d+) (.+)$/m.exec(claim) ?? [];
+  return id !== undefined && birth === birthOf(Number(id)) ? Number(id) : undefined;
+}
+
+/** When a process was started, in the system's own words: clock ticks since boot, or a date. Undefined when there is no such process. */
+function birthOf(pid: number): string | undefined {
+  try {
+    const fields = readFileSync(`/proc/${pid}/stat`, "utf8");
+    // The second field is the program's name in parentheses, and may hold anything. The 22nd is the start.
+    return fields.slice(fields.lastIndexOf(")") + 2).split(" ")[22 - 3];
+  } catch {
+    const { stdout } = spawnSync("ps", ["-o", "lstart=", "-p", String(pid)], { encoding: "utf8" });
+    return stdout?.trim() || undefined;
+  }
+}

@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { test } from "node:test";
+import type { TraceEvent } from "../../../lab/trace/index.ts";
+import { RunRecorder } from "./run-recorder.ts";
+
+const replica = "0000";
+
+test("the trace has a replica's first errors and those before its crash, and no other output", () => {
+  const events = record((recorder) => {
+    recorder.output({ replica, stream: "stdout", text: "hello\n", at: 1 });
+    for (let line = 1; line <= 1000; line++)
+      recorder.output({ replica, stream: "stderr", text: `${line}\n`, at: line });
+    recorder.event({ type: "crash", at: 1001, replica, detail: "exit status 1" });
+  });
+  const texts = events.map((event) => (event.type === "replica-output" ? event.text : event.type));
+  assert.deepEqual(texts.slice(499, 504), ["499", "500", "annotation", "901", "902"]);
+  assert.deepEqual(texts.slice(-3), ["1000", "crash", "verdict"]);
+  assert.ok(!texts.includes("hello"));
+});
+
+test("a long message keeps its short fields, nested ones too", () => {
+  const body = { term: 3, entries: [1], data: { commit: 2, log: [1], blob: "x".repeat(3000) } };
+  const [, sent] = record((recorder) =>
+    recorder.message({ type: "send", at: 1, id: 1, from: replica, to: "0001", message: "append", bytes: 3100, body }),
+  );
+  assert.deepEqual(sent?.type === "send" && sent.body, { term: 3, data: { commit: 2 } });
+});
+
+test("what a replica prints during the probes is not in the trace", () => {
+  const events = record((recorder) => {
+    recorder.beginProbes();
+    recorder.output({ replica, stream: "stderr", text: 'KeyError\n{"keelson": "state", "term": 9}\n', at: 1 });
+  });
+  assert.deepEqual(
+    events.map(({ type }) => type),
+    ["run", "verdict"],
+  );
+});
+
+/** The events of the trace file, which must be the ones that the diagnosis got. */
+function record(play: (recorder: RunRecorder) => void): TraceEvent[] {
+  const directory = mkdtempSync(path.join(tmpdir(), "keelson-recorder-"));
+  const traced: TraceEvent[] = [];
+  const recorder = new RunRecorder({
+    ...{ directory, traceFile: undefined, roleOf: () => "follower", tell: () => {} },
+    traced: (event) => traced.push(event),
+  });
+  recorder.message({
+    ...{ type: "run", at: 0, format: "keelson-trace", version: 1, producer: "test", name: "x", seed: "1" },
+    ...{ replicas: [replica], clients: [] },
+  });
+  play(recorder);
+  recorder.close({ type: "verdict", at: 2000.000_4, passed: true, failed: [] });
+  const lines = readFileSync(path.join(directory, "trace.jsonl"), "utf8").trimEnd().split("\n");
+  rmSync(directory, { recursive: true });
+  assert.deepEqual(
+    lines.slice(0, -1).map((line) => JSON.parse(line)),
+    traced,
+  );
+  return traced;
+}

@@ -1,0 +1,168 @@
+// Writes what happens in a run to its directory: the merged log and the trace. Process shell: owns files.
+import { rmSync, symlinkSync } from "node:fs";
+import path from "node:path";
+import { type JsonValue, parseReplicaLine, type TraceEvent, type VerdictEvent } from "../../../lab/trace/index.ts";
+import {
+  GZIPPED_TRACE_FILE,
+  type LogRole,
+  logEventOf,
+  type PrintedLine,
+  RunLogWriter,
+  TRACE_FILE,
+  TraceFile,
+  verdictText,
+} from "../../log/index.ts";
+import type { Address } from "../../protocol.ts";
+import { TracedErrors } from "./traced-errors.ts";
+
+/** Of longer messages, a trace that nobody asked for keeps only the plain fields: some replicas send their whole log each time. */
+const BODY_BYTES_MAX = 2000;
+const PLAIN_CHARACTERS_MAX = 200;
+const PLAIN_DEPTH_MAX = 4;
+
+/** The files of one run. */
+export class RunRecorder {
+  readonly #log: RunLogWriter;
+  readonly #trace: TraceFile;
+  readonly #keepsAllBodies: boolean;
+  readonly #tell: (event: TraceEvent) => void;
+  readonly #traced: (event: TraceEvent) => void;
+  readonly #errors = new Map<Address, TracedErrors>();
+  readonly #roleOf: (replica: Address) => LogRole;
+  /** Replicas that tell their own state, so that what others say about them is not needed. */
+  readonly #tellers = new Set<string>();
+  #isProbing = false;
+
+  /**
+   * `roleOf` gives a replica's role at the moment of the call; `tell` gets every event, the replicas' lines included, and `traced`
+   * those of the trace, as its file has them. Without a `traceFile` the trace is in the directory only.
+   * Throws the file system's error when a file cannot be made.
+   */
+  constructor({
+    directory,
+    traceFile: wanted,
+    roleOf,
+    tell,
+    traced,
+  }: {
+    directory: string;
+    traceFile: string | undefined;
+    roleOf: (replica: Address) => LogRole;
+    tell: (event: TraceEvent) => void;
+    traced: (event: TraceEvent) => void;
+  }) {
+    this.#roleOf = roleOf;
+    this.#tell = tell;
+    this.#traced = traced;
+    this.#keepsAllBodies = wanted !== undefined;
+    this.#log = new RunLogWriter({ directory, divert: (line) => this.#told(line) });
+    for (const name of [TRACE_FILE, GZIPPED_TRACE_FILE]) rmSync(path.join(directory, name), { force: true });
+    const traceFile = wanted ?? path.join(directory, TRACE_FILE);
+    const traceInDirectory = path.join(directory, traceFile.endsWith(".gz") ? GZIPPED_TRACE_FILE : TRACE_FILE);
+    this.#trace = new TraceFile(traceFile);
+    // So that whoever has the directory finds the trace, too.
+    if (path.resolve(traceFile) !== path.resolve(traceInDirectory))
+      symlinkSync(path.resolve(traceFile), traceInDirectory);
+  }
+
+  /** Why something could not be written; undefined while all is well. */
+  get failure(): string | undefined {
+    return this.#trace.failure ?? this.#log.failure;
+  }
+
+  /** Takes an event of the world that is no message. */
+  event(event: TraceEvent): void {
+    this.#tell(event);
+    if (event.type === "crash") this.#write(...this.#errorsOf(event.replica).takeLast());
+    if (event.type !== "state" || !this.#tellers.has(event.replica)) this.#write(event);
+    const told = logEventOf(event);
+    if (told !== undefined) this.#log.event(told);
+  }
+
+  /** Takes a message or an operation. */
+  message(event: TraceEvent): void {
+    this.#tell(event);
+    const isTooLong = !this.#keepsAllBodies && event.type === "send" && (event.bytes ?? 0) > BODY_BYTES_MAX;
+    this.#write(isTooLong ? { ...event, body: plainFieldsOf(event.body ?? {}) } : event);
+  }
+
+  /** Takes what a replica printed. Lines that tell its inner state go into the trace, and not into the logs. */
+  output({
+    replica,
+    stream,
+    text,
+    at,
+  }: {
+    replica: Address;
+    stream: "stdout" | "stderr";
+    text: string;
+    at: number;
+  }): void {
+    this.#log.output({ replica, role: this.#roleOf(replica), stream, text, at });
+  }
+
+  /** From now on what replicas print goes to the logs only: it is no evidence about the run. */
+  beginProbes(): void {
+    this.#isProbing = true;
+  }
+
+  /** Writes what is left, ends the trace with the verdict, and closes the files. */
+  close(verdict: VerdictEvent): void {
+    this.#log.event({ type: "verdict", at: verdict.at, text: verdictText(verdict) });
+    // Closing the log can still put a replica's unfinished line into the trace.
+    this.#log.close();
+    this.message(verdict);
+    this.#trace.close();
+  }
+
+  #write(...events: readonly TraceEvent[]): void {
+    for (const event of events) this.#traced(this.#trace.write(event));
+  }
+
+  #errorsOf(replica: Address): TracedErrors {
+    const errors = this.#errors.get(replica) ?? new TracedErrors();
+    this.#errors.set(replica, errors);
+    return errors;
+  }
+
+  /** Whether a line told the replica's inner state; then it is in the trace. */
+  #told({ replica, stream, text, at }: PrintedLine): boolean {
+    const line = parseReplicaLine(text, { replica, at });
+    if (this.#isProbing) return line?.kind === "event";
+    if (line?.kind === "error") {
+      this.#write({
+        type: "annotation",
+        at,
+        replica,
+        topic: "trace",
+        text: `not understood: ${line.reason}`,
+        detail: text,
+      });
+      return false;
+    }
+    if (line?.kind !== "event") {
+      const printed = { type: "replica-output", at, replica, stream, text } as const;
+      this.#tell(printed);
+      if (stream === "stderr") this.#write(...this.#errorsOf(replica).take(printed));
+      return false;
+    }
+    // What arrives after its end was printed before it.
+    if (this.#roleOf(replica) === "dead") return true;
+    if (line.event.type === "state") this.#tellers.add(replica);
+    this.#tell(line.event);
+    this.#write(line.event);
+    return true;
+  }
+}
+
+/** An object without its lists and long texts, and without objects that are large all the same, such as a whole store. */
+function plainFieldsOf(object: JsonValue, depth = 1): JsonValue {
+  const fields = Object.entries(object ?? {}).flatMap(([name, value]) => {
+    if (typeof value === "string") return value.length > PLAIN_CHARACTERS_MAX ? [] : [[name, value]];
+    if (typeof value !== "object" || value === null) return [[name, value]];
+    if (Array.isArray(value) || depth === PLAIN_DEPTH_MAX) return [];
+    const plain = plainFieldsOf(value, depth + 1);
+    return JSON.stringify(plain).length > BODY_BYTES_MAX ? [] : [[name, plain]];
+  });
+  return Object.fromEntries(fields);
+}

@@ -1,0 +1,28 @@
+// The clients' operations as a history for the linearizability checker.
+import { checkHistory, type KeyValueInput, type KeyValueOutput, keyValueModel } from "../../../lab/checker/index.ts";
+import type { Operation } from "./result.ts";
+
+/** Checks whether the operations are linearizable. */
+export function checkOperations(operations: readonly Operation[]) {
+  return checkHistory<KeyValueInput, KeyValueOutput>({
+    model: keyValueModel({ absent: "" }),
+    history: operations.map(historyOperation),
+  });
+}
+
+/** For each key without a linear order, the first get that fits into none. */
+export function nonLinearizableGets(operations: readonly Operation[]): Pick<Operation, "key" | "client">[] {
+  const result = checkOperations(operations);
+  if (result.verdict !== "not-linearizable") return [];
+  return result.violations.map(({ blocked }) => ({ key: blocked.input.key, client: String(blocked.process) }));
+}
+
+function historyOperation({ client, type, key, value, invokedAt, completedAt }: Operation) {
+  const output = type === "get" ? value : undefined;
+  return {
+    process: client,
+    input: type === "get" ? ({ kind: "get", key } as const) : ({ kind: "put", key, value: value ?? "" } as const),
+    invokedAt,
+    returned: completedAt === undefined ? undefined : { at: completedAt, output },
+  };
+}

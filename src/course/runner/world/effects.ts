@@ -1,0 +1,32 @@
+// The interface between the world and its host. The host runs the effects in order, on real processes or on replicas in memory.
+import type { Address, ClientRequest, ParsedDatagram } from "../../protocol.ts";
+
+/** A datagram as the host received it. */
+export interface Received<Packet> {
+  readonly parsed: ParsedDatagram;
+  /** What the host wants back in the effect that delivers the message. */
+  readonly packet: Packet;
+  readonly bytes: number;
+  readonly now: number;
+}
+
+/** What a host drives: the world, and after it the probes. Times are in ms since the run began, and never go back. */
+export interface Machine<Packet> {
+  /** Takes a datagram of a replica. */
+  receive(from: Address, received: Received<Packet>): void;
+  receiveNotUtf8(from: Address, now: number): void;
+  /** A replica's process ended. `how` says so in words: "exit status 1", "SIGSEGV", with its last words if there are any. */
+  exited(replica: Address, how: string, now: number): void;
+  /** When `advance` is to be called next, at the latest. */
+  nextDeadline(): number;
+  /** Does everything that is due by `now`. */
+  advance(now: number): void;
+}
+
+/** `Packet` is whatever the host handed in with a replica's message; it goes out unchanged. */
+export type Effect<Packet> =
+  | { readonly type: "deliver"; readonly to: Address; readonly packet: Packet }
+  | { readonly type: "request"; readonly to: Address; readonly message: ClientRequest }
+  | { readonly type: "kill" | "pause" | "resume" | "restart"; readonly replica: Address }
+  /** The machine has stopped. After the world the host runs the probes, if any; then it ends all replicas and asks for the result. */
+  | { readonly type: "finish" };

@@ -1,0 +1,162 @@
+// The replicas as the world sees them: which run, which have said hello, which are paused; and what is held for a late hello.
+import type { DropReason } from "../../../lab/trace/index.ts";
+import { type Address, replicaIds } from "../../protocol.ts";
+import type { Effect } from "./effects.ts";
+
+/** A replica's life: "starting" until its hello; "killed" by an event, "died" by itself. */
+export type Life = "starting" | "running" | "killed" | "died";
+
+interface Replica<Packet> {
+  life: Life;
+  paused: boolean;
+  /** Whether any incarnation of it ever said hello. */
+  everReady: boolean;
+  /** Whether an event started it again: its first hello is no longer what counts. */
+  restarted: boolean;
+  /** It still runs and may talk to the others, but clients and events pass it over for the rest of the run. */
+  givenUp: boolean;
+  /** Deliveries that wait for its hello. */
+  held: Effect<Packet>[];
+}
+
+/** More deliveries than this are not held for a replica that is slow to say hello. */
+const HELD_MAX = 1000;
+
+/** Something on its way from a replica or client to the replica `to`. */
+export interface Sending {
+  readonly from: Address;
+  readonly to: Address;
+  readonly now: number;
+}
+
+/** Decides about what is sent to a replica before its first hello: whether it is held until then, or lost. */
+export type EarlySendingRule = (sending: Sending) => "held" | "lost";
+
+/** All replicas of a run, and the effects of the world in order. */
+export class Fleet<Packet> {
+  readonly ids: readonly Address[];
+  readonly #replicas: ReadonlyMap<Address, Replica<Packet>>;
+  readonly #judgeEarly: EarlySendingRule;
+  #effects: Effect<Packet>[] = [];
+
+  constructor(count: number, judgeEarly: EarlySendingRule) {
+    this.ids = replicaIds(count);
+    this.#judgeEarly = judgeEarly;
+    this.#replicas = new Map(this.ids.map((id) => [id, newReplica()] as const));
+  }
+
+  /** Whether its process runs, as far as the world knows. False for ids that are no replica's. */
+  isRunning(id: Address): boolean {
+    const life = this.#replicas.get(id)?.life;
+    return life === "starting" || life === "running";
+  }
+
+  /** Whether it runs and was not given up: clients ask only these, and events kill only these. */
+  isLiving(id: Address): boolean {
+    return this.isRunning(id) && this.#replicas.get(id)?.givenUp === false;
+  }
+
+  isPaused(id: Address): boolean {
+    return this.#replicas.get(id)?.paused ?? false;
+  }
+
+  wasEverReady(id: Address): boolean {
+    return this.#replicas.get(id)?.everReady ?? false;
+  }
+
+  living(): Address[] {
+    return this.ids.filter((id) => this.isLiving(id));
+  }
+
+  running(): Address[] {
+    return this.ids.filter((id) => this.isRunning(id));
+  }
+
+  /** Those that run and have said hello. */
+  listening(): Address[] {
+    return this.ids.filter((id) => this.#replicas.get(id)?.life === "running");
+  }
+
+  /** Those that an event killed and that no event restarted. */
+  killed(): Address[] {
+    return this.ids.filter((id) => this.#replicas.get(id)?.life === "killed");
+  }
+
+  paused(): Address[] {
+    return this.ids.filter((id) => this.isPaused(id));
+  }
+
+  /** It said hello: what waited for it goes out now. */
+  ready(id: Address): void {
+    const replica = this.#replicas.get(id);
+    if (replica?.life !== "starting") return;
+    replica.life = "running";
+    replica.everReady = true;
+    this.#effects.push(...replica.held);
+    replica.held = [];
+  }
+
+  /** Ends a life; `life` says how. */
+  end(id: Address, life: "killed" | "died"): void {
+    const replica = this.#replicas.get(id);
+    if (replica === undefined) return;
+    replica.life = life;
+    replica.paused = false;
+    replica.held = [];
+  }
+
+  /** Counts it among the dead although it goes on running. */
+  giveUp(id: Address): void {
+    const replica = this.#replicas.get(id);
+    if (replica !== undefined) replica.givenUp = true;
+  }
+
+  /** Starts a killed replica again. */
+  restart(id: Address): void {
+    const replica = this.#replicas.get(id);
+    if (replica?.life !== "killed") return;
+    replica.life = "starting";
+    replica.restarted = true;
+    this.emit({ type: "restart", replica: id });
+  }
+
+  /** Stops or continues a living replica without its noticing. */
+  setPaused(id: Address, paused: boolean): void {
+    const replica = this.#replicas.get(id);
+    if (replica === undefined || !this.isLiving(id) || replica.paused === paused) return;
+    replica.paused = paused;
+    this.emit({ type: paused ? "pause" : "resume", replica: id });
+  }
+
+  /**
+   * Hands something to a running replica, at once or, while it has not said hello, then. Returns why it was lost, or undefined. Only a
+   * replica's first hello is judged by the rule for early sendings: the others cannot know that it is being restarted.
+   */
+  hand(effect: Effect<Packet>, sending: Sending): DropReason | undefined {
+    const replica = this.#replicas.get(sending.to);
+    if (replica === undefined) return "dead";
+    if (replica.life !== "starting") {
+      this.#effects.push(effect);
+      return undefined;
+    }
+    if (replica.givenUp || (!replica.restarted && this.#judgeEarly(sending) === "lost")) return "not-ready";
+    if (replica.held.length >= HELD_MAX) return "overflow";
+    replica.held.push(effect);
+    return undefined;
+  }
+
+  emit(effect: Effect<Packet>): void {
+    this.#effects.push(effect);
+  }
+
+  /** The effects since the last call, in order. */
+  takeEffects(): readonly Effect<Packet>[] {
+    const effects = this.#effects;
+    if (effects.length > 0) this.#effects = [];
+    return effects;
+  }
+}
+
+function newReplica<Packet>(): Replica<Packet> {
+  return { life: "starting", paused: false, everReady: false, restarted: false, givenUp: false, held: [] };
+}

@@ -1,0 +1,371 @@
+// The simulated world of the course as a pure machine: datagrams, exits and time in; deliveries, kills and verdicts out.
+// The host reads the clock and moves the bytes; whatever decides about a run is here and in the files beside it.
+import { unreachable } from "../../../base/index.ts";
+import type { TraceEvent } from "../../../lab/trace/index.ts";
+import { type Address, isClientId, NO_LEADER } from "../../protocol.ts";
+import type { CourseConfig } from "../config/config.ts";
+import { makeSchedule, type Schedule } from "../config/schedule.ts";
+import { countKeylessGets } from "../config/starved-gets.ts";
+import { nonLinearizableGets } from "../result/history.ts";
+import type { Operation, Statistics, Verdict } from "../result/result.ts";
+import { Clients } from "./clients.ts";
+import type { Effect, Machine, Received } from "./effects.ts";
+import { Fleet, type Sending } from "./fleet.ts";
+import { Network } from "./network.ts";
+import { Probes } from "./probes.ts";
+import { Counts } from "./statistics.ts";
+import { type Remark, Verdicts } from "./verdicts.ts";
+import { applyEvent, type Stage } from "./world-events.ts";
+
+/** What makes a world. */
+export interface WorldOptions {
+  readonly config: CourseConfig;
+  readonly seed: string;
+  /** The original's rule, and the default: a replica that is sent something before its hello counts as died. Otherwise it gets it then. */
+  readonly strict?: boolean | undefined;
+  /** Told everything but messages and operations, in order. */
+  readonly observe?: ((event: TraceEvent) => void) | undefined;
+  /** Told of messages and operations; leave it out where nobody reads it: it costs time on every message. */
+  readonly observeMessage?: ((event: TraceEvent) => void) | undefined;
+}
+
+/** How a run stands, for a display. */
+export interface Progress {
+  readonly answered: number;
+  readonly messages: number;
+  readonly leader: Address;
+  readonly living: number;
+}
+
+/** What a finished world knows. */
+export interface WorldOutcome {
+  readonly statistics: Statistics;
+  /** Requests in the schedule, whatever became of them: a get without a key to ask for counts as a get. */
+  readonly scheduled: { readonly gets: number; readonly puts: number };
+  /** Gets of the schedule that find no key with any replica. */
+  readonly keylessGets: number;
+  /** Puts that were acknowledged. */
+  readonly stored: number;
+  readonly operations: readonly Operation[];
+  readonly verdicts: readonly Verdict[];
+}
+
+/** More answers to clients than this many times max_packets end the run: somebody bounces requests around. */
+const ANSWERS_PER_PACKET_MAX = 50;
+
+/**
+ * The original looks at its schedule whenever a datagram has arrived, and after this long without one. So requests and events that fall due in
+ * quiet moments happen together: a leader that is killed right after a request is lost with it.
+ */
+const QUIET_TURN_MS = 100;
+
+/** One run's world. All times are in ms since the run began; calls must not go back in time. */
+export class World<Packet> implements Stage<Packet>, Machine<Packet> {
+  readonly config: CourseConfig;
+  readonly fleet: Fleet<Packet>;
+  readonly network: Network<Packet>;
+  readonly clients: Clients<Packet>;
+  readonly counts = new Counts();
+  readonly verdicts = new Verdicts();
+  readonly observe: ((event: TraceEvent) => void) | undefined;
+  /** Whom the last heard message named as the leader. */
+  leader: Address = NO_LEADER;
+  readonly #seed: string;
+  readonly #strict: boolean;
+  readonly #schedule: Schedule;
+  #nextRequest = 0;
+  #nextEvent = 0;
+  #answers = 0;
+  /** When the world last looked at its schedule. */
+  #lastTurn = 0;
+  #finished = false;
+
+  constructor({ config, seed, strict = true, observe, observeMessage }: WorldOptions) {
+    this.config = config;
+    this.observe = observe;
+    this.#seed = seed;
+    this.#strict = strict;
+    this.#schedule = makeSchedule(config, seed);
+    this.fleet = new Fleet(config.replicas, (sending) => this.#judgeEarly(sending));
+    let lastNumber = 0;
+    const numbers = { next: () => ++lastNumber };
+    const { fleet, counts, verdicts } = this;
+    const parts = { config, seed, fleet, counts, verdicts, numbers, observe, observeMessage };
+    this.network = new Network(parts);
+    this.clients = new Clients(parts);
+  }
+
+  /** The end of the run, if nothing ends it earlier. */
+  get endsAt(): number {
+    const { startWaitMs, lifetimeMs, endWaitMs } = this.config;
+    return startWaitMs + lifetimeMs + endWaitMs;
+  }
+
+  receive(from: Address, received: Received<Packet>): void {
+    if (this.#finished || !this.fleet.isRunning(from)) return;
+    this.#handle(from, received);
+    this.#takeTurn(received.now);
+  }
+
+  /** Takes a datagram that is not UTF-8: its replica is closed, as in the original. */
+  receiveNotUtf8(from: Address, now: number): void {
+    if (this.#finished || !this.fleet.isRunning(from)) return;
+    this.counts.incorrect++;
+    this.#countDeath(from);
+    const text = "sent bytes that are not UTF-8; its connection was closed";
+    this.remark({ severity: "failure", code: "not-utf8", replica: from, at: now, text });
+    this.fleet.end(from, "died");
+    this.fleet.emit({ type: "kill", replica: from });
+    this.observe?.({ type: "kill", at: now, replica: from });
+    this.#finishWithoutReplicas(now);
+  }
+
+  exited(replica: Address, how: string, now: number): void {
+    if (this.#finished || !this.fleet.isRunning(replica)) return;
+    this.#countDeath(replica);
+    this.fleet.end(replica, "died");
+    this.observe?.({ type: "crash", at: now, replica, detail: how });
+    this.remark({
+      severity: "failure",
+      code: "died",
+      replica,
+      at: now,
+      text: `exited without being killed: ${how}`,
+    });
+    this.#finishWithoutReplicas(now);
+  }
+
+  nextDeadline(): number {
+    if (this.#finished) return Number.POSITIVE_INFINITY;
+    return Math.min(this.#nextTurn(), this.network.nextDeadline(), this.endsAt);
+  }
+
+  advance(now: number): void {
+    while (!this.#finished && this.nextDeadline() <= now) this.#step(now);
+  }
+
+  /** The effects since the last call, in order; those of its probes too. */
+  takeEffects(): readonly Effect<Packet>[] {
+    return this.fleet.takeEffects();
+  }
+
+  /** Records something remarkable, also for hosts. */
+  remark(remark: Remark): void {
+    const isNew = this.verdicts.add(remark);
+    if (!isNew || this.observe === undefined) return;
+    const { at, text, replica, severity, code } = remark;
+    const about = replica === undefined ? {} : { replica };
+    if (severity === "failure") this.observe({ type: "violation", at, rule: code, detail: text, ...about });
+    else this.observe({ type: "annotation", at, text, topic: code, ...about });
+  }
+
+  /** Kills a replica, as an event or for what it did. */
+  kill(replica: Address, now: number): void {
+    this.fleet.end(replica, "killed");
+    this.fleet.emit({ type: "kill", replica });
+    this.observe?.({ type: "kill", at: now, replica });
+  }
+
+  get progress(): Progress {
+    const { answered } = this.clients;
+    const living = this.fleet.living().length;
+    return { answered, messages: this.counts.totalMessages, leader: this.leader, living };
+  }
+
+  /** What the run gave; meaningful once it has finished. */
+  outcome(): WorldOutcome {
+    return {
+      statistics: this.counts.summarize({
+        unansweredGets: this.clients.unanswered("get"),
+        unansweredPuts: this.clients.unanswered("put"),
+      }),
+      scheduled: countRequests(this.#schedule),
+      keylessGets: countKeylessGets(this.config, this.#schedule.requests),
+      stored: this.counts.acknowledgedPuts,
+      operations: this.clients.operations(),
+      verdicts: this.verdicts.list(),
+    };
+  }
+
+  /** Begins the probes of a finished run. Undefined when no get was wrong, or no replica is left to ask. */
+  probe(now: number): Probes<Packet> | undefined {
+    const { config, clients, fleet, leader, observe } = this;
+    // With shared keys only the whole history shows which gets were wrong.
+    const gets = config.sharedKeys > 0 ? nonLinearizableGets(clients.operations()) : clients.wrongGets;
+    if (gets.length === 0 || fleet.running().length === 0) return undefined;
+    const readers = new Map(gets.map(({ key, client }) => [key, client]));
+    const keys = [...readers].map(([key, client]) => ({
+      key,
+      client,
+      acknowledged: clients.acknowledged.last(client, key),
+    }));
+    return new Probes({ keys, fleet, leader, seed: this.#seed, datagramsMax: config.maxPackets, observe }, now);
+  }
+
+  #handle(from: Address, { parsed, packet, bytes, now }: Received<Packet>): void {
+    if ("warning" in parsed && parsed.warning !== undefined) {
+      this.remark({ severity: "warning", code: "foreign-src", replica: from, at: now, text: parsed.warning });
+    }
+    switch (parsed.kind) {
+      case "hello":
+        return this.#hello(from, now);
+      case "incorrect":
+        return this.#incorrect(from, parsed.reason, now);
+      case "answer":
+        this.#learnLeader(from, parsed.message.leader, now);
+        this.clients.answer(from, parsed.message, { now, bytes });
+        return this.#limitAnswers(now);
+      case "peer":
+        this.#learnLeader(from, parsed.message.leader, now);
+        this.network.route(from, { message: parsed.message, packet, bytes }, now);
+        return this.#limitMessages(now);
+      default:
+        return unreachable(parsed);
+    }
+  }
+
+  /** Does the one thing that is due first. */
+  #step(now: number): void {
+    const deadline = this.nextDeadline();
+    if (this.network.nextDeadline() <= deadline) return this.network.advance(deadline);
+    if (this.#nextTurn() <= deadline) return this.#takeTurn(now);
+    this.#finish(now);
+  }
+
+  /** When the schedule is to be looked at if no datagram arrives before: the first turn at which something is due. */
+  #nextTurn(): number {
+    const wait = this.#nextScheduled() - this.#lastTurn;
+    return this.#lastTurn + Math.max(0, Math.ceil(wait / QUIET_TURN_MS)) * QUIET_TURN_MS;
+  }
+
+  #nextScheduled(): number {
+    const request = this.#schedule.requests[this.#nextRequest]?.atMs ?? Number.POSITIVE_INFINITY;
+    const event = this.#schedule.events[this.#nextEvent]?.event.atMs ?? Number.POSITIVE_INFINITY;
+    return Math.min(request, event);
+  }
+
+  /** Makes all requests and events that are due. */
+  #takeTurn(now: number): void {
+    this.#lastTurn = now;
+    while (!this.#finished && this.#nextScheduled() <= now) this.#runScheduled(now);
+  }
+
+  /** Runs the next request or event; at equal times the request comes first, as in the original. */
+  #runScheduled(now: number): void {
+    const event = this.#schedule.events[this.#nextEvent];
+    const request = this.#schedule.requests[this.#nextRequest];
+    if (request !== undefined && request.atMs <= (event?.event.atMs ?? Number.POSITIVE_INFINITY)) {
+      this.#nextRequest++;
+      this.clients.start(request, now);
+    } else if (event !== undefined) {
+      this.#nextEvent++;
+      applyEvent(this, event, now);
+      this.#finishWithoutReplicas(now);
+    }
+  }
+
+  #hello(from: Address, now: number): void {
+    const isLate = now >= this.config.startWaitMs && !this.fleet.wasEverReady(from);
+    this.fleet.ready(from);
+    if (!isLate) return;
+    const text = `said hello only after ${seconds(now)}, when clients had already started`;
+    this.remark({ severity: "warning", code: "late-hello", replica: from, at: now, text });
+  }
+
+  /** Only replicas on the majority's side are heard, and hello says nothing about leaders. */
+  #learnLeader(from: Address, leader: Address, now: number): void {
+    if (leader === this.leader || !this.network.isHeard(from)) return;
+    if (this.fleet.isLiving(this.leader)) {
+      this.observe?.({ type: "state", at: now, replica: this.leader, role: "follower" });
+    }
+    if (this.fleet.isLiving(leader)) this.observe?.({ type: "state", at: now, replica: leader, role: "leader" });
+    this.leader = leader;
+    if (leader !== NO_LEADER && this.counts.leaders.at(-1) !== leader) this.counts.leaders.push(leader);
+  }
+
+  /** The original takes a replica whose port it does not know for dead. In lenient mode the message is held and the verdict warns. */
+  #judgeEarly({ from, to, now }: Sending): "held" | "lost" {
+    const advice = isClientId(from, this.config.replicas)
+      ? "say hello as soon as the replica starts"
+      : "send nothing but hello in the first 3 s, because others may start later";
+    const event = `was sent a message by ${from} before it had said hello`;
+    const remark = { code: "message-before-hello", replica: to, at: now } as const;
+    if (!this.#strict) {
+      this.remark({
+        ...remark,
+        severity: "warning",
+        text: `${event}; without --lenient it would count as died: ${advice}`,
+      });
+      return "held";
+    }
+    this.#countDeath(to);
+    this.fleet.giveUp(to);
+    this.remark({ ...remark, severity: "failure", text: `${event}, so it counts as died: ${advice}` });
+    this.#finishWithoutReplicas(now);
+    return "lost";
+  }
+
+  /** Each replica dies once, whatever else happens to one that was given up. */
+  #countDeath(id: Address): void {
+    if (this.fleet.isLiving(id)) this.counts.died++;
+  }
+
+  #incorrect(from: Address, reason: string, now: number): void {
+    this.counts.incorrect++;
+    const text = `sent a message that breaks the protocol: ${reason}`;
+    this.remark({ severity: "failure", code: "incorrect-message", replica: from, at: now, text });
+  }
+
+  #limitMessages(now: number): void {
+    const { maxPackets } = this.config;
+    if (this.counts.totalMessages < maxPackets) return;
+    const senders = [...this.counts.messagesBySender].map(([id, count]) => `${id} sent ${count}`).join(", ");
+    const text = `packet storm: max_packets = ${maxPackets} messages were reached; the run was stopped (${senders})`;
+    this.remark({ severity: "warning", code: "packet-storm", at: now, text });
+    this.#finish(now);
+  }
+
+  #limitAnswers(now: number): void {
+    const limit = this.config.maxPackets * ANSWERS_PER_PACKET_MAX;
+    if (++this.#answers <= limit) return;
+    const text = `redirect storm: replicas sent clients more than ${limit} answers; the run was stopped`;
+    this.remark({ severity: "failure", code: "redirect-storm", at: now, text });
+    this.#finish(now);
+  }
+
+  #finishWithoutReplicas(now: number): void {
+    if (this.#finished || this.fleet.living().length > 0 || this.#awaitsRestart()) return;
+    this.remark({
+      severity: "failure",
+      code: "no-replica-left",
+      at: now,
+      text: "no replica is running; the run was stopped",
+    });
+    this.#finish(now);
+  }
+
+  #awaitsRestart(): boolean {
+    return this.#schedule.events.slice(this.#nextEvent).some(({ event }) => event.type === "restart");
+  }
+
+  #finish(now: number): void {
+    if (this.#finished) return;
+    this.#finished = true;
+    this.fleet.emit({ type: "finish" });
+    if (now < this.config.startWaitMs) return;
+    for (const id of this.fleet.running().filter((running) => !this.fleet.wasEverReady(running))) {
+      this.#countDeath(id);
+      const text = `never said hello, in ${seconds(now)}; its first message must be a "hello" to its port`;
+      this.remark({ severity: "failure", code: "never-said-hello", replica: id, at: now, text });
+    }
+  }
+}
+
+function countRequests({ requests }: Schedule): WorldOutcome["scheduled"] {
+  const gets = requests.filter(({ operation }) => operation.type === "get").length;
+  return { gets, puts: requests.length - gets };
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1000).toFixed(1)} s`;
+}

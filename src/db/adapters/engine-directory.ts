@@ -1,0 +1,100 @@
+// The storage engines of a member, by name: a directory of lmdb engines, marked with the member that it belongs to.
+import { readdirSync, renameSync, rmSync } from "node:fs";
+import path from "node:path";
+import { assert } from "../../base/index.ts";
+import type { Engines } from "../replica/index.ts";
+import { CorruptionError, type Identity, IncompatibleError, StorageError } from "../wal/index.ts";
+import { makeDirectory, syncNow } from "./directories.ts";
+import { LmdbEngine, type LmdbEngineOptions } from "./lmdb-engine.ts";
+import type { EngineSizes } from "./lmdb-file.ts";
+import { claimDirectory, isVersionFile, requireOwner } from "./version-file.ts";
+
+const NAME = /^[a-z0-9-]{1,40}$/;
+/** The suffix of directories that are being deleted, so that a crash leaves no engine with missing rows. */
+const REMOVED = ".removed";
+
+export class EngineDirectory implements Engines {
+  readonly #directory: string;
+  readonly #options: LmdbEngineOptions;
+  readonly #open = new Map<string, LmdbEngine>();
+  /** Removed engines that are still being closed. */
+  readonly #closing = new Set<Promise<void>>();
+
+  /** Throws IncompatibleError if the directory belongs to another member or a newer version, CorruptionError, StorageError. */
+  constructor(directory: string, { identity, ...options }: LmdbEngineOptions & { readonly identity: Identity }) {
+    this.#directory = path.resolve(directory);
+    this.#options = options;
+    attempt(`open the store in ${this.#directory}`, () => {
+      if (options.isReadOnly === true) return requireOwner(this.#directory, identity);
+      makeDirectory(this.#directory);
+      claimDirectory(this.#directory, identity, readdirSync(this.#directory));
+      for (const name of readdirSync(this.#directory)) if (name.endsWith(REMOVED)) this.#delete(name);
+    });
+  }
+
+  list(): readonly string[] {
+    const names = attempt(`list ${this.#directory}`, () => readdirSync(this.#directory));
+    return names.filter((name) => !isVersionFile(name) && NAME.test(name));
+  }
+
+  open(name: string): LmdbEngine {
+    assert(NAME.test(name), "an engine's name has lower-case letters, digits and -");
+    assert(!this.#open.has(name), "an engine is opened once at a time");
+    const engine = new LmdbEngine(path.join(this.#directory, name), this.#options);
+    this.#open.set(name, engine);
+    return engine;
+  }
+
+  remove(name: string): void {
+    const engine = this.#open.get(name);
+    this.#open.delete(name);
+    if (this.#options.isReadOnly === true) return;
+    const removed = `${name}${REMOVED}`;
+    attempt(`remove the store ${name}`, () => {
+      renameSync(path.join(this.#directory, name), path.join(this.#directory, removed));
+      syncNow(this.#directory);
+      this.#delete(removed);
+    });
+    if (engine === undefined) return;
+    const closing = engine.abandon().finally(() => this.#closing.delete(closing));
+    this.#closing.add(closing);
+  }
+
+  /** Of all open engines together. */
+  sizes(): EngineSizes {
+    const all = [...this.#open.values()].map((engine) => engine.sizes());
+    const sum = (of: keyof EngineSizes): number => all.reduce((total, sizes) => total + sizes[of], 0);
+    return { bytesOnDisk: sum("bytesOnDisk"), bytesInUse: sum("bytesInUse") };
+  }
+
+  /** Returns the unused space of all open engines to the file system. If that fails, rejects with StorageError, and the engines continue as they are. */
+  async defragment(): Promise<void> {
+    for (const [name, engine] of [...this.#open]) {
+      await engine.flushed();
+      if (this.#open.get(name) === engine) await engine.defragment(); // else the leader's store has taken its place
+    }
+  }
+
+  /** Closes all engines when everything committed is durable. */
+  async close(): Promise<void> {
+    const engines = [...this.#open.values()];
+    this.#open.clear();
+    await Promise.all([...engines.map((engine) => engine.close()), ...this.#closing]);
+  }
+
+  #delete(name: string): void {
+    rmSync(path.join(this.#directory, name), { recursive: true, force: true });
+  }
+}
+
+function attempt<T>(doing: string, act: () => T): T {
+  try {
+    return act();
+  } catch (error) {
+    if (error instanceof IncompatibleError || error instanceof CorruptionError || error instanceof StorageError)
+      throw error;
+    throw new StorageError(`cannot ${doing}: ${error instanceof Error ? error.message : String(error)}`, {
+      cause: error,
+    });
+  }
+}

@@ -1,0 +1,253 @@
+// The storage engine on lmdb. lmdb's thread writes the commits; until they are visible in the file, reads find them in memory.
+import { readdirSync, rmSync } from "node:fs";
+import { rename } from "node:fs/promises";
+import path from "node:path";
+import { assert } from "../../base/index.ts";
+import type { Bounds, Engine, EngineView, Row, Table, Write } from "../mvcc/index.ts";
+import { CorruptionError, StorageError } from "../wal/index.ts";
+import { makeDirectory, sync, syncNow } from "./directories.ts";
+import { copyRows } from "./lmdb-copy.ts";
+import { type EngineSizes, LmdbFile } from "./lmdb-file.ts";
+import { getFrom, LmdbView, rangeFrom } from "./lmdb-view.ts";
+import { PendingRows } from "./pending-rows.ts";
+
+/** Waiting commits are written together, up to about so many rows: lmdb-js takes a transaction in one turn, about 2 us per row. */
+const TRANSACTION_ROWS_MAX = 5000;
+/** An open view keeps old pages from being reused, so a forgotten one ends after this time. */
+const DEFAULT_VIEW_MS_MAX = 3_600_000;
+
+export interface LmdbEngineOptions {
+  /** The first transaction that couldn't be written or flushed. It isn't known what is durable: the process must stop. */
+  readonly onFailure: (error: StorageError) => void;
+  readonly viewMsMax?: number;
+  /** Nothing is written: commits stay in memory, and are lost when the engine is closed. */
+  readonly isReadOnly?: boolean;
+  /** A transaction is durable, `seconds` after it was started. */
+  readonly onCommit?: (seconds: number) => void;
+}
+
+/**
+ * A directory with one file `<generation>.mdb`; defragmenting creates the next generation. `commit` returns immediately: one transaction is written and
+ * flushed at a time, and commits made meanwhile go into the next one.
+ */
+export class LmdbEngine implements Engine {
+  readonly #directory: string;
+  readonly #onFailure: (error: StorageError) => void;
+  readonly #viewMsMax: number;
+  readonly #isReadOnly: boolean;
+  readonly #onCommit: (seconds: number) => void;
+  #generation: number;
+  #file: LmdbFile;
+  /** Commits that may not be visible in the file yet, oldest first. */
+  #pending: readonly PendingRows[] = [];
+  #commits = 0;
+  #flushedCommits = 0;
+  #isWriting = false;
+  #defragmenting: Promise<void> | undefined;
+  #failure: StorageError | undefined;
+  #waiting: (() => void)[] = [];
+  readonly #views = new Set<LmdbView>();
+  #closed = false;
+
+  /** Opens the engine in `directory`, or creates it. Throws StorageError. */
+  constructor(
+    directory: string,
+    { onFailure, viewMsMax = DEFAULT_VIEW_MS_MAX, isReadOnly = false, onCommit = () => undefined }: LmdbEngineOptions,
+  ) {
+    this.#isReadOnly = isReadOnly;
+    this.#onCommit = onCommit;
+    this.#directory = directory;
+    this.#viewMsMax = viewMsMax;
+    this.#onFailure = (error) => {
+      if (this.#failure !== undefined) return;
+      this.#failure = error;
+      onFailure(error);
+    };
+    try {
+      if (!isReadOnly) makeDirectory(directory);
+      this.#generation = newestGeneration(directory);
+      this.#file = new LmdbFile(fileOf(directory, this.#generation), this.#onFailure);
+      if (isReadOnly) return;
+      removeOthers(directory, this.#generation);
+      syncNow(directory);
+    } catch (error) {
+      throw storageError(`open the store in ${directory}`, error);
+    }
+  }
+
+  get commits(): number {
+    return this.#commits;
+  }
+
+  get flushedCommits(): number {
+    return this.#flushedCommits;
+  }
+
+  get(table: Table, key: Uint8Array): Uint8Array | undefined {
+    return getFrom({ file: this.#file, pending: this.#pending }, table, key);
+  }
+
+  range(table: Table, bounds: Bounds): Iterable<Row> {
+    return rangeFrom({ file: this.#file, pending: this.#pending }, table, bounds);
+  }
+
+  commit(writes: readonly Write[]): void {
+    assert(!this.#closed, "nothing is committed to a closed engine");
+    if (this.#failure !== undefined) throw this.#failure;
+    this.#commits++;
+    this.#pending = [...this.#pending, new PendingRows(writes)];
+    this.#writeNext();
+  }
+
+  view(): EngineView {
+    const file = this.#file;
+    const transaction = file.read();
+    const view = new LmdbView({ file, pending: this.#pending, transaction }, this.#viewMsMax, () => {
+      this.#views.delete(view);
+    });
+    this.#views.add(view);
+    return view;
+  }
+
+  /** Resolves when every commit so far is durable, or the engine is abandoned. Never resolves if one fails. */
+  async flushed(): Promise<void> {
+    const commits = this.#commits;
+    while (this.#flushedCommits < commits && !this.#closed) await this.#nextFlush();
+  }
+
+  sizes(): EngineSizes {
+    return this.#file.sizes();
+  }
+
+  /**
+   * Returns unused space: copies the data into a new file, which then replaces the current one. Commits made meanwhile wait. Rejects with StorageError if
+   * the copy can't be made; the engine then continues with the old file.
+   */
+  async defragment(): Promise<void> {
+    this.#defragmenting ??= this.#defragment().finally(() => {
+      this.#defragmenting = undefined;
+      this.#writeNext();
+    });
+    return this.#defragmenting;
+  }
+
+  /** Waits until everything is durable, and closes the files. Open views end. */
+  async close(): Promise<void> {
+    await this.#defragmenting?.catch(() => undefined);
+    if (!this.#isReadOnly) await this.flushed();
+    this.#closed = true;
+    for (const view of this.#views) view.close();
+    await this.#file.close();
+  }
+
+  /** For an engine whose files were deleted: closes them when the current write is done and all views are closed. */
+  async abandon(): Promise<void> {
+    this.#closed = true;
+    this.#pending = [];
+    await this.#defragmenting?.catch(() => undefined);
+    while (this.#isWriting) await this.#nextFlush();
+    await Promise.all([...this.#views].map((view) => view.closed));
+    await this.#file.close();
+  }
+
+  #writeNext(): void {
+    if (
+      this.#isReadOnly ||
+      this.#isWriting ||
+      this.#defragmenting !== undefined ||
+      this.#pending.length === 0 ||
+      this.#failure !== undefined
+    )
+      return;
+    let [rows, taken] = [0, 0];
+    while (taken < this.#pending.length && rows < TRANSACTION_ROWS_MAX)
+      rows += this.#pending[taken++]?.writes.length ?? 0;
+    this.#isWriting = true;
+    void this.#write(this.#pending.slice(0, taken));
+  }
+
+  async #write(group: readonly PendingRows[]): Promise<void> {
+    if (group.some(({ writes }) => writes.length > 0)) {
+      const began = performance.now();
+      const { visible, flushed } = this.#file.write(group.map(({ writes }) => writes));
+      await visible;
+      this.#pending = this.#pending.slice(group.length);
+      await flushed;
+      this.#onCommit((performance.now() - began) / 1000);
+    } else this.#pending = this.#pending.slice(group.length);
+    this.#flushedCommits += group.length;
+    this.#isWriting = false;
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const resume of waiting) resume();
+    this.#writeNext();
+  }
+
+  #nextFlush(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#waiting.push(resolve);
+    });
+  }
+
+  async #defragment(): Promise<void> {
+    while (this.#isWriting) await this.#nextFlush();
+    const old = this.#file;
+    this.#file = await this.#copy(old);
+    this.#generation++;
+    await this.#retire(old);
+  }
+
+  async #copy(from: LmdbFile): Promise<LmdbFile> {
+    const to = fileOf(this.#directory, this.#generation + 1);
+    const aside = `${to}.new`;
+    try {
+      rmSync(aside, { force: true });
+      await copyRows(from, aside);
+      rmSync(`${aside}-lock`, { force: true });
+      await sync(aside);
+      await rename(aside, to);
+      await sync(this.#directory);
+    } catch (error) {
+      rmSync(aside, { force: true });
+      throw storageError(`defragment ${from.path}`, error);
+    }
+    return new LmdbFile(to, this.#onFailure);
+  }
+
+  /** Open views continue with the old file, which is deleted when the last one is closed. */
+  async #retire(old: LmdbFile): Promise<void> {
+    const readers = [...this.#views].filter((view) => view.isOf(old));
+    const remove = async (): Promise<void> => {
+      await old.close();
+      rmSync(old.path, { force: true });
+      rmSync(`${old.path}-lock`, { force: true });
+    };
+    if (readers.length === 0) return remove();
+    void Promise.all(readers.map((view) => view.closed)).then(remove);
+  }
+}
+
+function fileOf(directory: string, generation: number): string {
+  return path.join(directory, `${generation}.mdb`);
+}
+
+function generationOf(name: string): number | undefined {
+  const found = /^([1-9]\d*)\.mdb$/.exec(name);
+  return found === null ? undefined : Number(found[1]);
+}
+
+function newestGeneration(directory: string): number {
+  return Math.max(1, ...readdirSync(directory).flatMap((name) => generationOf(name) ?? []));
+}
+
+/** Deletes what a crash during a defragmentation left: the old file, or an incomplete copy. */
+function removeOthers(directory: string, generation: number): void {
+  const kept = [`${generation}.mdb`, `${generation}.mdb-lock`];
+  for (const name of readdirSync(directory))
+    if (!kept.includes(name)) rmSync(path.join(directory, name), { force: true });
+}
+
+function storageError(doing: string, cause: unknown): StorageError | CorruptionError {
+  if (cause instanceof StorageError || cause instanceof CorruptionError) return cause;
+  return new StorageError(`cannot ${doing}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+}

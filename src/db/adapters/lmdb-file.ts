@@ -1,0 +1,232 @@
+// One lmdb environment, a single file: rows of three tables, transactions written by lmdb's own thread.
+import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from "node:fs";
+import { dirname } from "node:path";
+import { getSystemErrorMap } from "node:util";
+import { type Database, type DatabaseOptions, open, type RootDatabase } from "lmdb";
+import { assert } from "../../base/index.ts";
+import type { Bounds, Row, Table, Write } from "../mvcc/index.ts";
+import { CorruptionError, StorageError } from "../wal/index.ts";
+import { mapBytes, requireAddressSpace } from "./address-space.ts";
+import { fullnessOf } from "./directories.ts";
+import { RowCopies } from "./row-copies.ts";
+
+/** No key is below it. */
+const LOWEST_KEY = Uint8Array.of(0);
+export const TABLES: readonly Table[] = ["key", "lease", "meta"];
+/** Ranges are read in pieces, without an open cursor between them: it would keep old pages from being reused. */
+const FIRST_PIECE_ROWS = 32;
+const PIECE_ROWS_MAX = 1024;
+/** A piece ends with the row that reaches this size. */
+const PIECE_BYTES = 1024 * 1024;
+/** lmdb-js reports a transaction of its thread with these: done and durable, visible, callbacks are due. */
+const GOOD_STATUSES = new Set([0, 1, 2]);
+
+/** The beginning of a page that describes the file (mdb.c: MDB_meta behind the head of a page). */
+const META_BYTES = 64;
+const MAGIC_AT = 24;
+const MAGIC = 0xbeefc0de;
+const DATA_VERSION = 2;
+const PAGE_SIZE_AT = 48;
+
+type Tables = Readonly<Record<Table, Database<Uint8Array, Uint8Array>>>;
+
+/** A fixed state of the file; from useReadTransaction. */
+export type ReadTransaction = ReturnType<RootDatabase["useReadTransaction"]>;
+
+/** Neither promise rejects: failures go to `onFailure`. */
+export interface Written {
+  /** Readers see the rows. */
+  readonly visible: Promise<unknown>;
+  /** They are durable. */
+  readonly flushed: Promise<unknown>;
+}
+
+/** Bytes of the file, and how many of them hold something. */
+export interface EngineSizes {
+  readonly bytesOnDisk: number;
+  readonly bytesInUse: number;
+}
+
+export class LmdbFile {
+  readonly path: string;
+  readonly #root: RootDatabase<Uint8Array, Uint8Array>;
+  readonly #tables: Tables;
+  readonly #copies = new RowCopies();
+
+  /** Opens the file, or makes it. `onFailure` is called when a transaction could not be written or flushed. Throws StorageError. */
+  constructor(path: string, onFailure: (error: StorageError) => void) {
+    this.path = path;
+    const wholeBatches: Readonly<Record<"batchStartThreshold", number>> = {
+      batchStartThreshold: Number.MAX_SAFE_INTEGER,
+    };
+    const codec: DatabaseOptions & Readonly<Record<"encoder" | "keyEncoder", object>> = {
+      encoder: this.#copies.values,
+      keyEncoder: this.#copies.keys,
+    };
+    try {
+      requireLmdb(path);
+      const mapSize = mapBytes();
+      requireAddressSpace(Math.max(mapSize, statSync(path, { throwIfNoEntry: false })?.size ?? 0));
+      // overlappingSync, the default: a transaction is visible before it is durable, and lmdb goes back to a durable one after a crash.
+      this.#root = open({
+        path,
+        ...codec,
+        // lmdb's thread begins when it has been given everything: else both threads would wait for each other again and again.
+        ...wholeBatches,
+        maxDbs: TABLES.length,
+        mapSize,
+        noSubdir: true,
+        separateFlushed: true,
+      });
+      requireWhole(path, this.#root);
+      this.#tables = {
+        key: this.#root.openDB("key", codec),
+        lease: this.#root.openDB("lease", codec),
+        meta: this.#root.openDB("meta", codec),
+      };
+    } catch (error) {
+      if (error instanceof CorruptionError) throw error;
+      throw new StorageError(`cannot open ${path}: ${error instanceof Error ? error.message : String(error)}`, {
+        cause: error,
+      });
+    }
+    listenToFailures(this.#root, (status) => onFailure(new StorageError(describeFailure(path, status))));
+  }
+
+  get(table: Table, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
+    const { [table]: rows } = this.#tables;
+    return transaction === undefined ? rows.get(key) : rows.get(key, { transaction });
+  }
+
+  /** Without a transaction, each piece is read from the newest visible state. */
+  *range(table: Table, { from, to }: Bounds, transaction?: ReadTransaction): Generator<Row, void, undefined> {
+    const rows = this.#tables[table];
+    const fixed = { ...(to !== undefined && { end: to }), ...(transaction !== undefined && { transaction }) };
+    let [start, exclusiveStart] = [from === undefined || from.length === 0 ? LOWEST_KEY : from, false];
+    for (let limit = FIRST_PIECE_ROWS; ; limit = Math.min(limit * 4, PIECE_ROWS_MAX)) {
+      const options = { ...fixed, start, exclusiveStart, limit };
+      const piece: Row[] = [];
+      let bytes = 0;
+      this.#copies.together(() => {
+        for (const { key, value } of rows.getRange(options)) {
+          piece.push([key, value]);
+          bytes += value.length;
+          if (bytes >= PIECE_BYTES) return;
+        }
+      });
+      yield* piece;
+      const last = piece[piece.length - 1];
+      if (last === undefined || (piece.length < limit && bytes < PIECE_BYTES)) return;
+      [start, exclusiveStart] = [last[0], true];
+    }
+  }
+
+  /**
+   * Hands a transaction over to lmdb's thread. Only one at a time: then a failure is known to be that one's. For 10,000 rows `batch` blocks
+   * the event loop for 4 ms. `transactionSync` blocks it for 17 to 34 ms, and for a sync, even when told not to sync.
+   */
+  write(commits: readonly (readonly Write[])[]): Written {
+    const tables = this.#tables;
+    const visible = this.#root.batch(() => {
+      for (const writes of commits) {
+        for (const { table, key, value } of writes) {
+          if (value === undefined) tables[table].remove(key);
+          else tables[table].put(key, value);
+        }
+      }
+    });
+    assert("flushed" in visible && visible.flushed instanceof Promise, "lmdb tells when a transaction is durable");
+    return { visible, flushed: visible.flushed };
+  }
+
+  /** Holds the present state until `done` is called on it. */
+  read(): ReadTransaction {
+    return this.#root.useReadTransaction();
+  }
+
+  sizes(): EngineSizes {
+    const { pageSize, lastPageNumber, root, free } = numbersOf(this.#root.getStats());
+    const tables = TABLES.map((table) => numbersOf(this.#tables[table].getStats()));
+    const metaPages = 2;
+    const pages = [root, free, ...tables].reduce<number>((sum, stats) => sum + pagesOf(stats), metaPages);
+    const page = Number(pageSize);
+    return { bytesOnDisk: (Number(lastPageNumber) + 1) * page, bytesInUse: pages * page };
+  }
+
+  async close(): Promise<void> {
+    await this.#root.close();
+  }
+}
+
+/**
+ * lmdb trusts its file, and a wrong beginning would end the process: both of its first pages must say what they are. Throws
+ * CorruptionError, and what the system says.
+ */
+function requireLmdb(path: string): void {
+  if (!existsSync(path)) return;
+  const head = Buffer.alloc(META_BYTES);
+  const descriptor = openSync(path, "r");
+  try {
+    const { size } = fstatSync(descriptor);
+    if (size === 0) return;
+    readSync(descriptor, head, 0, META_BYTES, 0);
+    const pageSize = head.readUInt32LE(PAGE_SIZE_AT);
+    const isFirst = isMeta(head) && pageSize >= 256 && pageSize <= 65_536 && size >= 2 * pageSize;
+    if (isFirst) readSync(descriptor, head, 0, META_BYTES, pageSize);
+    if (!isFirst || !isMeta(head)) throw new CorruptionError(path, "it does not begin as a store of lmdb does");
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function isMeta(page: Buffer): boolean {
+  return page.readUInt32LE(MAGIC_AT) === MAGIC && (page.readUInt32LE(MAGIC_AT + 4) & 0xffff) === DATA_VERSION;
+}
+
+/** lmdb trusts its file: what lies beyond the end of one that was cut off would end the process at the first touch. */
+function requireWhole(path: string, root: RootDatabase<Uint8Array, Uint8Array>): void {
+  const { pageSize, lastPageNumber } = numbersOf(root.getStats());
+  const needed = (Number(lastPageNumber) + 1) * Number(pageSize);
+  const { size } = statSync(path);
+  // The pages behind the tables of an empty file are not written yet.
+  if (size >= needed) return;
+  void root.close();
+  throw new CorruptionError(path, `it has ${size} bytes, but should have ${needed}`);
+}
+
+/**
+ * lmdb-js only prints that a transaction could not be flushed, and its promise stays open; a later flush might then pass for a good
+ * one. So the status of each transaction is looked at on its way.
+ */
+function listenToFailures(root: object, failed: (status: number) => void): void {
+  const env: unknown = Reflect.get(root, "env");
+  assert(
+    typeof env === "object" && env !== null && "startWriting" in env,
+    "lmdb's environment writes through startWriting",
+  );
+  const { startWriting } = env;
+  assert(typeof startWriting === "function", "startWriting is a function");
+  const watched = (address: number, told: (status: number) => unknown): unknown =>
+    Reflect.apply(startWriting, env, [
+      address,
+      (status: number) => (GOOD_STATUSES.has(status) ? told(status) : failed(status)),
+    ]);
+  Object.defineProperty(env, "startWriting", { value: watched });
+}
+
+/** `status`: positive an errno of the system, negative lmdb's own (lmdb.h). lmdb calls a full disk an i/o error. */
+function describeFailure(path: string, status: number): string {
+  const [name, message] = getSystemErrorMap().get(-status) ?? ["lmdb", `error ${status}`];
+  const fullness = fullnessOf(dirname(path));
+  return `cannot write ${path}: ${name}: ${message}${fullness === undefined ? "" : `; ${fullness}`}`;
+}
+
+function numbersOf(stats: object): Readonly<Record<string, unknown>> {
+  return { ...stats };
+}
+
+function pagesOf(stats: unknown): number {
+  assert(typeof stats === "object" && stats !== null, "lmdb counts its pages");
+  const { treeBranchPageCount, treeLeafPageCount, overflowPages } = numbersOf(stats);
+  return Number(treeBranchPageCount) + Number(treeLeafPageCount) + Number(overflowPages);
+}

@@ -1,0 +1,77 @@
+// Evidence that a peer's process has ended.
+import assert from "node:assert/strict";
+import type net from "node:net";
+import test from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { bothLanes, connected, heartbeat, narrowLinkTo, start, until } from "../../../test/adapters/transports.ts";
+import { type PeerSockets, TCP_SOCKETS } from "./peers/sockets.ts";
+
+test("a peer that has ended is noticed", async (t) => {
+  const died: string[] = [];
+  const [a, b] = [await start(t, "a", { onDied: (peer) => died.push(peer) }), await start(t, "b")];
+  const both = new Map([
+    ["a", [a.url]],
+    ["b", [b.url]],
+  ]);
+  a.transport.setPeers(both);
+  b.transport.setPeers(both);
+  await connected(a, "b");
+  await connected(b, "a");
+  assert.deepEqual(died, []);
+  b.transport.close();
+  await until("the end of b is noticed", () => died.length > 0);
+  assert.deepEqual(died, ["b"]);
+});
+
+test("a network that resets all connections again and again is no death; a peer that ends is one", async (t) => {
+  const accepted: net.Socket[] = [];
+  const sockets: PeerSockets = {
+    ...TCP_SOCKETS,
+    listen: (address, accept) =>
+      TCP_SOCKETS.listen(address, (socket) => {
+        accepted.push(socket);
+        accept(socket);
+      }),
+  };
+  const dead: string[] = [];
+  const answering: string[] = [];
+  const options = {
+    sockets,
+    onDied: (peer: string) => dead.push(peer),
+    onRoundTrip: (peer: string) => answering.push(peer),
+  };
+  const [a, b] = [await start(t, "a", options), await start(t, "b", options)];
+  a.transport.setPeers(new Map([["b", [b.url]]]));
+  b.transport.setPeers(new Map([["a", [a.url]]]));
+  const areConnectedSince = (time: number): boolean =>
+    accepted.length >= 4 && [a.transport.activeSince("b"), b.transport.activeSince("a")].every((at = 0) => at > time);
+  for (let [flaps, resetAt] = [0, 0]; ; flaps++) {
+    await until("both are connected again", () => areConnectedSince(resetAt));
+    if (flaps === 8) break;
+    resetAt = performance.now();
+    for (const socket of accepted.splice(0)) if (!socket.destroyed) socket.resetAndDestroy();
+  }
+  assert.deepEqual(dead, []);
+  // An answer of b shows that a's own connection is accepted, not only the one that b made.
+  answering.length = 0;
+  await until("b answers a ping", () => answering.includes("b"));
+  b.transport.close();
+  await until("the death is noticed", () => dead.length > 0);
+  assert.deepEqual(dead, ["b"]);
+});
+
+test("entries of a peer that has died are discarded: they would make it look alive", async (t) => {
+  const died: string[] = [];
+  const [a, b] = [await start(t, "a"), await start(t, "b", { onDied: (peer) => died.push(peer) })];
+  a.transport.setPeers(new Map([["b", [await narrowLinkTo(t, b)]]]));
+  await bothLanes(a, b);
+  b.transport.setPeers(new Map([["a", [a.url]]]));
+  await connected(b, "a");
+  a.transport.send(Array.from({ length: 200 }, (_, round) => heartbeat("a", "b", round, 60_000)));
+  await until("entries are arriving", () => b.received.length > 0);
+  a.transport.close();
+  await until("the death is noticed", () => died.length > 0);
+  const before = b.received.length;
+  await sleep(20);
+  assert.equal(b.received.length, before);
+});

@@ -1,0 +1,59 @@
+// Members that refuse each other: for their cluster, their id or their version, or because one is starting.
+import assert from "node:assert/strict";
+import test from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connected, type Member, start, until } from "../../../test/adapters/transports.ts";
+import { NEWEST_VERSION } from "../replica/index.ts";
+
+test("another cluster, another member, a removed one: refused on both sides with one clear line", async (t) => {
+  const [a, other] = [await start(t, "a"), await start(t, "b", { clusterId: 5n })];
+  const removed = { refusal: "member a was removed", reason: "removed" } as const;
+  const strict = await start(t, "c", { refuses: (from) => (from === "a" ? removed : undefined) });
+  a.transport.setPeers(
+    new Map([
+      ["b", [other.url]],
+      ["c", [strict.url]],
+      ["d", [strict.url]],
+    ]),
+  );
+  const lines = (member: Member): string => member.log.join("\n");
+  await until("all three are refused", () => a.log.length >= 3);
+  assert.match(
+    lines(a),
+    /cannot connect to peer b: it refuses: this is a member of cluster 5, not of cdf818194e3a8c32/,
+  );
+  assert.match(lines(a), /cannot connect to peer c: it refuses: member a was removed/);
+  assert.match(lines(a), /cannot connect to peer d: it refuses: this is member c, not d/);
+  assert.match(lines(other), /refused a connection from 127.0.0.1:\d+, member a: this is a member of cluster 5/);
+  await sleep(200);
+  assert.equal(a.log.length, 3, "the same problem is told once");
+});
+
+test("a peer that is starting is tried again, without a word in the logs", async (t) => {
+  let isStarting = true;
+  const [a, b] = [await start(t, "a"), await start(t, "b", { isStarting: () => isStarting })];
+  a.transport.setPeers(new Map([["b", [b.url]]]));
+  await until("it is refused", () => (a.transport.statistics().get("b")?.sendFailures ?? 0) >= 2);
+  isStarting = false;
+  await connected(a, "b");
+  assert.deepEqual([a.log.length, b.log.length], [1, 0], a.log.join());
+});
+
+test("a member that does not support the cluster version is refused, and both sides say why", async (t) => {
+  const heard: [string, number][] = [];
+  const a = await start(t, "a", { onVersion: (peer, version) => heard.push([peer, version]) });
+  const b = await start(t, "b");
+  a.transport.setPeers(new Map([["b", [b.url]]]));
+  b.transport.setPeers(new Map([["a", [a.url]]]));
+  await connected(a, "b");
+  await connected(b, "a");
+  assert.deepEqual(heard, Array(heard.length).fill(["b", NEWEST_VERSION]));
+  a.transport.setClusterVersion(NEWEST_VERSION + 1);
+  const why = new RegExp(
+    `the cluster has version ${NEWEST_VERSION + 1}, the refused member supports version ${NEWEST_VERSION} only: start that member with a newer program`,
+  );
+  await until("both sides say why", () => why.test(a.log.join()) && why.test(b.log.join()));
+  // The line may be there before the other side's connection has closed.
+  const areApart = () => a.transport.activeSince("b") === undefined && b.transport.activeSince("a") === undefined;
+  await until("no connection is left", areApart);
+});

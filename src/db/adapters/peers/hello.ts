@@ -1,0 +1,181 @@
+// How two members begin a connection: who calls whom, of which cluster, in which versions of the protocol. See docs/peer-protocol.md.
+import { ByteReader, type ByteWriter, printable } from "../../../base/index.ts";
+import type { NodeId } from "../../../raft/index.ts";
+import { NEWEST_VERSION } from "../../replica/index.ts";
+
+/** The first bytes of every connection; what begins otherwise is no member of ours. */
+export const PREAMBLE = Buffer.from("KEELPEER");
+
+/** The versions of the protocol that this program speaks; they are those of the cluster (src/db/replica/cluster/cluster-version.ts). */
+export const PROTOCOL_VERSION = { min: 1, max: NEWEST_VERSION } as const;
+
+/** From this version on the called member sends on the connection as well. */
+export const BOTH_WAYS_VERSION = 2;
+
+/** From this version on a member keeps its bulk connection open, and the called member may send on it. */
+export const OPEN_BULK_VERSION = 4;
+
+/** "bulk" carries what may be large: entries, proposals and chunks of a store. "urgent" carries the rest, which so never queues behind them. */
+export type LaneName = "urgent" | "bulk";
+
+export const LANES = ["urgent", "bulk"] as const satisfies readonly LaneName[];
+
+/** Kinds of frames besides messages, which have 1 to 127. */
+const HELLO = 240;
+const HELLO_ANSWER = 241;
+export const PING = 242;
+export const PONG = 243;
+const CHALLENGE = 244;
+const PROOF = 245;
+
+export interface Hello {
+  readonly clusterId: bigint;
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly lane: LaneName;
+  /** The versions that the caller speaks. */
+  readonly versionMin: number;
+  readonly versionMax: number;
+  /** The caller wants to prove that it knows the cluster's secret (cluster-secret.ts). */
+  readonly opening?: Opening | undefined;
+}
+
+export interface Opening {
+  readonly random: Uint8Array;
+  /** The proofs hold for this TLS connection only: the caller has not checked the certificate, and someone may be in between. */
+  readonly isBound: boolean;
+}
+
+/** The called member's answer to an opening, before that to the hello. */
+export interface Challenge {
+  readonly random: Uint8Array;
+  readonly proof: Uint8Array;
+}
+
+/** Why a member refuses a caller; members of version 1 say and hear the text only. "passing": it is expected to pass by itself, and is not logged. */
+const REFUSAL_REASONS = ["other", "removed", "passing"] as const;
+
+/** Why there will be no connection. */
+export interface Refusal {
+  /** One line. */
+  readonly refusal: string;
+  readonly reason: (typeof REFUSAL_REASONS)[number];
+}
+
+/** `version`: what both will speak. */
+export type HelloAnswer = { readonly version: number } | Refusal;
+
+/** The answer of a member that cannot take part yet. */
+const STARTING: Refusal = { refusal: "it is starting", reason: "passing" };
+
+const REFUSAL_TEXT_MAX = 300;
+
+export function writeHello(
+  writer: ByteWriter,
+  { clusterId, from, to, lane, versionMin, versionMax, opening }: Hello,
+): void {
+  writer.uint8(HELLO);
+  writer.uint32(versionMin);
+  writer.uint32(versionMax);
+  writer.int64(clusterId);
+  writer.text(from);
+  writer.text(to);
+  writer.uint8(LANES.indexOf(lane));
+  if (opening === undefined) return;
+  writer.bytes(opening.random);
+  writer.boolean(opening.isBound);
+}
+
+/** Undefined: these bytes are no hello. What later versions may add behind it is not looked at. */
+export function readHello(body: Uint8Array): Hello | undefined {
+  const reader = new ByteReader(body, "uint32");
+  if (reader.uint8() !== HELLO) return undefined;
+  const versions = { versionMin: reader.uint32(), versionMax: reader.uint32() };
+  const clusterId = reader.uint64AsBigInt();
+  const ends = { from: reader.text(), to: reader.text() };
+  const lane = LANES[reader.uint8()];
+  const opening = reader.left > 0 ? { random: reader.bytes(), isBound: reader.boolean() } : undefined;
+  if (lane === undefined || reader.wrong !== undefined) return undefined;
+  return { clusterId, ...ends, lane, ...versions, opening };
+}
+
+export function writeChallenge(writer: ByteWriter, { random, proof }: Challenge): void {
+  writer.uint8(CHALLENGE);
+  writer.bytes(random);
+  writer.bytes(proof);
+}
+
+/** Undefined: these bytes are no challenge. */
+export function readChallenge(body: Uint8Array): Challenge | undefined {
+  const reader = new ByteReader(body, "uint32");
+  if (reader.uint8() !== CHALLENGE) return undefined;
+  const challenge = { random: reader.bytes(), proof: reader.bytes() };
+  return reader.wrong === undefined ? challenge : undefined;
+}
+
+export function writeProof(writer: ByteWriter, proof: Uint8Array): void {
+  writer.uint8(PROOF);
+  writer.bytes(proof);
+}
+
+/** Undefined: these bytes are no proof. */
+export function readProof(body: Uint8Array): Uint8Array | undefined {
+  const reader = new ByteReader(body, "uint32");
+  if (reader.uint8() !== PROOF) return undefined;
+  const proof = reader.bytes();
+  return reader.wrong === undefined ? proof : undefined;
+}
+
+export function writeHelloAnswer(writer: ByteWriter, answer: HelloAnswer): void {
+  writer.uint8(HELLO_ANSWER);
+  writer.uint32("version" in answer ? answer.version : 0);
+  writer.text("refusal" in answer ? answer.refusal.slice(0, REFUSAL_TEXT_MAX) : "");
+  if ("refusal" in answer) writer.uint8(REFUSAL_REASONS.indexOf(answer.reason));
+}
+
+/** Undefined: these bytes are no answer to a hello. */
+export function readHelloAnswer(body: Uint8Array): HelloAnswer | undefined {
+  const reader = new ByteReader(body, "uint32");
+  if (reader.uint8() !== HELLO_ANSWER) return undefined;
+  const version = reader.uint32();
+  const refusal = reader.text();
+  const reason = (reader.left > 0 ? REFUSAL_REASONS[reader.uint8()] : undefined) ?? "other";
+  if (reader.wrong !== undefined) return undefined;
+  return version > 0 ? { version } : { refusal: printable(refusal.slice(0, REFUSAL_TEXT_MAX)), reason };
+}
+
+/** What a member answers to a hello. `refuses` says why this caller, with which it would speak `version`, is refused; undefined: it is not. */
+export function answerHello(
+  hello: Hello,
+  own: {
+    readonly clusterId: bigint;
+    readonly memberId: NodeId;
+    readonly isStarting: () => boolean;
+    readonly refuses: (from: NodeId, version: number) => Refusal | undefined;
+  },
+): HelloAnswer {
+  const version = Math.min(hello.versionMax, PROTOCOL_VERSION.max);
+  const [min, max] = [PROTOCOL_VERSION.min, PROTOCOL_VERSION.max];
+  if (own.isStarting()) return STARTING;
+  if (hello.clusterId !== own.clusterId)
+    return refused(
+      `this is a member of cluster ${own.clusterId.toString(16)}, not of ${hello.clusterId.toString(16)}; all first members need the same --initial-cluster and --initial-cluster-token, and after a restore the same backup`,
+    );
+  if (hello.to !== own.memberId) return refused(`this is member ${own.memberId}, not ${hello.to}`);
+  if (hello.from === own.memberId) return refused(`a member ${hello.from} is here already`);
+  if (version < hello.versionMin || version < min)
+    return refused(`no common version: ${hello.versionMin} to ${hello.versionMax} there, ${min} to ${max} here`);
+  return own.refuses(hello.from, version) ?? { version };
+}
+
+/** Why a member with which this one speaks `version` cannot take part in the cluster; undefined: it can. */
+export function tooOld(version: number, clusterVersion: number): Refusal | undefined {
+  if (version >= clusterVersion) return undefined;
+  return refused(
+    `the cluster has version ${clusterVersion}, the refused member supports version ${version} only: start that member with a newer program`,
+  );
+}
+
+export function refused(refusal: string): Refusal {
+  return { refusal, reason: "other" };
+}

@@ -1,0 +1,228 @@
+// A connection over which a peer sends to this member: checks the peer's hello, then passes on its messages.
+import type net from "node:net";
+import { ByteReader, printable } from "../../../base/index.ts";
+import type { NodeId } from "../../../raft/index.ts";
+import type { ClusterSecret } from "./cluster-secret.ts";
+import type { FrameBudget } from "./frame-budget.ts";
+import { FRAME_BYTES_MAX, FrameReader, frameOf } from "./frames.ts";
+import {
+  answerHello,
+  type Hello,
+  type HelloAnswer,
+  PING,
+  PONG,
+  PREAMBLE,
+  type Refusal,
+  readHello,
+  readProof,
+  refused,
+  writeChallenge,
+  writeHelloAnswer,
+} from "./hello.ts";
+import { CalledProof } from "./proofs.ts";
+import { otherEnd } from "./sockets.ts";
+import type { StatisticsByPeer } from "./statistics.ts";
+
+/** The first bytes and the hello must arrive within this time. */
+const HELLO_MS_MAX = 5000;
+/** A peer that is silent for so many ping intervals is gone. */
+const SILENT_INTERVALS_MAX = 15;
+const HELLO_BYTES_MAX = 4096;
+/** The log shows this much of the id that a refused caller claims. */
+const ID_CHARACTERS_MAX = 40;
+/** A caller that leaves so many pongs unread is disconnected. */
+const UNSENT_PONGS_MAX = 4096;
+
+const NO_SECRET = refused("members of this cluster share a secret: set --peer-secret-file");
+const OTHER_SECRET = refused("its --peer-secret-file has another secret than those of this cluster");
+
+export interface IncomingOptions {
+  readonly clusterId: bigint;
+  readonly memberId: NodeId;
+  /** As it is now; undefined: the cluster has none. */
+  readonly secret: () => ClusterSecret | undefined;
+  readonly statistics: StatisticsByPeer;
+  readonly pingIntervalMs: number;
+  readonly log: (level: "info" | "warn", text: string) => void;
+  /** This member isn't ready yet: no peer is accepted. */
+  readonly isStarting: () => boolean;
+  /** Why a member is refused with which this one would speak `version`; undefined: it isn't. */
+  readonly refuses: (from: NodeId, version: number) => Refusal | undefined;
+  /** A peer has identified itself; both sides speak `version`. */
+  readonly onHello: (hello: Hello, socket: net.Socket, version: number) => void;
+  readonly onRefused: (from: NodeId, why: { readonly caller: string; readonly refusal: string }) => void;
+  /** Receives an encoded message. Returns what is wrong with it; the connection is then closed. */
+  readonly onFrame: (from: NodeId, body: Uint8Array) => string | undefined;
+  readonly budget: FrameBudget;
+  /** Receives connections that begin like HTTP, with their first bytes unread. */
+  readonly onHttp: ((socket: net.Socket) => void) | undefined;
+}
+
+/** Handles an accepted connection. */
+export function receiveConnection(socket: net.Socket, options: IncomingOptions): void {
+  let begin = Buffer.alloc(0);
+  // Not an idle time: a caller that sends a byte now and then must finish its hello, too.
+  const late = setTimeout(() => socket.destroy(), HELLO_MS_MAX);
+  socket.on("close", () => clearTimeout(late));
+  socket.on("error", () => undefined); // "close" follows, and nothing is lost that could be asked for again
+  const first = (chunk: Buffer): void => {
+    begin = Buffer.concat([begin, chunk]);
+    const seen = begin.subarray(0, PREAMBLE.length);
+    if (!PREAMBLE.subarray(0, seen.length).equals(seen)) return stranger();
+    if (begin.length < PREAMBLE.length) return;
+    socket.off("data", first);
+    const onHello: IncomingOptions["onHello"] = (hello, from, version) => {
+      clearTimeout(late);
+      options.onHello(hello, from, version);
+    };
+    new IncomingConnection(socket, { ...options, onHello }).receive(begin.subarray(PREAMBLE.length));
+  };
+  const stranger = (): void => {
+    socket.off("data", first);
+    if (options.onHttp === undefined || !/^[A-Z]/.test(begin.toString("latin1", 0, 1))) return void socket.destroy();
+    clearTimeout(late);
+    socket.pause();
+    socket.unshift(begin);
+    options.onHttp(socket);
+    process.nextTick(() => socket.resume());
+  };
+  socket.on("data", first);
+}
+
+/** Tells a caller why it is refused, in the protocol that it begins, and closes the connection. */
+export function dismissCaller(socket: net.Socket, reason: string): void {
+  const late = setTimeout(() => socket.destroy(), HELLO_MS_MAX);
+  socket.on("close", () => clearTimeout(late));
+  socket.once("data", (first: Buffer) => {
+    const isHttp = first[0] !== PREAMBLE[0];
+    const http = `HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: ${Buffer.byteLength(reason)}\r\n\r\n${reason}`;
+    // Reads on, because unread bytes would make the system drop the answer.
+    socket.resume().end(isHttp ? http : frameOf((writer) => writeHelloAnswer(writer, refused(reason))));
+  });
+}
+
+class IncomingConnection {
+  readonly #socket: net.Socket;
+  readonly #options: IncomingOptions;
+  readonly #reader = new FrameReader({ bodyBytesMax: HELLO_BYTES_MAX });
+  /** A caller that must still prove that it knows the secret. */
+  #candidate: { readonly hello: Hello; readonly proof: CalledProof } | undefined;
+  /** Of an accepted peer. */
+  #hello: Hello | undefined;
+  /** The last pong: the caller's clock in it, and when it was written. */
+  #lastPong: { readonly sentMs: number; readonly writtenMs: number } | undefined;
+  /** Counted apart from the messages that this member may send on the same connection. */
+  #unsentPongs = 0;
+  #silentIntervals = 0;
+
+  constructor(socket: net.Socket, options: IncomingOptions) {
+    this.#socket = socket;
+    this.#options = options;
+    socket.on("data", (chunk) => this.receive(chunk));
+    socket.on("close", (hadError) => {
+      if (hadError && this.#hello !== undefined) options.statistics.of(this.#hello.from).receiveFailures++;
+    });
+  }
+
+  receive(chunk: Buffer): void {
+    if (this.#socket.destroyed) return;
+    this.#silentIntervals = 0;
+    if (this.#hello !== undefined) this.#options.statistics.of(this.#hello.from).receivedBytes += chunk.length;
+    for (const body of this.#reader.push(chunk)) {
+      if (this.#hello !== undefined) this.#receiveFrame(body, this.#hello);
+      else if (this.#candidate !== undefined) this.#receiveProof(body, this.#candidate);
+      else this.#receiveHello(body);
+      // Closed, or refused: a caller has one attempt.
+      if (this.#socket.destroyed || this.#socket.writableEnded) return;
+    }
+    this.#options.budget.hold(this.#socket, this.#reader.unfinishedBytes);
+    if (this.#reader.wrong !== undefined) this.#hangUp(this.#reader.wrong);
+    else if (this.#hello?.lane === "bulk") this.#repeatPong();
+  }
+
+  #receiveHello(body: Uint8Array): void {
+    const hello = readHello(body);
+    if (hello === undefined) return this.#hangUp("it does not begin with a hello");
+    const secret = this.#options.secret();
+    if (secret !== undefined && hello.opening !== undefined) {
+      const proof = new CalledProof(secret, this.#socket, { opening: hello.opening, hello: body });
+      this.#candidate = { hello, proof };
+      this.#socket.write(frameOf((writer) => writeChallenge(writer, proof.challenge)));
+    } else {
+      this.#answer(hello, secret?.isRequired === true ? NO_SECRET : answerHello(hello, this.#options));
+    }
+  }
+
+  #receiveProof(body: Uint8Array, { hello, proof }: { readonly hello: Hello; readonly proof: CalledProof }): void {
+    const received = readProof(body);
+    if (received === undefined) return this.#hangUp("it sends no proof of the secret");
+    this.#answer(hello, proof.accepts(received) ? answerHello(hello, this.#options) : OTHER_SECRET);
+  }
+
+  #answer(hello: Hello, answer: HelloAnswer): void {
+    const bytes = frameOf((writer) => writeHelloAnswer(writer, answer));
+    if ("refusal" in answer) {
+      if (answer.reason !== "passing")
+        this.#options.onRefused(printable(hello.from.slice(0, ID_CHARACTERS_MAX)), {
+          caller: this.#caller,
+          refusal: answer.refusal,
+        });
+      this.#socket.removeAllListeners("data").resume().end(bytes);
+      return;
+    }
+    this.#socket.write(bytes);
+    this.#closeWhenSilent();
+    this.#hello = hello;
+    this.#reader.allow(FRAME_BYTES_MAX);
+    this.#options.onHello(hello, this.#socket, answer.version);
+  }
+
+  /** Not the socket's own timeout: that counts writes as activity, and this member may send on a dead connection until TCP gives up. */
+  #closeWhenSilent(): void {
+    const timer = setInterval(() => {
+      if (++this.#silentIntervals > SILENT_INTERVALS_MAX) this.#socket.destroy();
+    }, this.#options.pingIntervalMs).unref();
+    this.#socket.once("close", () => clearInterval(timer));
+  }
+
+  #receiveFrame(body: Uint8Array, { from }: Hello): void {
+    if (body[0] === PING) return this.#receivePing(body);
+    const problem = this.#options.onFrame(from, body);
+    if (problem !== undefined) this.#hangUp(problem);
+  }
+
+  #receivePing(body: Uint8Array): void {
+    const reader = new ByteReader(body.subarray(1), "uint32");
+    const sentMs = reader.finite();
+    if (reader.wrong !== undefined) return this.#hangUp("a ping is wrong");
+    this.#pong(sentMs);
+  }
+
+  /** The caller's pings may queue behind its entries for a long time. While those arrive, it must not take this member for silent. */
+  #repeatPong(): void {
+    const last = this.#lastPong;
+    if (last !== undefined && performance.now() - last.writtenMs > this.#options.pingIntervalMs)
+      this.#pong(last.sentMs);
+  }
+
+  #pong(sentMs: number): void {
+    if (++this.#unsentPongs > UNSENT_PONGS_MAX) return this.#hangUp("it doesn't read the answers to its pings");
+    this.#lastPong = { sentMs, writtenMs: performance.now() };
+    const frame = frameOf((bytes) => {
+      bytes.uint8(PONG);
+      bytes.float64(sentMs);
+    });
+    this.#socket.write(frame, () => this.#unsentPongs--);
+  }
+
+  #hangUp(wrong: string): void {
+    const who = this.#hello === undefined ? this.#caller : `peer ${this.#hello.from}`;
+    this.#options.log("warn", `closed the connection from ${who}: ${wrong}`);
+    if (this.#hello !== undefined) this.#options.statistics.of(this.#hello.from).receiveFailures++;
+    this.#socket.destroy();
+  }
+
+  get #caller(): string {
+    return otherEnd(this.#socket);
+  }
+}

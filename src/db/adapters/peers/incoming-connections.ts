@@ -1,0 +1,96 @@
+// The connections that were made to this member: those of callers that have not said who they are, and the newest of each peer.
+import type net from "node:net";
+import type { NodeId } from "../../../raft/index.ts";
+import type { Hello, LaneName } from "./hello.ts";
+import { type IncomingOptions, receiveConnection } from "./incoming-connection.ts";
+
+/** Callers that have not said who they are, with those that speak HTTP. The oldest makes room. */
+const UNKNOWN_MAX = 64;
+
+const TELL_AGAIN_MS = 60_000;
+const TOLD_MAX = 100;
+
+export interface PeerConnection {
+  readonly from: NodeId;
+  readonly lane: LaneName;
+  readonly socket: net.Socket;
+  readonly version: number;
+}
+
+export interface IncomingConnectionsOptions extends Omit<IncomingOptions, "onHello" | "onRefused"> {
+  /** A peer has made a connection, which replaces the older one of that lane. */
+  readonly onConnected: (connection: PeerConnection) => void;
+  /** The peer has no connection of that lane any more. */
+  readonly onLost: (connection: PeerConnection) => void;
+}
+
+export class IncomingConnections {
+  readonly #options: IncomingConnectionsOptions;
+  readonly #sockets = new Set<net.Socket>();
+  /** The oldest first. */
+  readonly #unknown = new Set<net.Socket>();
+  readonly #newest = new Map<string, PeerConnection>();
+  /** Refusals that were logged, and when. */
+  readonly #told = new Map<string, number>();
+
+  constructor(options: IncomingConnectionsOptions) {
+    this.#options = options;
+  }
+
+  accept(socket: net.Socket): void {
+    this.#sockets.add(socket);
+    this.#unknown.add(socket);
+    socket.on("close", () => {
+      this.#sockets.delete(socket);
+      this.#unknown.delete(socket);
+    });
+    const [oldest] = this.#unknown;
+    if (oldest !== undefined && this.#unknown.size > UNKNOWN_MAX) {
+      this.#unknown.delete(oldest);
+      oldest.destroy();
+    }
+    receiveConnection(socket, {
+      ...this.#options,
+      onRefused: (from, why) => this.#refused(from, why),
+      onHello: ({ from, lane }, _, version) => this.#greeted({ from, lane, socket, version }),
+    });
+  }
+
+  /** Closes the connections of those that would be refused by now. */
+  closeRefused(): void {
+    for (const { from, version, socket } of this.#newest.values())
+      if (this.#options.refuses(from, version) !== undefined) socket.destroy();
+  }
+
+  close(): void {
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #greeted(connection: PeerConnection): void {
+    const { socket } = connection;
+    const place = placeOf(connection);
+    this.#unknown.delete(socket);
+    this.#newest.get(place)?.socket.destroy();
+    this.#newest.set(place, connection);
+    socket.on("close", () => {
+      if (this.#newest.get(place) !== connection) return;
+      this.#newest.delete(place);
+      this.#options.onLost(connection);
+    });
+    this.#options.onConnected(connection);
+  }
+
+  /** Refused callers try again and again: that is logged once a minute. */
+  #refused(from: NodeId, { caller, refusal }: { readonly caller: string; readonly refusal: string }): void {
+    const said = `${from}: ${refusal}`;
+    const now = performance.now();
+    for (const [text, toldMs] of this.#told) if (now - toldMs > TELL_AGAIN_MS) this.#told.delete(text);
+    if (this.#told.has(said) || this.#told.size >= TOLD_MAX) return;
+    this.#told.set(said, now);
+    this.#options.log("warn", `refused a connection from ${caller}, member ${said}`);
+  }
+}
+
+function placeOf({ lane, from }: Pick<Hello, "lane" | "from">): string {
+  return `${lane} ${from}`;
+}

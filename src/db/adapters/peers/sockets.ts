@@ -1,0 +1,68 @@
+// How connections between members are made. Plain TCP here; src/server/tls has an object of the same form for TLS.
+import net from "node:net";
+import { withLookup } from "../../../platform/dns/index.ts";
+
+/** Far more than the peers of a cluster need. */
+const CONNECTIONS_MAX = 256;
+/** Of every connection between members. */
+export const TCP_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 5000 };
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+  /** An https:// URL. */
+  readonly isSecure?: boolean;
+  /** The file of a Unix socket; host and port are then empty and 0. */
+  readonly socketFile?: string | undefined;
+}
+
+/** Makes and accepts connections. */
+export interface PeerSockets {
+  /** Starts a connection; `ready` is called when bytes can be sent. Fails like a socket: "error", then "close". */
+  connect(address: Address, ready: () => void): net.Socket;
+  /** Accepts connections at an address. The caller closes the server. Rejects with ListenError. */
+  listen(address: Address, accepted: (socket: net.Socket) => void): Promise<net.Server>;
+}
+
+/** An address can't be listened on. The message is one line. */
+export class ListenError extends Error {
+  override readonly name = "ListenError";
+}
+
+export const TCP_SOCKETS: PeerSockets = {
+  connect({ host, port, isSecure, socketFile }, ready) {
+    if (isSecure === true) return new net.Socket().destroy(new Error("TLS is not configured"));
+    if (socketFile !== undefined) return net.connect({ path: socketFile }, ready);
+    return withLookup((lookup) => net.connect({ host, port, ...lookup, ...TCP_OPTIONS }, ready));
+  },
+  listen: ({ host, port, socketFile }, accepted) =>
+    new Promise((resolve, reject) => {
+      const server = net.createServer(TCP_OPTIONS, accepted);
+      server.maxConnections = CONNECTIONS_MAX;
+      // Once it listens, an error concerns only the connection that it couldn't accept, and is ignored.
+      server.on("error", (error) => {
+        const isTaken = "code" in error && error.code === "EADDRINUSE";
+        const why = isTaken ? "the address is already in use" : error.message;
+        const where = socketFile ?? `${host}:${port}`;
+        reject(new ListenError(`cannot listen on ${where} for peers: ${why}`, { cause: error }));
+      });
+      server.listen(socketFile === undefined ? { host, port } : { path: socketFile }, () => resolve(server));
+    }),
+};
+
+/** The other end of a connection, for the log. */
+export function otherEnd({ remoteAddress, remotePort }: net.Socket): string {
+  return remoteAddress === undefined ? "a Unix socket" : `${remoteAddress}:${remotePort}`;
+}
+
+/** The address in a peer URL ("http://host:port", "https://host:port" or "unix:///path"); undefined if there is none that this program can call. */
+export function addressOf(url: string): Address | undefined {
+  const [, socketFile] = /^unix:\/\/(.+)$/.exec(url) ?? [];
+  if (socketFile !== undefined) return { host: "", port: 0, socketFile };
+  if (!URL.canParse(url)) return undefined;
+  const { protocol, hostname, port } = new URL(url);
+  const isSecure = protocol === "https:";
+  if (!(isSecure || protocol === "http:") || hostname === "") return undefined;
+  const place = { host: hostname.replace(/^\[(.*)\]$/, "$1"), port: Number(port || (isSecure ? 443 : 80)) };
+  return isSecure ? { ...place, isSecure } : place;
+}

@@ -1,0 +1,175 @@
+// Sending messages, the addresses of peers, listening and closing.
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import http from "node:http";
+import net from "node:net";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import test from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  chunk,
+  connected,
+  heartbeat,
+  LOCALHOST,
+  NOWHERE,
+  start,
+  until,
+  VOTE,
+} from "../../../test/adapters/transports.ts";
+import { frameOf } from "./peers/frames.ts";
+import { writeHelloAnswer } from "./peers/hello.ts";
+import { type PeerSockets, TCP_SOCKETS } from "./peers/sockets.ts";
+
+test("messages arrive whole and in order, both ways, and are counted", async (t) => {
+  const [a, b] = [await start(t, "a"), await start(t, "b")];
+  a.transport.setPeers(
+    new Map([
+      ["a", [a.url]],
+      ["b", [b.url]],
+    ]),
+  );
+  b.transport.setPeers(
+    new Map([
+      ["a", [a.url]],
+      ["b", [b.url]],
+    ]),
+  );
+  await connected(a, "b");
+  await connected(b, "a");
+  const sent = Array.from({ length: 500 }, (_, round) => heartbeat("a", "b", round, round * 40));
+  for (let from = 0; from < 500; from += 50) a.transport.send(sent.slice(from, from + 50));
+  b.transport.send([{ type: "TimeoutNow", from: "b", to: "a", term: 3 }]);
+  await until("everything arrives", () => b.received.length === 500 && a.received.length === 1);
+  assert.deepEqual(a.received, [{ type: "TimeoutNow", from: "b", to: "a", term: 3 }]);
+  assert.deepEqual(
+    b.received.map((message) => message.type === "AppendEntries" && message.round),
+    sent.map((_, round) => round),
+  );
+  const counted = a.transport.statistics().get("b");
+  assert.equal(counted?.sentMessages, 500);
+  assert.ok((counted?.sentBytes ?? 0) > 500 * 499 * 20);
+  assert.equal(b.transport.statistics().get("a")?.receivedMessages, 500);
+});
+
+test("a connection to a peer is logged with etcd's words, which start scripts wait for", async (t) => {
+  const [a, b] = [await start(t, "a"), await start(t, "b")];
+  a.transport.setPeers(new Map([["b", [b.url]]]));
+  b.transport.setPeers(new Map([["a", [a.url]]]));
+  await connected(a, "b");
+  assert.match(a.log.join("\n"), /established TCP streaming connection with remote peer/);
+});
+
+test("members on one machine can use Unix sockets", async (t) => {
+  const directory = mkdtempSync(path.join(tmpdir(), "keelson-sockets-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const socketFile = path.join(directory, "b.sock");
+  const [a, b] = [await start(t, "a"), await start(t, "b", { listen: [{ host: "", port: 0, socketFile }] })];
+  a.transport.setPeers(new Map([["b", [`unix://${socketFile}`]]]));
+  await connected(a, "b");
+  a.transport.send([heartbeat("a", "b", 1)]);
+  await until("it arrives", () => b.received.length === 1);
+});
+
+test("what cannot be sent is dropped and counted; a peer that comes back is found again", async (t) => {
+  const a = await start(t, "a");
+  const first = await start(t, "b");
+  const port = first.transport.addresses[0]?.port ?? 0;
+  a.transport.setPeers(new Map([["b", [first.url]]]));
+  a.transport.send([heartbeat("a", "nobody", 1)]);
+  assert.equal(a.transport.statistics().get("nobody")?.droppedMessages, 1);
+  await connected(a, "b");
+  first.transport.close();
+  await until("the loss is noticed", () => a.transport.activeSince("b") === undefined);
+  a.transport.send([VOTE]);
+  assert.ok((a.transport.statistics().get("b")?.droppedMessages ?? 0) >= 1);
+  assert.match(a.log.join("\n"), /lost the connection to peer b: /);
+  const again = await start(t, "b", { listen: [{ host: LOCALHOST, port }] });
+  await connected(a, "b");
+  a.transport.send([heartbeat("a", "b", 2)]);
+  await until("a message arrives", () => again.received.length > 0);
+});
+
+test("a peer whose kernel refuses connections is called at least every 100 ms", async (t) => {
+  const attempts: Promise<unknown>[] = [];
+  const connect: PeerSockets["connect"] = (address, ready) => {
+    const socket = TCP_SOCKETS.connect(address, ready);
+    attempts.push(new Promise((resolve) => socket.on("close", resolve)));
+    return socket;
+  };
+  const a = await start(t, "a", { sockets: { ...TCP_SOCKETS, connect } });
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  a.transport.setPeers(new Map([["b", [NOWHERE]]]));
+  for (let round = 0; round < 6; round++) {
+    assert.equal((await Promise.all(attempts.splice(0))).length, 2, "one for each lane");
+    t.mock.timers.tick(100);
+  }
+});
+
+test("a peer can move to another address, and leave", async (t) => {
+  const [a, old, moved] = [await start(t, "a"), await start(t, "b"), await start(t, "b")];
+  a.transport.setPeers(new Map([["b", [old.url]]]));
+  await connected(a, "b");
+  a.transport.setPeers(new Map([["b", [moved.url]]]));
+  await until("messages reach the new place", () => {
+    a.transport.send([heartbeat("a", "b", 1)]);
+    return moved.received.length > 0;
+  });
+  a.transport.setPeers(new Map());
+  assert.equal(a.transport.activeSince("b"), undefined);
+});
+
+test("a peer with several addresses is reached at the one that answers", async (t) => {
+  const [a, b] = [await start(t, "a"), await start(t, "b")];
+  a.transport.setPeers(new Map([["b", [`http://${LOCALHOST}:1`, b.url]]]));
+  await connected(a, "b");
+});
+
+test("what doesn't fit into the queue is dropped and counted", async (t) => {
+  const [a, b] = [await start(t, "a"), await start(t, "b")];
+  a.transport.setPeers(new Map([["b", [b.url]]]));
+  await connected(a, "b");
+  const piece = chunk("a", "b", 0);
+  a.transport.send(Array.from({ length: 1100 }, () => piece));
+  const dropped = a.transport.statistics().get("b")?.droppedMessages ?? 0;
+  assert.ok(dropped > 0 && dropped < 100, String(dropped));
+});
+
+test("HTTP on the peer port is handed on; without a handler it is closed", async (t) => {
+  const server = http.createServer((request, response) => response.end(`you asked for ${request.url}`));
+  const a = await start(t, "a", { onHttp: (socket) => server.emit("connection", socket) });
+  const answer = await fetch(`${a.url}/members`);
+  assert.equal(await answer.text(), "you asked for /members");
+  server.closeAllConnections();
+  const b = await start(t, "b");
+  await assert.rejects(fetch(`${b.url}/members`));
+});
+
+test("an occupied address is one clear line", async (t) => {
+  const a = await start(t, "a");
+  const port = a.transport.addresses[0]?.port ?? 0;
+  await assert.rejects(start(t, "b", { listen: [{ host: LOCALHOST, port }] }), {
+    name: "ListenError",
+    message: `cannot listen on 127.0.0.1:${port} for peers: the address is already in use`,
+  });
+});
+
+test("close() leaves nothing open, also if a peer answers a connection attempt just then", async (t) => {
+  const greeted = Promise.withResolvers<net.Socket>();
+  const peer = net.createServer((socket) => socket.once("data", () => greeted.resolve(socket)));
+  await new Promise<void>((resolve) => peer.listen(0, LOCALHOST, resolve));
+  t.after(() => peer.close());
+  const address = peer.address();
+  assert.ok(typeof address === "object" && address !== null);
+  const timers = (): number => process.getActiveResourcesInfo().filter((name) => name === "Timeout").length;
+  const before = timers();
+  const a = await start(t, "a");
+  a.transport.setPeers(new Map([["b", [`http://${LOCALHOST}:${address.port}`]]]));
+  const socket = await greeted.promise;
+  const closed = new Promise((resolve) => socket.on("error", () => undefined).on("close", resolve));
+  a.transport.close();
+  socket.write(frameOf((writer) => writeHelloAnswer(writer, { version: 1 })));
+  await closed;
+  await sleep(10);
+  assert.ok(timers() <= before); // one of an earlier test may have ended meanwhile
+});

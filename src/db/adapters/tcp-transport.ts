@@ -1,0 +1,306 @@
+// Sends messages between members over TCP: at most once, bounded, never blocking. See docs/peer-protocol.md.
+import type net from "node:net";
+import type { NodeId } from "../../raft/index.ts";
+import type { PeerMessage } from "../replica/index.ts";
+import type { ClusterSecret } from "./peers/cluster-secret.ts";
+import { CommitNews } from "./peers/commit-news.ts";
+import { DeathWatch } from "./peers/death-watch.ts";
+import { FrameBudget } from "./peers/frame-budget.ts";
+import { LANES, type LaneName, type Refusal, tooOld } from "./peers/hello.ts";
+import { IncomingConnections } from "./peers/incoming-connections.ts";
+import { decodeMessage } from "./peers/message-codec.ts";
+import { OutgoingLane } from "./peers/outgoing-lane.ts";
+import { lanesReturningOn, ReturnPath } from "./peers/return-path.ts";
+import { PING_INTERVAL_MS, SILENT_PINGS_MAX } from "./peers/silence-watch.ts";
+import { type Address, addressOf, type PeerSockets, TCP_SOCKETS } from "./peers/sockets.ts";
+import { type PeerStatistics, StatisticsByPeer } from "./peers/statistics.ts";
+
+/** Well above the bytes that Raft keeps in flight to a follower. */
+const BULK_QUEUE_BYTES_MAX = 64 * 1024 * 1024;
+const URGENT_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
+/** Questions of a follower whose answers need the news of a commit. */
+const WAITED_FOR: ReadonlySet<PeerMessage["type"]> = new Set(["ProposalsForwarded", "ReadIndexRequest"]);
+
+export interface TransportOptions {
+  /** May change while `isStarting`. */
+  readonly clusterId: bigint;
+  readonly memberId: NodeId;
+  /** Addresses to listen on. Port 0 chooses a free one, see `addresses`. */
+  readonly listen: readonly Address[];
+  /**
+   * Receives a message from a peer with the right cluster and member; its form has been checked. If no member would send it, returns what is wrong;
+   * the connection is then closed.
+   */
+  readonly onMessage: (message: PeerMessage) => string | undefined;
+  readonly log: (level: "info" | "warn", text: string) => void;
+  /** This member isn't ready yet: no peer is accepted. */
+  readonly isStarting?: () => boolean;
+  /** Why a member is refused; undefined: it isn't. Called when it connects, and at every setPeers. */
+  readonly refuses?: (from: NodeId) => Refusal | undefined;
+  /** A peer says that this member was removed from the cluster. */
+  readonly onRemoved?: () => void;
+  /** A peer has connected, or answered. `version`: the newest that both support. Called before its first message. */
+  readonly onVersion?: (peer: NodeId, version: number) => void;
+  /** A peer's process has ended, as its kernel tells: all its connections have ended, and a new one is refused. */
+  readonly onDied?: (peer: NodeId) => void;
+  /** The time that a peer took to answer. */
+  readonly onRoundTrip?: (peer: NodeId, seconds: number) => void;
+  /** Receives connections that begin like HTTP, with their first bytes unread. Without it they are closed. */
+  readonly onHttp?: (socket: net.Socket) => void;
+  readonly sockets?: PeerSockets;
+  /** The secret by which members recognize each other, as it is now. */
+  readonly secret?: () => ClusterSecret | undefined;
+  /** The interval of pings; after five without an answer, the connection is replaced. Default 1000. */
+  readonly pingIntervalMs?: number;
+}
+
+interface Peer {
+  readonly urgent: OutgoingLane;
+  readonly bulk: OutgoingLane;
+  readonly news: CommitNews;
+}
+
+export class TcpTransport {
+  readonly #options: TransportOptions;
+  readonly #servers: readonly net.Server[];
+  readonly #statistics = new StatisticsByPeer();
+  readonly #peers = new Map<NodeId, Peer>();
+  readonly #budget = new FrameBudget((text) => this.#options.log("warn", text));
+  readonly #incoming: IncomingConnections;
+  /** Connections from peers, for answers to those that can't be called. */
+  readonly #returnPaths = new Map<NodeId, Partial<Record<LaneName, ReturnPath | undefined>>>();
+  readonly #deathWatches = new Map<NodeId, DeathWatch>();
+  /** Members that don't support it are refused. */
+  #clusterVersion = 1;
+
+  private constructor(options: TransportOptions, servers: readonly net.Server[]) {
+    this.#options = options;
+    this.#servers = servers;
+    this.#incoming = this.#createIncoming();
+  }
+
+  /** Rejects with ListenError. */
+  static async listen(options: TransportOptions): Promise<TcpTransport> {
+    const sockets = options.sockets ?? TCP_SOCKETS;
+    const servers: net.Server[] = [];
+    const transport = new TcpTransport(options, servers);
+    try {
+      for (const address of options.listen)
+        servers.push(await sockets.listen(address, (socket) => transport.#incoming.accept(socket)));
+    } catch (error) {
+      transport.close();
+      throw error;
+    }
+    return transport;
+  }
+
+  /** The addresses that it listens on, with the actual ports. */
+  get addresses(): readonly Address[] {
+    return this.#servers.flatMap((server) => {
+      const address = server.address();
+      return address === null || typeof address === "string" ? [] : [{ host: address.address, port: address.port }];
+    });
+  }
+
+  /** Sets the peers, by member id, and their URLs. May be called at any time; this member itself is ignored. */
+  setPeers(peers: ReadonlyMap<NodeId, readonly string[]>): void {
+    for (const [id, peer] of this.#peers) {
+      if (peers.has(id)) continue;
+      peer.news.flush();
+      peer.urgent.close();
+      peer.bulk.close();
+      this.#peers.delete(id);
+    }
+    for (const [id, urls] of peers) {
+      if (id === this.#options.memberId) continue;
+      const addresses = urls.flatMap((url) => addressOf(url) ?? []);
+      if (addresses.length === 0)
+        this.#options.log("warn", `none of the URLs of peer ${id} can be called: ${urls.join(", ") || "none"}`);
+      const peer = this.#peers.get(id);
+      peer?.urgent.setAddresses(addresses);
+      peer?.bulk.setAddresses(addresses);
+      if (peer === undefined) this.#peers.set(id, this.#begin(id, addresses));
+    }
+    this.#incoming.closeRefused();
+  }
+
+  /** Sets the cluster's version, and closes connections to members that don't support it. */
+  setClusterVersion(version: number): void {
+    if (version === this.#clusterVersion) return;
+    this.#clusterVersion = version;
+    this.#options.log("info", `cluster version ${version}: members that support an older version only are refused`);
+    for (const { urgent, bulk } of this.#peers.values())
+      for (const lane of [urgent, bulk]) lane.setClusterVersion(version);
+    this.#incoming.closeRefused();
+  }
+
+  /** Sends each message to its peer; those of one peer and lane in one write. Messages that can't be sent now are dropped. */
+  send(messages: readonly PeerMessage[]): void {
+    const now = performance.now();
+    const lanes = new Set<OutgoingLane>();
+    for (const message of messages) {
+      const peer = this.#peers.get(message.to);
+      if (peer === undefined) {
+        this.#statistics.of(message.to).droppedMessages++;
+        continue;
+      }
+      for (const due of peer.news.pass(message, now)) {
+        const lane = laneOf(peer, due);
+        lane.add(due);
+        lanes.add(lane);
+      }
+    }
+    for (const lane of lanes) lane.flush();
+  }
+
+  /** Since when (performance.now()) the peer has responded without interruption; undefined: it doesn't respond. */
+  activeSince(peer: NodeId): number | undefined {
+    return this.#peers.get(peer)?.urgent.readySince;
+  }
+
+  statistics(): ReadonlyMap<NodeId, Readonly<PeerStatistics>> {
+    return this.#statistics.all();
+  }
+
+  close(): void {
+    for (const server of this.#servers) server.close();
+    for (const { urgent, bulk, news } of this.#peers.values()) {
+      news.flush();
+      urgent.close();
+      bulk.close();
+    }
+    this.#peers.clear();
+    this.#incoming.close();
+  }
+
+  #begin(to: NodeId, addresses: readonly Address[]): Peer {
+    const {
+      clusterId,
+      memberId: from,
+      sockets = TCP_SOCKETS,
+      secret = () => undefined,
+      log,
+      onRoundTrip,
+      onVersion,
+      onRemoved,
+      pingIntervalMs = PING_INTERVAL_MS,
+    } = this.#options;
+    const common = {
+      clusterId,
+      from,
+      to,
+      sockets,
+      secret,
+      log,
+      pingIntervalMs,
+      logged: new Set<string>(),
+      statistics: this.#statistics.of(to),
+      onRoundTrip: (seconds: number) => onRoundTrip?.(to, seconds),
+      onVersion: (version: number) => onVersion?.(to, version),
+      onRemoved: () => onRemoved?.(),
+      onFrame: (body: Uint8Array) => this.#receive(to, body),
+      budget: this.#budget,
+    };
+    const deathWatch = this.#deathWatchOf(to);
+    const urgent = {
+      ...common,
+      lane: "urgent",
+      queueBytesMax: URGENT_QUEUE_BYTES_MAX,
+      onVersion: (version: number) => {
+        deathWatch.reached();
+        common.onVersion(version);
+        peer.bulk.wake();
+      },
+      onEnded: () => deathWatch.ended(),
+      onRefused: () => deathWatch.refused(),
+    } as const;
+    const bulk = { ...common, lane: "bulk", queueBytesMax: BULK_QUEUE_BYTES_MAX } as const;
+    const peer: Peer = {
+      urgent: new OutgoingLane(urgent, addresses, this.#clusterVersion),
+      bulk: new OutgoingLane(bulk, addresses, this.#clusterVersion),
+      news: new CommitNews((message) => {
+        const lane = laneOf(peer, message);
+        lane.add(message);
+        lane.flush();
+      }),
+    };
+    for (const lane of LANES) peer[lane].setReturnPath(this.#returnPaths.get(to)?.[lane]);
+    return peer;
+  }
+
+  #deathWatchOf(peer: NodeId): DeathWatch {
+    const present = this.#deathWatches.get(peer) ?? new DeathWatch(() => this.#died(peer));
+    this.#deathWatches.set(peer, present);
+    return present;
+  }
+
+  /** The dead peer's kernel may still be sending entries. They would make it look alive, and delay the election. */
+  #died(peer: NodeId): void {
+    this.#peers.get(peer)?.bulk.reset();
+    this.#options.onDied?.(peer);
+  }
+
+  #setReturnPath(peer: NodeId, lane: LaneName, path: ReturnPath | undefined): void {
+    this.#returnPaths.set(peer, { ...this.#returnPaths.get(peer), [lane]: path });
+    this.#peers.get(peer)?.[lane].setReturnPath(path);
+  }
+
+  /** Returns what is wrong with a message. */
+  #receive(from: NodeId, body: Uint8Array): string | undefined {
+    const decoded = decodeMessage(body, { from, to: this.#options.memberId });
+    if ("wrong" in decoded) return decoded.wrong;
+    this.#statistics.of(from).receivedMessages++;
+    if (WAITED_FOR.has(decoded.message.type)) this.#peers.get(from)?.news.asked(performance.now());
+    return this.#options.onMessage(decoded.message);
+  }
+
+  #createIncoming(): IncomingConnections {
+    const {
+      memberId,
+      log,
+      onHttp,
+      isStarting = () => false,
+      refuses,
+      secret = () => undefined,
+      pingIntervalMs = PING_INTERVAL_MS,
+    } = this.#options;
+    const options = this.#options;
+    return new IncomingConnections({
+      get clusterId() {
+        return options.clusterId;
+      },
+      memberId,
+      secret,
+      isStarting,
+      log,
+      refuses: (from, version) => refuses?.(from) ?? tooOld(version, this.#clusterVersion),
+      onFrame: (from, body) => this.#receive(from, body),
+      budget: this.#budget,
+      onHttp,
+      statistics: this.#statistics,
+      pingIntervalMs,
+      onConnected: (connection) => {
+        const { from, lane, version } = connection;
+        if (lane === "urgent") this.#deathWatchOf(from).connected();
+        for (const served of lanesReturningOn(connection))
+          this.#setReturnPath(from, served, new ReturnPath(connection, SILENT_PINGS_MAX * pingIntervalMs));
+        this.#options.onVersion?.(from, version);
+        for (const own of LANES) this.#peers.get(from)?.[own].wake(); // it can probably be called now
+      },
+      onLost: (connection) => {
+        if (connection.lane === "urgent") this.#deathWatchOf(connection.from).disconnected();
+        for (const served of lanesReturningOn(connection)) this.#setReturnPath(connection.from, served, undefined);
+      },
+    });
+  }
+}
+
+/**
+ * An append without entries also takes the bulk lane, unless Raft marks it: it must not arrive before the entries that it refers to. While that lane
+ * is down they are lost, and the follower's refusal is how the leader learns of it.
+ */
+function laneOf({ urgent, bulk }: Peer, message: PeerMessage): OutgoingLane {
+  if (message.type !== "AppendEntries")
+    return message.type === "StoreChunk" || message.type === "ProposalsForwarded" ? bulk : urgent;
+  return message.entries.length === 0 && (message.mayOvertake === true || bulk.isDown) ? urgent : bulk;
+}

@@ -1,0 +1,88 @@
+// The format of a directory, and the member that it belongs to. Keeps programs from opening a directory that isn't theirs.
+import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
+import path from "node:path";
+import * as z from "zod";
+import { CorruptionError, type Identity, IncompatibleError } from "../wal/index.ts";
+import { syncNow } from "./directories.ts";
+
+const VERSION_FILE = "version";
+/** Version 1 had no checksum of all rows (src/db/mvcc/storage/write-buffer.ts). It is read, and becomes version 2. */
+const FORMAT_VERSION = 2;
+const READABLE_VERSIONS: readonly number[] = [1, FORMAT_VERSION];
+const FILE_MODE = 0o600;
+
+/** Fields are only ever added: every version can read these. Ids in hexadecimal digits. */
+const CONTENT = z.object({ product: z.string(), version: z.int(), clusterId: z.string(), memberId: z.string() });
+const PRODUCT = "keelson store";
+
+/**
+ * Checks the version file of `directory`, and writes one if the directory is empty. Throws IncompatibleError when the directory is of
+ * a newer version, of another member or not ours at all, CorruptionError when the file is damaged, and what the system says.
+ */
+export function claimDirectory(directory: string, identity: Identity, entries: readonly string[]): void {
+  const file = path.join(directory, VERSION_FILE);
+  if (existsSync(file)) {
+    if (checkContent(file, readFileSync(file, "utf8"), identity) < FORMAT_VERSION) writeVersion(file, identity);
+    return;
+  }
+  const foreign = entries.find((name) => !name.endsWith(".new"));
+  if (foreign !== undefined)
+    throw new IncompatibleError(
+      `${directory} holds ${foreign} but no file "${VERSION_FILE}": it is not a store of this program`,
+    );
+  writeVersion(file, identity);
+}
+
+/** Checks the version file of `directory`, which must be there. Throws as claimDirectory. */
+export function requireOwner(directory: string, identity: Identity): void {
+  const file = path.join(directory, VERSION_FILE);
+  checkContent(file, readFileSync(file, "utf8"), identity);
+}
+
+export function isVersionFile(name: string): boolean {
+  return name === VERSION_FILE || name === `${VERSION_FILE}.new`;
+}
+
+function writeVersion(file: string, identity: Identity): void {
+  const content = { product: PRODUCT, version: FORMAT_VERSION, ...written(identity) };
+  const aside = `${file}.new`;
+  const descriptor = openSync(aside, "w", FILE_MODE);
+  try {
+    writeSync(descriptor, `${JSON.stringify(content)}\n`);
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+  renameSync(aside, file);
+  syncNow(path.dirname(file));
+}
+
+/** Gives the format version. */
+function checkContent(file: string, text: string, identity: Identity): number {
+  const { success, data: content } = CONTENT.safeParse(parsed(text));
+  if (!success || content.product !== PRODUCT) throw new CorruptionError(file, "it is not what this program wrote");
+  if (!READABLE_VERSIONS.includes(content.version)) {
+    const known = `this program reads versions ${READABLE_VERSIONS.join(" and ")}`;
+    throw new IncompatibleError(
+      `${file} says format version ${content.version}; ${known}. Start the version that wrote it`,
+    );
+  }
+  const own = written(identity);
+  if (content.clusterId === own.clusterId && content.memberId === own.memberId) return content.version;
+  const [theirs, ours] = [content, own].map((whose) => `member ${whose.memberId} of cluster ${whose.clusterId}`);
+  throw new IncompatibleError(
+    `${path.dirname(file)} belongs to ${theirs}, not to ${ours}. Give this member its own data directory`,
+  );
+}
+
+function written({ clusterId, memberId }: Identity): { readonly clusterId: string; readonly memberId: string } {
+  return { clusterId: clusterId.toString(16).padStart(16, "0"), memberId: memberId.toString(16).padStart(16, "0") };
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

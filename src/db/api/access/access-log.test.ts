@@ -1,0 +1,90 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { test } from "node:test";
+import { create, type DescService } from "@bufbuild/protobuf";
+import { RpcError } from "../../../protocol/etcd/index.ts";
+import { Auth, KV, Lease, Lock } from "../../../protocol/etcd/proto/index.ts";
+import { bind } from "../service.ts";
+import { type AccessEvent, recorded } from "./access-log.ts";
+
+/** The event of one call, whose handler fails with `error` or succeeds. */
+async function eventOf(service: DescService, name: string, request: object, error?: RpcError): Promise<AccessEvent> {
+  const handle = async () => (error === undefined ? {} : Promise.reject(error));
+  const events: AccessEvent[] = [];
+  const method = bind(service, { [name]: handle } as never).find((one) => one.name === service.method[name]?.name);
+  const logged = method && recorded(method, (event) => events.push(event));
+  assert.ok(logged?.kind === "unary");
+  const call = { requestBytes: 0, metadata: () => undefined, onCancel: () => undefined };
+  await Promise.allSettled([logged.handle(create(logged.input, { ...request }), call)]);
+  assert.ok(events.length === 1 && events[0] !== undefined);
+  return events[0];
+}
+
+const operation = (type: string, value: object) => ({ request: { case: type, value } });
+const gets = (length: number) => Array.from({ length }, () => operation("requestRange", { key: Buffer.from("read") }));
+
+test("a transaction that writes is listed whole, at any depth and in both branches", async () => {
+  const inner = (at: number) =>
+    operation("requestTxn", {
+      failure: [...gets(60), operation("requestDeleteRange", { key: Buffer.from(`k${at}`) })],
+    });
+  const success = Array.from({ length: 60 }, (_, at) => inner(at));
+  const { isWrite, request } = await eventOf(KV, "txn", { success });
+  assert.equal(isWrite, true);
+  assert.deepEqual(
+    JSON.stringify(request).match(/k\d+|omitted/g),
+    success.map((_, at) => `k${at}`),
+  );
+});
+
+test("a read and a refused write have no precedence, and say how many operations they omit", async () => {
+  const denied = new RpcError("permission-denied", "etcdserver: permission denied");
+  const put = operation("requestPut", { key: Buffer.from("k") });
+  const events = [
+    await eventOf(KV, "txn", { success: gets(200) }),
+    await eventOf(KV, "txn", { success: [...gets(199), put] }, denied),
+  ];
+  for (const { isWrite, request } of events) {
+    assert.equal(isWrite, false);
+    assert.match(JSON.stringify(request), /,\{"omitted":72\}\]/);
+  }
+});
+
+test("a long key or name is shortened between characters, with its length and digest", async () => {
+  const text = "€".repeat(60_000);
+  const sha256 = (content: string | Buffer) => createHash("sha256").update(content).digest("hex");
+  const shortened = { prefix: "€".repeat(341), bytes: 180_000, sha256: sha256(text) };
+  assert.deepEqual((await eventOf(KV, "put", { key: Buffer.from(text) })).request, { key: shortened });
+  assert.deepEqual((await eventOf(Auth, "authenticate", { name: text })).request, { name: shortened });
+  const key = Buffer.alloc(2000, 0xff);
+  assert.deepEqual((await eventOf(KV, "put", { key })).request, {
+    key: { prefix: { base64: key.toString("base64", 0, 1024) }, bytes: 2000, sha256: sha256(key) },
+  });
+});
+
+test("revocations, locks and changes of users are writes", async () => {
+  const events = [
+    await eventOf(Lease, "leaseRevoke", { ID: 7n }),
+    await eventOf(Lock, "lock", { name: Buffer.from("a"), lease: 7n }, new RpcError("cancelled", "context canceled")),
+    await eventOf(Auth, "userAdd", { name: "ann", password: "secret", options: { noPassword: true } }),
+  ];
+  assert.deepEqual(
+    events.map(({ isWrite, request }) => [isWrite, request]),
+    [
+      [true, { ID: "7" }],
+      [true, { name: "a", lease: "7" }],
+      [true, { name: "ann", options: { noPassword: true } }],
+    ],
+  );
+});
+
+test("the outcome is that of the write, not that of its response", async () => {
+  const outcomeAfter = async (name: string, error: RpcError) => (await eventOf(KV, name, {}, error)).outcome;
+  const cancelled = new RpcError("cancelled", "the client cancelled the request");
+  const tooLarge = new RpcError("resource-exhausted", "the request was carried out, but the answer is too large");
+  assert.equal(await outcomeAfter("deleteRange", cancelled), "ok");
+  assert.equal(await outcomeAfter("deleteRange", tooLarge), "ok");
+  assert.equal(await outcomeAfter("put", new RpcError("unavailable", "etcdserver: server stopped")), "indeterminate");
+  assert.equal(await outcomeAfter("put", new RpcError("unavailable", "etcdserver: no leader")), "unavailable");
+  assert.equal(await outcomeAfter("range", cancelled), "cancelled");
+});

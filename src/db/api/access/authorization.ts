@@ -1,0 +1,187 @@
+// Decides whether a caller may make a call (requirements.ts), once authentication is on.
+//
+// Users can change during every `await`. So the check before a handler only keeps strangers out. A command is checked again when it is applied,
+// and a handler that reads calls `requirePermission` or `requireNeed` in the turn in which it reads.
+
+import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
+import { Health } from "../../../protocol/etcd/proto/index.ts";
+import type { Access, AuthRefusal, Signer } from "../../auth/index.ts";
+import { requireCaughtUp } from "../admission.ts";
+import type { Member } from "../member.ts";
+import type { BoundMethod, Call } from "../service.ts";
+import { tooWide } from "../wide-requests.ts";
+import { type Caller, type CallerOptions, currentSigner, INVALID_TOKEN, identify, isByCertificate } from "./caller.ts";
+import { type Need, needOf } from "./requirements.ts";
+
+const REFUSALS: Readonly<Record<AuthRefusal, readonly [code: RpcCode, text: string]>> = {
+  "not-enabled": ["failed-precondition", "etcdserver: authentication is not enabled"],
+  "root-user-missing": ["failed-precondition", "etcdserver: root user does not exist"],
+  "root-role-missing": ["failed-precondition", "etcdserver: root user does not have root role"],
+  "user-exists": ["failed-precondition", "etcdserver: user name already exists"],
+  "user-not-found": ["failed-precondition", "etcdserver: user name not found"],
+  "role-exists": ["failed-precondition", "etcdserver: role name already exists"],
+  "role-not-found": ["failed-precondition", "etcdserver: role name not found"],
+  "role-not-granted": ["failed-precondition", "etcdserver: role is not granted to the user"],
+  "permission-not-granted": ["failed-precondition", "etcdserver: permission is not granted to the role"],
+  "root-is-needed": ["invalid-argument", "etcdserver: invalid auth management"],
+  "not-signed-in": ["invalid-argument", "etcdserver: user name is empty"],
+  "signature-old": ["unauthenticated", "etcdserver: invalid auth token"],
+  "permission-denied": ["permission-denied", "etcdserver: permission denied"],
+};
+
+export function authError(refusal: AuthRefusal): RpcError {
+  const [code, text] = REFUSALS[refusal];
+  return new RpcError(code, text);
+}
+
+export function isAuthRefusal(reason: string): reason is AuthRefusal {
+  return Object.hasOwn(REFUSALS, reason);
+}
+
+export function watchRefusalText(refusal: AuthRefusal): string {
+  const { code, message } = authError(refusal);
+  const name = code.replace(/(?:^|-)(.)/g, (_, letter: string) => letter.toUpperCase());
+  return `rpc error: code = ${name} desc = ${message}`;
+}
+
+/** Throws RpcError if the caller may not do this with keys. */
+export function requirePermission({ auth }: Member, caller: Caller, accesses: Iterable<Access>): void {
+  const refusal = auth.refusalOf(currentSigner(caller, auth), accesses);
+  if (refusal !== undefined) throw authError(refusal);
+}
+
+/** Throws RpcError if the caller doesn't meet this need, by the users that the member has applied. */
+export function requireNeed(member: Member, caller: Caller, need: Need): void {
+  const refusal = refusalOfNeed(member, caller, need);
+  if (refusal !== undefined) throw authError(refusal);
+}
+
+/**
+ * Checks one request on a stream, such as a new watcher; undefined: it is permitted. The token is verified again, because it may have expired
+ * since the stream began. A permission that this member knows is enough, so that a watch needs no majority.
+ */
+export async function refusalOnStream(
+  call: Call,
+  accesses: readonly Access[],
+  options: CallerOptions,
+): Promise<AuthRefusal | undefined> {
+  const { member } = options;
+  return confirmed(member, async () => {
+    const signer = await identify(call, options);
+    if (signer !== INVALID_TOKEN) call.signer = signer; // as in etcd, running watchers outlive an expired token
+    return member.auth.refusalOf(signer, accesses);
+  });
+}
+
+/** The method, restricted to callers that meet its need. */
+export function authorized(method: BoundMethod, options: CallerOptions): BoundMethod {
+  const need = needOf(method);
+  // Also without users, so that the first call of a new service shows that its entry is missing.
+  if (need === undefined) return { ...method, handle: () => Promise.reject(authError("permission-denied")) };
+  const isProbe = method.service === Health.typeName; // answered in every state of the member
+  const checkCaller = (call: Call): Promise<void> => authorizeWide(call, need, options);
+  return { ...(isProbe ? method : requiring(method, need, options)), checkCaller };
+}
+
+function requiring(method: BoundMethod, need: Need, options: CallerOptions): BoundMethod {
+  const { member } = options;
+  // These calls never reach the log, where a member that has missed the first user would be corrected.
+  const isUnchecked = (): boolean => need !== "root of this member" && isOpen(member);
+  switch (method.kind) {
+    case "unary": {
+      // Without users this costs nothing: the handler runs in the same turn.
+      const handle: typeof method.handle = (request, call) =>
+        isUnchecked()
+          ? method.handle(request, call)
+          : authorize(call, need, options).then(() => method.handle(request, call));
+      return { ...method, handle };
+    }
+    case "server_stream": {
+      const handle: typeof method.handle = async (request, responses, call) => {
+        if (!isUnchecked()) await authorize(call, need, options);
+        return method.handle(request, responses, call);
+      };
+      return { ...method, handle };
+    }
+    default: {
+      const handle: typeof method.handle = async (requests, responses, call) => {
+        if (!isUnchecked()) await authorize(call, need, options);
+        return method.handle(requests, responses, call);
+      };
+      return { ...method, handle };
+    }
+  }
+}
+
+/** For what is served beside the API: resolves with the user of these headers, if any. Rejects with RpcError if one is needed and missing. */
+export async function requireUser(
+  headers: Readonly<Record<string, string | readonly string[] | undefined>>,
+  options: CallerOptions,
+): Promise<Signer | undefined> {
+  const { member } = options;
+  if (isOpen(member)) return undefined;
+  const metadata = (name: string): string | undefined => headers[name]?.toString();
+  const call: Call = { requestBytes: 0, metadata, onCancel: () => undefined };
+  if (member.leader !== 0n || member.isCatchingUp) return authorize(call, "user", options).then(() => call.signer);
+  // Nothing newer can be learned now: a refusal must not wait until that has taken too long.
+  const signer = await identify(call, options);
+  const refusal = member.auth.refusalOf(signer, []);
+  if (refusal !== undefined) throw authError(refusal);
+  return signer;
+}
+
+/** Whether calls need no check. Once there are users, authentication may be on before this member has applied that. */
+function isOpen({ isCatchingUp, auth }: Member): boolean {
+  return !isCatchingUp && !auth.isEnabled && auth.users.length === 0;
+}
+
+async function authorize(call: Call, need: Need, options: CallerOptions): Promise<void> {
+  const { member } = options;
+  if (member.isCatchingUp) await requireCaughtUp(member, call);
+  // Only what root does needs the newest state here; all else is checked again where it happens.
+  if (need === "root") await member.linearize();
+  if (need === "root of this member") await linearizeIfPossible(member);
+  const refusal = await confirmed(member, async () => {
+    call.signer = await identify(call, options);
+    return refusalOfNeed(member, call, need);
+  });
+  if (refusal !== undefined) throw authError(refusal);
+}
+
+/** See BoundMethod.checkCaller. Even a method that needs no user needs one for a wide request. */
+async function authorizeWide(call: Call, need: Need, options: CallerOptions): Promise<void> {
+  if (isOpen(options.member)) return;
+  if (need !== "nothing") return authorize(call, need, options);
+  await authorize(call, "user or certificate", options).catch((error: unknown) => {
+    throw error instanceof RpcError && error.code === "invalid-argument" ? tooWide() : error;
+  });
+}
+
+/** A refusal counts only if the newest state gives it, too: this member may not have applied the user or the permission yet. */
+async function confirmed(
+  member: Member,
+  check: () => Promise<AuthRefusal | undefined>,
+): Promise<AuthRefusal | undefined> {
+  if ((await check()) === undefined) return undefined;
+  await member.linearize();
+  return check();
+}
+
+function refusalOfNeed({ auth }: Member, caller: Caller, need: Need): AuthRefusal | undefined {
+  if (need === "nothing" || (need === "user or certificate" && isByCertificate(caller))) return undefined;
+  const signer = currentSigner(caller, auth);
+  return need === "user" || need === "user or certificate"
+    ? auth.refusalOf(signer, [])
+    : auth.refusalOfRootWork(signer);
+}
+
+/** Gives up when there is no leader: the data of a member can be saved without a majority. */
+async function linearizeIfPossible(member: Member): Promise<void> {
+  if (member.leader === 0n) return;
+  const lost = Promise.withResolvers<void>();
+  const stopListening = member.onLeaderChange((leader) => {
+    if (leader === 0n) lost.resolve();
+  });
+  await Promise.race([member.linearize().catch(() => undefined), lost.promise]);
+  stopListening();
+}

@@ -1,0 +1,75 @@
+// Runs bcrypt on worker threads. A hash takes about 60 ms of processor time: on the event loop it would delay heartbeats. The library's
+// asynchronous functions are no help, because they use libuv's pool, where the log's writes would queue behind them.
+import { once } from "node:events";
+import { availableParallelism } from "node:os";
+import { fileURLToPath } from "node:url";
+import { Worker } from "node:worker_threads";
+import type * as bcrypt from "@node-rs/bcrypt";
+import { Turns } from "../semaphore.ts";
+
+/** One core is left for the event loop. */
+export const BCRYPT_THREADS = Math.min(4, Math.max(1, availableParallelism() - 1));
+/** A thread needs about 10 MB, so an idle one exits. */
+const IDLE_MS_MAX = 30_000;
+/** V8 would reserve 512 MiB for the code of each thread. Under `ulimit -d` or `-v`, that aborts the process. */
+const RESOURCE_LIMITS = { codeRangeSizeMb: 16 };
+
+/** A thread's whole program. As text, it needs no file of its own in a bundle. */
+const PROGRAM = `
+  const { parentPort, workerData: library } = process.getBuiltinModule("node:worker_threads");
+  const bcrypt = process.getBuiltinModule("node:module").createRequire(library)(library);
+  parentPort.on("message", ({ name, args }) => parentPort.postMessage(bcrypt[name](...args)));
+`;
+
+type Functions = Pick<typeof bcrypt, "hashSync" | "verifySync">;
+
+interface IdleThread {
+  readonly worker: Worker;
+  readonly exit: NodeJS.Timeout;
+}
+
+/** Threads start when they are needed. Idle ones don't keep the process alive. */
+export class BcryptThreads {
+  readonly #turns = new Turns({ atOnce: BCRYPT_THREADS });
+  readonly #idle: IdleThread[] = [];
+
+  hash(password: string, cost: number): Promise<string> {
+    return this.#call("hashSync", password, { cost, version: "2a" }); // the form that etcd writes
+  }
+
+  verify(password: string, passwordHash: string): Promise<boolean> {
+    return this.#call("verifySync", password, passwordHash);
+  }
+
+  /** If the function throws, its thread exits, and the promise rejects with the error. */
+  #call<Name extends keyof Functions>(
+    name: Name,
+    ...args: Parameters<Functions[Name]>
+  ): Promise<ReturnType<Functions[Name]>> {
+    return this.#turns.take(async () => {
+      const worker = this.#acquire();
+      worker.postMessage({ name, args });
+      const [result] = await once(worker, "message");
+      this.#release(worker);
+      return result;
+    });
+  }
+
+  #acquire(): Worker {
+    const idle = this.#idle.pop();
+    if (idle === undefined) {
+      const library = fileURLToPath(import.meta.resolve("@node-rs/bcrypt"));
+      return new Worker(PROGRAM, { eval: true, execArgv: [], workerData: library, resourceLimits: RESOURCE_LIMITS });
+    }
+    clearTimeout(idle.exit);
+    idle.worker.ref();
+    return idle.worker;
+  }
+
+  #release(worker: Worker): void {
+    // The list is in the order of the timers, so the first thread is this one.
+    const exit = setTimeout(() => void this.#idle.shift()?.worker.terminate(), IDLE_MS_MAX).unref();
+    worker.unref();
+    this.#idle.push({ worker, exit });
+  }
+}

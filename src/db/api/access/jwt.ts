@@ -1,0 +1,117 @@
+// JSON Web Tokens for clients, with etcd's claims: for clusters whose clients, or other services, check tokens themselves.
+//
+// Keys outlive a cluster that is restored from a backup, and the revision of its users begins again at the backup's. So a token also names the
+// cluster that has issued it. Other issuers leave that out.
+import { createHmac, createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
+import { RpcError } from "../../../protocol/etcd/index.ts";
+import type { AuthState, Signer, User } from "../../auth/index.ts";
+import { withPoolShare } from "../pool-share.ts";
+
+export const JWT_ALGORITHMS = [
+  ...["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"],
+  ...["ES256", "ES384", "ES512", "HS256", "HS384", "HS512", "EdDSA"],
+] as const;
+
+export interface JwtOptions {
+  readonly algorithm: string;
+  readonly ttlSeconds: number;
+  /** Undefined: this member checks tokens, and issues none. */
+  readonly signingKey: KeyObject | undefined;
+  readonly verifyingKey: KeyObject;
+}
+
+/** The keys in these PEM files, or, for HS256 and its like, the secret. Throws Error if they are not a pair. See also tryJwtKeys. */
+export function jwtKeys(
+  algorithm: string,
+  {
+    privateKey,
+    publicKey,
+  }: { readonly privateKey: Uint8Array | undefined; readonly publicKey: Uint8Array | undefined },
+): Pick<JwtOptions, "signingKey" | "verifyingKey"> {
+  if (algorithm.startsWith("HS")) {
+    if (privateKey === undefined) throw new Error("it needs a secret: priv-key=FILE");
+    const secret = createSecretKey(privateKey);
+    return { signingKey: secret, verifyingKey: secret };
+  }
+  const signingKey = privateKey && createPrivateKey(Buffer.from(privateKey));
+  const verifying = publicKey ?? privateKey;
+  if (verifying === undefined) throw new Error("it needs a key: priv-key=FILE, or pub-key=FILE to check tokens only");
+  const verifyingKey = createPublicKey(Buffer.from(verifying));
+  const isPair = signingKey === undefined || createPublicKey(signingKey).equals(verifyingKey);
+  if (!isPair) throw new Error("pub-key and priv-key are not a pair");
+  return { signingKey, verifyingKey };
+}
+
+/**
+ * Signs and verifies a token. Rejects with Error if the keys don't fit the algorithm: no user could sign in, not even to turn authentication off.
+ * Without a signing key the signature is wrong, and nothing else may be.
+ */
+export async function tryJwtKeys({ algorithm, signingKey, verifyingKey }: JwtOptions): Promise<void> {
+  const { errors, jwtVerify, SignJWT } = await import("jose");
+  const header = { alg: algorithm };
+  const unsigned = [JSON.stringify(header), "{}", "no signature"].map((part) =>
+    Buffer.from(part).toString("base64url"),
+  );
+  try {
+    const token = signingKey && (await new SignJWT().setProtectedHeader(header).sign(signingKey));
+    await jwtVerify(token ?? unsigned.join("."), verifyingKey, { algorithms: [algorithm] });
+  } catch (error) {
+    if (signingKey === undefined && error instanceof errors.JWSSignatureVerificationFailed) return;
+    const problem = `sign-method=${algorithm} needs ${keyFor(algorithm)}, but the key is ${describe(verifyingKey)}`;
+    throw new Error(`${problem}; change the key or the sign-method`, { cause: error });
+  }
+}
+
+function keyFor(algorithm: string): string {
+  if (algorithm.startsWith("HS")) return "a secret that is not empty";
+  if (algorithm.startsWith("ES")) return `an EC key on P-${algorithm === "ES512" ? 521 : algorithm.slice(2)}`;
+  return algorithm === "EdDSA" ? "an Ed25519 key" : "an RSA key of at least 2048 bits";
+}
+
+function describe({ asymmetricKeyType: type, asymmetricKeyDetails: details, symmetricKeySize }: KeyObject): string {
+  if (type === undefined) return `a secret of ${symmetricKeySize} bytes`;
+  if (details?.modulusLength !== undefined) return `${type.toUpperCase()} of ${details.modulusLength} bits`;
+  return details?.namedCurve === undefined ? type : `EC on ${details.namedCurve}`;
+}
+
+/** A token for a user who has shown the password. */
+export async function issueJwt(
+  { name }: Pick<User, "name">,
+  { revision, tokenKey }: Pick<AuthState, "revision" | "tokenKey">,
+  { algorithm, ttlSeconds, signingKey }: JwtOptions,
+): Promise<string> {
+  if (signingKey === undefined) {
+    throw new RpcError("failed-precondition", "this member has no private key for tokens; sign in at another one");
+  }
+  const { SignJWT } = await import("jose");
+  const token = new SignJWT({ username: name, revision, cluster: nameOfCluster(tokenKey) })
+    .setProtectedHeader({ alg: algorithm, typ: "JWT" })
+    .setExpirationTime(Math.floor(Date.now() / 1000) + ttlSeconds);
+  return withPoolShare(() => token.sign(signingKey));
+}
+
+/** The user of a token; undefined if it is not valid, of another cluster, or older than the user's password. */
+export async function holderOfJwt(
+  token: string,
+  auth: Pick<AuthState, "user" | "tokenKey">,
+  { algorithm, verifyingKey }: JwtOptions,
+): Promise<Signer | undefined> {
+  const { errors, jwtVerify } = await import("jose");
+  try {
+    const rules = { algorithms: [algorithm], requiredClaims: ["exp"] };
+    const { payload } = await withPoolShare(() => jwtVerify(token, verifyingKey, rules));
+    const { username, revision, cluster } = payload;
+    if (cluster !== undefined && cluster !== nameOfCluster(auth.tokenKey)) return undefined;
+    const user = typeof username === "string" ? auth.user(username) : undefined;
+    const isCurrent = user !== undefined && typeof revision === "number" && revision >= user.since;
+    return isCurrent ? { name: user.name, since: user.since } : undefined;
+  } catch (error) {
+    if (error instanceof errors.JOSEError) return undefined;
+    throw error;
+  }
+}
+
+/** Every cluster has a key of its own, from the moment when authentication is turned on, or, if it was restored, when the first user signs in. */
+function nameOfCluster(tokenKey: Uint8Array): string {
+  return createHmac("sha256", tokenKey).update("cluster").digest("base64url").slice(0, 16);
+}

@@ -1,0 +1,143 @@
+// Hashes and checks passwords with bcrypt.
+//
+// 500 clients of one user would need 30 s of hashing to start. So a right password is remembered while sign-ins are pending, and further attempts
+// with it need no hash. This must not make guessing cheaper. If it were looked up on arrival, a guess without an immediate answer would be known
+// to be wrong, and could be cancelled at no cost. So an attempt is looked up only in its turn. A miss always costs a whole hash, during which no
+// other attempt for that name is looked at.
+import { createHmac, randomBytes } from "node:crypto";
+import { RpcError } from "../../../protocol/etcd/index.ts";
+import type { User } from "../../auth/index.ts";
+import type { Call } from "../service.ts";
+import { hasTime } from "../time-slice.ts";
+import { BCRYPT_THREADS, BcryptThreads } from "./bcrypt-threads.ts";
+import { type Pending, SignInQueue } from "./sign-in-queue.ts";
+
+/** bcrypt ignores what is longer. */
+const PASSWORD_BYTES_MAX = 72;
+/** In a hash, after the version and the cost. */
+const SALT_AND_HASH_LENGTH = 53;
+/** Version, cost from 4 to 31, salt and hash. */
+const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z\d]{53}$/;
+/** Short, because a digest in a dump of the memory is much easier to attack than a hash of bcrypt. */
+const REMEMBERED_MS_MAX = 10_000;
+const DIGEST_KEY_BYTES = 32;
+
+type Users = readonly Pick<User, "passwordHash">[];
+
+interface Attempt extends Pending {
+  readonly password: string;
+  /** The user's, or the decoy. */
+  readonly passwordHash: string;
+  readonly result: PromiseWithResolvers<boolean>;
+}
+
+export interface PasswordsOptions {
+  readonly cost: number;
+  readonly bcrypt?: Pick<BcryptThreads, "hash" | "verify">;
+}
+
+export class Passwords {
+  readonly #cost: number;
+  readonly #bcrypt: Pick<BcryptThreads, "hash" | "verify">;
+  readonly #queue = new SignInQueue<Attempt>();
+  /** The names whose passwords are being hashed: one attempt per name at a time. */
+  readonly #checking = new Set<string>();
+  /** Digests of passwords that were recently found right, each with its hash: a new password has a new hash. */
+  readonly #remembered = new Set<string>();
+  readonly #digestKey = randomBytes(DIGEST_KEY_BYTES);
+  /** The hash for unknown users, and the users that it was made for: each change of users gives a new list. */
+  #decoy: { readonly users: Users; readonly passwordHash: string } | undefined;
+
+  constructor({ cost, bcrypt = new BcryptThreads() }: PasswordsOptions) {
+    this.#cost = cost;
+    this.#bcrypt = bcrypt;
+  }
+
+  /** Waits for the hashes in progress, but not for pending sign-ins. */
+  hash(password: string): Promise<string> {
+    if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) {
+      throw new RpcError("invalid-argument", `bcrypt: password length exceeds ${PASSWORD_BYTES_MAX} bytes`);
+    }
+    return this.#bcrypt.hash(password, this.#cost);
+  }
+
+  /**
+   * Whether this is the user's password; never, if there is no hash. That takes as long as for those of `users` whose hashes cost the most.
+   * Rejects with RpcError if the queue is full, or if `call` is cancelled before its turn.
+   */
+  async isRight(
+    name: string,
+    { passwordHash = "", users }: { readonly passwordHash: string | undefined; readonly users: Users },
+    password: string,
+    call?: Pick<Call, "client" | "requestBytes" | "onCancel">,
+  ): Promise<boolean> {
+    const { client = "", requestBytes = 0 } = call ?? {};
+    const decoy = this.#decoyFor(users);
+    const attempt: Attempt = {
+      name,
+      address: client.replace(/:\d+$/, ""),
+      connection: client,
+      requestBytes,
+      password,
+      passwordHash: passwordHash || decoy,
+      result: Promise.withResolvers(),
+    };
+    this.#queue.add(attempt)?.result.reject(new RpcError("resource-exhausted", "etcdserver: too many requests"));
+    call?.onCancel(() => {
+      if (this.#queue.remove(attempt)) attempt.result.reject(new RpcError("cancelled", "context canceled"));
+    });
+    this.#serveQueue();
+    return (await attempt.result.promise) && passwordHash !== "";
+  }
+
+  #serveQueue(): void {
+    while (this.#checking.size < BCRYPT_THREADS) {
+      const attempt = this.#queue.take(({ name }) => !this.#checking.has(name));
+      if (attempt === undefined) break;
+      const digest = createHmac("sha256", this.#digestKey)
+        .update(attempt.passwordHash)
+        .update(attempt.password)
+        .digest("base64");
+      if (this.#remembered.has(digest)) attempt.result.resolve(true);
+      else this.#check(attempt, digest).then(attempt.result.resolve, attempt.result.reject);
+      // Each selection reads the whole queue, so a full one would stall the event loop for 0.3 s.
+      if (!hasTime()) return void setImmediate(() => this.#serveQueue());
+    }
+    if (this.#checking.size === 0) this.#remembered.clear();
+  }
+
+  async #check({ name, password, passwordHash }: Attempt, digest: string): Promise<boolean> {
+    this.#queue.endTurn();
+    this.#checking.add(name);
+    try {
+      if (!(await this.#bcrypt.verify(password, passwordHash))) return false;
+      this.#remembered.add(digest);
+      setTimeout(() => this.#remembered.delete(digest), REMEMBERED_MS_MAX).unref();
+      return true;
+    } finally {
+      this.#checking.delete(name);
+      this.#serveQueue();
+    }
+  }
+
+  /** A hash of no known password. */
+  #decoyFor(users: Users): string {
+    if (this.#decoy?.users !== users) {
+      const cost = users.reduce((most, { passwordHash }) => Math.max(most, costOf(passwordHash)), 0) || this.#cost;
+      this.#decoy = { users, passwordHash: `$2a$${String(cost).padStart(2, "0")}$${".".repeat(SALT_AND_HASH_LENGTH)}` };
+    }
+    return this.#decoy.passwordHash;
+  }
+}
+
+/** The hash in a request's `hashedPassword`, which has it in base64. Throws RpcError if it is not one of bcrypt. */
+export function givenHash(hashedPassword: string): string {
+  const passwordHash = Buffer.from(hashedPassword, "base64").toString("latin1");
+  if (BCRYPT_HASH.test(passwordHash)) return passwordHash;
+  throw new RpcError("invalid-argument", "etcdserver: hashedPassword is not a bcrypt hash in base64");
+}
+
+/** 0 if there is no hash. */
+function costOf(passwordHash = ""): number {
+  return Number(/^\$2\w?\$(\d\d)\$/.exec(passwordHash)?.[1] ?? 0);
+}

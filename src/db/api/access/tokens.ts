@@ -1,0 +1,48 @@
+// The tokens that clients get for their password. Every member can check them, also after a restart: they are signed with a key of the cluster.
+//
+//   <since>.<name>.<signature>                          up to cluster version 3: the same at every sign-in
+//   <since>.<name>.<issuedMs>.<nonce>.<signature>       from version 4
+//
+// `since` is User.since, so a token is void once its user or the password changes. A new key voids all tokens.
+import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
+import type { Signer, User } from "../../auth/index.ts";
+import type { Member } from "../member.ts";
+import type { TokenExpiry } from "./token-expiry.ts";
+
+type SignedIn = Exclude<Signer, "cluster">;
+type Issuer = Pick<Member, "auth" | "clusterVersion">;
+
+/** Members of an earlier cluster version refuse tokens that have a time. */
+const DATED_VERSION = 4;
+const NONCE_BYTES = 9;
+const TOKEN = /^((\d{1,15})\.([\w-]+)(?:\.(\d{1,15})\.[\w-]+)?)\.([\w-]+)$/;
+
+/** A token for a user who has shown the password. */
+export function tokenFor({ name, since }: Pick<User, "name" | "since">, { auth, clusterVersion }: Issuer): string {
+  const date = clusterVersion >= DATED_VERSION ? [Date.now(), randomBytes(NONCE_BYTES).toString("base64url")] : [];
+  const claim = [since, Buffer.from(name).toString("base64url"), ...date].join(".");
+  return `${claim}.${signature(claim, auth.tokenKey)}`;
+}
+
+/** The user of a token; undefined if this cluster has not signed it, or if it has expired. The call counts as a use of the token. */
+export function holderOf(token: string, issuer: Issuer, expiry: TokenExpiry | undefined): SignedIn | undefined {
+  const { tokenKey } = issuer.auth;
+  const [, claim = "", since = "", name = "", issued, given = ""] = TOKEN.exec(token) ?? [];
+  if (tokenKey.length === 0 || !isEqual(given, signature(claim, tokenKey))) return undefined;
+  if (expiry !== undefined) {
+    const nowMs = Date.now();
+    // A token without a time counts as new while the cluster issues such tokens. Afterwards it lasts as long as it stays in use.
+    const undatedMs = issuer.clusterVersion >= DATED_VERSION ? Number.NEGATIVE_INFINITY : nowMs;
+    if (!expiry.use(token, { issuedMs: issued === undefined ? undatedMs : Number(issued), nowMs })) return undefined;
+  }
+  return { name: Buffer.from(name, "base64url").toString(), since: Number(since) };
+}
+
+function signature(claim: string, key: Uint8Array): string {
+  return createHmac("sha256", key).update(claim).digest("base64url");
+}
+
+function isEqual(one: string, other: string): boolean {
+  const [a, b] = [Buffer.from(one), Buffer.from(other)];
+  return a.length === b.length && timingSafeEqual(a, b);
+}

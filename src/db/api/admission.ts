@@ -1,0 +1,220 @@
+// The checks before every handler, like etcd's interceptors.
+
+import { RpcError } from "../../protocol/etcd/index.ts";
+import type { Member } from "./member.ts";
+import type { ApiOptions } from "./options.ts";
+import type { BoundMethod, Call } from "./service.ts";
+
+const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
+/** etcd's Go client gives up a stream only after the exact text above. After this one it opens the stream again, at its next endpoint. */
+const NO_LEADER_YET = ["unavailable", "etcdserver: no leader since this member started"] as const;
+const CLIENT_LIKES_A_LEADER = "hasleader";
+
+/**
+ * The only refusal of etcd after which its clients send a write to another member. The code is that of 3.5; 3.6 answers FAILED_PRECONDITION, and
+ * they give up.
+ */
+const LEARNER = ["unavailable", "etcdserver: rpc not supported for learner"] as const;
+/** For Keelson's client, which takes the learner's refusal as final if it has one endpoint. Every release of it retries after this one. */
+const NOT_CAPABLE = ["unavailable", "etcdserver: not capable"] as const;
+/** etcd's Go client takes this text for its balancer's own, and retries even a write. Unlike the learner's refusal, that includes versions 3.4 and 3.6. */
+const NO_CONNECTION = ["unavailable", "there is no connection available"] as const;
+
+/** Resolves when the member has caught up for the first time. Rejects with RpcError if that takes long: the call was not carried out. */
+export async function requireCaughtUp(member: Member, call: Call): Promise<void> {
+  await uncancelled(call, member.awaitCatchUp());
+  if (!member.isCatchingUp) return;
+  // Also during an election: after "no leader", etcd's Go client would give up a watch that another member can serve.
+  if (isFromGoClient(call)) throw new RpcError(...NO_CONNECTION);
+  if (!isFromKeelson(call)) throw new RpcError(...LEARNER);
+  throw wantsLeader(call) && member.leader === 0n ? new RpcError(...NO_LEADER) : new RpcError(...NOT_CAPABLE);
+}
+
+/** Resolves after `wait`, or rejects with RpcError if the client has given up meanwhile. */
+export async function uncancelled(call: Call, wait: Promise<void>): Promise<void> {
+  let isCancelled = false;
+  call.onCancel(() => {
+    isCancelled = true;
+  });
+  await wait;
+  if (isCancelled) throw new RpcError("cancelled", "context canceled");
+}
+
+/**
+ * The refusal of a member that is starting. It includes the reason, unless that would keep the client from retrying: Keelson's client and etcd's
+ * Go client send a write to another member only after an exact text. Keelson's client leaves the member after any text that begins with its own.
+ */
+export function startupRefusal(
+  call: Call,
+  { reason, isRead }: { readonly reason: string; readonly isRead: boolean },
+): RpcError {
+  const [code, notCapable] = NOT_CAPABLE;
+  if (isFromKeelson(call)) return new RpcError(code, isRead ? `${notCapable}: ${reason}` : notCapable);
+  return isFromGoClient(call) && !isRead ? new RpcError(...NO_CONNECTION) : new RpcError(code, `etcdserver: ${reason}`);
+}
+
+/** Adds etcd's checks to the methods: whether a learner serves them, and whether there is a leader if the client demands one. */
+export function admitted(
+  methods: readonly BoundMethod[],
+  { member, ...options }: { readonly member: Member } & ApiOptions,
+): readonly BoundMethod[] {
+  const demand = new LeaderDemand(member, options);
+  const check = (call: Call, { isServedByLearner }: { readonly isServedByLearner: boolean }): void => {
+    if (!isServedByLearner && member.isLearner) throw new RpcError(...LEARNER);
+    if (wantsLeader(call) && member.leader === 0n) throw demand.refusal(call);
+  };
+  return methods.map((method) =>
+    method.service === "grpc.health.v1.Health" ? method : guarded(method, { check, demand }),
+  );
+}
+
+interface Guard {
+  /** Throws RpcError. */
+  readonly check: (call: Call, options: { readonly isServedByLearner: boolean }) => void;
+  readonly demand: LeaderDemand;
+}
+
+function guarded(method: BoundMethod, { check, demand }: Guard): BoundMethod {
+  switch (method.kind) {
+    case "unary": {
+      const handle: typeof method.handle = (request, call) => {
+        const begin = () => {
+          check(call, { isServedByLearner: isServedByLearner(method, request) });
+          return method.handle(request, call);
+        };
+        return demand.beforeUnary(call)?.then(begin) ?? begin();
+      };
+      return { ...method, handle };
+    }
+    case "server_stream": {
+      const handle: typeof method.handle = (request, responses, call) => {
+        const begin = () => {
+          check(call, { isServedByLearner: method.name === "Snapshot" });
+          return demand.run(call, (watched) => method.handle(request, responses, watched));
+        };
+        return demand.beforeStream(call)?.then(begin) ?? begin();
+      };
+      return { ...method, handle };
+    }
+    default: {
+      const handle: typeof method.handle = (requests, responses, call) => {
+        const begin = () => {
+          check(call, { isServedByLearner: false });
+          return demand.run(call, (watched) => method.handle(requests, responses, watched));
+        };
+        return demand.beforeStream(call)?.then(begin) ?? begin();
+      };
+      return { ...method, handle };
+    }
+  }
+}
+
+function isServedByLearner({ name }: BoundMethod, request: object): boolean {
+  return name === "Status" || (name === "Range" && "serializable" in request && request.serializable === true);
+}
+
+function wantsLeader(call: Call): boolean {
+  return call.metadata(CLIENT_LIKES_A_LEADER) === "true";
+}
+
+function isFromKeelson(call: Call): boolean {
+  return call.metadata("user-agent") === "keelson";
+}
+
+function isFromGoClient(call: Call): boolean {
+  return call.metadata("client-api-version") !== undefined;
+}
+
+/**
+ * The calls that demand a leader, while the member has none.
+ *
+ * etcd's Go client gives up a watch or a lease for good when its stream is refused with "no leader". If leader 1 crashes, the client moves its
+ * streams to member 2 within milliseconds. In etcd, 2 still trusts the dead leader then, and accepts them. Here, 2 has noticed the crash already.
+ * So new streams wait for the election, and open ones continue. Both are refused once there has been no leader for `streamsWithoutLeaderMs`.
+ *
+ * Unary calls, and the streams of Keelson's client, are refused immediately: that is how a client leaves a member that is cut off. They wait only
+ * for a member's first leader, since etcd answers no call until then. For the same reason, the Go client's watches outlast a restart of all of
+ * etcd's members, however long it takes. So a member that has had no leader yet refuses them with a text that makes the client retry.
+ */
+class LeaderDemand {
+  readonly #waitMs: number;
+  /** Each function ends an open stream. */
+  readonly #open = new Set<() => void>();
+  /** Defined from the loss of the leader until there is a new one, or until the wait is over. */
+  #election: Election | undefined;
+  #hasHadLeader: boolean;
+
+  constructor(member: Member, { streamsWithoutLeaderMs }: Pick<ApiOptions, "streamsWithoutLeaderMs">) {
+    this.#waitMs = streamsWithoutLeaderMs;
+    this.#hasHadLeader = member.leader !== 0n;
+    if (member.leader === 0n) this.#beginWait();
+    member.onLeaderChange((leader) => {
+      this.#endWait();
+      if (leader === 0n) this.#beginWait();
+      else this.#hasHadLeader = true;
+    });
+  }
+
+  /** Resolves when the call may be checked. Undefined: it needn't wait. */
+  beforeUnary(call: Call): Promise<void> | undefined {
+    return !this.#hasHadLeader && wantsLeader(call) ? this.#election?.over.promise : undefined;
+  }
+
+  /** The same for a stream. */
+  beforeStream(call: Call): Promise<void> | undefined {
+    if (isFromKeelson(call)) return this.beforeUnary(call);
+    return wantsLeader(call) ? this.#election?.over.promise : undefined;
+  }
+
+  /** The error for a call that has waited, if it had to, and still finds no leader. */
+  refusal(call: Call): RpcError {
+    return !this.#hasHadLeader && isFromGoClient(call) ? new RpcError(...NO_LEADER_YET) : new RpcError(...NO_LEADER);
+  }
+
+  /** Runs a handler. If its stream must end, the handler sees a cancelled call, and the client the reason. */
+  run(call: Call, handle: (call: Call) => Promise<void>): Promise<void> {
+    if (!wantsLeader(call)) return handle(call);
+    const listeners: (() => void)[] = [];
+    const cancel = (): void => {
+      for (const listener of listeners.splice(0)) listener();
+    };
+    call.onCancel(cancel);
+    const watched: Call = {
+      requestBytes: call.requestBytes,
+      signer: call.signer,
+      client: call.client,
+      certificateUser: () => call.certificateUser?.(),
+      metadata: (name) => call.metadata(name),
+      onCancel: (listener) => void listeners.push(listener),
+    };
+    return new Promise((resolve, reject) => {
+      const end = (): void => {
+        reject(new RpcError(...NO_LEADER));
+        cancel();
+      };
+      this.#open.add(end);
+      handle(watched)
+        .then(resolve, reject)
+        .finally(() => this.#open.delete(end));
+    });
+  }
+
+  #beginWait(): void {
+    const giveUp = (): void => {
+      this.#endWait();
+      for (const end of [...this.#open]) end();
+    };
+    this.#election = { over: Promise.withResolvers(), timer: setTimeout(giveUp, this.#waitMs).unref() };
+  }
+
+  #endWait(): void {
+    clearTimeout(this.#election?.timer);
+    this.#election?.over.resolve();
+    this.#election = undefined;
+  }
+}
+
+interface Election {
+  readonly over: PromiseWithResolvers<void>;
+  readonly timer: NodeJS.Timeout;
+}

@@ -1,0 +1,22 @@
+// An error while one client is served closes that client's connection only.
+import type { Socket } from "node:net";
+import { AssertionError } from "../../base/index.ts";
+
+/** An internal error closed the connection to `client` (its address and port). */
+export type FailureReport = (error: unknown, client: string) => void;
+
+/**
+ * Closes a connection because of an error while it was served. `src/protocol/http2` and `src/db/api` assert nothing about clients, so an AssertionError
+ * comes from the replica or its store: an invariant is broken, and the process must stop. It is thrown again.
+ */
+export function failConnection(socket: Socket, error: unknown, report: FailureReport | undefined): void {
+  if (error instanceof AssertionError) throw error;
+  const client = clientOf(socket);
+  socket.destroy();
+  report?.(error, client);
+}
+
+/** The client's address and port, for the log. */
+export function clientOf({ remoteAddress = "unknown", remotePort = 0 }: Socket): string {
+  return `${remoteAddress}:${remotePort}`;
+}

@@ -1,0 +1,70 @@
+import assert from "node:assert/strict";
+import http from "node:http";
+import { Socket, type SocketConstructorOpts } from "node:net";
+import test from "node:test";
+import { create, toBinary } from "@bufbuild/protobuf";
+import { RangeRequestSchema, RangeResponseSchema } from "../../../protocol/etcd/proto/index.ts";
+import { Encoded } from "../service.ts";
+import { JsonCall } from "./json-call.ts";
+
+/** A socket whose peer takes everything at once. */
+class EagerSocket extends Socket {
+  override _write(_chunk: unknown, _encoding: string, done: () => void): void {
+    done();
+  }
+
+  override _writev(_chunks: unknown, done: () => void): void {
+    done();
+  }
+}
+
+function eagerCall(): { readonly call: JsonCall; readonly response: http.ServerResponse } {
+  const socket = new EagerSocket({ writableHighWaterMark: 10_000_000 } as SocketConstructorOpts);
+  const request = new http.IncomingMessage(socket);
+  const response = new http.ServerResponse(request);
+  response.assignSocket(socket);
+  const method = {
+    path: "/test.KV/Get",
+    service: "test.KV",
+    name: "Get",
+    input: RangeRequestSchema,
+    output: RangeResponseSchema,
+    isRepeatable: true,
+    kind: "unary",
+    handle: () => ({}),
+  } as const;
+  return { call: new JsonCall(request, response, method), response };
+}
+
+test("the pieces of a large answer leave in turns of their own, however fast the client reads", async () => {
+  let written = 0;
+  function* pieces(): Generator<string> {
+    for (; written < 20; written++) yield "x".repeat(100_000);
+  }
+  const writing = eagerCall().call.write(pieces());
+  let most = 0;
+  for (let before = 0; before < 20; before = written) {
+    await new Promise(setImmediate);
+    most = Math.max(most, written - before);
+  }
+  await writing;
+  assert.ok(most <= 2, `${most} pieces in one turn`);
+});
+
+test("on a stream, an answer waits for the large one that is being written", async (t) => {
+  const { call, response } = eagerCall();
+  const { mock: write } = t.mock.method(response, "write");
+  const kvs = Array.from({ length: 10 }, () => ({ value: new Uint8Array(100_000) }));
+  call.send(Encoded.whole([toBinary(RangeResponseSchema, create(RangeResponseSchema, { kvs }))]));
+  await new Promise(setImmediate);
+  assert.ok(write.callCount() <= 2 && !call.hasRoom);
+  call.send(create(RangeResponseSchema, { more: true }));
+  await call.room();
+  const lines = write.calls
+    .map(({ arguments: [piece] }) => piece)
+    .join("")
+    .trimEnd()
+    .split("\n");
+  const [large, small] = lines.map((line) => JSON.parse(line).result);
+  assert.deepEqual([large.kvs.length, small], [10, { more: true }]);
+});

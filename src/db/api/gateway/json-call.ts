@@ -1,0 +1,231 @@
+// One call over HTTP: the request body as text, the answers as lines of JSON.
+import { StringDecoder } from "node:string_decoder";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
+import { AssertionError } from "../../../base/index.ts";
+import { RpcError } from "../../../protocol/etcd/index.ts";
+import { clientOf } from "../connection-failure.ts";
+import { readTimeout } from "../grpc/index.ts";
+import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
+import {
+  type Answer,
+  type BoundMethod,
+  type Call,
+  Encoded,
+  type Init,
+  type PreparedSeries,
+  type Responses,
+} from "../service.ts";
+import { roomInTime } from "../services/drain-timeout.ts";
+import { jsonPieces } from "./json-pieces.ts";
+import { ObjectCutter } from "./json-scanner.ts";
+import { toJsonText } from "./json-text.ts";
+
+/** The prefix of HTTP headers that stand for gRPC metadata. */
+const METADATA_PREFIX = "grpc-metadata-";
+/** Node has no longer timers. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+/** A JSON text is longer than its message: base64 alone adds a third. */
+const JSON_FACTOR = 2;
+/** A shorter text can't be a message that is too large. */
+const SURELY_SMALL_CHARACTERS = 262_144;
+
+/** The call, and its responses. */
+export class JsonCall implements Call, Responses<Init> {
+  readonly #request: HttpRequest;
+  readonly #response: HttpResponse;
+  readonly #method: BoundMethod;
+  #cancelListeners: (() => void)[] = [];
+  /** The last of the lines that are being written piece by piece. Further lines are queued behind it. */
+  #writing: Promise<void> | undefined;
+  /** Taken at the start: a closed socket has no address. */
+  readonly client: string | undefined;
+  isCancelled = false;
+  requestBytes = 0;
+
+  constructor(request: HttpRequest, response: HttpResponse, method: BoundMethod) {
+    this.#request = request;
+    this.#response = response;
+    this.#method = method;
+    this.client = request.socket && clientOf(request.socket);
+    response.on("close", () => {
+      if (!response.writableFinished) this.#cancel();
+    });
+  }
+
+  /** Runs `answer`. Rejects when the time in the header Grpc-Timeout is over: then the call is cancelled, and `answer` must send nothing more. */
+  async inTime(answer: () => Promise<void>): Promise<void> {
+    const timeoutMs = this.#timeoutMs();
+    const answering = answer();
+    if (timeoutMs === undefined) return answering;
+    const late = Promise.withResolvers<never>();
+    const timer = setTimeout(() => {
+      this.#cancel();
+      late.reject(new RpcError("deadline-exceeded", "context deadline exceeded"));
+      answering.catch(rethrowBug); // nothing else waits for it any more
+    }, timeoutMs);
+    try {
+      await Promise.race([answering, late.promise]);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  #timeoutMs(): number | undefined {
+    const header = this.metadata("grpc-timeout");
+    if (header === undefined) return undefined;
+    const timeoutMs = readTimeout(header);
+    if (timeoutMs === undefined) throw new RpcError("invalid-argument", `invalid grpc-timeout: ${header}`);
+    return timeoutMs > TIMEOUT_MS_MAX ? undefined : timeoutMs;
+  }
+
+  #cancel(): void {
+    this.isCancelled = true;
+    for (const listener of this.#cancelListeners.splice(0)) listener();
+  }
+
+  /** Sets the length that the message has on the wire of gRPC; throws RpcError if that is too long. */
+  setRequest(message: MessageShape<DescMessage>, characters: number, messageBytesMax: number): void {
+    this.requestBytes =
+      characters < SURELY_SMALL_CHARACTERS ? characters : toBinary(this.#method.input, message).length;
+    if (this.requestBytes > messageBytesMax) throw tooLarge(this.requestBytes, messageBytesMax);
+  }
+
+  metadata(name: string): string | undefined {
+    const value = this.#request.headers[METADATA_PREFIX + name] ?? this.#request.headers[name];
+    return Array.isArray(value) ? value[0] : value;
+  }
+
+  onCancel(listener: () => void): void {
+    if (this.isCancelled) listener();
+    else this.#cancelListeners.push(listener);
+  }
+
+  get hasRoom(): boolean {
+    return this.#writing === undefined && !this.#response.writableNeedDrain;
+  }
+
+  send(message: Answer<Init>): void {
+    if (this.isCancelled) return;
+    if (!this.#response.headersSent) {
+      this.#response.writeHead(200, { "content-type": "application/json" });
+      this.#response.flushHeaders();
+    }
+    const { output } = this.#method;
+    if (message instanceof Encoded) this.#queueLine(jsonPieces(output, message.portions), message.release);
+    else if (this.#writing !== undefined) this.#queueLine([toJsonText(output, message)]);
+    else this.#response.write(`{"result":${toJsonText(output, message)}}\n`);
+  }
+
+  /** Resolves when all that was sent has been passed to the response, which may then be ended. */
+  async written(): Promise<void> {
+    while (this.#writing !== undefined) await this.#writing;
+  }
+
+  #queueLine(pieces: Iterable<string>, done?: () => void): void {
+    const writing = this.#writeLine(pieces, { after: this.#writing }).finally(() => {
+      if (this.#writing === writing) this.#writing = undefined;
+      done?.();
+    });
+    this.#writing = writing;
+  }
+
+  /** As `write`, but a stream waits for its client without a time limit. */
+  async #writeLine(pieces: Iterable<string>, { after }: { readonly after: Promise<void> | undefined }): Promise<void> {
+    await after;
+    for (const piece of asLine(pieces)) {
+      if (this.isCancelled) return;
+      this.#response.write(piece);
+      await nextTurn();
+      await this.#drained();
+    }
+  }
+
+  /**
+   * Writes an answer piece by piece, each in its own turn. Otherwise a socket that accepts everything would block the event loop. Stops when the
+   * call is cancelled.
+   */
+  async write(pieces: Iterable<string>): Promise<void> {
+    for (const piece of pieces) {
+      this.#response.write(piece);
+      await nextTurn();
+      await roomInTime(this);
+      if (this.isCancelled) return;
+    }
+  }
+
+  sendSeries(series: PreparedSeries<Init>): void {
+    for (const message of series.messages()) this.send(message);
+  }
+
+  async room(): Promise<void> {
+    await this.written();
+    await this.#drained();
+  }
+
+  #drained(): Promise<void> {
+    if (!this.#response.writableNeedDrain || this.isCancelled) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#response.once("drain", resolve);
+      this.onCancel(resolve);
+    });
+  }
+}
+
+function* asLine(pieces: Iterable<string>): Generator<string, void, undefined> {
+  yield '{"result":';
+  yield* pieces;
+  yield "}\n";
+}
+
+/** As an unhandled rejection, which ends the process. */
+function rethrowBug(error: unknown): void {
+  if (error instanceof AssertionError) throw error;
+}
+
+function tooLarge(bytes: number, bytesMax: number): RpcError {
+  return new RpcError("resource-exhausted", `grpc: received message larger than max (${bytes} vs. ${bytesMax})`);
+}
+
+/** The whole body. Rejects with RpcError if it is too long, or if the client disconnects. */
+export async function readBody(request: HttpRequest, messageBytesMax: number): Promise<string> {
+  let text = "";
+  try {
+    for await (const piece of texts(request)) {
+      text += piece;
+      request.keeps?.(text.length);
+      if (text.length > JSON_FACTOR * messageBytesMax) throw tooLarge(text.length, messageBytesMax);
+    }
+    return text;
+  } finally {
+    request.keeps?.(0);
+  }
+}
+
+/** The JSON objects of a body, one by one as they arrive. */
+export async function* bodyObjects(
+  request: HttpRequest,
+  messageBytesMax: number,
+): AsyncGenerator<string, void, undefined> {
+  const cutter = new ObjectCutter();
+  try {
+    for await (const piece of texts(request)) {
+      yield* cutter.push(piece);
+      request.keeps?.(cutter.rest.length);
+      if (cutter.rest.length > JSON_FACTOR * messageBytesMax) throw tooLarge(cutter.rest.length, messageBytesMax);
+    }
+    if (cutter.rest.trim() !== "") yield cutter.rest; // to be refused with the reason
+  } finally {
+    request.keeps?.(0);
+  }
+}
+
+async function* texts(request: HttpRequest): AsyncGenerator<string, void, undefined> {
+  const decoder = new StringDecoder("utf8");
+  try {
+    for await (const bytes of request.iterator({ destroyOnReturn: false })) yield decoder.write(bytes);
+  } catch {
+    throw new RpcError("cancelled", "context canceled");
+  }
+  yield decoder.end();
+}

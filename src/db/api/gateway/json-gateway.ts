@@ -1,0 +1,152 @@
+// The same methods over HTTP and JSON, as in etcd's gateway: POST /v3/..., bytes in base64, 64-bit numbers as text.
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
+import { AssertionError } from "../../../base/index.ts";
+import type { ConnectionObserver } from "../connection-observer.ts";
+import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
+import { Turns } from "../semaphore.ts";
+import { type BoundMethod, Encoded } from "../service.ts";
+import { hasTime } from "../time-slice.ts";
+import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
+import { GATEWAY_PATHS, gatewayPathOf } from "./gateway-paths.ts";
+import { bodyObjects, JsonCall, readBody } from "./json-call.ts";
+import { httpErrorOf } from "./json-errors.ts";
+import { jsonPieces } from "./json-pieces.ts";
+import { hasMoreValues } from "./json-scanner.ts";
+import { fromJsonText, toJsonText } from "./json-text.ts";
+
+type Request = MessageShape<DescMessage>;
+
+export interface JsonGatewayOptions {
+  readonly messageBytesMax: number;
+  /** Open calls of all clients together; further ones wait. Default: no limit. */
+  readonly callsMax?: number | undefined;
+  readonly observer?: ConnectionObserver | undefined;
+}
+
+interface Exchange {
+  readonly request: HttpRequest;
+  readonly response: HttpResponse;
+}
+
+/** Serves the paths below /v3/. */
+export class JsonGateway {
+  readonly #methods: ReadonlyMap<string, BoundMethod>;
+  readonly #options: JsonGatewayOptions;
+  readonly #calls: Turns;
+
+  constructor(methods: ReadonlyMap<string, BoundMethod>, options: JsonGatewayOptions) {
+    this.#methods = methods;
+    this.#options = options;
+    this.#calls = new Turns({ atOnce: options.callsMax ?? Number.POSITIVE_INFINITY });
+  }
+
+  /** Undefined: the path isn't the gateway's. */
+  serve(request: HttpRequest, response: HttpResponse): Promise<void> | undefined {
+    const path = gatewayPathOf(request.url ?? "");
+    return path === undefined ? undefined : this.#serve(path, request, response);
+  }
+
+  async #serve(path: string, request: HttpRequest, response: HttpResponse): Promise<void> {
+    const method = this.#methods.get(GATEWAY_PATHS.get(path) ?? "");
+    if (method === undefined) plain(response, 404, "Not Found");
+    else if (request.method !== "POST") plain(response, 405, "Method Not Allowed");
+    else await this.#answer(method, request, response);
+  }
+
+  async #answer(method: BoundMethod, request: HttpRequest, response: HttpResponse): Promise<void> {
+    const { observer } = this.#options;
+    const startedAt = performance.now();
+    observer?.started?.(method);
+    const call = new JsonCall(request, response, method);
+    let status = 0;
+    try {
+      await call.inTime(() =>
+        this.#calls.run(call, () =>
+          method.kind === "unary"
+            ? this.#answerUnary(method, call, { request, response })
+            : this.#answerStream(method, call, { request, response }),
+        ),
+      );
+    } catch (thrown) {
+      if (thrown instanceof AssertionError) throw thrown;
+      // The status has been sent, so an answer can't report an error any more: the client sees that it is cut off.
+      if (method.kind === "unary" && response.headersSent) response.destroy();
+      const { error, httpStatus, httpText } = httpErrorOf(thrown);
+      status = error.status;
+      const { message } = error;
+      const body =
+        method.kind === "unary"
+          ? { error: message, code: status, message }
+          : { error: { grpc_code: status, http_code: httpStatus, message, http_status: httpText, code: status } };
+      await call.written();
+      json(response, httpStatus, body);
+    }
+    request.resume(); // the client can use the connection again when the rest of its request has been read
+    observer?.handled?.(method, status, performance.now() - startedAt);
+  }
+
+  async #answerUnary(
+    method: Extract<BoundMethod, { kind: "unary" }>,
+    call: JsonCall,
+    { request, response }: Exchange,
+  ): Promise<void> {
+    const message = await this.#decode(method, await readBody(request, this.#options.messageBytesMax), call);
+    const answered = await method.handle(message as never, call);
+    try {
+      if (call.isCancelled) return;
+      response.writeHead(200, { "content-type": "application/json" });
+      if (answered instanceof Encoded) {
+        await call.write(jsonPieces(method.output, answered.portions));
+      } else response.write(toJsonText(method.output, answered));
+      response.end();
+    } finally {
+      if (answered instanceof Encoded) answered.release();
+    }
+  }
+
+  async #answerStream(
+    method: Exclude<BoundMethod, { kind: "unary" }>,
+    call: JsonCall,
+    { request, response }: Exchange,
+  ): Promise<void> {
+    if (method.kind === "server_stream") {
+      const message = await this.#decode(method, await readBody(request, this.#options.messageBytesMax), call);
+      await method.handle(message as never, call, call);
+    } else {
+      await method.handle(this.#messages(method, request, call) as never, call, call);
+    }
+    await call.written();
+    if (call.isCancelled) return;
+    if (!response.headersSent) response.writeHead(200, { "content-type": "application/json" });
+    response.end();
+  }
+
+  /** A client may send several requests, with pauses between them. */
+  async *#messages(method: BoundMethod, request: HttpRequest, call: JsonCall): AsyncGenerator<Request> {
+    for await (const text of bodyObjects(request, this.#options.messageBytesMax)) {
+      if (!hasTime()) await nextTurn();
+      if (call.isCancelled) return;
+      yield this.#decode(method, text, call);
+    }
+  }
+
+  async #decode(method: BoundMethod, text: string, call: JsonCall): Promise<Request> {
+    if (hasMoreValues(text, NARROW_FIELDS_MAX)) await method.checkCaller?.(call);
+    const message = fromJsonText(method.input, text);
+    call.setRequest(message, text.length, this.#options.messageBytesMax);
+    return message;
+  }
+}
+
+function plain(response: HttpResponse, status: number, text: string): void {
+  response.writeHead(status, { "content-type": "text/plain; charset=utf-8", "x-content-type-options": "nosniff" });
+  response.end(`${text}\n`);
+}
+
+/** A whole answer, or the last line of a stream. */
+function json(response: HttpResponse, status: number, body: object): void {
+  if (response.destroyed) return;
+  if (!response.headersSent) response.writeHead(status, { "content-type": "application/json" });
+  response.end(`${JSON.stringify(body)}\n`);
+}

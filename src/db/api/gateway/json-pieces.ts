@@ -1,0 +1,121 @@
+// Converts protobuf's bytes to the gateway's JSON text in pieces, so that a large answer never exists as one message or string.
+import { type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
+import { assert } from "../../../base/index.ts";
+
+/** A piece ends with the first field after so many characters. */
+const PIECE_CHARACTERS = 131_072;
+
+/** The same text as toJsonText, in pieces. `portions` are one message that this program has encoded: the elements of a list are adjacent. */
+export function* jsonPieces(schema: DescMessage, portions: Iterable<Uint8Array>): Generator<string, void, undefined> {
+  const text = { pending: "" };
+  yield* writeMessage(schema, { bytes: new Cursor(portions), end: Number.POSITIVE_INFINITY, text });
+  yield text.pending;
+}
+
+interface Source {
+  readonly bytes: Cursor;
+  /** The end of the message. */
+  readonly end: number;
+  /** Written, but not yielded yet. */
+  readonly text: { pending: string };
+}
+
+function* writeMessage(schema: DescMessage, { bytes, end, text }: Source): Generator<string, void, undefined> {
+  let before: DescField | undefined;
+  text.pending += "{";
+  while (bytes.at < end && !bytes.isAtEnd) {
+    const number = Number(bytes.varint()) >>> 3;
+    const field = schema.fields.find((one) => one.number === number);
+    assert(field !== undefined, "an answer has only fields of its message");
+    if (field === before) text.pending += ",";
+    else text.pending += `${endOf(before, ",")}"${field.name}":${field.fieldKind === "list" ? "[" : ""}`;
+    if (field.message === undefined) text.pending += scalarText(field, bytes);
+    else {
+      const length = Number(bytes.varint());
+      yield* writeMessage(field.message, { bytes, end: bytes.at + length, text });
+    }
+    before = field;
+    if (text.pending.length < PIECE_CHARACTERS) continue;
+    yield text.pending;
+    text.pending = "";
+  }
+  text.pending += `${endOf(before, "")}}`;
+}
+
+function endOf(field: DescField | undefined, separator: string): string {
+  return field === undefined ? "" : `${field.fieldKind === "list" ? "]" : ""}${separator}`;
+}
+
+function scalarText(field: DescField, bytes: Cursor): string {
+  if (field.enum !== undefined) return `"${field.enum.value[Number(bytes.varint())]?.name}"`;
+  switch (field.scalar) {
+    case ScalarType.BYTES:
+      return `"${bytes.take(Number(bytes.varint())).toString("base64")}"`;
+    case ScalarType.BOOL:
+      return String(bytes.varint() !== 0n);
+    case ScalarType.INT64:
+      return `"${BigInt.asIntN(64, bytes.varint())}"`;
+    case ScalarType.UINT64:
+      return `"${bytes.varint()}"`;
+    default:
+      throw new Error(`${field} has no form in JSON`);
+  }
+}
+
+/** Reads portions as if they were one array. */
+class Cursor {
+  readonly #portions: Iterator<Uint8Array>;
+  #portion: Uint8Array = new Uint8Array(0);
+  #offset = 0;
+  /** Bytes read so far. */
+  at = 0;
+
+  constructor(portions: Iterable<Uint8Array>) {
+    this.#portions = portions[Symbol.iterator]();
+  }
+
+  get isAtEnd(): boolean {
+    while (this.#offset === this.#portion.length) {
+      const next = this.#portions.next();
+      if (next.done === true) return true;
+      this.#portion = next.value;
+      this.#offset = 0;
+    }
+    return false;
+  }
+
+  varint(): bigint {
+    let [value, scale] = [0, 1];
+    for (let bytes = 1; bytes <= 7; bytes++, scale *= 128) {
+      const byte = this.#byte();
+      value += (byte & 127) * scale;
+      if (byte < 128) return BigInt(value);
+    }
+    let long = BigInt(value);
+    for (let shift = 49n; ; shift += 7n) {
+      const byte = this.#byte();
+      long |= BigInt(byte & 127) << shift;
+      if (byte < 128) return BigInt.asUintN(64, long);
+    }
+  }
+
+  take(length: number): Buffer {
+    const parts: Uint8Array[] = [];
+    for (let left = length; left > 0 && !this.isAtEnd; ) {
+      const part = this.#portion.subarray(this.#offset, this.#offset + left);
+      parts.push(part);
+      left -= part.length;
+      this.#offset += part.length;
+    }
+    this.at += length;
+    const [first] = parts;
+    if (parts.length === 1 && first !== undefined) return Buffer.from(first.buffer, first.byteOffset, first.length);
+    return Buffer.concat(parts);
+  }
+
+  #byte(): number {
+    assert(!this.isAtEnd, "a message ends with a whole field");
+    this.at++;
+    return this.#portion[this.#offset++] ?? 0;
+  }
+}

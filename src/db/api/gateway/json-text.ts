@@ -1,0 +1,86 @@
+// Messages as JSON text in the gateway's form: names as in the .proto files, without fields that have their default value.
+import {
+  create,
+  type DescField,
+  type DescMessage,
+  fromJson,
+  type JsonValue,
+  type MessageInitShape,
+  type MessageShape,
+  ScalarType,
+} from "@bufbuild/protobuf";
+import { isReflectList, isReflectMessage, type ReflectMessage, reflect } from "@bufbuild/protobuf/reflect";
+import { RpcError } from "../../../protocol/etcd/index.ts";
+
+/** A number with so many digits may not fit into a double. */
+const LONG_NUMBER = /(?<!\d)\d{16}/;
+/** A number of 64 bits has 20 digits. The library converts a text before it checks the range, which takes a second for some megabytes. */
+const NUMBER_CHARACTERS_MAX = 1000;
+
+/** An empty text or `null` is a message without fields. Unknown fields are ignored, unknown names of enums are refused. Throws RpcError. */
+export function fromJsonText<Schema extends DescMessage>(schema: Schema, text: string): MessageShape<Schema> {
+  try {
+    const value = text.trim() === "" ? {} : (parsed(text) ?? {});
+    return fromJson(schema, withKnownFields(schema, value));
+  } catch (error) {
+    throw new RpcError("invalid-argument", error instanceof Error ? error.message : String(error));
+  }
+}
+
+export function toJsonText<Schema extends DescMessage>(schema: Schema, message: MessageInitShape<Schema>): string {
+  return JSON.stringify(jsonOf(reflect(schema, create(schema, message))));
+}
+
+/** The library's toJson needs a second for the base64 of a megabyte, and would block the event loop for that time. */
+function jsonOf(message: ReflectMessage): JsonValue {
+  const json: Record<string, JsonValue> = {};
+  for (const field of message.sortedFields) {
+    if (!message.isSet(field)) continue;
+    const value = message.get(field);
+    json[field.name] = isReflectList(value)
+      ? Array.from(value, (item) => valueJson(field, item))
+      : valueJson(field, value);
+  }
+  return json;
+}
+
+function valueJson(field: DescField, value: unknown): JsonValue {
+  if (isReflectMessage(value)) return jsonOf(value);
+  if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
+  if (typeof value === "bigint") return value.toString();
+  if (typeof value === "number") return field.enum?.value[value]?.name ?? value;
+  if (typeof value === "string" || typeof value === "boolean") return value;
+  throw new Error(`${field} has no form in JSON`);
+}
+
+function parsed(text: string): JsonValue {
+  return (LONG_NUMBER.test(text) ? JSON.parse(text, keepLongNumber) : JSON.parse(text)) as JsonValue;
+}
+
+/** Ids of leases have 63 bits, and clients write them as numbers: as text they stay exact. */
+function keepLongNumber(_name: string, value: unknown, context?: { readonly source?: string }): unknown {
+  const source = context?.source;
+  if (typeof value !== "number" || Number.isSafeInteger(value) || source === undefined) return value;
+  return /^-?\d+$/.test(source) ? source : value;
+}
+
+/** The fields that the schema knows. (The library's option to ignore unknown fields would read unknown names of enums as zero.) */
+function withKnownFields(schema: DescMessage, value: JsonValue): JsonValue {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([name, inner]) => {
+      const field = schema.fields.find((one) => one.name === name || one.jsonName === name);
+      return field === undefined ? [] : [[name, knownValue(field, inner)]];
+    }),
+  );
+}
+
+function knownValue(field: DescField, value: JsonValue): JsonValue {
+  const { message } = field;
+  const isLong = field.scalar === ScalarType.INT64 || field.scalar === ScalarType.UINT64;
+  if (isLong && typeof value === "string" && value.length > NUMBER_CHARACTERS_MAX)
+    throw new Error(`cannot decode ${field} from JSON: a number of ${value.length} characters is too long`);
+  if (message === undefined) return value;
+  if (field.fieldKind === "list" && Array.isArray(value)) return value.map((one) => withKnownFields(message, one));
+  return withKnownFields(message, value);
+}

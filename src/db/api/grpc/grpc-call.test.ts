@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { AssertionError } from "../../../base/index.ts";
+import { RangeRequestSchema, RangeResponseSchema } from "../../../protocol/etcd/proto/index.ts";
+import { ServerStream } from "../../../protocol/http2/index.ts";
+import { GrpcCall } from "./grpc-call.ts";
+
+test("a broken invariant of the store is no answer: it is passed on, so that it ends the process", () => {
+  const invariant = new AssertionError("every revision in the index has its record");
+  const nothing = (): void => undefined;
+  const port = {
+    queuedBytes: 0,
+    enqueue: nothing,
+    headers: nothing,
+    reset: nothing,
+    windowUpdate: nothing,
+    forget: nothing,
+  };
+  const broken: unknown[] = [];
+  const call = new GrpcCall(new ServerStream(1, { port, windowBytes: 100 }), {
+    method: {
+      path: "/test.KV/Get",
+      service: "test.KV",
+      name: "Get",
+      input: RangeRequestSchema,
+      output: RangeResponseSchema,
+      isRepeatable: true,
+      kind: "unary",
+      handle: () => {
+        throw invariant;
+      },
+    },
+    fields: [],
+    timeoutMs: undefined,
+    messageBytesMax: 100,
+    ended: nothing,
+    connection: {
+      held: nothing,
+      answered: nothing,
+      client: "",
+      certificateUser: () => undefined,
+      owesReading: () => false,
+      whenRead: nothing,
+      broken: (error) => broken.push(error),
+    },
+  });
+  call.data(new Uint8Array(5));
+  call.ended();
+  assert.deepEqual(broken, [invariant]);
+});

@@ -1,0 +1,37 @@
+// The header blocks of gRPC responses. Constant ones are encoded once.
+import { encodeHeaders, type HeaderField } from "../../../protocol/http2/index.ts";
+
+const HEADERS: readonly HeaderField[] = [
+  { name: ":status", value: "200" },
+  { name: "content-type", value: "application/grpc" },
+];
+/** Characters of a message after encoding. A message may quote what the client sent; clients accept 8 KiB of headers, or more. */
+const MESSAGE_CHARACTERS_MAX = 4096;
+
+export const RESPONSE_HEADERS = encodeHeaders(HEADERS);
+export const OK_TRAILERS = encodeHeaders([{ name: "grpc-status", value: "0" }]);
+
+/** The trailers of a refused call; `whole`: no headers were sent before. A long message is cut. */
+export function statusTrailers(status: number, message: string, { whole }: { readonly whole: boolean }): Uint8Array {
+  return encodeHeaders([
+    ...(whole ? HEADERS : []),
+    { name: "grpc-status", value: String(status) },
+    { name: "grpc-message", value: percentEncoded(message) },
+  ]);
+}
+
+/** gRPC over HTTP/2, "Status-Message": printable ASCII except "%" is not escaped. */
+function percentEncoded(text: string): string {
+  let encoded = "";
+  for (const character of text) {
+    const isPlain = character >= " " && character <= "~" && character !== "%";
+    const next = isPlain ? character : Array.from(Buffer.from(character), percentByte).join("");
+    if (encoded.length + next.length > MESSAGE_CHARACTERS_MAX) break;
+    encoded += next;
+  }
+  return encoded;
+}
+
+function percentByte(byte: number): string {
+  return `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
+}

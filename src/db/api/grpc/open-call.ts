@@ -1,0 +1,51 @@
+// Finds the method of a gRPC request, and begins its call.
+
+import { RPC_CODES } from "../../../protocol/etcd/index.ts";
+import { ERROR, type HeaderField, type ServerStream, type StreamListener } from "../../../protocol/http2/index.ts";
+import type { ConnectionObserver } from "../connection-observer.ts";
+import type { BoundMethod } from "../service.ts";
+import { type CallConnection, GrpcCall } from "./grpc-call.ts";
+import { statusTrailers } from "./header-blocks.ts";
+import { readRequestHeaders } from "./request-headers.ts";
+
+export interface GrpcOptions {
+  /** By "/package.Service/Method". */
+  readonly methods: ReadonlyMap<string, BoundMethod>;
+  readonly messageBytesMax: number;
+  readonly observer?: ConnectionObserver | undefined;
+}
+
+/** Undefined: the request isn't gRPC. */
+export function openCall(
+  stream: ServerStream,
+  { fields, connection }: { readonly fields: readonly HeaderField[]; readonly connection: CallConnection },
+  { methods, messageBytesMax, observer }: GrpcOptions,
+): StreamListener | undefined {
+  const headers = readRequestHeaders(fields);
+  if (headers === undefined) return undefined;
+  const { path, encoding, timeoutMs } = headers;
+  const method = methods.get(path);
+  if (method === undefined) return refused(stream, unknownMethod(methods, path));
+  if (encoding !== "identity") {
+    return refused(stream, `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`);
+  }
+  const startedAt = performance.now();
+  observer?.started?.(method);
+  const ended = (status: number): void => observer?.handled?.(method, status, performance.now() - startedAt);
+  return new GrpcCall(stream, { method, fields, timeoutMs, messageBytesMax, ended, connection });
+}
+
+/** Answers a stream immediately. */
+function refused(stream: ServerStream, message: string): StreamListener {
+  const nothing = () => undefined;
+  stream.sendTrailers(statusTrailers(RPC_CODES.unimplemented, message, { whole: true }));
+  return { data: nothing, ended: nothing, cancelled: () => stream.reset(ERROR.cancel), drained: nothing };
+}
+
+/** grpc-go's text, which clients may look for. */
+function unknownMethod(methods: ReadonlyMap<string, BoundMethod>, path: string): string {
+  const [, service = "", name] = path.split("/");
+  if (name === undefined) return `malformed method name: "${path}"`;
+  const isService = [...methods.values()].some((method) => method.service === service);
+  return isService ? `unknown method ${name} for service ${service}` : `unknown service ${service}`;
+}

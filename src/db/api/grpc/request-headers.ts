@@ -1,0 +1,36 @@
+// The headers of a gRPC request.
+import type { HeaderField } from "../../../protocol/http2/index.ts";
+
+export interface RequestHeaders {
+  /** "/package.Service/Method". */
+  readonly path: string;
+  /** The client's timeout in ms; undefined: none. */
+  readonly timeoutMs: number | undefined;
+  /** The compression of its messages. */
+  readonly encoding: string;
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 0.001, n: 0.000_001 };
+
+/** Undefined: this is no gRPC call. */
+export function readRequestHeaders(fields: readonly HeaderField[]): RequestHeaders | undefined {
+  let path: string | undefined;
+  let timeoutMs: number | undefined;
+  let encoding = "identity";
+  let isGrpc = false;
+  for (const { name, value } of fields) {
+    if (name === ":path") path = value;
+    else if (name === "content-type") isGrpc = value === "application/grpc" || /^application\/grpc[+;]/.test(value);
+    else if (name === "grpc-timeout") timeoutMs = readTimeout(value);
+    else if (name === "grpc-encoding") encoding = value;
+    else if (name === ":method" && value !== "POST") return undefined;
+  }
+  return path !== undefined && isGrpc ? { path, timeoutMs, encoding } : undefined;
+}
+
+/** In ms: "100m" is 100 milliseconds. Undefined: malformed. */
+export function readTimeout(text: string): number | undefined {
+  const unit = UNIT_MS[text.slice(-1)];
+  const digits = text.slice(0, -1);
+  return unit !== undefined && /^\d{1,8}$/.test(digits) ? Number(digits) * unit : undefined;
+}

@@ -1,0 +1,92 @@
+// HTTP/1.1 on sockets that were accepted elsewhere.
+import http from "node:http";
+import type { Socket } from "node:net";
+import { type FailureReport, failConnection } from "../connection-failure.ts";
+
+/** Connections that don't finish their request headers within this time are closed. */
+const HEADERS_MS_MAX = 20_000;
+
+type Serve = (request: http.IncomingMessage, response: http.ServerResponse) => unknown;
+
+interface Upgrades {
+  readonly accepts: (request: http.IncomingMessage) => boolean;
+  /** May detach the response from its socket. Otherwise the connection ends with the response. */
+  readonly serve: Serve;
+}
+
+export interface HttpServerOptions {
+  readonly headersMsMax?: number;
+  /** An internal error has closed a connection. */
+  readonly failed?: FailureReport | undefined;
+  /** Receives the requests that take over their connection. All others are served as if they had no "Upgrade" header. */
+  readonly upgrades?: Upgrades;
+}
+
+/**
+ * Whether connections can be upgraded. An older Node does so for every request with an "Upgrade" header, and Java's HTTP client sends one by default
+ * to ask for HTTP/2.
+ */
+const HAS_UPGRADES = isNodeSince(24, 9);
+
+/**
+ * An HTTP server that doesn't listen: it receives sockets as "connection" events. An error in `serve` closes the connection. There is no
+ * timeout for request bodies, because that of a watcher stays open, and none for idle connections, as in etcd: a client may be about to use one.
+ */
+export function createHttpServer(
+  serve: Serve,
+  { headersMsMax = HEADERS_MS_MAX, failed, upgrades }: HttpServerOptions = {},
+): http.Server {
+  const options = {
+    requestTimeout: 0,
+    headersTimeout: headersMsMax,
+    connectionsCheckingInterval: headersMsMax / 2,
+    keepAliveTimeout: 0,
+    shouldUpgradeCallback: (request: http.IncomingMessage) => !hasBody(request) && upgrades?.accepts(request) === true,
+  };
+  const answer = async (
+    handler: Serve,
+    request: http.IncomingMessage,
+    response: http.ServerResponse,
+  ): Promise<void> => {
+    const fail = (error: unknown): void => failConnection(request.socket, error, failed);
+    response.on("error", fail); // a mistake of the handler, such as writing after the end
+    try {
+      await handler(request, response);
+    } catch (error) {
+      fail(error);
+    }
+  };
+  const server = http.createServer(options, (request, response) => answer(serve, request, response));
+  if (HAS_UPGRADES && upgrades !== undefined)
+    server.on("upgrade", (request, socket: Socket, first) => {
+      socket.on("error", () => socket.destroy()); // Node has removed its own listener
+      if (first.length > 0) socket.unshift(first);
+      const response = lastResponse(request, socket);
+      if (response === undefined) socket.destroy();
+      else void answer(upgrades.serve, request, response);
+    });
+  server.emit("listening"); // only then Node begins to look for slow and for idle connections
+  return server;
+}
+
+/** Such a request isn't upgraded: Node 24 would take its body for the new protocol, and Node 26 passes a stream that isn't the socket. */
+function hasBody({ headers }: http.IncomingMessage): boolean {
+  return headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) !== 0;
+}
+
+/** A response after which the connection ends. Undefined: the client has pipelined the upgrade behind a request whose response still has the socket. */
+function lastResponse(request: http.IncomingMessage, socket: Socket): http.ServerResponse | undefined {
+  const response = new http.ServerResponse(request);
+  response.shouldKeepAlive = false;
+  try {
+    response.assignSocket(socket);
+  } catch {
+    return undefined;
+  }
+  return response.on("finish", () => socket.end());
+}
+
+function isNodeSince(major: number, minor: number): boolean {
+  const [ownMajor = 0, ownMinor = 0] = process.versions.node.split(".").map(Number);
+  return ownMajor > major || (ownMajor === major && ownMinor >= minor);
+}

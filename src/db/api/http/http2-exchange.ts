@@ -1,0 +1,210 @@
+// An HTTP request over HTTP/2 and its response, for the handlers that serve HTTP/1.1, too.
+import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
+import type { Socket } from "node:net";
+import { Readable, Writable } from "node:stream";
+import {
+  ERROR,
+  encodeHeaders,
+  type HeaderField,
+  type ServerStream,
+  type StreamListener,
+} from "../../../protocol/http2/index.ts";
+import type { CallConnection } from "../grpc/index.ts";
+import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
+
+/** A stream with more queued bytes has no room. */
+const ROOM_BYTES = 65_536;
+/** The rest of a request that is received, and dropped, after its response. */
+const DROPPED_BYTES_MAX = 16_777_216;
+const CONTINUE = encodeHeaders([{ name: ":status", value: "100" }]);
+/** Fields about an HTTP/1.1 connection, which HTTP/2 forbids (RFC 9113, §8.2.2). */
+const OF_CONNECTIONS: ReadonlySet<string> = new Set(["connection", "keep-alive", "transfer-encoding", "upgrade"]);
+
+interface ExchangeConnection extends Pick<CallConnection, "held" | "answered" | "broken"> {
+  readonly socket: Socket;
+}
+
+/** Passes the events of a stream to a request and its response. */
+export class Http2Exchange implements StreamListener {
+  readonly request: Http2Request;
+  readonly response: Http2Response;
+
+  constructor(stream: ServerStream, fields: readonly HeaderField[], connection: ExchangeConnection) {
+    this.request = new Http2Request(stream, { fields, connection });
+    this.response = new Http2Response(stream, { request: this.request, connection });
+    this.response.on("error", connection.broken); // a mistake of the handler, such as writing after the end
+    // The rest of a request isn't read once it is answered.
+    this.response.on("close", () => this.request.destroy());
+    if (this.request.headers.expect === "100-continue") stream.sendInterim(CONTINUE);
+  }
+
+  data(bytes: Uint8Array): void {
+    this.request.receive(bytes);
+  }
+
+  ended(): void {
+    this.request.push(null);
+  }
+
+  cancelled(): void {
+    this.response.destroy();
+  }
+
+  drained(): void {
+    this.response.drained();
+  }
+}
+
+class Http2Request extends Readable implements HttpRequest {
+  readonly method: string;
+  readonly url: string;
+  readonly headers: IncomingHttpHeaders;
+  readonly socket: Socket;
+  readonly #stream: ServerStream;
+  readonly #connection: ExchangeConnection;
+  #keptBytes = 0;
+  #heldBytes = 0;
+
+  constructor(
+    stream: ServerStream,
+    { fields, connection }: { readonly fields: readonly HeaderField[]; readonly connection: ExchangeConnection },
+  ) {
+    super();
+    this.#stream = stream;
+    this.#connection = connection;
+    this.socket = connection.socket;
+    const { ":method": method = "", ":path": url = "", ":authority": authority, ...headers } = joined(fields);
+    this.method = method;
+    this.url = url;
+    this.headers = authority === undefined ? headers : { ...headers, host: authority };
+  }
+
+  receive(bytes: Uint8Array): void {
+    if (!this.push(Buffer.from(bytes))) this.#stream.pause();
+    this.#count();
+  }
+
+  /**
+   * Calls `done` when the client has sent the rest of its body, if it has said how long that is. Clients such as curl 7 don't show the response if they
+   * are told to stop. A client that sends without end is told so at once.
+   */
+  dropRest(done: () => void): void {
+    const { missingBytes = 0 } = this.#stream;
+    if (missingBytes === 0 || missingBytes > DROPPED_BYTES_MAX) return done();
+    this.#stream.mayStopEarly = true;
+    this.once("end", done).resume();
+  }
+
+  keeps(bytes: number): void {
+    this.#keptBytes = bytes;
+    this.#count();
+  }
+
+  override _read(): void {
+    this.#stream.resume();
+  }
+
+  override _destroy(error: Error | null, callback: (error?: Error | null) => void): void {
+    this.#count();
+    callback(error);
+  }
+
+  #count(): void {
+    const bytes = this.destroyed || this.readableEnded ? 0 : this.readableLength + this.#keptBytes;
+    this.#connection.held(bytes - this.#heldBytes);
+    this.#heldBytes = bytes;
+  }
+}
+
+/** The fields by name; the values of one that occurs repeatedly are joined (RFC 9110, §5.3, and RFC 9113, §8.2.3). */
+function joined(fields: readonly HeaderField[]): Readonly<Record<string, string>> {
+  const values = new Map<string, string>();
+  for (const { name, value } of fields) {
+    const before = values.get(name);
+    values.set(name, before === undefined ? value : `${before}${name === "cookie" ? "; " : ", "}${value}`);
+  }
+  return Object.fromEntries(values);
+}
+
+class Http2Response extends Writable implements HttpResponse {
+  readonly #stream: ServerStream;
+  readonly #connection: ExchangeConnection;
+  readonly #request: Http2Request;
+  readonly #headers = new Map<string, OutgoingHttpHeaders[string]>();
+  #status = 200;
+  #head: "open" | "complete" | "sent" = "open";
+  /** Continues the writing when the stream has room. */
+  #written: (() => void) | undefined;
+
+  constructor(
+    stream: ServerStream,
+    { request, connection }: { readonly request: Http2Request; readonly connection: ExchangeConnection },
+  ) {
+    super();
+    this.#stream = stream;
+    this.#request = request;
+    this.#connection = connection;
+  }
+
+  get headersSent(): boolean {
+    return this.#head !== "open";
+  }
+
+  setHeader(name: string, value: number | string | readonly string[]): this {
+    this.#headers.set(name.toLowerCase(), value as OutgoingHttpHeaders[string]);
+    return this;
+  }
+
+  writeHead(status: number, headers: OutgoingHttpHeaders = {}): this {
+    this.#status = status;
+    for (const [name, value] of Object.entries(headers)) if (value !== undefined) this.setHeader(name, value);
+    this.#head = "complete";
+    return this;
+  }
+
+  flushHeaders(): void {
+    if (this.#head === "sent") return;
+    this.#head = "sent";
+    this.#stream.sendHeaders(this.#headerBlock());
+  }
+
+  drained(): void {
+    const written = this.#written;
+    this.#written = undefined;
+    written?.();
+  }
+
+  override _write(bytes: Buffer, _encoding: BufferEncoding, callback: () => void): void {
+    if (this.#request.method === "HEAD") return callback();
+    this.flushHeaders();
+    this.#stream.sendData(bytes);
+    this.#connection.answered();
+    if (this.#stream.queuedBytes < ROOM_BYTES) callback();
+    else this.#written = callback;
+  }
+
+  override _final(callback: () => void): void {
+    this.#request.dropRest(() => {
+      if (this.#head === "sent") this.#stream.end();
+      else this.#stream.sendTrailers(this.#headerBlock()); // headers alone are the whole response
+      this.#head = "sent";
+      callback();
+    });
+  }
+
+  /** A response that isn't complete is cut off, so that the client sees it. */
+  override _destroy(error: Error | null, callback: (error?: Error | null) => void): void {
+    if (!this.writableFinished) this.#stream.reset(ERROR.internal);
+    callback(error);
+  }
+
+  #headerBlock(): Uint8Array {
+    const fields: HeaderField[] = [{ name: ":status", value: String(this.#status) }];
+    if (!this.#headers.has("date")) fields.push({ name: "date", value: new Date().toUTCString() });
+    for (const [name, value] of this.#headers) {
+      if (OF_CONNECTIONS.has(name)) continue;
+      for (const one of Array.isArray(value) ? value : [value]) fields.push({ name, value: String(one) });
+    }
+    return encodeHeaders(fields);
+  }
+}

@@ -1,0 +1,89 @@
+// The member that the services use. The server implements it with a replica.
+
+import type { Alarm, ClusterMember } from "../../base/index.ts";
+import type { AuthCommand, AuthState, Signed, Signer } from "../auth/index.ts";
+import type { Command, CommandResult, LeaseId, LeaseTime, Refused, WatchableStore } from "../mvcc/index.ts";
+
+/** The fields of Status besides leader and term. Indexes are integers below 2^53. */
+export interface MemberStatus {
+  /** The last committed index. */
+  readonly raftIndex: number;
+  readonly raftAppliedIndex: number;
+  /** Bytes of the storage engine's files, and how many of them are in use. */
+  readonly dbSize: number;
+  readonly dbSizeInUse: number;
+  readonly quotaBytes: number;
+}
+
+/**
+ * A member of a cluster. Methods that change something, or are linearizable, return a promise. It rejects with RpcError: no leader, a timeout
+ * (the outcome of a write is then unknown), too many requests, no space.
+ */
+export interface Member {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  /** The datastore of this member. Reads and watches are served from it; the member lets lagging watchers catch up. */
+  readonly watchable: WatchableStore;
+  /** 0n: no leader is known. */
+  readonly leader: bigint;
+  readonly raftTerm: number;
+  readonly isLearner: boolean;
+  /** The newest version that every member supports. */
+  readonly clusterVersion: number;
+  /** True until the member has replayed its log and, if it joined, caught up for the first time. Meanwhile its users may be those of any moment in the past. */
+  readonly isCatchingUp: boolean;
+  /** Resolves when `isCatchingUp` is false, or when that takes too long for a call to wait. */
+  awaitCatchUp(): Promise<void>;
+  /** Users, roles and permissions as this member has applied them. */
+  readonly auth: AuthState;
+  status(): MemberStatus;
+
+  /** Executes a command in the cluster, and resolves when this member has applied it. check-request.ts must have accepted the command. */
+  execute(command: Command & Signed): Promise<CommandResult | Refused>;
+  /** The same for users, roles and permissions. */
+  changeUsers(command: AuthCommand & Signed): Promise<void>;
+  /** Calls `listener` when users or permissions have changed. Returns a function that removes the listener. */
+  onUsersChange(listener: () => void): () => void;
+  /** Resolves when this member has applied everything that was committed at the time of the call. */
+  linearize(): Promise<void>;
+  /** Resolves when the last compaction has deleted its records. */
+  compacted(): Promise<void>;
+
+  leases: {
+    /** Renews a lease on the leader. Resolves with its TTL in seconds; 0: the lease doesn't exist. */
+    keepAlive(id: LeaseId): Promise<number>;
+    timeToLive(id: LeaseId): Promise<LeaseTime | undefined>;
+  };
+
+  /** `by`: who wants the change. Only root may have it; that is decided by the permissions at its place in the log. */
+  cluster: {
+    /** Sorted by id. */
+    members(): readonly ClusterMember[];
+    add(
+      member: { readonly peerUrls: readonly string[]; readonly isLearner: boolean },
+      by: Signer | undefined,
+    ): Promise<ClusterMember>;
+    remove(id: bigint, by: Signer | undefined): Promise<void>;
+    update(id: bigint, peerUrls: readonly string[], by: Signer | undefined): Promise<void>;
+    promote(id: bigint, by: Signer | undefined): Promise<void>;
+    /** Resolves when `target` leads. Any member may be asked. */
+    moveLeader(target: bigint): Promise<void>;
+  };
+
+  /** The same holds for alarms. */
+  alarms: {
+    list(): readonly Alarm[];
+    activate(alarm: Alarm, by: Signer | undefined): Promise<void>;
+    deactivate(alarm: Alarm, by: Signer | undefined): Promise<void>;
+  };
+
+  maintenance: {
+    /** Returns unused space of the storage engine to the file system. */
+    defragment(): Promise<void>;
+    /** The store as a file of etcd's, and its length in bytes. */
+    snapshot(): { readonly totalBytes: number; readonly chunks: Iterable<Uint8Array> };
+  };
+
+  /** Calls `listener` when this member learns of another leader. Returns a function that removes the listener. */
+  onLeaderChange(listener: (leader: bigint) => void): () => void;
+}

@@ -1,0 +1,47 @@
+// The settings of a member's API.
+import type { JwtOptions } from "./access/jwt.ts";
+import type { TokenExpiry } from "./access/token-expiry.ts";
+
+/** Limits and intervals; etcd's values by default. Durations in ms. */
+export interface ApiOptions {
+  /** Requests that would make a longer entry in the log are refused (--max-request-bytes). */
+  readonly requestBytesMax: number;
+  /** Operations in each list of a transaction (--max-txn-ops). */
+  readonly txnOperationsMax: number;
+  /** Shorter leases get this TTL: see leaseTtlSecondsMin. */
+  readonly leaseTtlSecondsMin: number;
+  /** How often a watcher that asked for it, and received nothing else, is notified of its progress (--watch-progress-notify-interval). */
+  readonly progressNotifyMs: number;
+  /** How long after the loss of the leader the streams of clients that demand one are ended. */
+  readonly streamsWithoutLeaderMs: number;
+  /** Of the hashes of passwords (--bcrypt-cost): one more doubles the time that each takes. */
+  readonly bcryptCost: number;
+  /** Undefined: tokens are signed with a key of the cluster (tokens.ts). */
+  readonly jwt?: JwtOptions | undefined;
+  /** Undefined: those tokens don't expire. */
+  readonly tokenExpiry?: TokenExpiry | undefined;
+}
+
+/** Bytes around a request in its message. Longer messages aren't read. */
+export const OVERHEAD_BYTES = 524_288;
+
+const PROGRESS_NOTIFY_MS_MIN = 100;
+
+/** etcd's shortest TTL: one and a half election timeouts, in whole seconds. */
+function leaseTtlSecondsMin(electionTimeoutMs: number): number {
+  return Math.ceil((1.5 * electionTimeoutMs) / 1000);
+}
+
+export function apiOptions(options: Partial<ApiOptions> & { readonly electionTimeoutMs?: number } = {}): ApiOptions {
+  const { electionTimeoutMs = 1000, ...given } = options;
+  const { progressNotifyMs = 600_000 } = given;
+  return {
+    requestBytesMax: 1_572_864,
+    txnOperationsMax: 128,
+    bcryptCost: 10,
+    leaseTtlSecondsMin: leaseTtlSecondsMin(electionTimeoutMs),
+    streamsWithoutLeaderMs: 3 * electionTimeoutMs,
+    ...given,
+    progressNotifyMs: Math.max(progressNotifyMs, PROGRESS_NOTIFY_MS_MIN),
+  };
+}

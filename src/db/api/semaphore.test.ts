@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { Turns } from "./semaphore.ts";
+
+const never = { onCancel: () => undefined };
+const settled = () => new Promise((resolve) => setImmediate(resolve));
+
+test("a few calls go on at once, the others in their order when one has ended, however it did", async () => {
+  const turns = new Turns({ atOnce: 2 });
+  const log: string[] = [];
+  const ends = new Map<string, { readonly resolve: () => void; readonly reject: (error: Error) => void }>();
+  const runs = ["a", "b", "c", "d"].map((name) =>
+    turns.run(never, () => {
+      log.push(name);
+      return new Promise((resolve, reject) => ends.set(name, { resolve, reject }));
+    }),
+  );
+  await settled();
+  assert.deepEqual(log, ["a", "b"]);
+  ends.get("b")?.resolve();
+  await settled();
+  assert.deepEqual(log, ["a", "b", "c"]);
+  ends.get("a")?.reject(new Error("no"));
+  await assert.rejects(runs[0] ?? Promise.resolve(), { message: "no" });
+  assert.deepEqual(log, ["a", "b", "c", "d"]);
+  for (const name of ["c", "d"]) ends.get(name)?.resolve();
+  await Promise.all(runs.slice(1));
+  await turns.run(never, async () => void log.push("e"));
+  assert.deepEqual(log, ["a", "b", "c", "d", "e"]);
+});
+
+test("a call that is cancelled while it waits never begins, and takes nobody's turn", async () => {
+  const turns = new Turns({ atOnce: 1 });
+  const log: string[] = [];
+  let end = (): void => undefined;
+  const first = turns.run(never, () => {
+    return new Promise((resolve) => {
+      end = resolve;
+    });
+  });
+  let cancel = (): void => undefined;
+  const cancellable = {
+    onCancel: (listener: () => void) => {
+      cancel = listener;
+    },
+  };
+  const second = turns.run(cancellable, async () => void log.push("second"));
+  const third = turns.run(never, async () => void log.push("third"));
+  cancel();
+  await second;
+  end();
+  await Promise.all([first, third]);
+  assert.deepEqual(log, ["third"]);
+});

@@ -1,0 +1,150 @@
+// etcdserverpb.Auth: users, roles, permissions, and signing in.
+import { randomBytes } from "node:crypto";
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { RpcError } from "../../../protocol/etcd/index.ts";
+import {
+  Auth,
+  Permission_Type,
+  type Permission as PermissionMessage,
+  type PermissionSchema,
+  Tokens,
+} from "../../../protocol/etcd/proto/index.ts";
+import { type AuthChange, PERMISSION_TYPES, type Permission, ROOT, type User } from "../../auth/index.ts";
+import { keyRange, spanOf } from "../../mvcc/index.ts";
+import { authError, requireNeed } from "../access/authorization.ts";
+import { currentSigner } from "../access/caller.ts";
+import { issueJwt } from "../access/jwt.ts";
+import { givenHash, Passwords } from "../access/passwords.ts";
+import { tokenFor } from "../access/tokens.ts";
+import type { Member } from "../member.ts";
+import type { ApiOptions } from "../options.ts";
+import { type BoundMethod, bind, type Call } from "../service.ts";
+import { type Header, headerOf } from "./headers.ts";
+
+const TOKEN_KEY_BYTES = 32;
+/** Root may do everything, whatever is in its role. */
+const ALL_KEYS: Permission = { type: "readwrite", key: new Uint8Array(0), rangeEnd: new Uint8Array([0]) };
+
+interface NewPassword {
+  readonly password: string;
+  readonly hashedPassword: string;
+}
+
+export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): readonly BoundMethod[] {
+  const passwords = new Passwords({ cost: bcryptCost });
+  const answer = (): { readonly header: Header } => ({ header: headerOf(member) });
+  const change = async (changed: AuthChange, call: Call) => {
+    await member.changeUsers({ type: "auth", change: changed, by: currentSigner(call, member.auth) });
+    return answer();
+  };
+  const userOf = (call: Call): User | undefined => {
+    const signer = currentSigner(call, member.auth);
+    return typeof signer === "object" ? member.auth.user(signer.name) : undefined;
+  };
+  /** As in etcd, a password takes precedence over a hash. */
+  const hashOf = async ({ password, hashedPassword }: NewPassword): Promise<string> =>
+    password === "" && hashedPassword !== "" ? givenHash(hashedPassword) : passwords.hash(password);
+  const ownMethods = bind(Tokens, {
+    rotateKey: (_request, call) => change({ type: "rotate-token-key", tokenKey: randomBytes(TOKEN_KEY_BYTES) }, call),
+  });
+  const etcdMethods = bind(Auth, {
+    authEnable: (_request, call) => change({ type: "enable", tokenKey: randomBytes(TOKEN_KEY_BYTES) }, call),
+    authDisable: (_request, call) => change({ type: "disable" }, call),
+    async authStatus() {
+      await member.linearize();
+      return { ...answer(), enabled: member.auth.isEnabled, authRevision: BigInt(member.auth.revision) };
+    },
+    async authenticate({ name, password }, call) {
+      const token = await signIn(member, { name, password, call }, { passwords, jwt });
+      return { ...answer(), token };
+    },
+    async userAdd({ name, options, ...given }, call) {
+      if (name === "") throw new RpcError("invalid-argument", "etcdserver: user name is empty");
+      const passwordHash = options?.noPassword === true ? undefined : await hashOf(given);
+      return change({ type: "user-add", user: name, passwordHash }, call);
+    },
+    async userGet({ name }, call) {
+      await member.linearize();
+      requireNeed(member, call, userOf(call)?.name === name ? "user" : "root");
+      return { ...answer(), roles: [...known(member.auth.user(name), "user").roles] };
+    },
+    async userList(_request, call) {
+      await member.linearize();
+      requireNeed(member, call, "root");
+      return { ...answer(), users: member.auth.users.map(({ name }) => name) };
+    },
+    userDelete: ({ name }, call) => change({ type: "user-delete", user: name }, call),
+    async userChangePassword({ name, ...given }, call) {
+      const passwordHash = given.password === "" && given.hashedPassword === "" ? "" : await hashOf(given);
+      return change({ type: "user-password", user: name, passwordHash }, call);
+    },
+    userGrantRole: ({ user, role }, call) => change({ type: "user-grant", user, role }, call),
+    userRevokeRole: ({ name, role }, call) => change({ type: "user-revoke", user: name, role }, call),
+    async roleAdd({ name }, call) {
+      if (name === "") throw new RpcError("invalid-argument", "etcdserver: role name is empty");
+      return change({ type: "role-add", role: name }, call);
+    },
+    async roleGet({ role: name }, call) {
+      await member.linearize();
+      requireNeed(member, call, userOf(call)?.roles.includes(name) === true ? "user" : "root");
+      const { permissions } = known(member.auth.role(name), "role");
+      return { ...answer(), perm: (name === ROOT ? [ALL_KEYS] : permissions).map(permissionMessage) };
+    },
+    async roleList(_request, call) {
+      await member.linearize();
+      requireNeed(member, call, "root");
+      return { ...answer(), roles: member.auth.roles.map(({ name }) => name) };
+    },
+    roleDelete: ({ role }, call) => change({ type: "role-delete", role }, call),
+    roleGrantPermission: ({ name, perm }, call) =>
+      change({ type: "role-grant", role: name, permission: givenPermission(perm) }, call),
+    roleRevokePermission: ({ role, key, rangeEnd }, call) =>
+      change({ type: "role-revoke", role, permission: { type: "read", key, rangeEnd } }, call),
+  });
+  return [...etcdMethods, ...ownMethods];
+}
+
+/** A token for a user's password. A refusal doesn't reveal whether the name or the password was wrong. */
+async function signIn(
+  member: Member,
+  { name, password, call }: { readonly name: string; readonly password: string; readonly call: Call },
+  { passwords, jwt }: { readonly passwords: Passwords; readonly jwt: ApiOptions["jwt"] },
+): Promise<string> {
+  await member.linearize();
+  for (;;) {
+    if (!member.auth.isEnabled) throw authError("not-enabled");
+    const user: User | undefined = member.auth.user(name);
+    const hashes = { passwordHash: user?.passwordHash, users: member.auth.users };
+    if (!(await passwords.isRight(name, hashes, password, call)) || user === undefined) {
+      throw new RpcError("invalid-argument", "etcdserver: authentication failed, invalid user ID or password");
+    }
+    // A cluster that was restored from a backup has no key yet.
+    if (member.auth.tokenKey.length === 0) {
+      const change = { type: "token-key", tokenKey: randomBytes(TOKEN_KEY_BYTES) } as const;
+      await member.changeUsers({ type: "auth", change, by: "cluster" });
+    }
+    const { auth } = member;
+    // A JWT has the revision of this moment, so the password must not have changed while it was compared.
+    if (auth.tokenKey.length === 0 || auth.user(name)?.since !== user.since) continue;
+    return jwt === undefined ? tokenFor(user, member) : issueJwt(user, auth, jwt);
+  }
+}
+
+function known<Known>(found: Known | undefined, kind: "user" | "role"): Known {
+  if (found === undefined) throw authError(`${kind}-not-found`);
+  return found;
+}
+
+function givenPermission(permission: PermissionMessage | undefined): Permission {
+  if (permission === undefined) throw new RpcError("invalid-argument", "etcdserver: permission not given");
+  const type = PERMISSION_TYPES[permission.permType];
+  const { from, end } = spanOf(keyRange(permission.key, permission.rangeEnd));
+  if (type === undefined || from === "" || from >= end)
+    throw new RpcError("invalid-argument", "etcdserver: invalid auth management");
+  return { type, key: permission.key, rangeEnd: permission.rangeEnd };
+}
+
+function permissionMessage({ type, key, rangeEnd }: Permission): MessageInitShape<typeof PermissionSchema> {
+  const { READ, WRITE, READWRITE } = Permission_Type;
+  return { permType: { read: READ, write: WRITE, readwrite: READWRITE }[type], key, rangeEnd };
+}

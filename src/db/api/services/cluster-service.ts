@@ -1,0 +1,59 @@
+// etcdserverpb.Cluster: the members.
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import type { ClusterMember } from "../../../base/index.ts";
+import { RpcError } from "../../../protocol/etcd/index.ts";
+import { Cluster, type MemberSchema } from "../../../protocol/etcd/proto/index.ts";
+import { requireNeed } from "../access/authorization.ts";
+import type { Member } from "../member.ts";
+import { type BoundMethod, bind } from "../service.ts";
+import { headerOf } from "./headers.ts";
+
+export function clusterService(member: Member): readonly BoundMethod[] {
+  // etcd's answers about members have no revision.
+  const members = () => ({ header: headerOf(member, 0), members: member.cluster.members().map(memberMessage) });
+  return bind(Cluster, {
+    async memberAdd({ peerURLs, isLearner }, { signer }) {
+      checkUrls(peerURLs);
+      const added = await member.cluster.add({ peerUrls: peerURLs, isLearner }, signer);
+      return { ...members(), member: memberMessage(added) };
+    },
+    async memberRemove({ ID }, { signer }) {
+      await member.cluster.remove(ID, signer);
+      return members();
+    },
+    async memberUpdate({ ID, peerURLs }, { signer }) {
+      checkUrls(peerURLs);
+      await member.cluster.update(ID, peerURLs, signer);
+      return members();
+    },
+    async memberList({ linearizable }, call) {
+      if (linearizable) await member.linearize();
+      requireNeed(member, call, "user or certificate");
+      return members();
+    },
+    async memberPromote({ ID }, { signer }) {
+      await member.cluster.promote(ID, signer);
+      return members();
+    },
+  });
+}
+
+function memberMessage({
+  id,
+  name,
+  peerUrls,
+  clientUrls,
+  isLearner,
+}: ClusterMember): MessageInitShape<typeof MemberSchema> {
+  return { ID: id, name, peerURLs: [...peerUrls], clientURLs: [...clientUrls], isLearner };
+}
+
+/** etcd's rules for a member's addresses: at least one, each a scheme, a host and a port, and no path. */
+function checkUrls(urls: readonly string[]): void {
+  if (urls.length > 0 && urls.every(isMemberUrl)) return;
+  throw new RpcError("invalid-argument", "etcdserver: given member URLs are invalid");
+}
+
+function isMemberUrl(text: string): boolean {
+  return /^\s*(https?|unixs?):\/\/[^/?#\s]+:\d+\/?\s*$/.test(text) && URL.canParse(text.trim());
+}

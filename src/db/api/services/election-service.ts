@@ -1,0 +1,89 @@
+// v3electionpb.Election: the leader owns the oldest key under the election's name, and proclaims the value of that key.
+
+import { RpcError } from "../../../protocol/etcd/index.ts";
+import { Election, type LeaderKey } from "../../../protocol/etcd/proto/index.ts";
+import type { Caller } from "../access/caller.ts";
+import type { Member } from "../member.ts";
+import { type BoundMethod, bind, type Call } from "../service.ts";
+import type { ResultOf } from "./execute.ts";
+import { headerOf } from "./headers.ts";
+import { keyValueMessage } from "./kv/kv-messages.ts";
+import { observe } from "./observe.ts";
+import {
+  findOldest,
+  ifCreatedAt,
+  leaseOr,
+  leavePlace,
+  type Place,
+  prefixOf,
+  takePlace,
+  uncoded,
+  waitForOlder,
+} from "./recipe.ts";
+
+export function electionService(member: Member): readonly BoundMethod[] {
+  return bind(Election, {
+    async campaign({ name, lease: given, value }, call) {
+      const lease = await uncoded(leaseOr(member, given, call));
+      const place = await uncoded(win(member, { prefix: prefixOf(name), lease, value }, call));
+      const leader = { name, key: place.key, rev: BigInt(place.createRevision), lease };
+      return { header: headerOf(member, place.revision), leader };
+    },
+    async proclaim({ leader, value }, call) {
+      const { key, rev, lease: held } = given(leader);
+      const lease = await uncoded(leaseOr(member, held, call));
+      const { revision } = await uncoded(proclaim(member, { leader: { key, rev, lease }, value }, call));
+      return { header: headerOf(member, revision) };
+    },
+    async leader({ name }, call) {
+      const kv = await findOldest(member, prefixOf(name), call);
+      if (kv === undefined) throw new RpcError("unknown", "election: no leader");
+      return { header: headerOf(member), kv: keyValueMessage(kv) };
+    },
+    observe: ({ name }, responses, call) => observe(member, { prefix: prefixOf(name), responses, call }),
+    async resign({ leader }, call) {
+      const { key, rev } = given(leader);
+      const { revision } = await leavePlace(member, { key, createRevision: Number(rev) }, call);
+      return { header: headerOf(member, revision) };
+    },
+  });
+}
+
+function given(leader: LeaderKey | undefined): LeaderKey {
+  if (leader === undefined) throw new RpcError("unknown", '"leader" field must be provided');
+  return leader;
+}
+
+/** Resolves when its own key is the oldest. */
+async function win(
+  member: Member,
+  { prefix, lease, value }: { readonly prefix: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
+  call: Call,
+): Promise<Place> {
+  const place = await takePlace(member, { prefix, lease, value }, call);
+  const { key, createRevision, valueBefore } = place;
+  if (valueBefore !== undefined && Buffer.compare(valueBefore, value) !== 0) {
+    try {
+      await proclaim(member, { leader: { key, rev: BigInt(createRevision), lease }, value }, call);
+    } catch (error) {
+      await leavePlace(member, place, call);
+      throw error;
+    }
+  }
+  await waitForOlder(member, { prefix, place, what: "election" }, call);
+  return place;
+}
+
+async function proclaim(
+  member: Member,
+  {
+    leader: { key, rev, lease },
+    value,
+  }: { readonly leader: Pick<LeaderKey, "key" | "rev" | "lease">; readonly value: Uint8Array },
+  caller: Caller,
+): Promise<ResultOf<"txn">> {
+  const put = { type: "put" as const, request: { key, value, lease } };
+  const result = await ifCreatedAt(member, { key, revision: Number(rev) }, { success: [put] }, caller);
+  if (!result.succeeded) throw new RpcError("unknown", "election: not leader");
+  return result;
+}

@@ -1,0 +1,65 @@
+// Executes a command of the datastore in the cluster.
+import { assert } from "../../../base/index.ts";
+import { RpcError } from "../../../protocol/etcd/index.ts";
+import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
+import { type Caller, currentSigner } from "../access/caller.ts";
+import type { Member } from "../member.ts";
+import { accepted } from "./refusals.ts";
+
+/** The result of a command of this type. */
+export type ResultOf<Type extends CommandResult["type"], Result = CommandResult> = Result extends {
+  readonly type: infer Types;
+}
+  ? Type extends Types
+    ? Result
+    : never
+  : never;
+
+/** Resolves with the result of a command of the caller. Rejects with RpcError if it is refused, or if its outcome is unknown. */
+export function execute<Type extends CommandResult["type"]>(
+  member: Member,
+  command: Extract<Command, { readonly type: Type }>,
+  caller: Caller,
+): Promise<ResultOf<Type>> {
+  const { type } = command;
+  return submit(member, command, caller).then((result) => accepted(resultOf<Type>(result, type)));
+}
+
+/** The same, but resolves with a refusal. */
+export async function tryExecute<Type extends CommandResult["type"]>(
+  member: Member,
+  command: Extract<Command, { readonly type: Type }>,
+  caller: Caller,
+): Promise<ResultOf<Type> | Refused> {
+  return resultOf<Type>(await submit(member, command, caller), command.type);
+}
+
+/** A command is refused if its user got a new password, or the cluster a new key, while it was in flight. Neither concerns a certificate. */
+function submit(member: Member, command: Command, caller: Caller): Promise<CommandResult | Refused> {
+  const by = currentSigner(caller, member.auth);
+  if (typeof by !== "object") return member.execute(command);
+  return member.execute({ ...command, by }).catch((error: unknown) => {
+    const isOld = error instanceof RpcError && error.code === "unauthenticated";
+    const renewed = currentSigner(caller, member.auth);
+    if (isOld && typeof renewed === "object" && renewed.since !== by.since) return submit(member, command, caller);
+    throw error;
+  });
+}
+
+function resultOf<Type extends CommandResult["type"]>(
+  result: CommandResult | Refused,
+  type: Type,
+): ResultOf<Type> | Refused {
+  if ("isCut" in result) {
+    throw new RpcError("resource-exhausted", "the request was carried out, but the answer is too large");
+  }
+  assert(isAnswerTo(result, type), "the answer is of the type of the command");
+  return result;
+}
+
+function isAnswerTo<Type extends CommandResult["type"]>(
+  result: CommandResult | Refused,
+  type: Type,
+): result is ResultOf<Type> | Refused {
+  return "refused" in result || result.type === type;
+}

@@ -1,0 +1,169 @@
+// Large answers: whatever portions they are made in, they are the messages of etcd's contract.
+import assert from "node:assert/strict";
+import test from "node:test";
+import { create, type DescMessage, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import fc from "fast-check";
+import "../../../../../test/support/seeded-properties.ts";
+import { header, keyValue, number } from "../../../../../test/api/arbitraries.ts";
+import {
+  DeleteRangeResponseSchema,
+  RangeResponseSchema,
+  type ResponseOpSchema,
+  TxnResponseSchema,
+} from "../../../../protocol/etcd/proto/index.ts";
+import {
+  finish,
+  isRefused,
+  type KeyValue,
+  MemoryEngine,
+  type ResponseOp,
+  Store,
+  type TxnResult,
+} from "../../../mvcc/index.ts";
+import { jsonPieces } from "../../gateway/json-pieces.ts";
+import { toJsonText } from "../../gateway/json-text.ts";
+import { Encoded } from "../../service.ts";
+import { type HeaderNumbers, headerMessage } from "../headers.ts";
+import { encodeDeletion, encodeTxn, readRange } from "./kv-chunks.ts";
+import { keyValueMessage } from "./kv-messages.ts";
+
+/** Mostly short lists, sometimes one that takes several portions. */
+const records = fc
+  .tuple(fc.array(keyValue, { maxLength: 3 }), fc.constantFrom(1, 1, 1, 1, 400))
+  .map(([kvs, times]): readonly KeyValue[] => Array.from({ length: times }, () => kvs).flat());
+
+function assertEncodes<Schema extends DescMessage>(
+  schema: Schema,
+  encoded: Encoded,
+  message: MessageInitShape<Schema>,
+): void {
+  const expected = toBinary(schema, create(schema, message));
+  assert.ok(Buffer.concat([...encoded.portions]).equals(expected), "the bytes that protobuf gives it");
+  assert.equal(encoded.length, expected.length);
+  assert.equal([...jsonPieces(schema, encoded.portions)].join(""), toJsonText(schema, message));
+}
+
+const { txn } = fc.letrec<{ op: ResponseOp; txn: TxnResult }>((tie) => ({
+  op: fc.oneof(
+    { maxDepth: 3 },
+    fc
+      .record({ revision: number }, { requiredKeys: ["revision"] })
+      .map((response): ResponseOp => ({ type: "put", response })),
+    fc.record({ revision: number, prevKv: keyValue }).map((response): ResponseOp => ({ type: "put", response })),
+    fc
+      .record({ revision: number, deleted: number, prevKvs: records })
+      .map((response): ResponseOp => ({ type: "delete-range", response })),
+    fc
+      .record({ revision: number, kvs: records, more: fc.boolean(), count: number })
+      .map((response): ResponseOp => ({ type: "range", response })),
+    tie("txn").map((response): ResponseOp => ({ type: "txn", response: { ...response, revision: 0 } })),
+  ),
+  txn: fc.record({ revision: number, succeeded: fc.boolean(), responses: fc.array(tie("op"), { maxLength: 4 }) }),
+}));
+
+type Of<Schema extends DescMessage> = MessageInitShape<Schema>;
+
+function txnMessage({ succeeded, responses }: TxnResult, numbers: HeaderNumbers): Of<typeof TxnResponseSchema> {
+  return { header: headerMessage(numbers), succeeded, responses: responses.map(opMessage) };
+}
+
+function opMessage({ type, response }: ResponseOp): Of<typeof ResponseOpSchema> {
+  const numbers = { clusterId: 0n, memberId: 0n, raftTerm: 0, revision: response.revision };
+  const own = { header: headerMessage(numbers) };
+  if (type === "txn") return { response: { case: "responseTxn", value: txnMessage(response, numbers) } };
+  if (type === "put") {
+    const prevKv = response.prevKv && { prevKv: keyValueMessage(response.prevKv) };
+    return { response: { case: "responsePut", value: { ...own, ...prevKv } } };
+  }
+  if (type === "range") {
+    const { kvs, more, count } = response;
+    const value = { ...own, kvs: kvs.map(keyValueMessage), more, count: BigInt(count) };
+    return { response: { case: "responseRange", value } };
+  }
+  const value = { ...own, deleted: BigInt(response.deleted), prevKvs: response.prevKvs.map(keyValueMessage) };
+  return { response: { case: "responseDeleteRange", value } };
+}
+
+test("the answers to deletions and transactions are those messages, as bytes and as JSON", () => {
+  fc.assert(
+    fc.property(header, number, records, (numbers, deleted, prevKvs) => {
+      assertEncodes(DeleteRangeResponseSchema, finish(encodeDeletion({ revision: 1, deleted, prevKvs }, numbers)), {
+        header: headerMessage(numbers),
+        deleted: BigInt(deleted),
+        prevKvs: prevKvs.map(keyValueMessage),
+      });
+    }),
+  );
+  fc.assert(
+    fc.property(header, txn, (numbers, result) => {
+      assertEncodes(TxnResponseSchema, finish(encodeTxn(result, numbers)), txnMessage(result, numbers));
+    }),
+  );
+});
+
+/** Counts the records that are read from it. */
+class CountingEngine extends MemoryEngine {
+  reads = 0;
+
+  override get(...of: Parameters<MemoryEngine["get"]>): ReturnType<MemoryEngine["get"]> {
+    this.reads++;
+    return super.get(...of);
+  }
+}
+
+test("a large range is read and encoded in steps of few records", () => {
+  const engine = new CountingEngine();
+  const store = new Store(engine);
+  const count = 20_000;
+  for (let at = 0; at < count; at++) {
+    const request = { key: Buffer.from(`k${String(at).padStart(6, "0")}`), value: Buffer.alloc(50, at) };
+    store.apply({ type: "put", request });
+  }
+  store.commit(1);
+  const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
+  const whole = store.range(everything);
+  assert.ok(!isRefused(whole));
+  const numbers = { clusterId: 1n, memberId: 2n, revision: whole.revision, raftTerm: 3 };
+  engine.reads = 0;
+  const steps = readRange(store, everything, () => numbers);
+  let [longest, before] = [0, 0];
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) {
+    longest = Math.max(longest, engine.reads - before);
+    before = engine.reads;
+    store.apply({ type: "put", request: { key: Buffer.from(`k${before}`), value: Buffer.from("meanwhile") } });
+  }
+  assert.ok(longest <= 2000, `${longest} records in one step`);
+  assert.ok(step.value instanceof Encoded);
+  const kvs = whole.kvs.map(keyValueMessage);
+  assertEncodes(RangeResponseSchema, step.value, { header: headerMessage(numbers), kvs, count: BigInt(count) });
+});
+
+test("a range that is too large for the memory is made while it is sent, all of one revision", () => {
+  const store = new Store(new MemoryEngine());
+  const count = 2000;
+  const key = (at: number): Buffer => Buffer.from(`k${String(at).padStart(4, "0")}`);
+  for (let at = 0; at < count; at++)
+    store.apply({ type: "put", request: { key: key(at), value: Buffer.alloc(5000, at) } });
+  const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
+  const before = store.range(everything);
+  assert.ok(!isRefused(before));
+  const numbers = { clusterId: 1n, memberId: 2n, revision: before.revision, raftTerm: 3 };
+  const answer = finish(readRange(store, everything, () => numbers));
+  assert.ok(answer instanceof Encoded);
+  for (let at = 0; at < count; at++) store.apply({ type: "delete-range", request: { key: key(at) } });
+  store.apply({ type: "compact", revision: store.revision });
+  assert.equal(store.continueCompaction(10 * count), false, "compaction leaves the records until they are sent");
+  const portions: Uint8Array[] = [];
+  for (const portion of answer.portions) {
+    assert.ok(portion.length < 200_000);
+    portions.push(portion);
+  }
+  const kvs = before.kvs.map(keyValueMessage);
+  const message = { header: headerMessage(numbers), kvs, count: BigInt(count) };
+  const expected = toBinary(RangeResponseSchema, create(RangeResponseSchema, message));
+  assert.ok(Buffer.concat(portions).equals(expected));
+  assert.equal(answer.length, expected.length);
+  answer.release();
+  assert.equal(store.continueCompaction(10 * count), true);
+});

@@ -1,0 +1,197 @@
+// Encodes answers that may be large, in steps. A range is encoded while it is read, so its records are never all in memory as objects.
+import { MessageWriter } from "../../../../base/index.ts";
+import {
+  type DeleteRangeResult,
+  isRefused,
+  type KeyValue,
+  Pace,
+  type Portion,
+  type RangeReading,
+  type RangeRequest,
+  type RangeResult,
+  type Refused,
+  type ResponseOp,
+  type Steps,
+  type Store,
+  type TxnResult,
+} from "../../../mvcc/index.ts";
+import { Encoded, WHOLE_BYTES_MAX } from "../../service.ts";
+import type { HeaderNumbers } from "../headers.ts";
+import { accepted } from "../refusals.ts";
+import {
+  encodeDeleteRangeResponse,
+  encodePutResponse,
+  encodeRangeResponse,
+  encodeTxnFields,
+  lengthOfRangeResponse,
+} from "./kv-encoding.ts";
+
+/** How much is encoded at once; also about the size of a portion. */
+const PORTION: Portion = { keysMax: 500, bytesMax: 131_072 };
+/** The cost of encoding a record, in the units of Pace. */
+const RECORD_COST = 10;
+/** Smaller portions are joined. */
+const JOINED_BYTES_MAX = 16_384;
+
+/**
+ * Reads a range from the store as etcdserverpb.RangeResponse. gRPC sends the length first, so a large answer is read twice: to count its bytes,
+ * and again while it is sent. Until then, compaction keeps its records.
+ */
+export function* readRange(
+  store: Store,
+  request: RangeRequest,
+  headerAt: (revision: number) => HeaderNumbers,
+): Steps<Encoded | Refused> {
+  const reading = store.openRange(request);
+  if (isRefused(reading)) return reading;
+  const pace = new Pace();
+  let isKept = false;
+  try {
+    yield* reading.prepare(pace);
+    const header = headerAt(reading.revision);
+    const portions: Uint8Array[] = [];
+    let length = 0;
+    do {
+      const part = nextOf(reading);
+      if (isRefused(part)) return part;
+      if (length > WHOLE_BYTES_MAX) length += lengthOfRangeResponse(part);
+      else {
+        const portion = encodeRangeResponse(part, length === 0 ? header : undefined);
+        portions.push(portion);
+        length += portion.length;
+      }
+      if (pace.spend(costOf(part.kvs))) yield;
+    } while (!reading.isDone);
+    if (length <= WHOLE_BYTES_MAX) return Encoded.whole(portions);
+    isKept = true;
+    return new Encoded(readAgain(reading, header), { length, release: () => reading.release() });
+  } finally {
+    if (!isKept) reading.release();
+  }
+}
+
+/** The portions of the answer, from the start. */
+function* readAgain(reading: RangeReading, header: HeaderNumbers): Generator<Uint8Array, void, undefined> {
+  reading.rewind();
+  yield encodeRangeResponse(accepted(nextOf(reading)), header);
+  while (!reading.isDone) yield encodeRangeResponse(accepted(nextOf(reading)));
+}
+
+/** The next part of the answer. The last one has `more` and `count`. */
+function nextOf(reading: RangeReading): RangeResult | Refused {
+  const kvs = reading.next(PORTION);
+  if (isRefused(kvs)) return kvs;
+  const { revision, more, count } = reading;
+  return reading.isDone ? { revision, kvs, more, count } : { revision, kvs, more: false, count: 0 };
+}
+
+/** etcdserverpb.DeleteRangeResponse. */
+export function* encodeDeletion(result: DeleteRangeResult, header: HeaderNumbers): Steps<Encoded> {
+  return Encoded.whole(yield* deletionPortions(result, header, new Pace()));
+}
+
+/** etcdserverpb.TxnResponse. */
+export function* encodeTxn(result: TxnResult, header: HeaderNumbers): Steps<Encoded> {
+  return Encoded.whole(joined(yield* txnPortions(result, header, new Pace())));
+}
+
+function* rangePortions(result: RangeResult, header: HeaderNumbers, pace: Pace): Steps<readonly Uint8Array[]> {
+  const portions: Uint8Array[] = [];
+  for (const { kvs, isLast } of cut(result.kvs)) {
+    const { revision, more, count } = isLast ? result : { revision: 0, more: false, count: 0 };
+    portions.push(encodeRangeResponse({ revision, kvs, more, count }, portions.length === 0 ? header : undefined));
+    if (pace.spend(costOf(kvs))) yield;
+  }
+  return portions;
+}
+
+function* deletionPortions(result: DeleteRangeResult, header: HeaderNumbers, pace: Pace): Steps<readonly Uint8Array[]> {
+  const portions: Uint8Array[] = [];
+  for (const { kvs: prevKvs } of cut(result.prevKvs)) {
+    const isFirst = portions.length === 0;
+    const numbers = isFirst ? result : { revision: 0, deleted: 0 };
+    portions.push(encodeDeleteRangeResponse({ ...numbers, prevKvs }, isFirst ? header : undefined));
+    if (pace.spend(costOf(prevKvs))) yield;
+  }
+  return portions;
+}
+
+function* txnPortions(
+  { succeeded, responses }: TxnResult,
+  header: HeaderNumbers,
+  pace: Pace,
+): Steps<readonly Uint8Array[]> {
+  const portions: Uint8Array[] = [encodeTxnFields(succeeded, header)];
+  for (const op of responses) {
+    const answer = op.type === "put" ? [encodePutResponse(op.response, headerOfOp(op))] : yield* opPortions(op, pace);
+    portions.push(headOfOp(op.type, lengthOf(answer)));
+    for (const portion of answer) portions.push(portion);
+  }
+  return portions;
+}
+
+/** Within a transaction, a header has only the revision, so that no answer is empty. */
+function headerOfOp({ response }: ResponseOp): HeaderNumbers {
+  return { clusterId: 0n, memberId: 0n, revision: response.revision, raftTerm: 0 };
+}
+
+/** The answers that may be large. */
+function* opPortions(op: Exclude<ResponseOp, { type: "put" }>, pace: Pace): Steps<readonly Uint8Array[]> {
+  const { type, response } = op;
+  const header = headerOfOp(op);
+  switch (type) {
+    case "range":
+      return yield* rangePortions(response, header, pace);
+    case "delete-range":
+      return yield* deletionPortions(response, header, pace);
+    default:
+      return yield* txnPortions(response, header, pace);
+  }
+}
+
+const OP_FIELDS = { range: 1, put: 2, "delete-range": 3, txn: 4 } as const;
+
+/** What precedes an answer in etcdserverpb.TxnResponse: tag and length of etcdserverpb.ResponseOp and of its field. */
+function headOfOp(type: ResponseOp["type"], length: number): Uint8Array {
+  const inner = 1 + MessageWriter.varintLength(length);
+  const writer = new MessageWriter(Buffer.allocUnsafe(1 + MessageWriter.varintLength(inner + length) + inner));
+  writer.message(3, inner + length);
+  writer.message(OP_FIELDS[type], length);
+  return writer.finish();
+}
+
+/** Splits a list into parts, at least one. */
+function* cut(kvs: readonly KeyValue[]): Generator<{ readonly kvs: readonly KeyValue[]; readonly isLast: boolean }> {
+  let from = 0;
+  do {
+    let to = from;
+    for (let bytes = 0; to < kvs.length && to - from < PORTION.keysMax && bytes < PORTION.bytesMax; to++)
+      bytes += kvs[to]?.value.length ?? 0;
+    yield { kvs: from === 0 && to === kvs.length ? kvs : kvs.slice(from, to), isLast: to === kvs.length };
+    from = to;
+  } while (from < kvs.length);
+}
+
+function costOf(kvs: readonly KeyValue[]): number {
+  return kvs.reduce((sum, { value }) => sum + RECORD_COST + value.length / 1000, 0);
+}
+
+function lengthOf(portions: readonly Uint8Array[]): number {
+  return portions.reduce((sum, { length }) => sum + length, 0);
+}
+
+/** The same bytes, with small portions joined. */
+function joined(portions: readonly Uint8Array[]): readonly Uint8Array[] {
+  const result: Uint8Array[] = [];
+  let small: Uint8Array[] = [];
+  for (const portion of portions) {
+    if (portion.length <= JOINED_BYTES_MAX) small.push(portion);
+    else {
+      if (small.length > 0) result.push(Buffer.concat(small));
+      result.push(portion);
+      small = [];
+    }
+  }
+  if (small.length > 0) result.push(Buffer.concat(small));
+  return result;
+}

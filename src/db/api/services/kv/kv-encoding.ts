@@ -1,0 +1,135 @@
+// Encodes the answers of KV directly from the datastore's results, which is several times faster than creating messages. Encodings without a
+// header are later portions of a large answer: in protobuf, concatenated messages are one message with all elements of their lists.
+import { MessageWriter } from "../../../../base/index.ts";
+import type { DeleteRangeResult, KeyValue, PutResult, RangeResult } from "../../../mvcc/index.ts";
+import type { HeaderNumbers } from "../headers.ts";
+
+const { numberLength, int64Length, bytesLength } = MessageWriter;
+
+/** etcdserverpb.PutResponse. */
+export function encodePutResponse({ prevKv }: PutResult, header: HeaderNumbers): Uint8Array {
+  const kvBytes = prevKv === undefined ? 0 : lengthOfKeyValue(prevKv);
+  const length = headerFieldLength(header) + (prevKv === undefined ? 0 : nestedLength(kvBytes));
+  const writer = new MessageWriter(Buffer.allocUnsafe(length));
+  writeHeaderField(writer, header);
+  if (prevKv !== undefined) {
+    writer.message(2, kvBytes);
+    writeKeyValue(writer, prevKv);
+  }
+  return writer.finish();
+}
+
+/** The length of encodeRangeResponse's result. */
+export function lengthOfRangeResponse({ kvs, more, count }: RangeResult, header?: HeaderNumbers): number {
+  const records = kvs.reduce((sum, kv) => sum + nestedLength(lengthOfKeyValue(kv)), 0);
+  return headerFieldLength(header) + records + (more ? 2 : 0) + numberLength(count);
+}
+
+/** etcdserverpb.RangeResponse. */
+export function encodeRangeResponse({ kvs, more, count }: RangeResult, header?: HeaderNumbers): Uint8Array {
+  const kvBytes = kvs.map(lengthOfKeyValue);
+  const records = kvBytes.reduce((sum, bytes) => sum + nestedLength(bytes), 0);
+  const writer = new MessageWriter(
+    Buffer.allocUnsafe(headerFieldLength(header) + records + (more ? 2 : 0) + numberLength(count)),
+  );
+  writeHeaderField(writer, header);
+  for (const [at, kv] of kvs.entries()) {
+    writer.message(2, kvBytes[at] ?? 0);
+    writeKeyValue(writer, kv);
+  }
+  if (more) writer.number(3, 1);
+  writer.number(4, count);
+  return writer.finish();
+}
+
+/** etcdserverpb.DeleteRangeResponse. */
+export function encodeDeleteRangeResponse({ deleted, prevKvs }: DeleteRangeResult, header?: HeaderNumbers): Uint8Array {
+  const kvBytes = prevKvs.map(lengthOfKeyValue);
+  const records = kvBytes.reduce((sum, bytes) => sum + nestedLength(bytes), 0);
+  const writer = new MessageWriter(Buffer.allocUnsafe(headerFieldLength(header) + numberLength(deleted) + records));
+  writeHeaderField(writer, header);
+  writer.number(2, deleted);
+  for (const [at, kv] of prevKvs.entries()) {
+    writer.message(3, kvBytes[at] ?? 0);
+    writeKeyValue(writer, kv);
+  }
+  return writer.finish();
+}
+
+/** etcdserverpb.TxnResponse without its responses. */
+export function encodeTxnFields(succeeded: boolean, header: HeaderNumbers): Uint8Array {
+  const writer = new MessageWriter(Buffer.allocUnsafe(headerFieldLength(header) + (succeeded ? 2 : 0)));
+  writeHeaderField(writer, header);
+  if (succeeded) writer.number(2, 1);
+  return writer.finish();
+}
+
+function headerFieldLength(header: HeaderNumbers | undefined): number {
+  return header === undefined ? 0 : nestedLength(lengthOfHeader(header));
+}
+
+function writeHeaderField(writer: MessageWriter, header: HeaderNumbers | undefined): void {
+  if (header === undefined) return;
+  writer.message(1, lengthOfHeader(header));
+  writeHeader(writer, header);
+}
+
+/** The length of a message within another, with its tag and its length field. */
+export function nestedLength(length: number): number {
+  return 1 + MessageWriter.varintLength(length) + length;
+}
+
+/** The ids of a header. They are the same in all answers of a member, and bigints are slow to encode. */
+let idFields: { readonly clusterId: bigint; readonly memberId: bigint; readonly bytes: Uint8Array } = {
+  clusterId: 0n,
+  memberId: 0n,
+  bytes: new Uint8Array(0),
+};
+
+const NO_IDS = new Uint8Array(0);
+
+function encodedIds({ clusterId, memberId }: HeaderNumbers): Uint8Array {
+  // The headers within a transaction must not push the member's ids out.
+  if (clusterId === 0n && memberId === 0n) return NO_IDS;
+  if (idFields.clusterId !== clusterId || idFields.memberId !== memberId) {
+    const writer = new MessageWriter(new Uint8Array(int64Length(clusterId) + int64Length(memberId)));
+    writer.int64(1, clusterId);
+    writer.int64(2, memberId);
+    idFields = { clusterId, memberId, bytes: writer.finish() };
+  }
+  return idFields.bytes;
+}
+
+export function lengthOfHeader(header: HeaderNumbers): number {
+  return encodedIds(header).length + numberLength(header.revision) + numberLength(header.raftTerm);
+}
+
+export function writeHeader(writer: MessageWriter, header: HeaderNumbers): void {
+  const { revision, raftTerm } = header;
+  writer.fields(encodedIds(header));
+  writer.number(3, revision);
+  writer.number(4, raftTerm);
+}
+
+export function lengthOfKeyValue({ key, createRevision, modRevision, version, value, lease }: KeyValue): number {
+  return (
+    bytesLength(key) +
+    numberLength(createRevision) +
+    numberLength(modRevision) +
+    numberLength(version) +
+    bytesLength(value) +
+    int64Length(lease)
+  );
+}
+
+export function writeKeyValue(
+  writer: MessageWriter,
+  { key, createRevision, modRevision, version, value, lease }: KeyValue,
+): void {
+  writer.bytes(1, key);
+  writer.number(2, createRevision);
+  writer.number(3, modRevision);
+  writer.number(4, version);
+  writer.bytes(5, value);
+  writer.int64(6, lease);
+}

@@ -1,0 +1,110 @@
+// Converts the messages of the KV service to the datastore's requests. What a message can express and a request can't, such as an unknown number
+// of an enum or an empty operation, is refused here, with etcd's text if it has one.
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { RpcError } from "../../../../protocol/etcd/index.ts";
+import type * as pb from "../../../../protocol/etcd/proto/index.ts";
+import type {
+  Compare,
+  DeleteRangeRequest,
+  KeyValue,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  SortTarget,
+  TxnRequest,
+} from "../../../mvcc/index.ts";
+
+const SORT_ORDERS: readonly NonNullable<RangeRequest["sortOrder"]>[] = ["none", "ascend", "descend"];
+const SORT_TARGETS: readonly SortTarget[] = ["key", "version", "create", "mod", "value"];
+const COMPARE_RESULTS: readonly Compare["result"][] = ["equal", "greater", "less", "not-equal"];
+/** Nested transactions. Deeper ones exceed the allowed number of operations anyway. */
+const NESTING_MAX = 200;
+
+export function rangeRequest(message: pb.RangeRequest): RangeRequest {
+  const sortOrder = SORT_ORDERS[message.sortOrder];
+  const sortTarget = SORT_TARGETS[message.sortTarget];
+  if (sortOrder === undefined || sortTarget === undefined) {
+    throw new RpcError("invalid-argument", "etcdserver: invalid sort option");
+  }
+  return {
+    key: message.key,
+    rangeEnd: message.rangeEnd,
+    limit: Number(message.limit),
+    revision: Number(message.revision),
+    sortOrder,
+    sortTarget,
+    keysOnly: message.keysOnly,
+    countOnly: message.countOnly,
+    minModRevision: Number(message.minModRevision),
+    maxModRevision: Number(message.maxModRevision),
+    minCreateRevision: Number(message.minCreateRevision),
+    maxCreateRevision: Number(message.maxCreateRevision),
+  };
+}
+
+export function putRequest({ key, value, lease, prevKv, ignoreValue, ignoreLease }: pb.PutRequest): PutRequest {
+  return { key, value, lease, prevKv, ignoreValue, ignoreLease };
+}
+
+export function deleteRangeRequest({ key, rangeEnd, prevKv }: pb.DeleteRangeRequest): DeleteRangeRequest {
+  return { key, rangeEnd, prevKv };
+}
+
+export function txnRequest({ compare, success, failure }: pb.TxnRequest, depth = 0): TxnRequest {
+  if (depth > NESTING_MAX) throw new RpcError("invalid-argument", "etcdserver: too many operations in txn request");
+  return {
+    compare: compare.map(comparison),
+    success: success.map((op) => requestOp(op, depth)),
+    failure: failure.map((op) => requestOp(op, depth)),
+  };
+}
+
+function requestOp({ request }: pb.RequestOp, depth: number): RequestOp {
+  switch (request.case) {
+    case "requestRange":
+      return { type: "range", request: rangeRequest(request.value) };
+    case "requestPut":
+      return { type: "put", request: putRequest(request.value) };
+    case "requestDeleteRange":
+      return { type: "delete-range", request: deleteRangeRequest(request.value) };
+    case "requestTxn":
+      return { type: "txn", request: txnRequest(request.value, depth + 1) };
+    default:
+      throw new RpcError("invalid-argument", "etcdserver: key not found");
+  }
+}
+
+/** The operand is the field of the union that belongs to the target. If another one is set, or none, it counts as zero. */
+function comparison({ key, rangeEnd, result: number, target, targetUnion }: pb.Compare): Compare {
+  const result = COMPARE_RESULTS[number];
+  if (result === undefined) throw new RpcError("invalid-argument", "etcdserver: invalid compare result");
+  const of = { key, rangeEnd, result };
+  const operand = (name: typeof targetUnion.case): number =>
+    targetUnion.case === name && typeof targetUnion.value === "bigint" ? Number(targetUnion.value) : 0;
+  switch (target) {
+    case 0:
+      return { ...of, target: "version", operand: operand("version") };
+    case 1:
+      return { ...of, target: "create", operand: operand("createRevision") };
+    case 2:
+      return { ...of, target: "mod", operand: operand("modRevision") };
+    case 3:
+      return { ...of, target: "value", operand: targetUnion.case === "value" ? targetUnion.value : new Uint8Array(0) };
+    case 4:
+      return { ...of, target: "lease", operand: targetUnion.case === "lease" ? targetUnion.value : 0n };
+    default:
+      throw new RpcError("invalid-argument", "etcdserver: invalid compare target");
+  }
+}
+
+/** A version of a key as a message. */
+export function keyValueMessage(kv: KeyValue): MessageInitShape<typeof pb.KeyValueSchema> {
+  return {
+    key: kv.key,
+    value: kv.value,
+    createRevision: BigInt(kv.createRevision),
+    modRevision: BigInt(kv.modRevision),
+    version: BigInt(kv.version),
+    lease: kv.lease,
+  };
+}

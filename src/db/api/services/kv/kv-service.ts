@@ -1,0 +1,127 @@
+// etcdserverpb.KV: reading, writing, transactions, compaction.
+
+import { RpcError } from "../../../../protocol/etcd/index.ts";
+import { KV } from "../../../../protocol/etcd/proto/index.ts";
+import { type Access, accessesOf, readOf } from "../../../auth/index.ts";
+import {
+  checkDeleteRange,
+  checkPut,
+  checkRange,
+  checkTxn,
+  isReadOnly,
+  type PutResult,
+  type Steps,
+  type Store,
+  type TxnRequest,
+} from "../../../mvcc/index.ts";
+import { requirePermission } from "../../access/authorization.ts";
+import type { Member } from "../../member.ts";
+import type { ApiOptions } from "../../options.ts";
+import { type BoundMethod, bind, type Call, Encoded, type Handlers } from "../../service.ts";
+import { inTurns } from "../../time-slice.ts";
+import { execute } from "../execute.ts";
+import { headerNumbers, headerOf } from "../headers.ts";
+import { reading } from "../reading.ts";
+import { accepted, throwIfRefused } from "../refusals.ts";
+import { encodeDeletion, encodeTxn, readRange } from "./kv-chunks.ts";
+import { encodePutResponse } from "./kv-encoding.ts";
+import { deleteRangeRequest, putRequest, rangeRequest, txnRequest } from "./kv-messages.ts";
+import { streamRange } from "./range-stream.ts";
+import { firstMistake } from "./txn-mistakes.ts";
+
+/** Id and type of the request in an entry of etcd's log. */
+const ENTRY_OVERHEAD_BYTES = 18;
+
+export function kvService(member: Member, { requestBytesMax, txnOperationsMax }: ApiOptions): readonly BoundMethod[] {
+  const checkSize = ({ requestBytes }: Call): void => {
+    if (requestBytes + ENTRY_OVERHEAD_BYTES <= requestBytesMax) return;
+    throw new RpcError("invalid-argument", "etcdserver: request is too large");
+  };
+  const putResponse = (result: PutResult): Encoded =>
+    Encoded.whole([encodePutResponse(result, headerNumbers(member, result.revision))]);
+  const handlers: Handlers<typeof KV> = {
+    async range(message, call) {
+      throwIfRefused(checkRange({ key: message.key }));
+      const request = rangeRequest(message);
+      if (!message.serializable) await member.linearize();
+      const headerAt = (revision: number) => headerNumbers(member, revision);
+      const read = (store: Store) =>
+        permitted(readRange(store, request, headerAt), { member, call, accesses: readOf(request) });
+      const answer = reading(member, read, call);
+      return accepted(answer instanceof Promise ? await answer : answer);
+    },
+    rangeStream: (message, responses, call) => streamRange(member, { message, responses, call }),
+    put(message, call) {
+      const request = putRequest(message);
+      throwIfRefused(checkPut(request));
+      checkSize(call);
+      return execute(member, { type: "put", request }, call).then(putResponse);
+    },
+    async deleteRange(message, call) {
+      const request = deleteRangeRequest(message);
+      throwIfRefused(checkDeleteRange(request));
+      checkSize(call);
+      const result = await execute(member, { type: "delete-range", request }, call);
+      return inTurns(encodeDeletion(result, headerNumbers(member, result.revision)), call);
+    },
+    async txn(message, call) {
+      const request = readableTxn(message, txnOperationsMax);
+      throwIfRefused(checkTxn(request, { operationsMax: txnOperationsMax }));
+      if (isReadOnly(request)) return readTxn(member, { request, serializable: isSerializable(message), call });
+      checkSize(call);
+      const result = await execute(member, { type: "txn", request }, call);
+      return inTurns(encodeTxn(result, headerNumbers(member, result.revision)), call);
+    },
+    async compact({ revision, physical }, call) {
+      const result = await execute(member, { type: "compact", revision: Number(revision) }, call);
+      if (physical) await member.compacted();
+      return { header: headerOf(member, result.revision) };
+    },
+  };
+  return bind(KV, handlers, { repeatable: ["range"] });
+}
+
+/** Converts a message to a request; throws its first mistake if that isn't possible. */
+function readableTxn(message: TxnMessage, operationsMax: number): TxnRequest {
+  try {
+    return txnRequest(message);
+  } catch (error) {
+    throwIfRefused(firstMistake(message, operationsMax));
+    throw error;
+  }
+}
+
+async function readTxn(
+  member: Member,
+  {
+    request,
+    serializable,
+    call,
+  }: { readonly request: TxnRequest; readonly serializable: boolean; readonly call: Call },
+): Promise<Encoded> {
+  if (!serializable) await member.linearize();
+  const read = (store: Store) =>
+    permitted(store.readTxn(request), { member, call, accesses: accessesOf({ type: "txn", request }) });
+  const result = accepted(await reading(member, read, call));
+  return inTurns(encodeTxn(result, headerNumbers(member, result.revision)), call);
+}
+
+/**
+ * Checks the permission in the first step of a read, at each attempt: a snapshot may have revoked it since the last one. Don't declare it within a
+ * handler: V8 makes a class in the old space for each generator function, which keeps the whole call alive and doubles the cost of a get.
+ */
+function* permitted<Result>(
+  read: Steps<Result>,
+  { member, call, accesses }: { readonly member: Member; readonly call: Call; readonly accesses: Iterable<Access> },
+): Steps<Result> {
+  requirePermission(member, call, accesses);
+  return yield* read;
+}
+
+type TxnMessage = Parameters<typeof txnRequest>[0];
+
+/** Whether every range is serializable. A transaction with comparisons only is linearizable. */
+function isSerializable({ success, failure }: TxnMessage): boolean {
+  const ops = [...success, ...failure];
+  return ops.length > 0 && ops.every(({ request }) => request.case === "requestRange" && request.value.serializable);
+}

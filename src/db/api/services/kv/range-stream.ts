@@ -1,0 +1,66 @@
+// Streams a range in chunks, all of one revision: for results that exceed one message, and for clients that read at their own pace.
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { RpcError } from "../../../../protocol/etcd/index.ts";
+import type * as pb from "../../../../protocol/etcd/proto/index.ts";
+import { readOf } from "../../../auth/index.ts";
+import { checkRange, Pace } from "../../../mvcc/index.ts";
+import { requirePermission } from "../../access/authorization.ts";
+import type { Member } from "../../member.ts";
+import type { Call, Responses } from "../../service.ts";
+import { inTurns } from "../../time-slice.ts";
+import { headerOf } from "../headers.ts";
+import { wholeStore } from "../reading.ts";
+import { accepted, throwIfRefused } from "../refusals.ts";
+import { keyValueMessage, rangeRequest } from "./kv-messages.ts";
+
+/** How much is read and encoded at once. */
+const CHUNK = { keysMax: 500, bytesMax: 262_144 };
+
+export interface RangeStreaming {
+  readonly message: pb.RangeRequest;
+  readonly responses: Responses<MessageInitShape<typeof pb.RangeStreamResponseSchema>>;
+  readonly call: Call;
+}
+
+/**
+ * etcd 3.7's RangeStream: keys in order. The last chunk has the header, the number of keys, and whether the limit cut some off. Ends with
+ * "compacted" if the revision is compacted meanwhile.
+ */
+export async function streamRange(member: Member, { message, responses, call }: RangeStreaming): Promise<void> {
+  throwIfRefused(checkRange({ key: message.key }));
+  const request = rangeRequest(message);
+  if (isReordered(message)) throw new RpcError("unimplemented", "sorting and filters are not supported in RangeStream");
+  let cancelled = false;
+  call.onCancel(() => {
+    cancelled = true;
+  });
+  if (!message.serializable) await member.linearize();
+  if (member.watchable.store.isReplaced) await wholeStore(member); // as Range does. After its first chunk a stream can only fail
+  requirePermission(member, call, readOf(request));
+  const reading = accepted(member.watchable.store.openRange(request));
+  try {
+    await inTurns(reading.prepare(new Pace()), call);
+  } finally {
+    reading.release(); // the client may take its time, and compaction does not wait for that
+  }
+  const { count, more, revision } = reading;
+  do {
+    requirePermission(member, call, readOf(request));
+    const kvs = accepted(reading.next(CHUNK)).map(keyValueMessage);
+    const end = reading.isDone && { header: headerOf(member, revision), more, count: BigInt(count) };
+    responses.send({ rangeResponse: { kvs, ...end } });
+    await responses.room();
+    if (cancelled) return;
+  } while (!reading.isDone);
+}
+
+function isReordered(message: pb.RangeRequest): boolean {
+  return (
+    message.sortOrder === 2 ||
+    message.sortTarget !== 0 ||
+    message.minModRevision !== 0n ||
+    message.maxModRevision !== 0n ||
+    message.minCreateRevision !== 0n ||
+    message.maxCreateRevision !== 0n
+  );
+}

@@ -1,0 +1,118 @@
+// etcdserverpb.Lease.
+import { randomBytes } from "node:crypto";
+import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { MessageWriter } from "../../../base/index.ts";
+import { Lease, LeaseTimeToLiveResponseSchema } from "../../../protocol/etcd/proto/index.ts";
+import { checkLeaseGrant, isRefused, type Steps } from "../../mvcc/index.ts";
+import { authError, refusalOnStream, requireNeed, requirePermission } from "../access/authorization.ts";
+import type { Caller } from "../access/caller.ts";
+import type { Member } from "../member.ts";
+import type { ApiOptions } from "../options.ts";
+import { type BoundMethod, bind, Encoded } from "../service.ts";
+import { inTurns } from "../time-slice.ts";
+import { execute, type ResultOf, tryExecute } from "./execute.ts";
+import { headerOf } from "./headers.ts";
+import { refusalError, throwIfRefused } from "./refusals.ts";
+
+/** In etcdserverpb.LeaseTimeToLiveResponse. */
+const KEYS_FIELD = 5;
+const KEYS_PER_STEP = 1000;
+
+export function leaseService(member: Member, options: ApiOptions): readonly BoundMethod[] {
+  const { leaseTtlSecondsMin } = options;
+  const callers = { ...options, member };
+  return bind(Lease, {
+    async leaseGrant({ TTL, ID }, call) {
+      const ttlSeconds = Math.max(Number(TTL), leaseTtlSecondsMin);
+      const granted = await grantLease(member, { id: ID, ttlSeconds }, call);
+      return { header: headerOf(member, granted.revision), ID: granted.id, TTL: BigInt(granted.ttlSeconds) };
+    },
+    async leaseRevoke({ ID }, call) {
+      const { revision } = await execute(member, { type: "lease-revoke", id: ID }, call);
+      return { header: headerOf(member, revision) };
+    },
+    async leaseKeepAlive(requests, responses, call) {
+      for await (const { ID } of requests) {
+        const refusal = member.auth.isEnabled
+          ? await refusalOnStream(call, [{ mode: "write", lease: ID }], callers)
+          : undefined;
+        if (refusal !== undefined) throw authError(refusal);
+        // Taken before the renewal. Otherwise a lease that expires meanwhile would seem to live at a revision after its end.
+        const header = headerOf(member);
+        const ttlSeconds = await member.leases.keepAlive(ID);
+        responses.send({ header, ID, TTL: BigInt(ttlSeconds) });
+        if (!responses.hasRoom) await responses.room();
+      }
+    },
+    async leaseTimeToLive({ ID, keys }, call) {
+      const time = await member.leases.timeToLive(ID);
+      requireNeed(member, call, "user");
+      if (time === undefined) return { header: headerOf(member), ID, TTL: -1n };
+      if (keys) await member.linearize();
+      if (keys) requirePermission(member, call, [{ mode: "read", lease: ID }]);
+      const answer = {
+        header: headerOf(member),
+        ID,
+        TTL: BigInt(time.remainingSeconds),
+        grantedTTL: BigInt(time.grantedSeconds),
+      };
+      return keys ? inTurns(encodeWithKeys(answer, member.watchable.store.iterateLeaseKeys(ID)), call) : answer;
+    },
+    async leaseLeases(_request, call) {
+      await member.linearize();
+      const ids = member.watchable.store.leases().map(({ id }) => id);
+      requirePermission(
+        member,
+        call,
+        ids.map((lease) => ({ mode: "read", lease })),
+      );
+      return { header: headerOf(member), leases: ids.map((ID) => ({ ID })) };
+    },
+  });
+}
+
+/** Grants a lease. If `id` is 0, the server chooses one. Throws RpcError if it is refused. */
+export async function grantLease(
+  member: Member,
+  { id, ttlSeconds }: { readonly id: bigint; readonly ttlSeconds: number },
+  caller: Caller,
+): Promise<ResultOf<"lease-grant">> {
+  throwIfRefused(checkLeaseGrant({ ttlSeconds }));
+  if (id !== 0n) return execute(member, { type: "lease-grant", id, ttlSeconds }, caller);
+  for (;;) {
+    const result = await tryExecute(member, { type: "lease-grant", id: newLeaseId(), ttlSeconds }, caller);
+    if (!isRefused(result)) return result;
+    if (result.refused !== "lease-exists") throw refusalError(result);
+  }
+}
+
+/** etcdserverpb.LeaseTimeToLiveResponse. A lease may have a million keys. */
+function* encodeWithKeys(
+  answer: MessageInitShape<typeof LeaseTimeToLiveResponseSchema>,
+  keys: Iterable<Uint8Array>,
+): Steps<Encoded> {
+  const portions: Uint8Array[] = [
+    toBinary(LeaseTimeToLiveResponseSchema, create(LeaseTimeToLiveResponseSchema, answer)),
+  ];
+  let part: Uint8Array[] = [];
+  for (const key of keys) {
+    if (part.push(key) < KEYS_PER_STEP) continue;
+    portions.push(encodeKeys(part));
+    part = [];
+    yield;
+  }
+  return Encoded.whole([...portions, encodeKeys(part)]);
+}
+
+function encodeKeys(keys: readonly Uint8Array[]): Uint8Array {
+  const writer = new MessageWriter(
+    Buffer.allocUnsafe(keys.reduce((sum, key) => sum + MessageWriter.bytesLength(key), 0)),
+  );
+  for (const key of keys) writer.bytes(KEYS_FIELD, key);
+  return writer.finish();
+}
+
+/** Positive, 63 bits. */
+function newLeaseId(): bigint {
+  return BigInt.asUintN(63, randomBytes(8).readBigUInt64BE()) || 1n;
+}

@@ -1,0 +1,47 @@
+// v3lockpb.Lock: the oldest key under a lock's name holds the lock.
+
+import { RpcError } from "../../../protocol/etcd/index.ts";
+import { Lock } from "../../../protocol/etcd/proto/index.ts";
+import { checkDeleteRange } from "../../mvcc/index.ts";
+import type { Member } from "../member.ts";
+import { type BoundMethod, bind, type Call } from "../service.ts";
+import { execute } from "./execute.ts";
+import { headerOf } from "./headers.ts";
+import { findKey, leaseOr, leavePlace, prefixOf, takePlace, uncoded, waitForOlder } from "./recipe.ts";
+import { refusalError } from "./refusals.ts";
+
+export function lockService(member: Member): readonly BoundMethod[] {
+  return bind(Lock, {
+    async lock({ name, lease }, call) {
+      const { key, revision } = await uncoded(acquire(member, { name, lease }, call));
+      return { header: headerOf(member, revision), key };
+    },
+    async unlock({ key }, call) {
+      const refused = checkDeleteRange({ key });
+      if (refused !== undefined) throw new RpcError("unknown", refusalError(refused).message);
+      const { revision } = await execute(member, { type: "delete-range", request: { key } }, call);
+      return { header: headerOf(member, revision) };
+    },
+  });
+}
+
+/** Resolves with the key that holds the lock, and the revision at which it acquired it. */
+async function acquire(
+  member: Member,
+  { name, lease: given }: { readonly name: Uint8Array; readonly lease: bigint },
+  call: Call,
+): Promise<{ readonly key: Uint8Array; readonly revision: number }> {
+  const prefix = prefixOf(name);
+  const lease = await leaseOr(member, given, call);
+  const place = await takePlace(member, { prefix, lease, value: new Uint8Array(0) }, call);
+  const { key, createRevision, valueBefore } = place;
+  try {
+    if (findKey(member, { prefix, order: "oldest" }, call)?.createRevision === createRevision) return place;
+  } catch (error) {
+    // The client may not read the whole prefix. A key that an earlier call created stays: that call may hold the lock.
+    if (valueBefore === undefined) await leavePlace(member, place, call);
+    throw error;
+  }
+  await waitForOlder(member, { prefix, place, what: "mutex" }, call);
+  return { key, revision: member.watchable.store.revision };
+}

@@ -1,0 +1,138 @@
+// etcdserverpb.Maintenance: status, alarms, hashes, snapshots, and transferring leadership.
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import type { Alarm, AlarmType } from "../../../base/index.ts";
+import { RpcError } from "../../../protocol/etcd/index.ts";
+import {
+  type AlarmMemberSchema,
+  AlarmType as AlarmNumber,
+  type AlarmRequest,
+  AlarmRequest_AlarmAction,
+  Maintenance,
+} from "../../../protocol/etcd/proto/index.ts";
+import { requireNeed } from "../access/authorization.ts";
+import type { Member } from "../member.ts";
+import { Turns } from "../semaphore.ts";
+import { type BoundMethod, bind, type Call } from "../service.ts";
+import { ETCD_VERSION, STORAGE_VERSION } from "../versions.ts";
+import { headerOf } from "./headers.ts";
+import { reading } from "./reading.ts";
+import { accepted } from "./refusals.ts";
+import { streamSnapshot } from "./snapshot-stream.ts";
+
+const { GET, ACTIVATE, DEACTIVATE } = AlarmRequest_AlarmAction;
+
+/** Each stream holds rows as large as values, and old pages of the engine. */
+const SNAPSHOTS_AT_ONCE = 4;
+
+/** With this header, a member that doesn't lead asks the leader to hand over. */
+const FORWARD = "keelson-forward";
+
+export function maintenanceService(member: Member): readonly BoundMethod[] {
+  const snapshots = new Turns({ atOnce: SNAPSHOTS_AT_ONCE });
+  return bind(Maintenance, {
+    async alarm(request, call) {
+      const alarms = await alarm(member, request, call);
+      return { header: headerOf(member), alarms: alarms.map(alarmMessage) };
+    },
+    status: () => statusMessage(member),
+    async defragment() {
+      await member.maintenance.defragment();
+      return {};
+    },
+    async hash(_request, call) {
+      await member.compacted(); // it would be finished in one turn otherwise
+      const hashed = await reading(member, (store) => store.hashing(), call);
+      requireNeed(member, call, "root of this member");
+      return { header: headerOf(member), hash: accepted(hashed).hash };
+    },
+    async hashKV({ revision }, call) {
+      const hashed = await reading(member, (store) => store.hashKv(Number(revision)), call);
+      requireNeed(member, call, "root of this member");
+      const { hash, compactRevision, hashRevision } = accepted(hashed);
+      return {
+        header: headerOf(member),
+        hash,
+        compactRevision: BigInt(compactRevision),
+        hashRevision: BigInt(hashRevision),
+      };
+    },
+    snapshot: (_request, responses, call) => snapshots.run(call, () => streamSnapshot(member, { responses, call })),
+    async moveLeader({ targetID }, call) {
+      // etcd's clients look for the leader themselves. The cluster page can call only the member that serves it.
+      if (member.leader !== member.memberId && call.metadata(FORWARD) === undefined) {
+        throw new RpcError("failed-precondition", "etcdserver: not leader");
+      }
+      // It doesn't go through the log, and this member may have missed that authentication is on.
+      if (member.leader !== 0n) await member.linearize();
+      requireNeed(member, call, "root");
+      await member.cluster.moveLeader(targetID);
+      return {};
+    },
+    downgrade() {
+      throw new RpcError("unimplemented", "downgrades are not supported");
+    },
+  });
+}
+
+function statusMessage(member: Member) {
+  const status = member.status();
+  const errors = member.leader === 0n ? ["etcdserver: no leader"] : [];
+  return {
+    header: headerOf(member),
+    version: ETCD_VERSION,
+    dbSize: BigInt(status.dbSize),
+    leader: member.leader,
+    raftIndex: BigInt(status.raftIndex),
+    raftTerm: BigInt(member.raftTerm),
+    raftAppliedIndex: BigInt(status.raftAppliedIndex),
+    errors: [...errors, ...member.alarms.list().map(alarmText)],
+    dbSizeInUse: BigInt(status.dbSizeInUse),
+    isLearner: member.isLearner,
+    storageVersion: STORAGE_VERSION,
+    dbSizeQuota: BigInt(status.quotaBytes),
+    downgradeInfo: { enabled: false },
+  };
+}
+
+/** The alarms that a request concerns; see etcd's alarm store. */
+async function alarm(
+  member: Member,
+  { action, memberID, alarm: number }: AlarmRequest,
+  call: Call,
+): Promise<readonly Alarm[]> {
+  const type = typeOf(number);
+  if (action === GET) {
+    await member.linearize();
+    requireNeed(member, call, "user or certificate");
+    return member.alarms.list().filter((raised) => type === undefined || raised.type === type);
+  }
+  if (action === DEACTIVATE && type === undefined) return [];
+  if ((action !== ACTIVATE && action !== DEACTIVATE) || type === undefined) {
+    throw new RpcError("invalid-argument", "etcdserver: invalid alarm request");
+  }
+  const meant = { memberId: memberID, type };
+  if (action === ACTIVATE) {
+    await member.alarms.activate(meant, call.signer);
+    return [meant];
+  }
+  const wasRaised = member.alarms.list().some((raised) => raised.memberId === memberID && raised.type === type);
+  await member.alarms.deactivate(meant, call.signer);
+  return wasRaised ? [meant] : [];
+}
+
+/** Undefined: all types. */
+function typeOf(number: number): AlarmType | undefined {
+  if (number === AlarmNumber.NONE) return undefined;
+  if (number === AlarmNumber.NOSPACE) return "nospace";
+  if (number === AlarmNumber.CORRUPT) return "corrupt";
+  throw new RpcError("invalid-argument", "etcdserver: invalid alarm request");
+}
+
+function alarmMessage({ memberId, type }: Alarm): MessageInitShape<typeof AlarmMemberSchema> {
+  return { memberID: memberId, alarm: type === "nospace" ? AlarmNumber.NOSPACE : AlarmNumber.CORRUPT };
+}
+
+/** As etcd prints the message: without fields that are zero, and with a space at the end. */
+function alarmText({ memberId, type }: Alarm): string {
+  return `${memberId === 0n ? "" : `memberID:${memberId} `}alarm:${type.toUpperCase()} `;
+}

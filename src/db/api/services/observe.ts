@@ -1,0 +1,109 @@
+// Observes an election: every leader and every value that it proclaims, in order.
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { RpcError } from "../../../protocol/etcd/index.ts";
+import type { LeaderResponseSchema } from "../../../protocol/etcd/proto/index.ts";
+import { readOf } from "../../auth/index.ts";
+import type { KeyValue, WatchEvent, WatchStream } from "../../mvcc/index.ts";
+import { requirePermission } from "../access/authorization.ts";
+import type { Member } from "../member.ts";
+import type { Call, Responses } from "../service.ts";
+import { headerOf } from "./headers.ts";
+import { keyValueMessage } from "./kv/kv-messages.ts";
+import { endOf, findKey } from "./recipe.ts";
+
+/** Sends the current leader's value, then every later one, until the call is cancelled. */
+export async function observe(
+  member: Member,
+  {
+    prefix,
+    responses,
+    call,
+  }: {
+    readonly prefix: Uint8Array;
+    readonly responses: Responses<MessageInitShape<typeof LeaderResponseSchema>>;
+    readonly call: Call;
+  },
+): Promise<void> {
+  const events = new Events(member, call);
+  const tell = async (kv: KeyValue, revision: number): Promise<void> => {
+    requirePermission(member, call, readOf(kv)); // it may have been revoked meanwhile
+    responses.send({ header: headerOf(member, revision), kv: keyValueMessage(kv) });
+    await responses.room();
+  };
+  await member.linearize();
+  while (!events.isCancelled) {
+    const { revision } = member.watchable.store;
+    let leader = findKey(member, { prefix, order: "oldest" }, call);
+    if (leader !== undefined) {
+      await tell(leader, revision);
+    } else {
+      leader = await events.firstPut({ prefix, from: revision + 1 });
+      if (leader === undefined) return;
+      await tell(leader, leader.modRevision);
+    }
+    for await (const { type, kv } of events.of({ key: leader.key, from: Math.max(revision, leader.modRevision) + 1 })) {
+      if (type === "delete") break;
+      await tell(kv, kv.modRevision);
+    }
+  }
+}
+
+/** The events of a call that watches one key after another. */
+class Events {
+  readonly #member: Member;
+  #wake: () => void = () => undefined;
+  #stream: WatchStream | undefined;
+  isCancelled = false;
+
+  constructor(member: Member, call: Call) {
+    this.#member = member;
+    call.onCancel(() => {
+      this.isCancelled = true;
+      this.#stream?.close();
+      this.#wake();
+    });
+  }
+
+  /** The first key under `prefix` that is put at revision `from` or later. Undefined: the call was cancelled. */
+  async firstPut({
+    prefix,
+    from,
+  }: {
+    readonly prefix: Uint8Array;
+    readonly from: number;
+  }): Promise<KeyValue | undefined> {
+    const events = this.of({ key: prefix, rangeEnd: endOf(prefix), from });
+    for await (const { type, kv } of events) if (type === "put") return kv;
+    return undefined;
+  }
+
+  /** The events of a key or a range from a revision on, until the call is cancelled. */
+  async *of({
+    key,
+    rangeEnd,
+    from,
+  }: {
+    readonly key: Uint8Array;
+    readonly rangeEnd?: Uint8Array;
+    readonly from: number;
+  }): AsyncGenerator<WatchEvent, void, undefined> {
+    const stream = this.#member.watchable.openStream({ onResponses: () => this.#wake() });
+    this.#stream = stream;
+    stream.watch({ key, startRevision: from, ...(rangeEnd !== undefined && { rangeEnd }) });
+    try {
+      while (!this.isCancelled) {
+        for (const response of stream.take()) {
+          if (response.type === "compacted")
+            throw new RpcError("out-of-range", "etcdserver: mvcc: required revision has been compacted");
+          if (response.type === "events") yield* response.events;
+        }
+        if (this.isCancelled || stream.hasResponses) continue;
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve;
+        });
+      }
+    } finally {
+      stream.close();
+    }
+  }
+}

@@ -1,0 +1,176 @@
+// What locks and elections share: each client writes its own key under `prefix`, and waits until all older ones are deleted. etcd's client
+// library does the same (clientv3/concurrency), with the same keys, so its users share locks with these services.
+
+import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
+import { readOf } from "../../auth/index.ts";
+import type { Compare, KeyValue, RequestOp, TxnRequest } from "../../mvcc/index.ts";
+import { requirePermission } from "../access/authorization.ts";
+import type { Caller } from "../access/caller.ts";
+import type { Member } from "../member.ts";
+import type { Call } from "../service.ts";
+import { execute, type ResultOf } from "./execute.ts";
+import { grantLease } from "./lease-service.ts";
+import { accepted } from "./refusals.ts";
+
+const SLASH = 0x2f;
+/** The TTL of a lease that a service grants because the client has none. It isn't renewed. */
+const OWN_LEASE_TTL_SECONDS = 60;
+const UNCODED: readonly RpcCode[] = ["not-found", "invalid-argument", "out-of-range", "resource-exhausted"];
+
+/** The client's lease, or a new one. */
+export async function leaseOr(member: Member, given: bigint, caller: Caller): Promise<bigint> {
+  return given !== 0n ? given : (await grantLease(member, { id: 0n, ttlSeconds: OWN_LEASE_TTL_SECONDS }, caller)).id;
+}
+
+/** Clients receive refusals within a recipe as from etcd: with their text, but without their code. */
+export async function uncoded<Answer>(answer: Promise<Answer>): Promise<Answer> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (error instanceof RpcError && UNCODED.includes(error.code)) throw new RpcError("unknown", error.message);
+    throw error;
+  }
+}
+
+/** `name/`: the prefix of all keys of a lock or an election. */
+export function prefixOf(name: Uint8Array): Uint8Array {
+  return Buffer.concat([name, Buffer.of(SLASH)]);
+}
+
+/** `name/<lease in hexadecimal>`. A negative id is formatted as in Go. */
+function ownKey(prefix: Uint8Array, lease: bigint): Uint8Array {
+  return Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
+}
+
+/** The end of the range of all keys that begin with `prefix`, which ends in "/". */
+export function endOf(prefix: Uint8Array): Uint8Array {
+  const end = Uint8Array.from(prefix);
+  end[end.length - 1] = SLASH + 1;
+  return end;
+}
+
+/** The oldest, or the youngest, key under `prefix` that was created at `maxCreateRevision` or before. */
+export function findKey(
+  member: Member,
+  {
+    prefix,
+    order,
+    maxCreateRevision = 0,
+  }: { readonly prefix: Uint8Array; readonly order: "oldest" | "youngest"; readonly maxCreateRevision?: number },
+  caller: Caller,
+): KeyValue | undefined {
+  const request = {
+    key: prefix,
+    rangeEnd: endOf(prefix),
+    sortTarget: "create" as const,
+    sortOrder: order === "oldest" ? ("ascend" as const) : ("descend" as const),
+    limit: 1,
+    maxCreateRevision,
+  };
+  requirePermission(member, caller, readOf(request));
+  return accepted(member.watchable.store.range(request)).kvs[0];
+}
+
+/** The same, linearizable. */
+export async function findOldest(member: Member, prefix: Uint8Array, caller: Caller): Promise<KeyValue | undefined> {
+  await member.linearize();
+  return findKey(member, { prefix, order: "oldest" }, caller);
+}
+
+/** Executes `success` if the key was created at `revision` (0: doesn't exist), otherwise `failure`. */
+export function ifCreatedAt(
+  member: Member,
+  { key, revision }: { readonly key: Uint8Array; readonly revision: number },
+  { success, failure = [] }: { readonly success: readonly RequestOp[]; readonly failure?: readonly RequestOp[] },
+  caller: Caller,
+): Promise<ResultOf<"txn">> {
+  const compare: readonly Compare[] = [{ key, target: "create", result: "equal", operand: revision }];
+  const request: TxnRequest = { compare, success, failure };
+  return execute(member, { type: "txn", request }, caller);
+}
+
+/** A client's own key under a prefix. */
+export interface Place {
+  readonly key: Uint8Array;
+  readonly createRevision: number;
+  /** The revision of the transaction. */
+  readonly revision: number;
+  /** Its value before; undefined if the key was just created. */
+  readonly valueBefore: Uint8Array | undefined;
+}
+
+/** Creates the lease's key under `prefix`, or finds it. */
+export async function takePlace(
+  member: Member,
+  { prefix, lease, value }: { readonly prefix: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
+  caller: Caller,
+): Promise<Place> {
+  const key = ownKey(prefix, lease);
+  const { succeeded, responses, revision } = await ifCreatedAt(
+    member,
+    { key, revision: 0 },
+    {
+      success: [{ type: "put", request: { key, value, lease } }],
+      failure: [{ type: "range", request: { key } }],
+    },
+    caller,
+  );
+  const [first] = responses;
+  const before = first?.type === "range" ? first.response.kvs[0] : undefined;
+  if (succeeded || before === undefined) return { key, createRevision: revision, revision, valueBefore: undefined };
+  return { key, createRevision: before.createRevision, revision, valueBefore: before.value };
+}
+
+/**
+ * Resolves when no key under `prefix` is older than that of `place`. Rejects when the call is cancelled, and when the lease has ended: another
+ * client may then lead, or hold the lock. In both cases the key is deleted.
+ */
+export async function waitForOlder(
+  member: Member,
+  { prefix, place, what }: { readonly prefix: Uint8Array; readonly place: Place; readonly what: "election" | "mutex" },
+  call: Call,
+): Promise<void> {
+  const older = (): KeyValue | undefined =>
+    findKey(member, { prefix, order: "youngest", maxCreateRevision: place.createRevision - 1 }, call);
+  try {
+    for (let key = older()?.key; key !== undefined && isHeld(member, place); key = older()?.key)
+      await waitForDeletion(member, [key, place.key], call);
+    await member.linearize(); // this member may not have heard yet that the lease ended
+    requirePermission(member, call, readOf({ key: prefix, rangeEnd: endOf(prefix) }));
+    if (!isHeld(member, place)) throw new RpcError("unknown", `${what}: session is expired`);
+  } catch (error) {
+    await leavePlace(member, place, call);
+    throw error;
+  }
+}
+
+/** Deletes the key of `place`, unless it now belongs to another client. */
+export function leavePlace(
+  member: Member,
+  { key, createRevision }: Pick<Place, "key" | "createRevision">,
+  caller: Caller,
+): Promise<ResultOf<"txn">> {
+  const remove = { type: "delete-range" as const, request: { key } };
+  return ifCreatedAt(member, { key, revision: createRevision }, { success: [remove] }, caller);
+}
+
+function isHeld(member: Member, { key, createRevision }: Place): boolean {
+  return accepted(member.watchable.store.range({ key })).kvs[0]?.createRevision === createRevision;
+}
+
+/** Resolves when one of the keys, which exist, is deleted. Rejects when the call is cancelled. */
+function waitForDeletion(member: Member, keys: readonly Uint8Array[], call: Call): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const stream = member.watchable.openStream({
+      onResponses: () => {
+        stream.close();
+        resolve();
+      },
+    });
+    for (const key of keys) stream.watch({ key, noPut: true });
+    call.onCancel(() => {
+      stream.close();
+      reject(new RpcError("cancelled", "context canceled"));
+    });
+  });
+}

@@ -1,0 +1,53 @@
+// The store as a stream of pieces, followed by its checksum.
+import { createHash } from "node:crypto";
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import type { SnapshotResponseSchema } from "../../../protocol/etcd/proto/index.ts";
+import { requireNeed } from "../access/authorization.ts";
+import type { Member } from "../member.ts";
+import type { Call, Responses } from "../service.ts";
+import { STORAGE_VERSION } from "../versions.ts";
+import { roomInTime } from "./drain-timeout.ts";
+import { wholeStore } from "./reading.ts";
+
+const BLOB_BYTES = 32_768;
+
+/** Pieces of 32 KiB, the last one shorter, then the SHA-256 of all of them. Each says how many bytes follow before the checksum. */
+export async function streamSnapshot(
+  member: Member,
+  {
+    responses,
+    call,
+  }: { readonly responses: Responses<MessageInitShape<typeof SnapshotResponseSchema>>; readonly call: Call },
+): Promise<void> {
+  let cancelled = false;
+  call.onCancel(() => {
+    cancelled = true;
+  });
+  await wholeStore(member);
+  requireNeed(member, call, "root of this member");
+  const { totalBytes, chunks } = member.maintenance.snapshot();
+  const hash = createHash("sha256");
+  let remaining = totalBytes;
+  for (const blob of blobs(chunks)) {
+    remaining -= blob.length;
+    hash.update(blob);
+    responses.send({ remainingBytes: BigInt(remaining), blob, version: STORAGE_VERSION });
+    if (!responses.hasRoom) await roomInTime(responses);
+    if (cancelled) return;
+    requireNeed(member, call, "root of this member");
+  }
+  responses.send({ remainingBytes: 0n, blob: hash.digest(), version: STORAGE_VERSION });
+}
+
+/** The same bytes in pieces of BLOB_BYTES. */
+function* blobs(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
+  let rest: Uint8Array = new Uint8Array(0);
+  for (const chunk of chunks) {
+    rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
+    while (rest.length >= BLOB_BYTES) {
+      yield rest.subarray(0, BLOB_BYTES);
+      rest = rest.subarray(BLOB_BYTES);
+    }
+  }
+  if (rest.length > 0) yield rest;
+}

@@ -1,0 +1,87 @@
+// Joins the events that a watcher receives together: whole revisions, until the message has a good size.
+import { type EventsResponse, type WatchEvent, type WatchResponse, watchResponseBytes } from "../../../mvcc/index.ts";
+
+const BATCH_BYTES = 262_144;
+/** The amount that fills the room of a client's stream. */
+const SERIES_BYTES = 65_536;
+/** etcd's limit for a watcher that catches up. */
+const BATCH_REVISIONS = 1000;
+
+interface Batch {
+  readonly watchId: number;
+  readonly events: WatchEvent[];
+  bytes: number;
+  revisions: number;
+  last: EventsResponse;
+}
+
+/**
+ * Joins consecutive responses of the same watcher. Responses that aren't events stay behind everything that came before them; those of
+ * different watchers may change places.
+ */
+export function batched(responses: readonly WatchResponse[]): Iterable<WatchResponse> {
+  return isOneRevision(responses) ? responses : joinedByWatcher(responses);
+}
+
+/** Groups responses that are sent together: about `SERIES_BYTES` of events, or one response that isn't events or has a `rest`. */
+export function inSeries(responses: Iterable<WatchResponse>): readonly (readonly EventsResponse[] | WatchResponse)[] {
+  const all: (readonly EventsResponse[] | WatchResponse)[] = [];
+  let series: EventsResponse[] = [];
+  let bytes = SERIES_BYTES; // a full series takes no more: the next events begin one
+  for (const response of responses) {
+    if (response.type !== "events" || response.rest !== undefined) {
+      all.push(response);
+      bytes = SERIES_BYTES;
+      continue;
+    }
+    if (bytes >= SERIES_BYTES) {
+      series = [];
+      bytes = 0;
+      all.push(series);
+    }
+    series.push(response);
+    bytes += watchResponseBytes(response);
+  }
+  return all;
+}
+
+/** A watcher gets one response per revision, so there is nothing to join. */
+function isOneRevision(responses: readonly WatchResponse[]): boolean {
+  const [first] = responses;
+  if (first?.type !== "events") return false;
+  return responses.every((response) => response.type === "events" && response.revision === first.revision);
+}
+
+function* joinedByWatcher(responses: readonly WatchResponse[]): Generator<WatchResponse, void, undefined> {
+  const batches = new Map<number, Batch>();
+  for (const response of responses) {
+    if (response.type !== "events") {
+      for (const batch of batches.values()) yield joined(batch);
+      batches.clear();
+      yield response;
+      continue;
+    }
+    const { watchId } = response;
+    const bytes = watchResponseBytes(response);
+    const batch = batches.get(watchId);
+    if (batch !== undefined && hasRoom(batch, bytes)) {
+      batch.events.push(...response.events);
+      batch.bytes += bytes;
+      batch.revisions++;
+      batch.last = response;
+      continue;
+    }
+    if (batch !== undefined) yield joined(batch);
+    batches.set(watchId, { watchId, events: [...response.events], bytes, revisions: 1, last: response });
+  }
+  for (const batch of batches.values()) yield joined(batch);
+}
+
+/** Nothing can follow a `rest`: it is sent after all `events`. */
+function hasRoom({ bytes, revisions, last }: Batch, addedBytes: number): boolean {
+  return bytes + addedBytes <= BATCH_BYTES && revisions < BATCH_REVISIONS && last.rest === undefined;
+}
+
+function joined({ events, revisions, last }: Batch): EventsResponse {
+  return revisions === 1 ? last : { ...last, events };
+}

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { create, toBinary } from "@bufbuild/protobuf";
+import fc from "fast-check";
+import "../../../../../test/support/seeded-properties.ts";
+import { header, id, keyValue } from "../../../../../test/api/arbitraries.ts";
+import { WatchResponseSchema } from "../../../../protocol/etcd/proto/index.ts";
+import { prefixOf } from "../../../../protocol/http2/index.ts";
+import type { WatchEvent } from "../../../mvcc/index.ts";
+import { encodeAhead, encodeEvents, watchIdOf } from "./watch-encoding.ts";
+import { eventsMessage } from "./watch-messages.ts";
+
+test("events have the bytes that protobuf gives them", () => {
+  const event = fc
+    .tuple(fc.constantFrom("put" as const, "delete" as const), keyValue, fc.option(keyValue, { nil: undefined }))
+    .map(([type, kv, prevKv]): WatchEvent => ({ type, kv, ...(prevKv && { prevKv }) }));
+  fc.assert(
+    fc.property(fc.array(header), fc.array(id), fc.array(fc.array(event)), (headers, ids, lists) => {
+      // The same events under every header, and for every id: what they share is encoded once.
+      const all = headers.flatMap((numbers) =>
+        lists.flatMap((events) =>
+          ids.map((unsigned, at) => {
+            const watchId = watchIdOf(BigInt.asIntN(64, unsigned));
+            return { header: numbers, watchId, fragment: at % 5 === 4, events };
+          }),
+        ),
+      );
+      const expected = all.flatMap((told) => {
+        const bytes = toBinary(WatchResponseSchema, create(WatchResponseSchema, eventsMessage(told)));
+        return [prefixOf(bytes), bytes];
+      });
+      assert.deepEqual(Uint8Array.from(encodeEvents(all)), Uint8Array.from(Buffer.concat(expected)));
+    }),
+  );
+});
+
+test("many events are encoded in steps of 2,000 at most", () => {
+  const kv = { key: Buffer.from("k"), value: Buffer.from("v"), createRevision: 1, version: 1, lease: 0n };
+  const events = Array.from(
+    { length: 20_000 },
+    (_, at): WatchEvent => ({ type: "put", kv: { ...kv, modRevision: at } }),
+  );
+  const steps = [...encodeAhead([{ events }])].length;
+  assert.ok(steps >= 9, `${steps} steps`);
+});

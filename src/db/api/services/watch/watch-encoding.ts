@@ -1,0 +1,164 @@
+// Encodes events for watchers. Many watchers receive the same events, so what their messages share is encoded once.
+import { MessageWriter } from "../../../../base/index.ts";
+import { PREFIX_BYTES, prefixOf, writePrefix } from "../../../../protocol/http2/index.ts";
+import { type EncodedEvents, Pace, type Steps, type WatchEvent } from "../../../mvcc/index.ts";
+import { Encoded } from "../../service.ts";
+import type { HeaderNumbers } from "../headers.ts";
+import { lengthOfHeader, lengthOfKeyValue, nestedLength, writeHeader, writeKeyValue } from "../kv/kv-encoding.ts";
+
+/** The cost of encoding an event, in the units of Pace. */
+const EVENT_COST = 15;
+/** A chunk of encoded events ends with the event that reaches this size. */
+const CHUNK_BYTES = 65_536;
+/** In etcdserverpb.WatchResponse. */
+const EVENTS_FIELD = 11;
+
+/** A client's id of a watcher, and its field in a message: a bigint is slow to encode. */
+export interface WatchId {
+  readonly value: bigint;
+  readonly field: readonly number[];
+}
+
+export interface EventsMessage {
+  readonly header: HeaderNumbers;
+  readonly watchId: WatchId;
+  readonly fragment: boolean;
+  readonly events: readonly WatchEvent[];
+}
+
+/** What the messages of watchers with the same events share: everything except the watcher's id, which is in the middle. */
+interface Shared {
+  readonly header: HeaderNumbers;
+  readonly fragment: boolean;
+  /** Begins with room for gRPC's prefix, which `encodeEvents` fills in for each message. */
+  readonly before: Uint8Array;
+  readonly after: Uint8Array;
+}
+
+const sharedByEvents = new WeakMap<readonly WatchEvent[], Shared>();
+const encodedEvents = new WeakMap<WatchEvent, Uint8Array>();
+const chunksByEvents = new WeakMap<readonly WatchEvent[], readonly EncodedEvents[]>();
+
+export function watchIdOf(value: bigint): WatchId {
+  const writer = new MessageWriter(new Uint8Array(MessageWriter.int64Length(value)));
+  writer.int64(2, value);
+  return { value, field: [...writer.finish()] };
+}
+
+/** etcdserverpb.WatchResponse messages with events, each with gRPC's prefix. */
+export function encodeEvents(messages: readonly EventsMessage[]): Uint8Array {
+  const parts = messages.map(sharedOf);
+  let length = 0;
+  for (const { before, after } of parts) length += before.length + after.length;
+  for (const { watchId } of messages) length += watchId.field.length;
+  const bytes = Buffer.allocUnsafe(length);
+  let end = 0;
+  for (let at = 0; at < messages.length; at++) {
+    const { before, after } = parts[at] as Shared;
+    const begin = end;
+    bytes.set(before, begin);
+    end += before.length;
+    for (const byte of (messages[at] as EventsMessage).watchId.field) bytes[end++] = byte;
+    bytes.set(after, end);
+    end += after.length;
+    writePrefix(bytes, begin, end - begin - PREFIX_BYTES);
+  }
+  return bytes;
+}
+
+/** The EventsEncoder of a stream: each chunk is a part of an etcdserverpb.WatchResponse. */
+export function encodeChunks(events: readonly WatchEvent[]): readonly EncodedEvents[] {
+  const known = chunksByEvents.get(events);
+  if (known !== undefined) return known;
+  const chunks: EncodedEvents[] = [];
+  let [from, length] = [0, 0];
+  for (const [at, event] of events.entries()) {
+    length += nestedLength(lengthOfEvent(event));
+    if (length < CHUNK_BYTES && at < events.length - 1) continue;
+    chunks.push(chunkOf(events.slice(from, at + 1), length));
+    [from, length] = [at + 1, 0];
+  }
+  chunksByEvents.set(events, chunks);
+  return chunks;
+}
+
+/** One etcdserverpb.WatchResponse whose events continue in chunks of `encodeChunks`. They aren't copied. */
+export function encodeWithChunks(message: EventsMessage, chunks: readonly EncodedEvents[]): Encoded {
+  return Encoded.whole([encodeEvents([message]).subarray(PREFIX_BYTES), ...chunks.map(({ bytes }) => bytes)]);
+}
+
+/** Encodes events in steps, so that `encodeEvents` only has to join them. */
+export function* encodeAhead(told: Iterable<{ readonly events: readonly WatchEvent[] }>): Steps<void> {
+  const pace = new Pace();
+  for (const { events } of told) {
+    for (const event of events) {
+      const { length } = encodedEvent(event);
+      if (pace.spend(EVENT_COST + length / 1000)) yield;
+    }
+  }
+}
+
+function sharedOf(message: EventsMessage): Shared {
+  const { header, fragment, events } = message;
+  const known = sharedByEvents.get(events);
+  if (known !== undefined && known.fragment === fragment && isSameHeader(known.header, header)) return known;
+  const shared = { header, fragment, before: encodedHeader(header), after: encodedRest(message) };
+  sharedByEvents.set(events, shared);
+  return shared;
+}
+
+function isSameHeader(a: HeaderNumbers, b: HeaderNumbers): boolean {
+  const isSame = a.revision === b.revision && a.raftTerm === b.raftTerm;
+  return a === b || (isSame && a.memberId === b.memberId && a.clusterId === b.clusterId);
+}
+
+function encodedHeader(header: HeaderNumbers): Uint8Array {
+  const length = lengthOfHeader(header);
+  const writer = new MessageWriter(Buffer.allocUnsafe(PREFIX_BYTES + nestedLength(length)));
+  writer.fields(prefixOf({ length: 0 }));
+  writer.message(1, length);
+  writeHeader(writer, header);
+  return writer.finish();
+}
+
+function encodedRest({ fragment, events }: EventsMessage): Uint8Array {
+  const eventBytes = events.reduce((sum, event) => sum + nestedLength(encodedEvent(event).length), 0);
+  const writer = new MessageWriter(Buffer.allocUnsafe((fragment ? 2 : 0) + eventBytes));
+  if (fragment) writer.number(7, 1);
+  for (const event of events) writer.bytes(EVENTS_FIELD, encodedEvent(event));
+  return writer.finish();
+}
+
+function chunkOf(events: readonly WatchEvent[], length: number): EncodedEvents {
+  const writer = new MessageWriter(Buffer.allocUnsafe(length));
+  for (const event of events) {
+    writer.message(EVENTS_FIELD, lengthOfEvent(event));
+    writeEvent(writer, event);
+  }
+  return { count: events.length, bytes: writer.finish() };
+}
+
+function encodedEvent(event: WatchEvent): Uint8Array {
+  const known = encodedEvents.get(event);
+  if (known !== undefined) return known;
+  const writer = new MessageWriter(Buffer.allocUnsafe(lengthOfEvent(event)));
+  writeEvent(writer, event);
+  const encoded = writer.finish();
+  encodedEvents.set(event, encoded);
+  return encoded;
+}
+
+function lengthOfEvent({ type, kv, prevKv }: WatchEvent): number {
+  const prevBytes = prevKv === undefined ? 0 : nestedLength(lengthOfKeyValue(prevKv));
+  return (type === "delete" ? 2 : 0) + nestedLength(lengthOfKeyValue(kv)) + prevBytes;
+}
+
+/** mvccpb.Event. */
+function writeEvent(writer: MessageWriter, { type, kv, prevKv }: WatchEvent): void {
+  if (type === "delete") writer.number(1, 1);
+  writer.message(2, lengthOfKeyValue(kv));
+  writeKeyValue(writer, kv);
+  if (prevKv === undefined) return;
+  writer.message(3, lengthOfKeyValue(prevKv));
+  writeKeyValue(writer, prevKv);
+}

@@ -1,0 +1,38 @@
+// etcdserverpb.Watch: many watchers on one stream, each created and cancelled by a message.
+
+import { Watch, type WatchCreateRequest } from "../../../../protocol/etcd/proto/index.ts";
+import { readOf } from "../../../auth/index.ts";
+import { refusalOnStream, watchRefusalText } from "../../access/authorization.ts";
+import type { Member } from "../../member.ts";
+import type { ApiOptions } from "../../options.ts";
+import { type BoundMethod, bind } from "../../service.ts";
+import { WatchSession } from "./watch-session.ts";
+
+export function watchService(member: Member, options: ApiOptions): readonly BoundMethod[] {
+  const callers = { ...options, member };
+  return bind(Watch, {
+    async watch(requests, responses, call) {
+      const session = new WatchSession(member, { ...options, responses, call });
+      const cancelled = session.endWith(call);
+      for await (const { requestUnion: request } of requests) {
+        if (request.case === "createRequest") {
+          const wanted = withKey(request.value);
+          // The permission may be revoked already. The watcher then ends when this member applies that, before anything written later.
+          const refusal = member.auth.isEnabled ? await refusalOnStream(call, [...readOf(wanted)], callers) : undefined;
+          if (refusal === undefined) session.create(wanted);
+          else session.refuse(watchRefusalText(refusal));
+        }
+        if (request.case === "cancelRequest") session.cancel(request.value.watchId);
+        else if (request.case === "progressRequest") session.progress();
+        if (!responses.hasRoom) await responses.room();
+      }
+      // A client that has ended its side still receives events.
+      await cancelled;
+    },
+  });
+}
+
+/** An empty key stands for the first one: for the permission as well as for the watcher. */
+function withKey(request: WatchCreateRequest): WatchCreateRequest {
+  return request.key.length > 0 ? request : { ...request, key: new Uint8Array(1) };
+}

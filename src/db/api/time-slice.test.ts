@@ -1,0 +1,22 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import type { Steps } from "../mvcc/index.ts";
+import { inTurns } from "./time-slice.ts";
+
+/** Work of one step that takes longer than all small work of a turn may. */
+// biome-ignore lint/correctness/useYield: it is done in one step
+function* longStep(name: string): Steps<string> {
+  for (const from = performance.now(); performance.now() - from < 11; );
+  return name;
+}
+
+test("requests that came together are spread over turns of the event loop", async () => {
+  const answers = ["a", "b", "c"].map((name) => inTurns(longStep(name)));
+  assert.deepEqual(
+    answers.map((answer) => answer instanceof Promise),
+    [false, true, true],
+  );
+  assert.deepEqual(await Promise.all(answers), ["a", "b", "c"]);
+  await new Promise(setImmediate);
+  assert.equal(inTurns(longStep("d")), "d", "the next turn has time again");
+});

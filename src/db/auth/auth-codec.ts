@@ -1,0 +1,174 @@
+// The encoding of users and roles: in the store, and of their changes in the log.
+import { assert, ByteReader, ByteWriter, unreachable } from "../../base/index.ts";
+import {
+  type AuthChange,
+  PERMISSION_TYPES,
+  type Permission,
+  type Role,
+  type Signer,
+  type User,
+} from "./auth-change.ts";
+
+/** All that a cluster knows of its users. */
+export interface AuthRecord {
+  readonly isEnabled: boolean;
+  /** Counts the changes, from 1. */
+  readonly revision: number;
+  /** Empty: there is none. */
+  readonly tokenKey: Uint8Array;
+  readonly users: readonly User[];
+  readonly roles: readonly Role[];
+}
+
+const FORMAT_VERSION = 1;
+const NO_BYTES = new Uint8Array(0);
+
+export const NO_USERS: AuthRecord = { isEnabled: false, revision: 1, tokenKey: NO_BYTES, users: [], roles: [] };
+
+export function writeRecord({ isEnabled, revision, tokenKey, users, roles }: AuthRecord): Uint8Array {
+  const writer = new ByteWriter(256);
+  writer.uint8(FORMAT_VERSION);
+  writer.boolean(isEnabled);
+  writer.varint(revision);
+  writer.bytes(tokenKey);
+  writer.count(users.length);
+  for (const { name, roles: held, passwordHash, since } of users) {
+    writer.text(name);
+    writeOptionalText(writer, passwordHash);
+    writer.varint(since);
+    writer.count(held.length);
+    for (const role of held) writer.text(role);
+  }
+  writer.count(roles.length);
+  for (const { name, permissions } of roles) {
+    writer.text(name);
+    writer.count(permissions.length);
+    for (const permission of permissions) writePermission(writer, permission);
+  }
+  return writer.finish();
+}
+
+/** Undefined: these bytes have another format. */
+export function readRecord(bytes: Uint8Array): AuthRecord | undefined {
+  const reader = new ByteReader(bytes);
+  if (reader.uint8() !== FORMAT_VERSION) return undefined;
+  const record = {
+    isEnabled: reader.boolean(),
+    revision: reader.varint(),
+    tokenKey: reader.bytes(),
+    users: reader.list(() => ({
+      name: reader.text(),
+      passwordHash: readOptionalText(reader),
+      since: reader.varint(),
+      roles: reader.list(() => reader.text()),
+    })),
+    roles: reader.list(() => ({ name: reader.text(), permissions: reader.list(() => readPermission(reader)) })),
+  };
+  return reader.isWhole ? record : undefined;
+}
+
+const CHANGES = [
+  "enable",
+  "disable",
+  "token-key",
+  "user-add",
+  "user-password",
+  "user-delete",
+  "user-grant",
+  "user-revoke",
+  "role-add",
+  "role-delete",
+  "role-grant",
+  "role-revoke",
+  "rotate-token-key",
+] as const satisfies readonly AuthChange["type"][];
+
+export function writeChange(writer: ByteWriter, change: AuthChange): void {
+  writer.uint8(CHANGES.indexOf(change.type));
+  switch (change.type) {
+    case "disable":
+      return;
+    case "enable":
+    case "token-key":
+    case "rotate-token-key":
+      return writer.bytes(change.tokenKey);
+    case "user-add":
+    case "user-password":
+      writer.text(change.user);
+      return writeOptionalText(writer, change.passwordHash);
+    case "user-delete":
+      return writer.text(change.user);
+    case "user-grant":
+    case "user-revoke":
+      writer.text(change.user);
+      return writer.text(change.role);
+    case "role-add":
+    case "role-delete":
+      return writer.text(change.role);
+    case "role-grant":
+    case "role-revoke":
+      writer.text(change.role);
+      return writePermission(writer, change.permission);
+    default:
+      return unreachable(change);
+  }
+}
+
+export function readChange(reader: ByteReader): AuthChange {
+  const type = reader.oneOf(CHANGES);
+  switch (type) {
+    case "disable":
+      return { type };
+    case "enable":
+    case "token-key":
+    case "rotate-token-key":
+      return { type, tokenKey: reader.bytes() };
+    case "user-add":
+    case "user-password":
+      return { type, user: reader.text(), passwordHash: readOptionalText(reader) };
+    case "user-delete":
+      return { type, user: reader.text() };
+    case "user-grant":
+    case "user-revoke":
+      return { type, user: reader.text(), role: reader.text() };
+    case "role-add":
+    case "role-delete":
+      return { type, role: reader.text() };
+    case "role-grant":
+    case "role-revoke":
+      return { type, role: reader.text(), permission: readPermission(reader) };
+    default:
+      return unreachable(type);
+  }
+}
+
+/** A revision of 0 stands for the cluster. */
+export function writeSigner(writer: ByteWriter, signer: Signer): void {
+  assert(signer === "cluster" || signer.since > 0, "no user is taken for the cluster");
+  writer.varint(signer === "cluster" ? 0 : signer.since);
+  if (signer !== "cluster") writer.text(signer.name);
+}
+
+export function readSigner(reader: ByteReader): Signer {
+  const since = reader.varint();
+  return since === 0 ? "cluster" : { since, name: reader.text() };
+}
+
+function writePermission(writer: ByteWriter, { type, key, rangeEnd }: Permission): void {
+  writer.uint8(PERMISSION_TYPES.indexOf(type));
+  writer.bytes(key);
+  writer.bytes(rangeEnd);
+}
+
+function readPermission(reader: ByteReader): Permission {
+  return { type: reader.oneOf(PERMISSION_TYPES), key: reader.bytes(), rangeEnd: reader.bytes() };
+}
+
+function writeOptionalText(writer: ByteWriter, text: string | undefined): void {
+  writer.boolean(text !== undefined);
+  if (text !== undefined) writer.text(text);
+}
+
+function readOptionalText(reader: ByteReader): string | undefined {
+  return reader.boolean() ? reader.text() : undefined;
+}

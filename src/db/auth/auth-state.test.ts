@@ -1,0 +1,119 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ByteReader, ByteWriter } from "../../base/index.ts";
+import { BoltFile, MemoryEngine, Store } from "../mvcc/index.ts";
+import { type AuthChange, NO_SUCH_USER, type Signer } from "./auth-change.ts";
+import { readSigner, writeSigner } from "./auth-codec.ts";
+import { AuthState } from "./auth-state.ts";
+import { bucketsOf, restoreUsers } from "./backup.ts";
+
+const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+const APP = { type: "readwrite", key: bytes("app/"), rangeEnd: bytes("app0") } as const;
+const CHANGES: readonly AuthChange[] = [
+  { type: "user-add", user: "root", passwordHash: "$2a$04$hash" },
+  { type: "user-grant", user: "root", role: "root" },
+  { type: "user-add", user: "certificate", passwordHash: undefined },
+  { type: "role-add", role: "app" },
+  { type: "role-grant", role: "app", permission: APP },
+  { type: "role-grant", role: "app", permission: { type: "read", key: bytes("é"), rangeEnd: bytes("") } },
+  { type: "user-grant", user: "certificate", role: "app" },
+  { type: "enable", tokenKey: bytes("a key") },
+];
+
+function withUsers(): { readonly store: Store; readonly auth: AuthState } {
+  const store = new Store(new MemoryEngine());
+  const auth = new AuthState(store);
+  for (const change of CHANGES) assert.deepEqual(auth.apply({ type: "auth", change, by: "cluster" }), { type: "auth" });
+  return { store, auth };
+}
+
+test("what a store holds is the same when it is opened again", () => {
+  const { store, auth } = withUsers();
+  const again = new AuthState(store);
+  const shown = ({ users, roles, revision, isEnabled, tokenKey }: AuthState) => [
+    users,
+    roles,
+    revision,
+    isEnabled,
+    tokenKey,
+  ];
+  assert.deepEqual(shown(again), shown(auth));
+});
+
+function backupOf({ store, auth }: ReturnType<typeof withUsers>): Buffer {
+  store.commit(1);
+  return Buffer.concat([...store.backup(bucketsOf(auth)).chunks]);
+}
+
+function restoredFrom(file: Buffer): AuthState {
+  const copy = new Store(new MemoryEngine());
+  const content = new BoltFile((at, length) => file.subarray(at, at + length));
+  restoreUsers(copy, (bucket) => content.rows(bucket));
+  return new AuthState(copy);
+}
+
+test("a backup has users and roles, but not the key that tokens are signed with; older tokens are invalid", () => {
+  const { store, auth } = withUsers();
+  const file = backupOf({ store, auth });
+  assert.equal(file.includes("a key"), false);
+  const restored = restoredFrom(file);
+  assert.deepEqual(
+    restored.users,
+    auth.users.map((user) => ({ ...user, since: auth.revision + 1 })),
+  );
+  assert.deepEqual(restored.roles, auth.roles);
+  assert.deepEqual([restored.isEnabled, restored.revision, restored.tokenKey.length], [true, auth.revision + 1, 0]);
+});
+
+test("the revision of a backup counts even if all users were deleted: a token of one is not valid for a later one", () => {
+  const { store, auth } = withUsers();
+  const changes: readonly AuthChange[] = [
+    { type: "disable" },
+    { type: "user-delete", user: "root" },
+    { type: "user-delete", user: "certificate" },
+    { type: "role-delete", role: "app" },
+  ];
+  for (const change of changes) auth.apply({ type: "auth", change, by: "cluster" });
+  assert.deepEqual([auth.users, auth.roles], [[], []]);
+  assert.equal(restoredFrom(backupOf({ store, auth })).revision, auth.revision + 1);
+});
+
+test("a backup has the names of users and roles in the order of their bytes", () => {
+  const auth = new AuthState(new Store(new MemoryEngine()));
+  const names = ["a", "Ａ", "😀"];
+  for (const name of names.toReversed()) {
+    auth.apply({ type: "auth", change: { type: "user-add", user: name, passwordHash: "" }, by: "cluster" });
+    auth.apply({ type: "auth", change: { type: "role-add", role: name }, by: "cluster" });
+  }
+  const [, ...buckets] = bucketsOf(auth);
+  for (const { name, rows } of buckets)
+    assert.deepEqual(
+      [...rows].map(([key]) => new TextDecoder().decode(key)),
+      names,
+      name,
+    );
+});
+
+test("a change that is refused, or changes nothing, leaves the revision", () => {
+  const { auth } = withUsers();
+  const { revision } = auth;
+  const apply = (change: AuthChange) => auth.apply({ type: "auth", change, by: "cluster" });
+  assert.deepEqual(apply({ type: "user-add", user: "root", passwordHash: "" }), { refused: "user-exists" });
+  assert.deepEqual(apply({ type: "user-grant", user: "root", role: "root" }), { type: "auth" });
+  assert.deepEqual(apply({ type: "role-revoke", role: "app", permission: { ...APP, rangeEnd: bytes("b") } }), {
+    refused: "permission-not-granted",
+  });
+  assert.equal(auth.revision, revision);
+  assert.deepEqual(auth.apply({ type: "auth", change: { type: "disable" } }), { refused: "not-signed-in" });
+});
+
+test("in the log no user can be taken for the cluster", () => {
+  const written = (signer: Signer): ByteReader => {
+    const writer = new ByteWriter(16);
+    writeSigner(writer, signer);
+    return new ByteReader(writer.finish());
+  };
+  const signers: readonly Signer[] = ["cluster", { name: "", since: 1 }, { name: "cluster", since: NO_SUCH_USER }];
+  for (const signer of signers) assert.deepEqual(readSigner(written(signer)), signer);
+  assert.throws(() => written({ name: "root", since: 0 }));
+});

@@ -1,0 +1,66 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import "../../../test/support/seeded-properties.ts";
+import { type KeyRange, keyRange } from "../mvcc/index.ts";
+import { KeySet } from "./key-set.ts";
+
+const encode = (text: string): Uint8Array => Buffer.from(text, "latin1");
+const rangeOf = (key: string, end?: string): KeyRange =>
+  keyRange(encode(key), end === undefined ? undefined : encode(end));
+
+test("ranges that overlap or touch count as one, others don't", () => {
+  const keys = new KeySet([rangeOf("a", "c"), rangeOf("c", "e"), rangeOf("x"), rangeOf("m", "\0")]);
+  const included = [rangeOf("a"), rangeOf("b", "d"), rangeOf("a", "e"), rangeOf("x"), rangeOf("n", "\0")];
+  const missing = [rangeOf("e"), rangeOf("d", "f"), rangeOf("a", "\0"), rangeOf("\0", "\0"), rangeOf("a\0", "ea")];
+  assert.deepEqual(
+    [...included, ...missing].map((range) => keys.includes(range)),
+    [...included.map(() => true), ...missing.map(() => false)],
+  );
+});
+
+test("a set includes a range exactly if it includes each key in it", () => {
+  const letters = ["a", "b", "c"];
+  const universe = letters.flatMap((one) => [one, `${one}\0`, ...letters.map((two) => one + two)]);
+  const key = fc.constantFrom(...universe);
+  const range = fc.tuple(key, fc.option(fc.oneof(key, fc.constant("\0")), { nil: undefined }));
+  fc.assert(
+    fc.property(fc.array(range, { maxLength: 6 }), range, (granted, [from, end]) => {
+      const keys = new KeySet(granted.map(([first, last]) => rangeOf(first, last)));
+      const wanted = rangeOf(from, end);
+      const inside = universe.filter((each) => new KeySet([wanted]).includes(rangeOf(each)));
+      const isIncluded = keys.includes(wanted);
+      if (isIncluded) assert.ok(inside.every((each) => keys.includes(rangeOf(each))));
+      if (granted.some(([first, last]) => new KeySet([rangeOf(first, last)]).includes(wanted))) assert.ok(isIncluded);
+    }),
+  );
+});
+
+test("whether a set includes many keys is decided by looking at one key for each of its ranges", () => {
+  const letters = ["a", "b", "c", "d", "e"];
+  const some = fc.subarray(letters.flatMap((one) => letters.map((two) => one + two)));
+  const range = fc.tuple(fc.constantFrom(...letters), fc.constantFrom(...letters, "f"));
+  fc.assert(
+    fc.property(fc.array(range, { maxLength: 3 }), some, (granted, present) => {
+      const set = new KeySet(granted.map(([from, end]) => rangeOf(from, end)));
+      let looks = 0;
+      const keyFrom = (from: string): string | undefined => {
+        looks++;
+        return present.find((key) => key >= from);
+      };
+      assert.equal(
+        set.includesAll(keyFrom),
+        present.every((key) => set.includes(rangeOf(key))),
+      );
+      assert.ok(looks <= granted.length + 1);
+    }),
+  );
+});
+
+test("each of many ranges is found, and nothing between them", () => {
+  const keys = new KeySet(Array.from({ length: 10_000 }, (_, at) => rangeOf(`${10_000 + at}`)));
+  for (let at = 0; at < 10_000; at++) {
+    assert.equal(keys.includes(rangeOf(`${10_000 + at}`)), true);
+    assert.equal(keys.includes(rangeOf(`${10_000 + at}+`)), false);
+  }
+});

@@ -1,0 +1,82 @@
+// Backups: what comes back, whatever the sizes, and what is refused.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { backupOf, restoreBackup } from "./backup.ts";
+import { PAGE_BYTES } from "./bolt/pages.ts";
+import { BoltError, BoltFile } from "./bolt/reader.ts";
+import { bytesOf } from "./bytes.ts";
+import { finish } from "./steps.ts";
+import { MemoryEngine } from "./storage/memory-engine.ts";
+import { Store } from "./store.ts";
+
+function fileOf(store: Store): Buffer {
+  store.commit(1);
+  const { totalBytes, chunks } = store.backup();
+  const file = Buffer.concat([...chunks]);
+  assert.equal(file.length, totalBytes, "the length was known before");
+  return file;
+}
+
+function restored(file: Uint8Array): Store {
+  const engine = new MemoryEngine();
+  for (const _ of restoreBackup(engine, (at, length) => file.subarray(at, at + length)));
+  return new Store(engine);
+}
+
+function put(store: Store, key: string, value: Uint8Array): void {
+  store.apply({ type: "put", request: { key: bytesOf(key), value } });
+}
+
+test("a store comes back from its backup: keys, revisions, leases and what was compacted", () => {
+  const store = new Store(new MemoryEngine());
+  store.apply({ type: "lease-grant", id: 77n, ttlSeconds: 60 });
+  for (let count = 0; count < 5000; count++) put(store, `key${count % 700}`, new Uint8Array(count % 300));
+  put(store, "large", new Uint8Array(1_500_000));
+  store.apply({ type: "put", request: { key: bytesOf("leased"), value: bytesOf("x"), lease: 77n } });
+  store.apply({ type: "delete-range", request: { key: bytesOf("key1") } });
+  store.apply({ type: "compact", revision: store.revision });
+  const copy = restored(fileOf(store));
+  assert.equal(copy.revision, store.revision);
+  assert.equal(copy.compactRevision, store.compactRevision);
+  assert.deepEqual(finish(copy.hashKv(0)), finish(store.hashKv(0)));
+  assert.deepEqual(copy.leaseKeys(77n), store.leaseKeys(77n));
+});
+
+test("an empty store has a backup", () => {
+  assert.equal(restored(fileOf(new Store(new MemoryEngine()))).revision, 1);
+});
+
+test("the pages that are counted before are enough for rows of every size", () => {
+  for (let size = 0; size < 70_000; size = size * 2 + 1) {
+    const engine = new MemoryEngine();
+    const rows = Math.ceil(200_000 / (size + 50));
+    const key = (row: number): Uint8Array => bytesOf(String(row).padStart(64, "0"));
+    engine.commit(
+      Array.from({ length: rows }, (_, row) => ({ table: "key", key: key(row), value: new Uint8Array(size) })),
+    );
+    const { chunks } = backupOf(engine.view(), { rows, sizeBytes: rows * (64 + size) });
+    assert.equal(Buffer.concat([...chunks]).length % PAGE_BYTES, 0);
+  }
+});
+
+test("long names come back, though their branches take more than a page", () => {
+  for (const length of [250, 2100, 5000]) {
+    const names = Array.from({ length: Math.ceil(700_000 / length) }, (_, at) => String(at).padStart(length, "0"));
+    const store = new Store(new MemoryEngine());
+    const rows = names.map((name) => [bytesOf(name), new Uint8Array(100)] as const);
+    const file = Buffer.concat([...store.backup([{ name: "authUsers", rows }]).chunks]);
+    const read = [...new BoltFile((at, size) => file.subarray(at, at + size)).rows("authUsers")];
+    assert.deepEqual(
+      read.map(([key]) => Buffer.from(key).toString()),
+      names,
+    );
+  }
+});
+
+test("a file that is none, or cut off, is refused", () => {
+  const store = new Store(new MemoryEngine());
+  for (let count = 0; count < 300; count++) put(store, `key${count}`, new Uint8Array(1000));
+  const file = fileOf(store);
+  for (const broken of [new Uint8Array(0), bytesOf("something else"), file.subarray(0, -1), file.subarray(0, 20_000)])
+    assert.throws(() => restored(broken), BoltError);
+});

@@ -1,0 +1,89 @@
+// A store as the file that etcd keeps its own in: etcd's tools read such a backup, and ours restore one of etcd.
+
+import { PAGE_BYTES } from "./bolt/pages.ts";
+import { BoltFile, type ReadFile } from "./bolt/reader.ts";
+import { type BucketRows, boltPages, writeBolt } from "./bolt/writer.ts";
+import { bytesOf, compareBytes } from "./bytes.ts";
+import { revisionKey, revisionOf } from "./revision.ts";
+import type { Engine, EngineView, Row, Write } from "./storage/engine.ts";
+import { encodeNumber, readNumber, type StoreNumber } from "./store-state.ts";
+
+/** The buckets "key" and "lease" are our tables of these names; "meta" has other numbers in another form. */
+const BUCKETS = ["key", "lease", "meta"];
+/** What etcd writes as a revision. */
+const REVISIONS: readonly StoreNumber[] = ["finishedCompactRev", "scheduledCompactRev"];
+/** What a restored store holds back before it commits. */
+const COMMIT_BYTES = 4 * 1024 * 1024;
+
+/** A file in pieces. */
+export interface Backup {
+  readonly totalBytes: number;
+  readonly chunks: Generator<Uint8Array, void, undefined>;
+}
+
+/** The store that `view` shows, with so many rows, whose keys and values have so many bytes. Closes the view at the end, also if it is left early. */
+export function backupOf(
+  view: EngineView,
+  { rows, sizeBytes }: { readonly rows: number; readonly sizeBytes: number },
+  others: readonly BucketRows[] = [],
+): Backup {
+  // Our rows of "meta" are counted, though others, of the same number and a few bytes more, are written.
+  const metaBytes = REVISIONS.length * 64;
+  const otherRows = others.flatMap((bucket) => [...bucket.rows]);
+  const otherBytes = otherRows.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
+  const pages = boltPages({
+    buckets: BUCKETS.length + others.length,
+    rows: rows + REVISIONS.length + otherRows.length,
+    sizeBytes: sizeBytes + metaBytes + otherBytes,
+  });
+  return { totalBytes: pages * PAGE_BYTES, chunks: closing(view, writeBolt(bucketsOf(view, others), { pages })) };
+}
+
+function* closing(view: EngineView, chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
+  try {
+    yield* chunks;
+  } finally {
+    view.close();
+  }
+}
+
+function* bucketsOf(view: EngineView, others: readonly BucketRows[]): Generator<BucketRows, void, undefined> {
+  yield* others;
+  yield { name: "key", rows: view.range("key", {}) };
+  yield { name: "lease", rows: view.range("lease", {}) };
+  const meta = REVISIONS.flatMap((name): readonly Row[] => {
+    const main = readNumber(view, name);
+    return main === undefined ? [] : [[bytesOf(name), revisionKey({ main, sub: 0 })]];
+  });
+  yield { name: "meta", rows: meta };
+}
+
+/**
+ * Fills a new engine from a backup, ours or etcd's, in steps of a few MiB. Members and alarms are left out, and users, which
+ * the layers above restore (db/auth/backup.ts). Throws BoltError if it is damaged.
+ */
+export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, void, undefined> {
+  const file = new BoltFile(read);
+  let [writes, bytes, revision] = [[] as Write[], 0, 1];
+  for (const table of ["lease", "key"] as const) {
+    for (const [key, value] of file.rows(table)) {
+      if (table === "key") revision = revisionOf(key).main;
+      if (value.length === 0) continue; // etcd's own --bump-revision adds a record without a key
+      writes.push({ table, key, value });
+      bytes += key.length + value.length;
+      if (bytes < COMMIT_BYTES) continue;
+      engine.commit(writes);
+      [writes, bytes] = [[], 0];
+      yield;
+    }
+  }
+  for (const [name, value] of file.rows("meta")) {
+    const known = REVISIONS.some((one) => compareBytes(bytesOf(one), name) === 0);
+    if (!known) continue;
+    const { main } = revisionOf(value);
+    revision = Math.max(revision, main); // the last change may be a deletion whose record was compacted
+    writes.push({ table: "meta", key: name, value: encodeNumber(main) });
+  }
+  writes.push({ table: "meta", key: bytesOf("revision"), value: encodeNumber(revision) });
+  engine.commit(writes);
+}

@@ -1,0 +1,134 @@
+// The pages of a bbolt file, the storage engine of etcd: all numbers are little-endian, every page begins with 16 bytes about itself.
+import { bytesOf } from "../bytes.ts";
+import type { Row } from "../storage/engine.ts";
+
+export const PAGE_BYTES = 4096;
+export const PAGE_HEAD_BYTES = 16;
+/** Before the rows of a page: one of these for each, which says where the row is. */
+export const ELEMENT_BYTES = 16;
+/** The value of a bucket in the page that names it: its root page, and a sequence number that nobody uses. */
+export const BUCKET_BYTES = 16;
+export const META_BYTES = 64;
+
+export const BRANCH = 1;
+export const LEAF = 2;
+const META = 4;
+/** Marks a row of a leaf page as a bucket. */
+export const IS_BUCKET = 1;
+
+export const MAGIC = 0xed0cdaed;
+export const VERSION = 2;
+/** In place of the page of the free list: whoever opens the file finds the free pages by itself. */
+const NO_FREE_LIST = 0xffff_ffff_ffff_ffffn;
+
+const FNV_OFFSET = 0xcbf29ce484222325n;
+const FNV_PRIME = 0x100000001b3n;
+
+/** A row of a branch page: the first key below a page, and that page. */
+export interface Child {
+  readonly key: Uint8Array;
+  readonly page: number;
+}
+
+/** A bucket by name, with its root page. */
+export interface Bucket {
+  readonly name: string;
+  readonly root: number;
+}
+
+/** One of the two pages at the beginning, which lead to all others. */
+export function metaPage(
+  number: 0 | 1,
+  { root, pages }: { readonly root: number; readonly pages: number },
+): Uint8Array {
+  const page = startPage(number, { flags: META, count: 0, pages: 1 });
+  const fields = new DataView(page.buffer, PAGE_HEAD_BYTES);
+  fields.setUint32(0, MAGIC, true);
+  fields.setUint32(4, VERSION, true);
+  fields.setUint32(8, PAGE_BYTES, true);
+  fields.setBigUint64(16, BigInt(root), true);
+  fields.setBigUint64(32, NO_FREE_LIST, true);
+  fields.setBigUint64(40, BigInt(pages), true);
+  fields.setBigUint64(48, BigInt(number), true); // the transaction that wrote it: the later page holds
+  fields.setBigUint64(56, metaChecksum(page.subarray(PAGE_HEAD_BYTES)), true);
+  return page;
+}
+
+/** FNV-1a over what stands before the checksum in a meta page. */
+export function metaChecksum(meta: Uint8Array): bigint {
+  let hash = FNV_OFFSET;
+  for (const byte of meta.subarray(0, META_BYTES - 8)) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * FNV_PRIME);
+  return hash;
+}
+
+/** A leaf, over as many pages as its rows need. */
+export function leafPage(number: number, rows: readonly Row[]): Uint8Array {
+  return rowsPage(number, rows, 0);
+}
+
+/** The leaf that names the buckets, which are in the order of their names. */
+export function bucketsPage(number: number, buckets: readonly Bucket[]): Uint8Array {
+  const rows = buckets.map(({ name, root }): Row => {
+    const value = new Uint8Array(BUCKET_BYTES);
+    new DataView(value.buffer).setBigUint64(0, BigInt(root), true);
+    return [bytesOf(name), value];
+  });
+  return rowsPage(number, rows, IS_BUCKET);
+}
+
+export function branchPage(number: number, children: readonly Child[]): Uint8Array {
+  const bytes = children.reduce((sum, { key }) => sum + ELEMENT_BYTES + key.length, PAGE_HEAD_BYTES);
+  const page = startPage(number, { flags: BRANCH, count: children.length, pages: pagesOf(bytes) });
+  const fields = new DataView(page.buffer);
+  let at = PAGE_HEAD_BYTES + children.length * ELEMENT_BYTES;
+  for (const [index, child] of children.entries()) {
+    const element = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
+    fields.setUint32(element, at - element, true);
+    fields.setUint32(element + 4, child.key.length, true);
+    fields.setBigUint64(element + 8, BigInt(child.page), true);
+    page.set(child.key, at);
+    at += child.key.length;
+  }
+  return page;
+}
+
+function rowsPage(number: number, rows: readonly Row[], flags: number): Uint8Array {
+  const bytes = rows.reduce((sum, row) => sum + rowBytes(row), PAGE_HEAD_BYTES);
+  const page = startPage(number, { flags: LEAF, count: rows.length, pages: pagesOf(bytes) });
+  const fields = new DataView(page.buffer);
+  let at = PAGE_HEAD_BYTES + rows.length * ELEMENT_BYTES;
+  for (const [index, [key, value]] of rows.entries()) {
+    const element = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
+    fields.setUint32(element, flags, true);
+    fields.setUint32(element + 4, at - element, true);
+    fields.setUint32(element + 8, key.length, true);
+    fields.setUint32(element + 12, value.length, true);
+    page.set(key, at);
+    page.set(value, at + key.length);
+    at += key.length + value.length;
+  }
+  return page;
+}
+
+/** What a row takes of a leaf. */
+export function rowBytes([key, value]: Row): number {
+  return ELEMENT_BYTES + key.length + value.length;
+}
+
+/** How many pages so many bytes take. */
+function pagesOf(bytes: number): number {
+  return Math.ceil(bytes / PAGE_BYTES);
+}
+
+function startPage(
+  number: number,
+  { flags, count, pages }: { readonly flags: number; readonly count: number; readonly pages: number },
+): Uint8Array<ArrayBuffer> {
+  const page = new Uint8Array(pages * PAGE_BYTES);
+  const fields = new DataView(page.buffer);
+  fields.setBigUint64(0, BigInt(number), true);
+  fields.setUint16(8, flags, true);
+  fields.setUint16(10, count, true);
+  fields.setUint32(12, pages - 1, true);
+  return page;
+}

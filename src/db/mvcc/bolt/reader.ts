@@ -1,0 +1,130 @@
+// Reads the buckets of a bbolt file, whoever wrote it.
+import { viewOf } from "../../../base/index.ts";
+import { bytesOf, compareBytes } from "../bytes.ts";
+import type { Row } from "../storage/engine.ts";
+import {
+  BRANCH,
+  BUCKET_BYTES,
+  ELEMENT_BYTES,
+  IS_BUCKET,
+  LEAF,
+  MAGIC,
+  META_BYTES,
+  metaChecksum,
+  PAGE_HEAD_BYTES,
+  VERSION,
+} from "./pages.ts";
+
+/** Gives `length` bytes of the file from `at` on, fewer at its end. */
+export type ReadFile = (at: number, length: number) => Uint8Array;
+
+/** The file is no bbolt file, or a damaged one. */
+export class BoltError extends Error {
+  override readonly name = "BoltError";
+}
+
+/** Deeper than any tree: pages that lead to themselves are damage, too. */
+const DEPTH_MAX = 32;
+const PAGE_BYTES_MIN = 512;
+const PAGE_BYTES_MAX = 65_536;
+
+interface Meta {
+  readonly pageBytes: number;
+  readonly root: number;
+  readonly transaction: bigint;
+}
+
+/** One open file. All methods throw BoltError on damage. */
+export class BoltFile {
+  readonly #read: ReadFile;
+  readonly #meta: Meta;
+
+  constructor(read: ReadFile) {
+    this.#read = read;
+    this.#meta = newestMeta(read);
+  }
+
+  /** The rows of a bucket in the order of their keys; none if there is no such bucket. */
+  *rows(bucket: string): Generator<Row, void, undefined> {
+    const name = bytesOf(bucket);
+    for (const { flags, key, value } of this.#elements(this.#page(this.#meta.root), 0)) {
+      if ((flags & IS_BUCKET) === 0 || compareBytes(key, name) !== 0) continue;
+      const root = numberAt(value, 0);
+      // A small bucket has no page of its own: its only leaf follows.
+      const page = root === 0 ? value.subarray(BUCKET_BYTES) : this.#page(root);
+      for (const row of this.#elements(page, 0)) yield [row.key, row.value];
+      return;
+    }
+  }
+
+  #page(number: number): Uint8Array {
+    const { pageBytes } = this.#meta;
+    const first = this.#read(number * pageBytes, pageBytes);
+    if (first.length < pageBytes || numberAt(first, 0) !== number) throw new BoltError(`page ${number} is damaged`);
+    const more = viewOf(first).getUint32(12, true);
+    return more === 0 ? first : this.#read(number * pageBytes, (more + 1) * pageBytes);
+  }
+
+  *#elements(page: Uint8Array, depth: number): Generator<Element, void, undefined> {
+    if (page.length < PAGE_HEAD_BYTES || depth > DEPTH_MAX) throw new BoltError("the tree of pages is damaged");
+    const fields = viewOf(page);
+    const [flags, count] = [fields.getUint16(8, true), fields.getUint16(10, true)];
+    if (flags !== LEAF && flags !== BRANCH) throw new BoltError(`a page of the tree is of type ${flags}`);
+    for (let index = 0; index < count; index++) {
+      const at = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
+      if (at + ELEMENT_BYTES > page.length) throw new BoltError("a page is cut short");
+      if (flags === LEAF) yield leafElement(page, at);
+      else yield* this.#elements(this.#page(numberAt(page, at + 8)), depth + 1);
+    }
+  }
+}
+
+interface Element {
+  readonly flags: number;
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+function leafElement(page: Uint8Array, at: number): Element {
+  const fields = viewOf(page);
+  const keyAt = at + fields.getUint32(at + 4, true);
+  const valueAt = keyAt + fields.getUint32(at + 8, true);
+  const end = valueAt + fields.getUint32(at + 12, true);
+  if (end > page.length) throw new BoltError("a row is outside of its page");
+  return { flags: fields.getUint32(at, true), key: page.slice(keyAt, valueAt), value: page.slice(valueAt, end) };
+}
+
+/** Of the two meta pages that which a later transaction wrote whole. */
+function newestMeta(read: ReadFile): Meta {
+  const first = metaAt(read, 0);
+  // Where the second is depends on the size of the pages, which a damaged first does not tell.
+  const sizes = first === undefined ? pageSizes() : [first.pageBytes];
+  const metas = [first, ...sizes.map((size) => metaAt(read, size))].filter((meta) => meta !== undefined);
+  const [newest] = metas.sort((a, b) => (a.transaction < b.transaction ? 1 : -1));
+  if (newest === undefined) throw new BoltError("it does not begin as one");
+  return newest;
+}
+
+function pageSizes(): readonly number[] {
+  const sizes: number[] = [];
+  for (let size = PAGE_BYTES_MIN; size <= PAGE_BYTES_MAX; size *= 2) sizes.push(size);
+  return sizes;
+}
+
+function metaAt(read: ReadFile, at: number): Meta | undefined {
+  const meta = read(at + PAGE_HEAD_BYTES, META_BYTES);
+  if (meta.length < META_BYTES) return undefined;
+  const fields = viewOf(meta);
+  if (fields.getUint32(0, true) !== MAGIC || fields.getUint32(4, true) !== VERSION) return undefined;
+  if (fields.getBigUint64(56, true) !== metaChecksum(meta)) return undefined;
+  return {
+    pageBytes: fields.getUint32(8, true),
+    root: numberAt(meta, 16),
+    transaction: fields.getBigUint64(48, true),
+  };
+}
+
+function numberAt(bytes: Uint8Array, at: number): number {
+  if (at + 8 > bytes.length) throw new BoltError("a number is cut short");
+  return Number(viewOf(bytes).getBigUint64(at, true));
+}

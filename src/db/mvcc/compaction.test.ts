@@ -1,0 +1,48 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { bytesOf } from "./bytes.ts";
+import type { TxnRequest } from "./requests.ts";
+import { MemoryEngine } from "./storage/memory-engine.ts";
+import { Store } from "./store.ts";
+
+const put = (store: Store, key: string): void =>
+  void store.apply({ type: "put", request: { key: bytesOf(key), value: bytesOf("x") } });
+const deleteKey = (store: Store, key: string): void =>
+  void store.apply({ type: "delete-range", request: { key: bytesOf(key) } });
+
+test("a store that is opened, or sent to a follower, in the middle of a compaction holds no deleted key", () => {
+  const engine = new MemoryEngine();
+  const store = new Store(engine);
+  for (const key of ["a", "a", "a", "b"]) put(store, key);
+  deleteKey(store, "a");
+  put(store, "b");
+  store.apply({ type: "compact", revision: store.revision });
+  for (let isDone = false; !isDone; ) {
+    isDone = store.continueCompaction(1);
+    store.commit(1);
+    assert.partialDeepStrictEqual(new Store(engine).range({ key: bytesOf("a") }), { count: 0 });
+  }
+});
+
+test("whether a transaction looks at too many keys does not depend on how far compaction has come", () => {
+  const request: TxnRequest = {
+    compare: [],
+    success: [
+      { type: "range", request: { key: bytesOf("a"), rangeEnd: bytesOf("z") } },
+      { type: "put", request: { key: bytesOf("a"), value: bytesOf("x") } },
+    ],
+    failure: [],
+  };
+  for (const visitsMax of [1, 2, 3, 4, 5]) {
+    const answers = [true, false].map((isCompacted) => {
+      const store = new Store(new MemoryEngine());
+      for (const key of ["a", "b", "c", "d", "e"]) put(store, key);
+      for (const key of ["b", "c", "e"]) deleteKey(store, key);
+      store.apply({ type: "compact", revision: store.revision });
+      if (isCompacted) store.continueCompaction(Number.POSITIVE_INFINITY);
+      store.apply({ type: "txn", request, visitsMax });
+      return store.hash();
+    });
+    assert.equal(answers[0], answers[1], `of at most ${visitsMax} keys`);
+  }
+});

@@ -1,0 +1,46 @@
+// The datastore: etcd's revisions, transactions, compaction, watches and leases, as a pure library over a port to a storage engine.
+export { type Backup, restoreBackup } from "./backup.ts";
+export { BoltError, BoltFile } from "./bolt/reader.ts";
+export type { BucketRows } from "./bolt/writer.ts";
+export { compareBytes } from "./bytes.ts";
+export {
+  checkDeleteRange,
+  checkLeaseGrant,
+  checkPut,
+  checkRange,
+  checkTxn,
+  isReadOnly,
+  TXN_OPERATIONS_MAX,
+  TXN_VISITS_MAX,
+} from "./check-request.ts";
+export type { HashKv } from "./hash.ts";
+export { type KeyRange, keyRange, spanOf } from "./key-index.ts";
+export type { KeyValue, LeaseId } from "./key-value.ts";
+export type { Lease, LeaseTime } from "./lessor.ts";
+export type { Portion, RangeReading } from "./range.ts";
+export * from "./requests.ts";
+export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
+export { finish, Pace, STEP_UNITS, type Steps } from "./steps.ts";
+export type { Bounds, Engine, EngineReader, EngineView, Row, Table, Write } from "./storage/engine.ts";
+export { MemoryEngine } from "./storage/memory-engine.ts";
+export { findWrite, rowsWithin } from "./storage/sorted-writes.ts";
+export { type ApplyingOptions, type OperationCounts, type OversizedStore, Store } from "./store.ts";
+export { partsOf, type TxnPart } from "./txn-parts.ts";
+export type { RevisionEvents } from "./watch/history.ts";
+export {
+  type EncodedEvents,
+  type EventsResponse,
+  fragmentResponse,
+  type WatchCreated,
+  type WatchEvent,
+  type WatchRequest,
+  type WatchResponse,
+  watchResponseBytes,
+} from "./watch/watch.ts";
+export {
+  ALL_WATCHERS,
+  type StreamOptions,
+  WatchableStore,
+  type WatchFigures,
+  WatchStream,
+} from "./watch/watchable-store.ts";

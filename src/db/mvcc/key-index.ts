@@ -1,0 +1,164 @@
+// All keys in order, each with its history. Lives in memory; is rebuilt from the engine's records when a store is opened.
+import { assert } from "../../base/index.ts";
+import { END_OF_KEYS, type KeyText, textOf } from "./bytes.ts";
+import { type Dropped, KeyHistory, type Version } from "./key-history.ts";
+import type { Revision } from "./revision.ts";
+import { sortedByText } from "./sorted-map.ts";
+
+/** One key (`to` undefined), or the keys from `from` (included) to `to` (excluded). */
+export interface KeyRange {
+  readonly from: KeyText;
+  readonly to: KeyText | undefined;
+}
+
+/** etcd's ranges: no (or an empty) end is one key, an end of one zero byte is no end. */
+export function keyRange(key: Uint8Array, rangeEnd: Uint8Array | undefined): KeyRange {
+  const from = textOf(key);
+  if (rangeEnd === undefined || rangeEnd.length === 0) return { from, to: undefined };
+  return { from, to: rangeEnd.length === 1 && rangeEnd[0] === 0 ? END_OF_KEYS : textOf(rangeEnd) };
+}
+
+/** The same from a first key to an end that is excluded, so that ranges can be compared. */
+export function spanOf({ from, to }: KeyRange): { readonly from: KeyText; readonly end: KeyText } {
+  return { from, end: to ?? `${from}\0` };
+}
+
+export function inRange({ from, to }: KeyRange, key: KeyText): boolean {
+  return to === undefined ? key === from : from <= key && key < to;
+}
+
+/** What a key takes in memory beside its bytes and its revisions (`npm test -- mvcc/memory` compares it with the heap). */
+export const HISTORY_BYTES = 110;
+
+/** The index of a store. */
+export class KeyIndex {
+  readonly #histories = sortedByText<KeyHistory>();
+  #liveKeys = 0;
+  /** Of all keys that have a history. */
+  #keyBytes = 0;
+  /** A put looks its key up twice in a row. */
+  #recent: KeyHistory | undefined;
+
+  /** How many keys exist now. */
+  get liveKeys(): number {
+    return this.#liveKeys;
+  }
+
+  /** The memory that the keys take, in about; their revisions take more. */
+  get memoryBytes(): number {
+    return this.#keyBytes + this.#histories.size * HISTORY_BYTES;
+  }
+
+  at(key: KeyText, revision: number): Version | undefined {
+    return this.#find(key)?.at(revision);
+  }
+
+  /**
+   * Shows `act` the histories of at most `keysMax` keys of a range, in their order. Gives the key to go on with, undefined after the last
+   * one; the index may change meanwhile.
+   */
+  visit({ from, to }: KeyRange, keysMax: number, act: (history: KeyHistory) => void): KeyText | undefined {
+    if (to === undefined) {
+      const only = this.#histories.get(from);
+      if (only !== undefined) act(only);
+      return undefined;
+    }
+    let [left, next] = [keysMax, undefined as KeyText | undefined];
+    if (from < to) {
+      this.#histories.forRange(from, to, false, (key, history) => {
+        if (left-- === 0) {
+          next = key;
+          return { break: key };
+        }
+        act(history);
+        return undefined;
+      });
+    }
+    return next;
+  }
+
+  /** Returns the index's own copy of the key. Keep that one: an equal string takes the memory again. */
+  put(key: KeyText, revision: Revision): KeyText {
+    const history = this.#historyOf(key);
+    if (!history.isLive) this.#liveKeys++;
+    history.put(revision);
+    return history.key;
+  }
+
+  tombstone(key: KeyText, revision: Revision): void {
+    const history = this.#histories.get(key);
+    assert(history !== undefined, "only a key that exists is deleted");
+    history.tombstone(revision);
+    this.#liveKeys--;
+  }
+
+  /** Adds the next record of a store that is being opened. Returns the key as `put` does. */
+  restore(
+    key: KeyText,
+    revision: Revision,
+    record: "tombstone" | { readonly created: number; readonly version: number },
+  ): KeyText {
+    const history = this.#historyOf(key);
+    if (record === "tombstone") {
+      if (history.isLive) this.tombstone(key, revision);
+      else history.restoreTombstone(revision);
+    } else if (history.isLive) {
+      history.put(revision);
+    } else {
+      this.#liveKeys++;
+      history.restore(revision, record);
+    }
+    return history.key;
+  }
+
+  /** Frees the memory of all keys. `liveKeys` keeps its value. */
+  release(): void {
+    this.#histories.clear();
+    this.#keyBytes = 0;
+    this.#recent = undefined;
+  }
+
+  /**
+   * Compacts the histories of at most `portion` keys from `from` on, fewer if so many revisions are dropped. Gives these, and the key to go
+   * on with, undefined after the last one.
+   */
+  compact(
+    at: number,
+    { from, portion }: { readonly from: KeyText; readonly portion: number },
+  ): {
+    readonly dropped: Dropped[];
+    readonly next: KeyText | undefined;
+  } {
+    const dropped: Dropped[] = [];
+    const empty: KeyText[] = [];
+    let [left, next] = [portion, undefined as KeyText | undefined];
+    for (const [key, history] of this.#histories.entries(from)) {
+      if (left-- === 0 || dropped.length >= portion) {
+        next = key;
+        break;
+      }
+      history.compact(at, dropped);
+      if (history.isEmpty) empty.push(key);
+    }
+    this.#recent = undefined;
+    for (const key of empty) {
+      this.#histories.delete(key);
+      this.#keyBytes -= key.length;
+    }
+    return { dropped, next };
+  }
+
+  #find(key: KeyText): KeyHistory | undefined {
+    if (this.#recent?.key !== key) this.#recent = this.#histories.get(key);
+    return this.#recent;
+  }
+
+  #historyOf(key: KeyText): KeyHistory {
+    const known = this.#find(key);
+    if (known !== undefined) return known;
+    const created = new KeyHistory(key);
+    this.#histories.set(key, created);
+    this.#keyBytes += key.length;
+    return created;
+  }
+}

@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { ABSENT, type KeyValue } from "../key-value.ts";
+import { RecordCache } from "./record-cache.ts";
+
+const record = (bytes: number): KeyValue => ({ ...ABSENT, value: new Uint8Array(bytes) });
+
+test("a record is found under its revision, and under no other", () => {
+  const cache = new RecordCache();
+  const [first, second] = [record(1), record(2)];
+  cache.set({ main: 5, sub: 0 }, first);
+  cache.set({ main: 5, sub: 1 }, second);
+  assert.equal(cache.get({ main: 5, sub: 0 }), first);
+  assert.equal(cache.get({ main: 5, sub: 1 }), second);
+  assert.equal(cache.get({ main: 6, sub: 0 }), undefined);
+  cache.set({ main: 5, sub: 5000 }, first);
+  assert.equal(cache.get({ main: 5, sub: 5000 }), undefined);
+  assert.equal(cache.get({ main: 6, sub: 904 }), undefined, "a change with a large number is not another one's");
+});
+
+test("what was used last stays, and the whole is bounded", () => {
+  const cache = new RecordCache({ bytesMax: 20_000 });
+  for (let main = 0; main < 1000; main++) {
+    cache.set({ main, sub: 0 }, record(800));
+    cache.get({ main: 0, sub: 0 });
+  }
+  const kept = Array.from({ length: 1000 }, (_, main) => main).filter(
+    (main) => cache.get({ main, sub: 0 }) !== undefined,
+  );
+  assert.ok(kept.includes(0), "it was asked for all the time");
+  assert.ok(kept.includes(999));
+  assert.ok(kept.length <= 20, `${kept.length} records of 1,000 bytes are kept`);
+});

@@ -1,0 +1,54 @@
+// Writes to one table, in the order of their keys: how they are searched, and how they cover the rows below them.
+import { compareBytes } from "../bytes.ts";
+import type { Bounds, Row, Write } from "./engine.ts";
+
+/** The write to this key, if there is one. */
+export function findWrite(writes: readonly Write[], key: Uint8Array): Write | undefined {
+  const found = writes[lowerBound(writes, key)];
+  return found !== undefined && compareBytes(found.key, key) === 0 ? found : undefined;
+}
+
+/** The rows within `bounds`, as they are after the writes. What isn't read of them costs nothing. */
+export function rowsWithin(rows: Iterable<Row>, writes: readonly Write[], { from, to }: Bounds): Iterable<Row> {
+  const first = from === undefined ? 0 : lowerBound(writes, from);
+  const end = to === undefined ? writes.length : lowerBound(writes, to);
+  return first < end ? rowsAfter(rows, between(writes, first, end)) : rows;
+}
+
+/** Rows as they are after the writes. */
+export function* rowsAfter(rows: Iterable<Row>, writes: Iterable<Write>): Generator<Row, void, undefined> {
+  const upper = writes[Symbol.iterator]();
+  let write = upper.next();
+  for (const row of rows) {
+    let isCovered = false;
+    for (; write.done !== true && !isCovered; write = upper.next()) {
+      const { key, value } = write.value;
+      const order = compareBytes(key, row[0]);
+      if (order > 0) break;
+      isCovered = order === 0;
+      if (value !== undefined) yield [key, value];
+    }
+    if (!isCovered) yield row;
+  }
+  for (; write.done !== true; write = upper.next()) {
+    const { key, value } = write.value;
+    if (value !== undefined) yield [key, value];
+  }
+}
+
+function* between(writes: readonly Write[], first: number, end: number): Generator<Write, void, undefined> {
+  for (let at = first; at < end; at++) yield writes[at] as Write;
+}
+
+/** The number of writes whose key is below `key`. */
+function lowerBound(writes: readonly Write[], key: Uint8Array): number {
+  let low = 0;
+  let high = writes.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const write = writes[middle];
+    if (write !== undefined && compareBytes(write.key, key) < 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

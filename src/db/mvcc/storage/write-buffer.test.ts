@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import "../../../../test/support/seeded-properties.ts";
+import type { EngineReader } from "./engine.ts";
+import { MemoryEngine } from "./memory-engine.ts";
+import { WriteBuffer } from "./write-buffer.ts";
+
+const keyOf = (number: number): Uint8Array => Uint8Array.of(number);
+const numbersIn = (rows: EngineReader, from: number, to: number): (number | undefined)[] =>
+  [...rows.range("key", { from: keyOf(from), to: keyOf(to) })].map(([key]) => key[0]);
+
+test("readers see the same rows, whether they are appended, removed, written ahead or committed", () => {
+  const steps = fc.constantFrom("append", "append", "append", "remove", "ahead", "commit");
+  fc.assert(
+    fc.property(fc.array(fc.tuple(steps, fc.nat(20)), { maxLength: 60, size: "max" }), (actions) => {
+      const engine = new MemoryEngine();
+      const buffer = new WriteBuffer(engine);
+      let expected: number[] = [];
+      for (const [next, [step, number]] of actions.entries()) {
+        if (step === "append") {
+          buffer.append(keyOf(next), keyOf(next));
+          expected.push(next);
+        } else if (step === "remove") {
+          buffer.remove("key", keyOf(number));
+          expected = expected.filter((other) => other !== number);
+        } else if (step === "ahead") buffer.commitAhead(1 + (number % 3));
+        else buffer.commit();
+        const within = expected.filter((other) => other >= number && other < number + 30);
+        assert.deepEqual(numbersIn(buffer, number, number + 30), within);
+        assert.equal(buffer.get("key", keyOf(number)) !== undefined, expected.includes(number));
+      }
+      buffer.commit();
+      assert.deepEqual([numbersIn(engine, 0, 255), buffer.pendingWrites], [expected, 0]);
+    }),
+  );
+});

@@ -1,0 +1,170 @@
+// Writes that aren't committed to the engine yet. Reads see the engine with these writes on top.
+import { crc32c } from "../../../base/index.ts";
+import { bytesOf, compareBytes } from "../bytes.ts";
+import { entriesWithin, type SortedMap, sortedByBytes } from "../sorted-map.ts";
+import { type Bounds, type Engine, type EngineReader, type Row, TABLES, type Table, type Write } from "./engine.ts";
+import { findWrite, rowsAfter, rowsWithin } from "./sorted-writes.ts";
+
+type Pending = SortedMap<Uint8Array, Write>;
+
+/** The row of the table "meta" that holds the checksum of all others. */
+const CHECKSUM_KEY = bytesOf("checksum");
+
+/** Collects writes for one large commit. Acknowledgements wait for the log, not for the engine. */
+export class WriteBuffer implements EngineReader {
+  readonly #engine: Engine;
+  /** New rows of "key". They come in order, so they need no tree. */
+  #appended: Write[] = [];
+  /** So many of them were committed ahead. They are dropped when they are half, so that no portion moves all the others. */
+  #ahead = 0;
+  /** All other writes, on top of those. */
+  readonly #pending: Readonly<Record<Table, Pending>> = {
+    key: sortedByBytes(),
+    lease: sortedByBytes(),
+    meta: sortedByBytes(),
+  };
+  #sizeBytes = 0;
+  #appendedBytes = 0;
+  #rows = 0;
+  #checksum = 0;
+
+  /** `engine` is empty, or each of its rows is told to `restored` before anything else. */
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  /** Counts a row that the engine holds. */
+  restored(table: Table, [key, value]: Row): void {
+    this.#sizeBytes += key.length + value.length;
+    this.#rows++;
+    this.#checksum = (this.#checksum + checksumOf(table, key, value)) >>> 0;
+  }
+
+  /**
+   * The sum of the checksums of all rows but the one that holds it, with what is not committed. The storage engine has no checksums of its
+   * own: this one tells whether the rows that it gives are those that it was given.
+   */
+  get checksum(): number {
+    return this.#checksum;
+  }
+
+  /** `checksum` without these rows of "meta". */
+  checksumWithout(names: readonly string[]): number {
+    let checksum = this.#checksum;
+    for (const name of names) {
+      const key = bytesOf(name);
+      const value = this.get("meta", key);
+      if (value !== undefined) checksum -= checksumOf("meta", key, value);
+    }
+    return checksum >>> 0;
+  }
+
+  /** What `checksum` was at the last commit; undefined in a new store, and in one of a program that did not keep it. */
+  get committedChecksum(): number | undefined {
+    const value = this.#engine.get("meta", CHECKSUM_KEY);
+    return value === undefined || value.length !== 4
+      ? undefined
+      : new DataView(value.buffer, value.byteOffset).getUint32(0);
+  }
+
+  /** The keys and values of all rows, with what is not committed. */
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  /** The keys and values that `append` has added since the opening. */
+  get appendedBytes(): number {
+    return this.#appendedBytes;
+  }
+
+  /** How many rows there are, with what is not committed. */
+  get rows(): number {
+    return this.#rows;
+  }
+
+  /** How many rows wait to be committed. */
+  get pendingWrites(): number {
+    const { key, lease, meta } = this.#pending;
+    return this.#appended.length - this.#ahead + key.size + lease.size + meta.size;
+  }
+
+  get(table: Table, key: Uint8Array): Uint8Array | undefined {
+    const write = this.#pending[table].get(key) ?? (table === "key" ? findWrite(this.#appended, key) : undefined);
+    return write === undefined ? this.#engine.get(table, key) : write.value;
+  }
+
+  range(table: Table, bounds: Bounds): Iterable<Row> {
+    const committed = this.#engine.range(table, bounds);
+    const rows = table === "key" ? rowsWithin(committed, this.#appended, bounds) : committed;
+    return this.#pending[table].size === 0 ? rows : rowsAfter(rows, pendingWithin(this.#pending[table], bounds));
+  }
+
+  put(table: Table, key: Uint8Array, value: Uint8Array): void {
+    const replaced = this.get(table, key);
+    this.#sizeBytes += value.length - (replaced?.length ?? -key.length);
+    if (replaced === undefined) this.#rows++;
+    const before = replaced === undefined ? 0 : checksumOf(table, key, replaced);
+    this.#checksum = (this.#checksum + checksumOf(table, key, value) - before) >>> 0;
+    this.#pending[table].set(key, { table, key, value });
+  }
+
+  /** Adds a row to "key", with a key above all others there. */
+  append(key: Uint8Array, value: Uint8Array): void {
+    this.#appendedBytes += key.length + value.length;
+    this.#sizeBytes += key.length + value.length;
+    this.#rows++;
+    this.#checksum = (this.#checksum + checksumOf("key", key, value)) >>> 0;
+    this.#appended.push({ table: "key", key, value });
+  }
+
+  remove(table: Table, key: Uint8Array): void {
+    const removed = this.get(table, key);
+    if (removed === undefined) return;
+    this.#sizeBytes -= key.length + removed.length;
+    this.#rows--;
+    this.#checksum = (this.#checksum - checksumOf(table, key, removed)) >>> 0;
+    this.#pending[table].set(key, { table, key, value: undefined });
+  }
+
+  /**
+   * Commits `rowCount` appended rows before the others: rows of revisions that the engine does not know yet, which a start
+   * passes over until their own commit has come (see openingState). So no commit is so large that the engine needs long to take it. False when there are fewer.
+   */
+  commitAhead(rowCount: number): boolean {
+    const end = this.#ahead + rowCount;
+    if (this.#appended.length < end) return false;
+    this.#engine.commit(this.#appended.slice(this.#ahead, end));
+    this.#ahead = end;
+    if (2 * end >= this.#appended.length) this.#dropAhead();
+    return true;
+  }
+
+  commit(): void {
+    const checksum = new Uint8Array(4);
+    new DataView(checksum.buffer).setUint32(0, this.#checksum);
+    this.put("meta", CHECKSUM_KEY, checksum);
+    this.#dropAhead();
+    const writes = this.#appended;
+    this.#appended = [];
+    for (const table of TABLES) {
+      this.#pending[table].forEachPair((_, write) => void writes.push(write));
+      this.#pending[table].clear();
+    }
+    this.#engine.commit(writes);
+  }
+
+  #dropAhead(): void {
+    this.#appended = this.#appended.slice(this.#ahead);
+    this.#ahead = 0;
+  }
+}
+
+function* pendingWithin(pending: Pending, bounds: Bounds): Generator<Write, void, undefined> {
+  for (const [, write] of entriesWithin(pending, bounds)) yield write;
+}
+
+/** 0 for the row that holds the sum. */
+function checksumOf(table: Table, key: Uint8Array, value: Uint8Array): number {
+  if (table === "meta" && compareBytes(key, CHECKSUM_KEY) === 0) return 0;
+  return crc32c(value, { before: crc32c(key, { before: TABLES.indexOf(table) }) });
+}

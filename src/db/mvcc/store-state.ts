@@ -1,0 +1,187 @@
+// What a store consists of, how it is read back from the engine, and its numbers in the engine's table of single values.
+import { assert, MessageReader, MessageWriter, unshared } from "../../base/index.ts";
+import { bytesOf, type KeyText, textOf } from "./bytes.ts";
+import type { Dropped, Version } from "./key-history.ts";
+import { HISTORY_BYTES, KeyIndex } from "./key-index.ts";
+import { decodeKeyValue, type KeyValue } from "./key-value.ts";
+import { ATTACHED_KEY_BYTES, LEASE_BYTES, Lessor } from "./lessor.ts";
+import { isTombstone, revisionKey, revisionOf } from "./revision.ts";
+import { Pace, type Steps } from "./steps.ts";
+import type { Engine, EngineReader, Row, Write } from "./storage/engine.ts";
+import { RecordCache } from "./storage/record-cache.ts";
+import { WriteBuffer } from "./storage/write-buffer.ts";
+
+/** The parts of a store. Everything in it follows from the rows of the engine with those of the buffer on top. */
+export interface StoreState {
+  readonly buffer: WriteBuffer;
+  readonly index: KeyIndex;
+  readonly records: RecordCache;
+  readonly lessor: Lessor;
+  /** Of the last transaction that changed something; 1 in a new store. Never decreases. */
+  revision: number;
+  /** Reads below it are refused; -1 before the first compaction. Invariant: compactRevision <= revision. */
+  compactRevision: number;
+  /** A compaction that is not done: the key to go on with, and records that the index does not know any more. */
+  compaction: { readonly from: KeyText | undefined; readonly dropped: Dropped[] } | undefined;
+  /** Reads in portions that are not closed: compaction leaves what they need. */
+  readonly readings: Set<{ readonly at: number }>;
+  /** Another store replaces it: index and lessor are empty, and the engine may be gone. */
+  isReplaced: boolean;
+}
+
+/** The store's own values in the table "meta". */
+export type StoreNumber = "revision" | "scheduledCompactRev" | "finishedCompactRev" | "consistent_index";
+
+/** Memory of each revision of a key. */
+const REVISION_BYTES = 48;
+/** So many rows are read in one step of `openingState`: about a ms. */
+const ROWS_A_STEP = 500;
+/** A larger row counts as several. */
+const ROW_BYTES = 4096;
+/** So many are removed in one commit: a read-only engine keeps all commits in memory, and looks through each of them for every row. */
+const COMMIT_ROWS = 20_000;
+
+/**
+ * Builds the state from what the engine holds, reading every row once, in short steps. Nothing may be committed to it meanwhile. Throws
+ * when the rows are not those that were committed. Undefined: the state needs more than `memoryBytesMax`.
+ */
+export function* openingState(engine: Engine, memoryBytesMax: number): Steps<StoreState | undefined> {
+  const buffer = new WriteBuffer(engine);
+  const index = new KeyIndex();
+  const lessor = new Lessor(buffer);
+  const leaseOf = new Map<KeyText, bigint>();
+  let revision = 1;
+  const pace = new Pace(ROWS_A_STEP);
+  const isTooLarge = (): boolean =>
+    memoryBytesOf({ index, lessor, buffer }) + leaseOf.size * ATTACHED_KEY_BYTES > memoryBytesMax;
+  /** Rows that were committed ahead of their revision, which never came: the log holds the command that made them. */
+  const ahead: Write[] = [];
+  // A view, because an engine that is defragmented between two steps reads on in other files.
+  const view = engine.view();
+  try {
+    for (const row of view.range("meta", {})) buffer.restored("meta", row);
+    const committed = readNumber(view, "revision") ?? 1;
+    for (const row of view.range("lease", {})) {
+      buffer.restored("lease", row);
+      lessor.restore(row[1]);
+      if (isTooLarge()) return undefined;
+      if (pace.spend(1)) yield;
+    }
+    for (const row of view.range("key", {})) {
+      const at = revisionOf(row[0]);
+      if (at.main > committed) {
+        ahead.push({ table: "key", key: row[0], value: undefined });
+        if (pace.spend(costOf(row))) yield;
+        continue;
+      }
+      buffer.restored("key", row);
+      const kv = decodeKeyValue(row[1]);
+      const tombstone = isTombstone(row[0]);
+      const record = tombstone ? "tombstone" : { created: kv.createRevision, version: kv.version };
+      const key = index.restore(textOf(kv.key), at, record);
+      if (tombstone || kv.lease === 0n) leaseOf.delete(key);
+      else leaseOf.set(key, kv.lease);
+      revision = at.main;
+      if (isTooLarge()) return undefined;
+      if (pace.spend(costOf(row))) yield;
+    }
+  } finally {
+    view.close();
+  }
+  for (let from = 0; from < ahead.length; from += COMMIT_ROWS) {
+    engine.commit(ahead.slice(from, from + COMMIT_ROWS));
+    yield;
+  }
+  requireChecksum(buffer);
+  for (const [key, id] of leaseOf) {
+    lessor.attach(key, id);
+    if (!pace.spend(1)) continue;
+    lessor.reveal(); // otherwise it would keep a second entry for every key
+    yield;
+  }
+  lessor.reveal();
+  const scheduled = readNumber(buffer, "scheduledCompactRev") ?? -1;
+  const finished = readNumber(buffer, "finishedCompactRev") ?? -1;
+  const saved = readNumber(buffer, "revision") ?? 1;
+  assert(saved >= revision && saved >= scheduled, "the store's revision is not below that of its records");
+  const compaction = scheduled > finished ? { from: "", dropped: [] } : undefined;
+  const records = new RecordCache();
+  const state = { buffer, index, records, lessor, revision: saved, compactRevision: scheduled, compaction };
+  return { ...state, readings: new Set(), isReplaced: false };
+}
+
+/** The estimated memory of keys, revisions and leases. */
+export function memoryBytesOf({ index, lessor, buffer }: Pick<StoreState, "index" | "lessor" | "buffer">): number {
+  return index.memoryBytes + lessor.memoryBytes + buffer.rows * REVISION_BYTES;
+}
+
+/**
+ * Checks the rows as `openingState` does, but keeps none in memory. Returns an upper bound of the state's `memoryBytesOf`: a key that was
+ * created several times, or has several revisions with a lease, is counted more than once.
+ */
+export function* measuringState(engine: Engine): Steps<number> {
+  const buffer = new WriteBuffer(engine);
+  const pace = new Pace(ROWS_A_STEP);
+  let bytes = 0;
+  const view = engine.view();
+  try {
+    for (const row of view.range("meta", {})) buffer.restored("meta", row);
+    for (const row of view.range("lease", {})) {
+      buffer.restored("lease", row);
+      bytes += LEASE_BYTES;
+      if (pace.spend(1)) yield;
+    }
+    const compacted = readNumber(view, "scheduledCompactRev") ?? -1;
+    const to = revisionKey({ main: (readNumber(view, "revision") ?? 1) + 1, sub: 0 });
+    for (const row of view.range("key", { to })) {
+      buffer.restored("key", row);
+      const { key, version, lease } = decodeKeyValue(row[1]);
+      // The oldest record of a key either created it, or is all that a compaction has left of its past.
+      if (version === 1 || revisionOf(row[0]).main <= compacted) bytes += key.length + HISTORY_BYTES;
+      if (lease !== 0n) bytes += ATTACHED_KEY_BYTES;
+      if (pace.spend(costOf(row))) yield;
+    }
+  } finally {
+    view.close();
+  }
+  requireChecksum(buffer);
+  return bytes + buffer.rows * REVISION_BYTES;
+}
+
+function costOf([, value]: Row): number {
+  return Math.max(1, value.length / ROW_BYTES);
+}
+
+function requireChecksum(buffer: WriteBuffer): void {
+  const { checksum, committedChecksum = checksum } = buffer;
+  if (checksum !== committedChecksum)
+    throw new Error("the checksum of its rows is wrong: they are not those that were written");
+}
+
+/** The record of a version that the index knows. */
+export function fetch({ buffer, records }: StoreState, version: Version): KeyValue {
+  const cached = records.get(version);
+  if (cached !== undefined) return cached;
+  const record = buffer.get("key", revisionKey(version));
+  assert(record !== undefined, "every revision in the index has its record");
+  const kv = decodeKeyValue(unshared(record));
+  records.set(version, kv);
+  return kv;
+}
+
+export function readNumber(rows: EngineReader, name: StoreNumber): number | undefined {
+  const record = rows.get("meta", bytesOf(name));
+  if (record === undefined) return undefined;
+  const reader = new MessageReader(record);
+  return reader.next() === 1 ? reader.number() : 0;
+}
+
+export function writeNumber(buffer: WriteBuffer, name: StoreNumber, value: number): void {
+  buffer.put("meta", bytesOf(name), encodeNumber(value));
+}
+
+export function encodeNumber(value: number): Uint8Array {
+  const writer = new MessageWriter(new Uint8Array(MessageWriter.numberLength(value)));
+  writer.number(1, value);
+  return writer.finish();
+}

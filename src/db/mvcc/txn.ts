@@ -1,0 +1,217 @@
+// Transactions: chooses the branches, checks that they can be executed, and executes them.
+import { assert } from "../../base/index.ts";
+import type { AnswerRecords } from "./answer.ts";
+import { compareBytes, type KeyText, textOf } from "./bytes.ts";
+import type { Version } from "./key-history.ts";
+import { keyRange } from "./key-index.ts";
+import { ABSENT } from "./key-value.ts";
+import { executeRange, type Sight } from "./range.ts";
+import {
+  type Compare,
+  isRefused,
+  type PutRequest,
+  type Refused,
+  type RequestOp,
+  type ResponseOp,
+  refuse,
+  type TxnCommand,
+  type TxnRequest,
+  type TxnResult,
+} from "./requests.ts";
+import { COST, type Pace, type Steps } from "./steps.ts";
+import { fetch, type StoreState } from "./store-state.ts";
+import type { WriteTxn } from "./write-txn.ts";
+
+/** Keys that a comparison looks at before it looks at the pace. */
+const COMPARED_MAX = 100;
+/** Keys that are counted at once. */
+const VISITED_MAX = 1000;
+
+type Operation = Exclude<RequestOp, { type: "txn" }>;
+
+/** A branch that was chosen, with the choices of the transactions in it. */
+interface Branch {
+  readonly succeeded: boolean;
+  readonly ops: readonly (Operation | { readonly type: "txn"; readonly branch: Branch })[];
+}
+
+/** What a transaction is carried out with. */
+export interface TxnRun {
+  readonly txn: WriteTxn;
+  readonly pace: Pace;
+  readonly answer: AnswerRecords;
+}
+
+/** Keys that a transaction may still visit. Compacted ones don't count, because members drop them at different times. */
+interface Visits {
+  left: number;
+}
+
+/**
+ * Executes `request` within `txn`: all of it, or nothing if it is refused. It is also refused if its comparisons, ranges and deletions visit more than
+ * `visitsMax` keys. That depends only on the store and the request, so all members decide the same.
+ */
+export function* executeTxn(
+  state: StoreState,
+  { request, visitsMax = Number.POSITIVE_INFINITY }: Pick<TxnCommand, "request" | "visitsMax">,
+  run: TxnRun,
+): Steps<TxnResult | Refused> {
+  const { revision, compactRevision } = state;
+  const sight = { revision, compactRevision };
+  const visits = { left: visitsMax };
+  const by = { sight, pace: run.pace, visits };
+  const branch = yield* choose(state, request, by);
+  const ops = operationsOf(branch);
+  const refused = check(state, ops, sight);
+  if (refused !== undefined) return refused;
+  if (visitsMax < Number.POSITIVE_INFINITY) yield* countVisits(state, ops, by);
+  if (visits.left < 0) return refuse("txn-too-large");
+  const result = yield* execute(state, branch, { run, compactRevision });
+  if (isRefused(result)) return result;
+  return { revision: run.txn.revision, succeeded: result.succeeded, responses: result.responses };
+}
+
+interface Look {
+  readonly sight: Sight;
+  readonly pace: Pace;
+  readonly visits: Visits;
+}
+
+/** All comparisons, nested ones too, see the state before the transaction. */
+function* choose(state: StoreState, { compare, success, failure }: TxnRequest, by: Look): Steps<Branch> {
+  let succeeded = true;
+  for (const condition of compare) {
+    succeeded = yield* holds(state, condition, by);
+    if (!succeeded) break;
+  }
+  const ops: Branch["ops"][number][] = [];
+  for (const op of succeeded ? success : failure) {
+    ops.push(op.type === "txn" ? { type: op.type, branch: yield* choose(state, op.request, by) } : op);
+  }
+  return { succeeded, ops };
+}
+
+/** A condition on a range holds if it does for each of its keys. */
+function* holds(state: StoreState, compare: Compare, { sight, pace, visits }: Look): Steps<boolean> {
+  const { from, to } = keyRange(compare.key, compare.rangeEnd);
+  let [isEmpty, holdsForAll] = [true, true];
+  for (let next: KeyText | undefined = from; next !== undefined && holdsForAll && visits.left >= 0; ) {
+    next = state.index.visit({ from: next, to }, COMPARED_MAX, (history) => {
+      if (holdsForAll && history.outlives(sight.compactRevision)) visits.left--;
+      const version = holdsForAll ? history.at(sight.revision) : undefined;
+      if (version === undefined) return;
+      isEmpty = false;
+      holdsForAll = matches(difference(state, compare, version), compare);
+    });
+    if (pace.spend(to === undefined ? COST.visitKey : COMPARED_MAX * COST.readRecord)) yield;
+  }
+  // A missing key compares as zero, but a value cannot be missing and empty at once: it compares as nothing at all.
+  if (isEmpty) return compare.target !== "value" && matches(difference(state, compare, undefined), compare);
+  return holdsForAll;
+}
+
+/** Negative, zero or positive, as the key's value, revision, … is below, at or above the operand. */
+function difference(state: StoreState, compare: Compare, version: Version | undefined): number {
+  switch (compare.target) {
+    case "version":
+      return (version?.version ?? 0) - compare.operand;
+    case "create":
+      return (version?.createRevision ?? 0) - compare.operand;
+    case "mod":
+      return (version?.main ?? 0) - compare.operand;
+    default: {
+      const kv = version === undefined ? ABSENT : fetch(state, version);
+      if (compare.target === "value") return compareBytes(kv.value, compare.operand);
+      return kv.lease < compare.operand ? -1 : kv.lease > compare.operand ? 1 : 0;
+    }
+  }
+}
+
+function matches(difference: number, { result }: Compare): boolean {
+  if (result === "equal") return difference === 0;
+  if (result === "not-equal") return difference !== 0;
+  return result === "greater" ? difference > 0 : difference < 0;
+}
+
+/** Why a branch can't be executed, found before anything is written. In etcd's order: all its puts first, then all its ranges. */
+function check(state: StoreState, ops: readonly Operation[], sight: Sight): Refused | undefined {
+  for (const op of ops) {
+    const refused = op.type === "put" ? checkPut(state, op.request) : undefined;
+    if (refused !== undefined) return refused;
+  }
+  for (const op of ops) {
+    const refused = op.type === "range" ? checkRevision(sight, op.request.revision ?? 0) : undefined;
+    if (refused !== undefined) return refused;
+  }
+  return undefined;
+}
+
+/** The operations of a branch in their order, with those of the transactions in it. */
+function operationsOf({ ops }: Branch, found: Operation[] = []): readonly Operation[] {
+  for (const op of ops) {
+    if (op.type === "txn") operationsOf(op.branch, found);
+    else found.push(op);
+  }
+  return found;
+}
+
+/** Stops when there are none left. */
+function* countVisits(state: StoreState, ops: readonly Operation[], { sight, pace, visits }: Look): Steps<void> {
+  for (const op of ops) {
+    if (op.type === "put") continue;
+    const { from, to } = keyRange(op.request.key, op.request.rangeEnd);
+    for (let next: KeyText | undefined = from; next !== undefined && visits.left >= 0; ) {
+      let visited = 0;
+      next = state.index.visit({ from: next, to }, VISITED_MAX, (history) => {
+        visited++;
+        if (history.outlives(sight.compactRevision)) visits.left--;
+      });
+      if (pace.spend(visited * COST.visitKey)) yield;
+    }
+  }
+}
+
+function checkPut({ index, lessor, revision }: StoreState, request: PutRequest): Refused | undefined {
+  const keeps = request.ignoreValue === true || request.ignoreLease === true;
+  if (keeps && index.at(textOf(request.key), revision) === undefined) return refuse("key-not-found");
+  const lease = request.lease ?? 0n;
+  return lease !== 0n && lessor.lookup(lease) === undefined ? refuse("lease-not-found") : undefined;
+}
+
+/** Unlike a range of its own, one in a transaction takes only 0 as "now"; a negative revision is one that is gone. */
+function checkRevision({ revision, compactRevision }: Sight, asked: number): Refused | undefined {
+  if (asked === 0) return undefined;
+  if (asked > revision) return refuse("future-revision");
+  return asked < compactRevision ? refuse("compacted") : undefined;
+}
+
+function* execute(
+  state: StoreState,
+  { succeeded, ops }: Branch,
+  { run, compactRevision }: { readonly run: TxnRun; readonly compactRevision: number },
+): Steps<TxnResult | Refused> {
+  const { txn, pace, answer } = run;
+  const responses: ResponseOp[] = [];
+  for (const op of ops) {
+    if (op.type === "txn") {
+      const response = yield* execute(state, op.branch, { run, compactRevision });
+      if (isRefused(response)) return response;
+      responses.push({ type: op.type, response });
+    } else if (op.type === "put") responses.push({ type: op.type, response: carriedOut(txn.put(op.request)) });
+    else if (op.type === "delete-range")
+      responses.push({ type: op.type, response: yield* txn.deleteRange(op.request) });
+    else if (answer.areWanted) {
+      const sight = { revision: txn.revision, compactRevision };
+      const response = yield* executeRange(state, op.request, { sight, pace, answer });
+      if (isRefused(response) && response.refused === "store-replaced") return response;
+      responses.push({ type: op.type, response: carriedOut(response) });
+    }
+    if (pace.spend(COST.changeKey)) yield;
+  }
+  return { revision: 0, succeeded, responses };
+}
+
+function carriedOut<T extends object>(answer: T | Refused): T {
+  assert(!isRefused(answer), "a transaction is checked before it is carried out");
+  return answer;
+}

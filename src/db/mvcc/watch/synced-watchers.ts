@@ -1,0 +1,108 @@
+// Watchers that are at the same place in the history, indexed so that a change finds those that it concerns.
+import { END_OF_KEYS, type KeyText, textOf } from "../bytes.ts";
+import { inRange } from "../key-index.ts";
+import type { KeyEvent } from "../requests.ts";
+import { type Wishes, wantsType } from "./watch.ts";
+
+const NO_EVENTS: readonly KeyEvent[] = [];
+
+/** Watchers of a single key are found by the key; those of ranges are all checked. */
+export class SyncedWatchers<Watcher extends Wishes> {
+  readonly #ofKeys = new Map<KeyText, Set<Watcher>>();
+  readonly #ofRanges = new Set<Watcher>();
+
+  add(watcher: Watcher): void {
+    const { from, to } = watcher.range;
+    if (to !== undefined) {
+      this.#ofRanges.add(watcher);
+      return;
+    }
+    const others = this.#ofKeys.get(from);
+    if (others === undefined) this.#ofKeys.set(from, new Set([watcher]));
+    else others.add(watcher);
+  }
+
+  delete(watcher: Watcher): void {
+    const { from, to } = watcher.range;
+    if (to !== undefined) {
+      this.#ofRanges.delete(watcher);
+      return;
+    }
+    const others = this.#ofKeys.get(from);
+    if (others?.delete(watcher) === true && others.size === 0) this.#ofKeys.delete(from);
+  }
+
+  has(watcher: Watcher): boolean {
+    return this.#ofRanges.has(watcher) || this.#ofKeys.get(watcher.range.from)?.has(watcher) === true;
+  }
+
+  *all(): Generator<Watcher, void, undefined> {
+    yield* this.#ofRanges;
+    for (const watchers of this.#ofKeys.values()) yield* watchers;
+  }
+
+  clear(): void {
+    this.#ofRanges.clear();
+    this.#ofKeys.clear();
+  }
+
+  /** Calls `tell` for each watcher that wants some of `events`, with those events in order; with `events` itself if it wants all. `tell` may delete the watcher. */
+  forConcerned(events: readonly KeyEvent[], tell: (watcher: Watcher, wanted: readonly KeyEvent[]) => void): void {
+    if (this.#ofKeys.size === 0 && this.#ofRanges.size === 0) return;
+    const [first] = events;
+    if (events.length === 1 && first !== undefined) {
+      // All watchers of a single event share one array. watch-encoding.ts recognizes it, and encodes the event once.
+      this.#forEach(first, (watcher) => tell(watcher, events));
+      return;
+    }
+    const keyed = events.map((event) => ({ event, key: textOf(event.kv.key) }));
+    const ofKeys = new Map<Watcher, KeyEvent[]>();
+    for (const { event, key } of keyed) {
+      for (const watcher of this.#ofKeys.get(key) ?? [])
+        if (wantsType(watcher.request, event.type)) note(ofKeys, watcher, event);
+    }
+    for (const [watcher, wanted] of ofKeys) tell(watcher, wanted.length === events.length ? events : wanted);
+    const wantedBy = selectorOf(events, keyed);
+    for (const watcher of this.#ofRanges) {
+      const wanted = wantedBy(watcher);
+      if (wanted.length > 0) tell(watcher, wanted.length === events.length ? events : wanted);
+    }
+  }
+
+  #forEach({ type, kv }: KeyEvent, act: (watcher: Watcher) => void): void {
+    const key = textOf(kv.key);
+    for (const watcher of this.#ofKeys.get(key) ?? []) if (wantsType(watcher.request, type)) act(watcher);
+    for (const watcher of this.#ofRanges) {
+      if (inRange(watcher.range, key) && wantsType(watcher.request, type)) act(watcher);
+    }
+  }
+}
+
+/**
+ * Finds the events that the watcher of a range wants. A part of a long deletion has neighbouring keys, so most ranges contain all of them or
+ * none, and the lowest and the highest key decide.
+ */
+function selectorOf(
+  events: readonly KeyEvent[],
+  keyed: readonly { readonly event: KeyEvent; readonly key: KeyText }[],
+): (watcher: Wishes) => readonly KeyEvent[] {
+  let [lowest, highest] = [END_OF_KEYS, ""];
+  for (const { key } of keyed) {
+    if (key < lowest) lowest = key;
+    if (key > highest) highest = key;
+  }
+  return ({ range, request }) => {
+    if (highest < range.from || (range.to !== undefined && range.to <= lowest)) return NO_EVENTS;
+    const isFiltered = request.noPut === true || request.noDelete === true;
+    if (!isFiltered && inRange(range, lowest) && inRange(range, highest)) return events;
+    return keyed
+      .filter(({ event, key }) => inRange(range, key) && wantsType(request, event.type))
+      .map(({ event }) => event);
+  };
+}
+
+function note<Watcher>(concerned: Map<Watcher, KeyEvent[]>, watcher: Watcher, event: KeyEvent): void {
+  const wanted = concerned.get(watcher);
+  if (wanted === undefined) concerned.set(watcher, [event]);
+  else wanted.push(event);
+}

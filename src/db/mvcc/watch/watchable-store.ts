@@ -1,0 +1,426 @@
+// A store with watchers. A watcher is a position in the revision history. While it keeps up (synced), it is notified immediately; otherwise
+// (unsynced) it reads the history. So a slow watcher misses nothing, and needs no memory for events that its client hasn't read.
+//
+// Watchers 1, 2 and 3 want key "a", and the client of 3 reads slowly:
+//
+//   revision 7 puts "a"    1 and 2 are notified. The queue of 3 is full: 3 becomes unsynced, at position 7
+//   revision 8 puts "a"    1 and 2 are notified
+//   3 reads its queue      `syncWatchers` reads revisions 7 and 8 from the history for 3, which is then synced again
+
+import { type KeyRange, keyRange } from "../key-index.ts";
+import type { Applied, Command, KeyEvent } from "../requests.ts";
+import type { Revision } from "../revision.ts";
+import type { Steps } from "../steps.ts";
+import type { ApplyingOptions, Store } from "../store.ts";
+import { GatheredEvents, LONG_REVISION_EVENTS } from "./gathered-events.ts";
+import type { RevisionEvents } from "./history.ts";
+import { SyncedWatchers } from "./synced-watchers.ts";
+import {
+  type EventsEncoder,
+  type WatchCreated,
+  type WatchEvent,
+  type WatchRequest,
+  type WatchResponse,
+  watchResponseBytes,
+} from "./watch.ts";
+
+/** The id of a progress response for all watchers of a stream. */
+export const ALL_WATCHERS = -1;
+
+interface Watcher {
+  readonly id: number;
+  readonly stream: WatchStream;
+  readonly range: KeyRange;
+  readonly request: WatchRequest;
+  /** Everything that it wants below this revision has been queued. */
+  next: number;
+}
+
+/** One reading of the history for unsynced watchers. It ends with a whole revision, so it may take several calls of `syncWatchers`. */
+interface Pass {
+  readonly first: Watcher;
+  /** The next change to read. */
+  readonly from: Revision;
+  /** Only shrinks: a watcher that came later would have missed the beginning of the revision. */
+  readonly served: Set<Watcher>;
+  /** Those that were served at the beginning. */
+  readonly index: SyncedWatchers<Watcher>;
+  /** What they want of the revision that is being read. */
+  readonly gathered: Map<Watcher, GatheredEvents>;
+}
+
+/** Whether LONG_REVISION_EVENTS of a revision were read before this part. */
+interface Length {
+  readonly isLong: boolean;
+}
+
+/** How the owner of a stream is notified. */
+export interface StreamOptions {
+  /** Called when the queue was empty and gets its first response. It is called during the change, so it must only take note. */
+  readonly onResponses?: () => void;
+  /** Lets the stream hold a long revision in little memory: see gathered-events.ts. */
+  readonly encode?: EventsEncoder;
+}
+
+/** Figures for metrics. */
+export interface WatchFigures {
+  readonly streams: number;
+  readonly watchers: number;
+  /** Unsynced watchers. */
+  readonly behind: number;
+  /** Events in the queues of the streams. */
+  readonly pendingEvents: number;
+}
+
+/** Applies commands and notifies watchers. */
+export class WatchableStore {
+  readonly #synced = new SyncedWatchers<Watcher>();
+  /** In the order of their turns. */
+  readonly #unsynced = new Set<Watcher>();
+  readonly #streams = new Set<WatchStream>();
+  readonly #streamBytesMax: number;
+  readonly #withPrev = new WeakMap<readonly KeyEvent[], readonly WatchEvent[]>();
+  /** A pass that has read only a part of a revision. */
+  #begun: Pass | undefined;
+  #store: Store;
+  #onBehind: () => void = () => undefined;
+
+  /** A stream with `streamBytesMax` bytes of queued events receives no more until they are taken. */
+  constructor(store: Store, { streamBytesMax = 4_194_304 }: { readonly streamBytesMax?: number } = {}) {
+    this.#store = store;
+    this.#streamBytesMax = streamBytesMax;
+  }
+
+  get store(): Store {
+    return this.#store;
+  }
+
+  /** `applying` at once. */
+  apply(command: Command, options?: ApplyingOptions): Applied {
+    const { revision } = this.#store;
+    return this.#announce(this.#store.apply(command, options), revision);
+  }
+
+  /** Applies a command in steps, as Store does. The last step notifies the watchers. */
+  *applying(command: Command, options?: ApplyingOptions): Steps<Applied> {
+    const { revision } = this.#store;
+    return this.#announce(yield* this.#store.applying(command, options), revision);
+  }
+
+  #announce(applied: Applied, revisionBefore: number): Applied {
+    if (applied.events.length > 0) this.#notify(applied.events);
+    else if (this.#store.revision > revisionBefore) this.#leaveBehind();
+    return applied;
+  }
+
+  openStream(options: StreamOptions = {}): WatchStream {
+    const stream = new WatchStream(this, { bytesMax: this.#streamBytesMax, ...options });
+    this.#streams.add(stream);
+    return stream;
+  }
+
+  /** For the stream: it is closed. */
+  forget(stream: WatchStream): void {
+    this.#streams.delete(stream);
+  }
+
+  figures(): WatchFigures {
+    const figures = { streams: this.#streams.size, watchers: 0, behind: this.#unsynced.size, pendingEvents: 0 };
+    for (const stream of this.#streams) {
+      figures.watchers += stream.watchers;
+      figures.pendingEvents += stream.pendingEvents;
+    }
+    return figures;
+  }
+
+  /**
+   * Calls `listener` when syncWatchers has work. It is called during a change, so it must only take note. There is one listener: the caller of
+   * syncWatchers.
+   */
+  onBehind(listener: () => void): void {
+    this.#onBehind = listener;
+  }
+
+  /** Continues with another store, received from the leader. The watchers read what they missed. */
+  replaceStore(store: Store): void {
+    this.#leaveBehind(this.#store.revision + 1);
+    this.#store.replaced();
+    this.#begun = undefined;
+    this.#store = store;
+    this.noteRoom();
+  }
+
+  /**
+   * Reads at most `eventsMax` changes of the history for the unsynced watchers, in turn. True: none of them has room left. Call it again until
+   * then, and whenever responses were taken.
+   */
+  syncWatchers(eventsMax: number): boolean {
+    const first = this.#firstWithRoom();
+    if (first === undefined) return true;
+    if (first.next < this.#store.compactRevision) this.#endCompacted(first);
+    else this.#syncFrom(first, eventsMax);
+    return this.#firstWithRoom() === undefined;
+  }
+
+  /** For the stream: adds a watcher. */
+  add(watcher: Watcher): void {
+    if (watcher.next > this.#store.revision) {
+      this.#synced.add(watcher);
+    } else {
+      this.#unsynced.add(watcher);
+      this.noteRoom();
+    }
+  }
+
+  /** For the stream: it may have room again. */
+  noteRoom(): void {
+    if (this.#unsynced.size > 0) this.#onBehind();
+  }
+
+  remove(watcher: Watcher): void {
+    this.#synced.delete(watcher);
+    this.#unsynced.delete(watcher);
+    if (this.#begun?.first === watcher) this.#begun = undefined; // it would keep its events in memory
+  }
+
+  isSynced(watcher: Watcher): boolean {
+    return this.#synced.has(watcher);
+  }
+
+  /** Makes all watchers unsynced from `revision` on: there are too many events to keep, or the store was replaced. */
+  #leaveBehind(revision = this.#store.revision): void {
+    for (const watcher of this.#synced.all()) {
+      watcher.next = Math.max(watcher.next, revision);
+      this.#unsynced.add(watcher);
+    }
+    this.#synced.clear();
+    this.noteRoom();
+  }
+
+  #notify(events: readonly KeyEvent[]): void {
+    const { revision } = this.#store;
+    this.#synced.forConcerned(events, (watcher, wanted) => {
+      if (revision < watcher.next || this.#deliver(watcher, wanted)) return;
+      watcher.next = revision;
+      this.#synced.delete(watcher);
+      this.#unsynced.add(watcher);
+    });
+  }
+
+  #endCompacted(watcher: Watcher): void {
+    this.#unsynced.delete(watcher);
+    watcher.stream.end(watcher.id, this.#store.compactRevision);
+  }
+
+  #firstWithRoom(): Watcher | undefined {
+    for (const watcher of this.#unsynced) if (watcher.stream.hasRoom) return watcher;
+    return undefined;
+  }
+
+  /** One pass over the history serves all unsynced watchers, except those behind `first`. */
+  #syncFrom(first: Watcher, eventsMax: number): void {
+    const pass = this.#begun?.first === first ? this.#begun : this.#beginPass(first);
+    this.#begun = undefined;
+    const { served, gathered } = pass;
+    // A watcher that misses this part of a revision must not get the rest: it reads the whole revision again later.
+    for (const watcher of served) {
+      if (this.#unsynced.has(watcher) && watcher.stream.hasRoom) continue;
+      served.delete(watcher);
+      gathered.delete(watcher);
+    }
+    const { revisions, next } = this.#store.readHistory({ from: pass.from, to: this.#store.revision, eventsMax });
+    for (const part of revisions) {
+      const isLong = part.revision === pass.from.main && pass.from.sub >= LONG_REVISION_EVENTS;
+      this.#gather(pass, part, { isLong });
+      if (part.revision !== next?.main) this.#deliverGathered(pass, part.revision, { isLong });
+    }
+    const reached = next === undefined ? this.#store.revision : next.main - 1;
+    for (const watcher of served) {
+      watcher.next = Math.max(watcher.next, reached + 1);
+      if (watcher.next <= this.#store.revision) continue;
+      this.#unsynced.delete(watcher);
+      this.#synced.add(watcher);
+    }
+    if (next !== undefined && revisions.at(-1)?.revision === next.main) this.#begun = { ...pass, from: next };
+    else if (this.#unsynced.delete(first)) this.#unsynced.add(first); // to the back of the queue
+  }
+
+  #beginPass(first: Watcher): Pass {
+    const served = new Set<Watcher>();
+    const index = new SyncedWatchers<Watcher>();
+    for (const watcher of this.#unsynced) {
+      if (watcher.next < first.next || !watcher.stream.hasRoom) continue;
+      served.add(watcher);
+      index.add(watcher);
+    }
+    return { first, from: { main: first.next, sub: 0 }, served, index, gathered: new Map() };
+  }
+
+  #gather({ served, index, gathered }: Pass, { revision, events }: RevisionEvents, length: Length): void {
+    index.forConcerned(events, (watcher, wanted) => {
+      if (!served.has(watcher) || watcher.next > revision) return;
+      const own = gathered.get(watcher) ?? new GatheredEvents(watcher.stream.encode);
+      gathered.set(watcher, own);
+      own.add(this.#asRequested(watcher, wanted), length);
+    });
+  }
+
+  /** A long revision may overfill a stream: its events are in memory already, and each further round would read all of it again. */
+  #deliverGathered({ served, gathered }: Pass, revision: number, { isLong }: Length): void {
+    const { revision: storeRevision } = this.#store;
+    for (const [watcher, { all }] of gathered) {
+      const { id: watchId, stream } = watcher;
+      if (stream.hasRoom || isLong)
+        stream.push({ type: "events", watchId, revision, storeRevision, ...all, fragment: false });
+      else {
+        watcher.next = revision;
+        served.delete(watcher);
+      }
+    }
+    gathered.clear();
+  }
+
+  /** Queues what a synced watcher wants of the newest revision. False: its stream has no room. */
+  #deliver(watcher: Watcher, wanted: readonly KeyEvent[]): boolean {
+    const { id: watchId, stream } = watcher;
+    if (!stream.hasRoom) return false;
+    const { revision } = this.#store;
+    const events = this.#asRequested(watcher, wanted);
+    stream.push({ type: "events", watchId, revision, storeRevision: revision, events, fragment: false });
+    return true;
+  }
+
+  /** Adds the previous versions if the watcher wants them. Watchers of the same array get the same result, so that it is encoded once. */
+  #asRequested({ request }: Watcher, events: readonly KeyEvent[]): readonly WatchEvent[] {
+    if (request.prevKv !== true) return events;
+    const known = this.#withPrev.get(events);
+    if (known !== undefined) return known;
+    const completed = events.map((event) => {
+      const prevKv = this.#store.previousOf(event);
+      return prevKv === undefined ? event : { ...event, prevKv };
+    });
+    this.#withPrev.set(events, completed);
+    return completed;
+  }
+}
+
+/** The watchers of one client stream, with one queue of responses for all of them. */
+export class WatchStream {
+  readonly encode: EventsEncoder | undefined;
+  readonly #watchable: WatchableStore;
+  readonly #bytesMax: number;
+  readonly #onResponses: (() => void) | undefined;
+  readonly #watchers = new Map<number, Watcher>();
+  #queue: WatchResponse[] = [];
+  #queuedBytes = 0;
+  #nextId = 0;
+
+  constructor(
+    watchable: WatchableStore,
+    { bytesMax, onResponses, encode }: StreamOptions & { readonly bytesMax: number },
+  ) {
+    this.encode = encode;
+    this.#watchable = watchable;
+    this.#bytesMax = bytesMax;
+    this.#onResponses = onResponses;
+  }
+
+  get watchers(): number {
+    return this.#watchers.size;
+  }
+
+  get pendingEvents(): number {
+    let pending = 0;
+    for (const response of this.#queue) {
+      if (response.type !== "events") continue;
+      pending += (response.rest ?? []).reduce((sum, { count }) => sum + count, response.events.length);
+    }
+    return pending;
+  }
+
+  get hasResponses(): boolean {
+    return this.#queue.length > 0;
+  }
+
+  get hasRoom(): boolean {
+    return this.#queuedBytes < this.#bytesMax;
+  }
+
+  watch(request: WatchRequest): WatchCreated {
+    const { startRevision = 0, watchId } = request;
+    const { revision } = this.#watchable.store;
+    const key = request.key.length === 0 ? new Uint8Array(1) : request.key;
+    const range = keyRange(key, request.rangeEnd);
+    if (range.to !== undefined && range.from >= range.to) return { refused: "empty-range" };
+    if (watchId !== undefined && this.#watchers.has(watchId)) return { refused: "duplicate-watch-id" };
+    if (startRevision < 0) return { refused: "compacted" };
+    while (watchId === undefined && this.#watchers.has(this.#nextId)) this.#nextId++;
+    const id = watchId ?? this.#nextId++;
+    const watcher: Watcher = {
+      id,
+      stream: this,
+      range,
+      request,
+      next: startRevision > 0 ? startRevision : revision + 1,
+    };
+    this.#watchers.set(id, watcher);
+    this.#watchable.add(watcher);
+    return { watchId: id, revision };
+  }
+
+  /** Removes a watcher and its queued responses. False: there is none with this id. */
+  cancel(watchId: number): boolean {
+    const watcher = this.#watchers.get(watchId);
+    if (watcher === undefined) return false;
+    this.#watchable.remove(watcher);
+    this.#watchers.delete(watchId);
+    this.#queue = this.#queue.filter((response) => response.watchId !== watchId);
+    this.#queuedBytes = this.#queue.reduce((sum, response) => sum + watchResponseBytes(response), 0);
+    return true;
+  }
+
+  /** Removes and returns all queued responses. */
+  take(): readonly WatchResponse[] {
+    const taken = this.#queue;
+    if (taken.length === 0) return taken;
+    this.#queue = [];
+    this.#queuedBytes = 0;
+    this.#watchable.noteRoom();
+    return taken;
+  }
+
+  /**
+   * Queues a progress response, for one watcher or for all. False if there is no watcher, if one is unsynced, or if its first revision is still to
+   * come.
+   */
+  progress(watchId: number = ALL_WATCHERS): boolean {
+    const asked = watchId === ALL_WATCHERS ? [...this.#watchers.values()] : [this.#watchers.get(watchId) ?? []].flat();
+    const { revision } = this.#watchable.store;
+    const isUpToDate = (watcher: Watcher): boolean =>
+      this.#watchable.isSynced(watcher) && (watcher.request.startRevision ?? 0) <= revision;
+    if (asked.length === 0 || !asked.every(isUpToDate)) return false;
+    this.push({ type: "progress", watchId, revision });
+    return true;
+  }
+
+  close(): void {
+    this.#watchable.forget(this);
+    for (const watcher of this.#watchers.values()) this.#watchable.remove(watcher);
+    this.#watchers.clear();
+    this.#queue = [];
+    this.#queuedBytes = 0;
+  }
+
+  /** For the store: queues a response. */
+  push(response: WatchResponse): void {
+    this.#queue.push(response);
+    this.#queuedBytes += watchResponseBytes(response);
+    if (this.#queue.length === 1) this.#onResponses?.();
+  }
+
+  /** For the store: ends a watcher, because what it needs next was compacted. */
+  end(watchId: number, compactRevision: number): void {
+    this.#watchers.delete(watchId);
+    this.push({ type: "compacted", watchId, compactRevision });
+  }
+}

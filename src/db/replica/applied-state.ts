@@ -1,0 +1,91 @@
+// The state that results from applying the log: the store, and the cluster state and users that are kept in it. A snapshot replaces all of them
+// together.
+
+import type { MemberAttributes } from "../../base/index.ts";
+import { type Membership, members as nodesOf, type RaftNode } from "../../raft/index.ts";
+import { AuthState } from "../auth/index.ts";
+import { type Engine, type Steps, type Store, WatchableStore } from "../mvcc/index.ts";
+import { ClusterState } from "./cluster/cluster-state.ts";
+import type { Engines } from "./engines.ts";
+import type { ReplicaPast } from "./options.ts";
+import type { OpenedPast } from "./recovery/open-past.ts";
+import { openingStore } from "./recovery/open-store.ts";
+import type { Self } from "./shared.ts";
+import { StateHashes } from "./state-hashes.ts";
+
+interface Parts extends Pick<ReplicaPast, "engines" | "firstMembers" | "capacityBytes"> {
+  readonly self: Self;
+  readonly node: RaftNode;
+  readonly watchStreamBytesMax: number;
+}
+
+export class AppliedState {
+  readonly watchable: WatchableStore;
+  readonly hashes = new StateHashes();
+  readonly #self: Self;
+  readonly #node: RaftNode;
+  readonly #engines: Engines;
+  readonly #firstMembers: readonly MemberAttributes[];
+  readonly #capacityBytes: number | undefined;
+  #engine: string;
+  #cluster: ClusterState;
+  #auth: AuthState;
+  #wasMember: boolean;
+  #isRemoved = false;
+
+  constructor({ engine, store }: OpenedPast, { self, node, firstMembers, ...parts }: Parts) {
+    this.watchable = new WatchableStore(store, { streamBytesMax: parts.watchStreamBytesMax });
+    this.#self = self;
+    this.#node = node;
+    this.#engines = parts.engines;
+    this.#firstMembers = firstMembers;
+    this.#capacityBytes = parts.capacityBytes;
+    this.#engine = engine;
+    this.#cluster = new ClusterState(store, node.membershipAt(node.lastApplied), firstMembers);
+    this.#auth = new AuthState(store);
+    this.#wasMember = nodesOf(node.membership).includes(self.node);
+  }
+
+  /** The name of the engine in use. */
+  get engine(): string {
+    return this.#engine;
+  }
+
+  get cluster(): ClusterState {
+    return this.#cluster;
+  }
+
+  get auth(): AuthState {
+    return this.#auth;
+  }
+
+  /** This member was removed from the cluster. */
+  get isRemoved(): boolean {
+    return this.#isRemoved;
+  }
+
+  membershipApplied(membership: Membership): void {
+    const isMember = nodesOf(membership).includes(this.#self.node);
+    // After a restart, entries from before this member joined may be applied again.
+    const joinsLater = nodesOf(this.#node.membership).includes(this.#self.node);
+    this.#isRemoved = !isMember && !joinsLater && this.#wasMember;
+    this.#wasMember ||= isMember;
+  }
+
+  /** Frees the keys of the store in use, and then reads those of another. `replace` must follow. Throws StoreTooLargeError. */
+  openingInstead(engine: Engine): Steps<Store> {
+    this.watchable.store.replaced();
+    return openingStore(engine, this.#capacityBytes);
+  }
+
+  /** Continues with the store of a snapshot, and deletes the old one. */
+  replace(store: Store, { engine, membership }: { readonly engine: string; readonly membership: Membership }): void {
+    this.watchable.replaceStore(store);
+    this.#engines.remove(this.#engine);
+    this.#engine = engine;
+    this.#cluster = new ClusterState(store, membership, this.#firstMembers);
+    this.#auth = new AuthState(store);
+    this.hashes.clear();
+    this.membershipApplied(this.#cluster.membership);
+  }
+}

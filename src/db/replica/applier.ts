@@ -1,0 +1,210 @@
+// Applies the committed entries in order, each exactly once: to the datastore, or to the cluster state. A long command, such as the
+// deletion of a range, is applied in steps, between which the member answers its peers.
+
+import { assert } from "../../base/index.ts";
+import type { Entry, LogIndex, Membership, Term } from "../../raft/index.ts";
+import type { Signed } from "../auth/index.ts";
+import { type Command, Pace, type Steps } from "../mvcc/index.ts";
+import { IncompatibleError } from "../wal/index.ts";
+import { decodeProposal } from "./commands/command-codec.ts";
+import type { ClusterCommand, ClusterRefusal, MemberCommand, MemberCommandResult } from "./commands/member-command.ts";
+import type { Shared } from "./shared.ts";
+import type { Claim } from "./writes/proposals.ts";
+import { spaceFor } from "./writes/space.ts";
+import type { Writes } from "./writes/writes.ts";
+
+/** What follows from an entry, besides its outcome. */
+export interface ApplyListener {
+  /** The first entry of this term was applied, so everything of earlier terms is, too. */
+  reached(term: Term): void;
+  applied(command: MemberCommand, result: MemberCommandResult): void;
+  membershipApplied(membership: Membership): void;
+  /** Everything that the entry at this index leads to is done. */
+  entryApplied(index: LogIndex): void;
+}
+
+/** A change of the membership whose second half must be the next entry. */
+interface PendingChange {
+  readonly index: LogIndex;
+  readonly term: Term;
+  readonly claim: Claim | undefined;
+}
+
+type CommandEntry = Extract<Entry, { readonly type: "command" }>;
+
+interface AppliedCommand {
+  readonly claim: Claim | undefined;
+  readonly command: MemberCommand;
+  readonly result: MemberCommandResult;
+}
+
+export class Applier {
+  readonly #shared: Shared;
+  readonly #writes: Writes;
+  readonly #listener: ApplyListener;
+  #appliedIndex: LogIndex;
+  #appliedTerm: Term = 0;
+  #pendingChange: PendingChange | undefined;
+  #underway: Steps<void> | undefined;
+
+  constructor(shared: Shared, writes: Writes, listener: ApplyListener) {
+    this.#shared = shared;
+    this.#writes = writes;
+    this.#listener = listener;
+    this.#appliedIndex = shared.watchable.store.appliedIndex;
+  }
+
+  /** The last index whose entry is in the store. A store received from the leader may be ahead of the log that came with it. */
+  get appliedIndex(): LogIndex {
+    return this.#appliedIndex;
+  }
+
+  /** A snapshot has replaced the store. */
+  storeReplaced(): void {
+    this.#appliedIndex = this.#shared.watchable.store.appliedIndex;
+    this.#pendingChange = undefined;
+  }
+
+  /** An entry is being applied, or a snapshot installed; `proceed` continues it. Until it is done, nothing else may be applied, committed or installed. */
+  get isBusy(): boolean {
+    return this.#underway !== undefined;
+  }
+
+  /** Applies the next entry, or its first step. */
+  apply(entry: Entry): void {
+    assert(!this.isBusy, "entries are carried out one after the other");
+    const { index, term } = entry;
+    if (term > this.#appliedTerm) {
+      this.#appliedTerm = term;
+      this.#writes.proposals.termBegan(term);
+    }
+    // A store received from the leader may be ahead of the log that came with it.
+    if (index <= this.#appliedIndex) return;
+    assert(index === this.#appliedIndex + 1, "entries are applied in order, each once");
+    if (entry.type === "command") this.#execute(entry);
+    else this.#end(entry, undefined);
+  }
+
+  /** Does the first step of work that must end before the next entry is applied. */
+  begin(steps: Steps<void>): void {
+    assert(!this.isBusy, "one piece of work is under way at a time");
+    this.#underway = steps;
+    this.proceed();
+  }
+
+  /** Takes the next step. */
+  proceed(): void {
+    if (this.#underway?.next().done === true) this.#underway = undefined;
+  }
+
+  #execute(entry: CommandEntry): void {
+    const { command: bytes, index } = entry;
+    const { auth, watchable } = this.#shared;
+    const claim = this.#writes.proposals.claim(bytes);
+    const command = claim?.command ?? decodeProposal(bytes);
+    if (command === undefined) {
+      throw new IncompatibleError(`entry ${index} of the log is a command that this version does not know`);
+    }
+    const end = (result: MemberCommandResult): void => this.#end(entry, { claim, command, result });
+    if (isClusterCommand(command)) return end(this.#changeCluster(command));
+    if (command.type === "auth") return end(auth().apply(command));
+    const refused = auth().refusalOfCommand(command) ?? this.#refusedByAlarm(command);
+    if (refused !== undefined) return end({ refused });
+    const isAnswered = claim !== undefined && !claim.isSilent;
+    if (command.type === "put") return end(watchable.apply(command, { isAnswered }).result);
+    this.begin(this.#inSteps(command, { isAnswered, end }));
+  }
+
+  *#inSteps(
+    command: Command,
+    { isAnswered, end }: { isAnswered: boolean; end: (result: MemberCommandResult) => void },
+  ): Steps<void> {
+    const pace = new Pace(this.#shared.limits.stepUnits);
+    const { result } = yield* this.#shared.watchable.applying(command, { isAnswered, pace });
+    end(result);
+  }
+
+  /** Does what follows from an entry whose command, if it has one, was applied. */
+  #end(entry: Entry, applied: AppliedCommand | undefined): void {
+    const { index, term } = entry;
+    const change = this.#pendingChange;
+    this.#pendingChange = undefined;
+    this.#appliedIndex = index;
+    if (entry.type === "no-op") this.#listener.reached(term);
+    if (applied !== undefined) this.#endCommand(applied, entry);
+    const result = entry.type === "membership" ? this.#changeMembership(entry.membership) : undefined;
+    if (change?.claim !== undefined) this.#endChange(change, { claim: change.claim, entry, result });
+    this.#listener.entryApplied(index);
+  }
+
+  #endCommand({ claim, command, result }: AppliedCommand, { index, term }: { index: LogIndex; term: Term }): void {
+    this.#listener.applied(command, result);
+    if (isMembershipCommand(command) && !("refused" in result)) {
+      this.#pendingChange = { index: index + 1, term, claim };
+    } else if (claim !== undefined) {
+      this.#conclude(claim, { index, term }, result);
+    }
+  }
+
+  /** For a change of the membership, the leader has come to the same decision (leader-log.ts). */
+  #changeCluster(command: ClusterCommand & Signed): MemberCommandResult {
+    const refused = isForRoot(command) ? this.#shared.auth().refusalOfRootWork(command.by) : undefined;
+    return refused === undefined ? this.#shared.cluster().apply(command) : { refused };
+  }
+
+  #refusedByAlarm(command: Command): ClusterRefusal | undefined {
+    const cluster = this.#shared.cluster();
+    if (cluster.alarms().length === 0) return undefined;
+    const spares = command.type === "lease-checkpoint";
+    if (cluster.hasAlarm("corrupt") && !spares) return "corrupt";
+    return cluster.hasAlarm("nospace") && spaceFor(command) > 0 ? "no-space" : undefined;
+  }
+
+  #changeMembership(membership: Membership): MemberCommandResult {
+    const result = this.#shared.cluster().changeMembership(membership);
+    this.#listener.membershipApplied(membership);
+    return result;
+  }
+
+  /** The leader appends both halves together. If the second is missing, a new leader has truncated it. */
+  #endChange(
+    { index, term }: PendingChange,
+    { claim, entry, result }: { claim: Claim; entry: Entry; result: MemberCommandResult | undefined },
+  ): void {
+    const carriedOut = result !== undefined && entry.index === index && entry.term === term;
+    this.#conclude(claim, { index, term }, carriedOut ? result : { refused: "change-in-progress" });
+  }
+
+  #conclude(
+    { id, isSilent }: Claim,
+    { index, term }: { index: LogIndex; term: Term },
+    result: MemberCommandResult,
+  ): void {
+    if (!isSilent) this.#shared.outbox.outcomes.push({ type: "applied", id, index, term, result });
+  }
+}
+
+function isMembershipCommand({ type }: MemberCommand): boolean {
+  return type === "member-add" || type === "member-remove" || type === "member-promote";
+}
+
+/** All others are proposed by the members themselves. */
+function isForRoot(command: ClusterCommand): boolean {
+  return isMembershipCommand(command) || command.type === "member-update" || command.type === "alarm";
+}
+
+function isClusterCommand(command: MemberCommand): command is ClusterCommand & Signed {
+  switch (command.type) {
+    case "member-add":
+    case "member-remove":
+    case "member-promote":
+    case "member-update":
+    case "member-publish":
+    case "bootstrap":
+    case "alarm":
+    case "cluster-version":
+      return true;
+    default:
+      return false;
+  }
+}

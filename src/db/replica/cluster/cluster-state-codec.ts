@@ -1,0 +1,57 @@
+// The encoding of the cluster state in the store.
+import { type Alarm, ByteReader, ByteWriter, type MemberId } from "../../../base/index.ts";
+import type { Membership } from "../../../raft/index.ts";
+import { readTexts, writeTexts } from "../commands/command-codec.ts";
+
+export function writeMembership({ voters, votersOutgoing, learners, learnersNext }: Membership): Uint8Array {
+  const writer = new ByteWriter(128);
+  for (const nodes of [voters, votersOutgoing, learners, learnersNext]) writeTexts(writer, nodes);
+  return writer.finish();
+}
+
+export function readMembership(bytes: Uint8Array | undefined): Membership | undefined {
+  if (bytes === undefined) return undefined;
+  const reader = new ByteReader(bytes);
+  const next = () => readTexts(reader);
+  return { voters: next(), votersOutgoing: next(), learners: next(), learnersNext: next() };
+}
+
+/** Not written by clusters of version 1. */
+export function readVersion(bytes: Uint8Array | undefined): number {
+  return bytes === undefined ? 1 : new ByteReader(bytes).varint();
+}
+
+export function writeVersion(version: number): Uint8Array {
+  const writer = new ByteWriter(1);
+  writer.varint(version);
+  return writer.finish();
+}
+
+export function writeIds(ids: readonly MemberId[]): Uint8Array {
+  const writer = new ByteWriter(1 + 8 * ids.length);
+  writer.count(ids.length);
+  for (const id of ids) writer.int64(id);
+  return writer.finish();
+}
+
+export function readIds(bytes: Uint8Array | undefined): readonly MemberId[] {
+  if (bytes === undefined) return [];
+  const reader = new ByteReader(bytes);
+  return reader.list(() => reader.uint64AsBigInt());
+}
+
+export function writeAlarms(alarms: readonly Alarm[]): Uint8Array {
+  const writer = new ByteWriter(16);
+  writer.count(alarms.length);
+  for (const { memberId, type } of alarms) {
+    writer.int64(memberId);
+    writer.uint8(type === "nospace" ? 0 : 1);
+  }
+  return writer.finish();
+}
+
+export function readAlarms(bytes: Uint8Array | undefined): readonly Alarm[] {
+  if (bytes === undefined) return [];
+  const reader = new ByteReader(bytes);
+  return reader.list(() => ({ memberId: reader.uint64AsBigInt(), type: reader.uint8() === 0 ? "nospace" : "corrupt" }));
+}

@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { membershipOf } from "../../../raft/index.ts";
+import { MemoryEngine, Store } from "../../mvcc/index.ts";
+import { ClusterState } from "./cluster-state.ts";
+
+const firstMembers = [1n, 2n, 3n].map((id) => ({ id, name: "", peerUrls: [`http://m${id}:2380`], clientUrls: [] }));
+
+test("a member that joins a replaced one's cluster, and is sent the whole log, holds the same as the first members", () => {
+  const hashes = [firstMembers, []].map((known) => {
+    const store = new Store(new MemoryEngine());
+    const cluster = new ClusterState(store, membershipOf(known.map(({ id }) => `${id}`)), known);
+    cluster.apply({ type: "bootstrap", members: firstMembers });
+    cluster.apply({ type: "cluster-version", version: 2 });
+    cluster.apply({ type: "member-remove", id: 3n });
+    cluster.changeMembership(membershipOf(["1", "2"]));
+    assert.ok(cluster.wasRemoved(3n));
+    cluster.apply({ type: "member-add", id: 4n, peerUrls: ["http://m4:2380"], isLearner: false });
+    cluster.changeMembership({ ...membershipOf(["1", "2"]), learners: ["4"] });
+    return store.hash();
+  });
+  assert.equal(hashes[0], hashes[1]);
+});

@@ -1,0 +1,59 @@
+// The cluster version: the newest version that every member supports. An older member stops at a command that it doesn't know, so nothing
+// newer than the cluster version is written to the log. See docs/replica.md on how to add a command.
+
+import type { NodeId } from "../../../raft/index.ts";
+import type { AuthState } from "../../auth/index.ts";
+import { IncompatibleError } from "../../wal/index.ts";
+import type { MemberCommand } from "../commands/member-command.ts";
+
+/** The newest version that this program supports, in the log and with its peers. Version 1 is that of the first release. */
+export const NEWEST_VERSION = 4;
+
+/**
+ * The command as members of `version` know it, without later fields; undefined if they don't know it. This is the only place that says
+ * which version introduced what.
+ */
+export function commandAt(version: number, signed: MemberCommand): MemberCommand | undefined {
+  const command = version < 3 && signed.by !== undefined ? { ...signed, by: undefined } : signed;
+  switch (command.type) {
+    case "auth":
+      return version >= (command.change.type === "rotate-token-key" ? 4 : 3) ? command : undefined;
+    case "cluster-version":
+      return version >= 2 ? command : undefined;
+    case "txn":
+      return version >= 2 ? command : { type: command.type, request: command.request };
+    default:
+      return command;
+  }
+}
+
+/** The version that the cluster of a restored store must have from the beginning: an older program doesn't know users, and would let everyone in. */
+export function versionFor({ isEnabled }: Pick<AuthState, "isEnabled">): number {
+  return isEnabled ? 3 : 1;
+}
+
+/** Throws IncompatibleError if the cluster has a version that this program doesn't support. */
+export function requireSupported(version: number): void {
+  if (version <= NEWEST_VERSION) return;
+  throw new IncompatibleError(
+    `the cluster has version ${version}, this program supports ${NEWEST_VERSION} at most; start a newer one`,
+  );
+}
+
+/** The versions that the peers reported when they connected. */
+export class PeerVersions {
+  readonly #versions = new Map<NodeId, number>();
+
+  constructor(self: NodeId) {
+    this.#versions.set(self, NEWEST_VERSION);
+  }
+
+  set(peer: NodeId, version: number): void {
+    this.#versions.set(peer, version);
+  }
+
+  /** The newest version that all of these members support; 1 while one of them has not connected. */
+  common(members: readonly NodeId[]): number {
+    return Math.min(...members.map((member) => this.#versions.get(member) ?? 1));
+  }
+}

@@ -1,0 +1,122 @@
+// What a leader checks before it changes the membership (etcd: strict-reconfig-check, learner promotion).
+import type { MemberId } from "../../../base/index.ts";
+import { type Membership, type MembershipChange, members, type RaftNode, sameMembership } from "../../../raft/index.ts";
+import { decodeProposal } from "../commands/command-codec.ts";
+import type { ClusterRefusal, MemberCommand } from "../commands/member-command.ts";
+import { nodeIdOf } from "../options.ts";
+import type { ClusterState } from "./cluster-state.ts";
+
+/** A learner can be promoted when its log reaches this share of the leader's (etcd: readyPercent). */
+const READY_SHARE = 0.9;
+
+export class MembershipRules {
+  readonly #node: RaftNode;
+  readonly #clusterOf: () => ClusterState;
+  readonly #learnersMax: number;
+  readonly #isStrict: boolean;
+
+  constructor(
+    node: RaftNode,
+    clusterOf: () => ClusterState,
+    { learnersMax, strictReconfigCheck }: { readonly learnersMax: number; readonly strictReconfigCheck: boolean },
+  ) {
+    this.#node = node;
+    this.#clusterOf = clusterOf;
+    this.#learnersMax = learnersMax;
+    this.#isStrict = strictReconfigCheck;
+  }
+
+  /**
+   * The change of Raft's membership that belongs to a command; undefined for all other commands. A new voter begins as a learner, and votes
+   * only when it has caught up (leader-membership.ts). So adding it never endangers writes.
+   */
+  changeOf(command: MemberCommand): readonly MembershipChange[] | undefined {
+    switch (command.type) {
+      case "member-add": {
+        const isVoter = !command.isLearner && this.#clusterOf().version < 2;
+        return [{ type: isVoter ? "add-voter" : "add-learner", id: nodeIdOf(command.id) }];
+      }
+      case "member-promote":
+        return [{ type: "add-voter", id: nodeIdOf(command.id) }];
+      case "member-remove":
+        return [{ type: "remove", id: nodeIdOf(command.id) }];
+      default:
+        return undefined;
+    }
+  }
+
+  /** Why the leader refuses this change now. */
+  refusalOf(command: MemberCommand): ClusterRefusal | undefined {
+    const cluster = this.#clusterOf();
+    // A committed change may still wait for a long command to be applied. Until then it isn't known whom it added.
+    if (!cluster.isBootstrapped || !sameMembership(cluster.membership, this.#node.membership))
+      return "change-in-progress";
+    if (this.#areUsersChanging()) return "change-in-progress";
+    switch (command.type) {
+      case "member-add":
+        return this.#refusalOfAdding(command);
+      case "member-promote":
+        return this.#refusalOfPromoting(command.id);
+      case "member-remove":
+        return this.#refusalOfRemoving(command.id);
+      default:
+        return undefined;
+    }
+  }
+
+  /** The log has changes of users that aren't applied yet. Until they are, it isn't known who may change the members. */
+  #areUsersChanging(): boolean {
+    const unapplied = this.#node.entries({ from: this.#node.lastApplied + 1 }) ?? [];
+    return unapplied.some((entry) => entry.type === "command" && decodeProposal(entry.command)?.type === "auth");
+  }
+
+  #refusalOfAdding({
+    id,
+    peerUrls,
+    isLearner,
+  }: Extract<MemberCommand, { type: "member-add" }>): ClusterRefusal | undefined {
+    const { membership } = this.#node;
+    const cluster = this.#clusterOf();
+    if (isMember(membership, id) || cluster.wasRemoved(id)) return "member-exists";
+    const used = new Set(cluster.members().flatMap((member) => member.peerUrls));
+    if (peerUrls.some((url) => used.has(url))) return "peer-urls-exist";
+    const learners = membership.learners.filter((node) => !cluster.joining().includes(node));
+    if (isLearner) return learners.length >= this.#learnersMax ? "too-many-learners" : undefined;
+    // Version 1 gives a new voter its vote immediately. A single member may always get a second one: the cluster couldn't grow otherwise.
+    if (cluster.version >= 2 || membership.voters.length === 1) return undefined;
+    return this.#hasQuorumStarted([...membership.voters, nodeIdOf(id)]) ? undefined : "not-enough-started-members";
+  }
+
+  #refusalOfPromoting(id: MemberId): ClusterRefusal | undefined {
+    const { membership, lastIndex } = this.#node;
+    if (!isMember(membership, id)) return "member-not-found";
+    const isLearner = membership.learners.includes(nodeIdOf(id)) && !this.#clusterOf().joining().includes(nodeIdOf(id));
+    if (!isLearner) return "member-not-learner";
+    const match = this.#node.matchIndexOf(nodeIdOf(id)) ?? 0;
+    return match < lastIndex * READY_SHARE ? "learner-not-ready" : undefined;
+  }
+
+  #refusalOfRemoving(id: MemberId): ClusterRefusal | undefined {
+    const { membership } = this.#node;
+    if (!isMember(membership, id)) return "member-not-found";
+    if (!membership.voters.includes(nodeIdOf(id))) return undefined;
+    const remaining = membership.voters.filter((node) => node !== nodeIdOf(id));
+    return this.#hasQuorumStarted(remaining) ? undefined : "not-enough-started-members";
+  }
+
+  /** Whether a quorum of these voters have ever started, and so published their names. */
+  #hasQuorumStarted(voters: readonly string[]): boolean {
+    if (!this.#isStrict) return true;
+    const started = new Set(
+      this.#clusterOf()
+        .members()
+        .filter(({ name }) => name !== "")
+        .map(({ id }) => nodeIdOf(id)),
+    );
+    return voters.filter((node) => started.has(node)).length > Math.floor(voters.length / 2);
+  }
+}
+
+function isMember(membership: Membership, id: MemberId): boolean {
+  return members(membership).includes(nodeIdOf(id));
+}

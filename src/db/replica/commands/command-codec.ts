@@ -1,0 +1,222 @@
+// The encoding of commands. A command is encoded once, where the client's request arrives; the same bytes are in the log and between peers.
+
+import {
+  type AlarmType,
+  ByteReader,
+  ByteWriter,
+  type MemberAttributes,
+  type MemberId,
+  unreachable,
+  unshared,
+} from "../../../base/index.ts";
+import { readChange, readSigner, writeChange, writeSigner } from "../../auth/index.ts";
+import type { LeaseCheckpoint } from "../../mvcc/index.ts";
+import type { MemberCommand } from "./member-command.ts";
+import { readDeleteRange, readPut, readTxn, writeDeleteRange, writePut, writeTxn } from "./request-codec.ts";
+
+/** The first byte of every command; other formats are refused. */
+const FORMAT_VERSION = 1;
+/** Version, type; then the proposal id: member (8), incarnation (4), number (8). */
+const HEADER_BYTES = 22;
+
+const TYPES = [
+  "put",
+  "delete-range",
+  "txn",
+  "compact",
+  "lease-grant",
+  "lease-revoke",
+  "lease-checkpoint",
+  "member-add",
+  "member-remove",
+  "member-promote",
+  "member-update",
+  "member-publish",
+  "bootstrap",
+  "alarm",
+  "cluster-version",
+  "auth",
+] as const satisfies readonly MemberCommand["type"][];
+
+const TYPE_NUMBERS: ReadonlyMap<string, number> = new Map(TYPES.map((type, number) => [type, number]));
+const ALARM_TYPES = ["nospace", "corrupt"] as const satisfies readonly AlarmType[];
+const ALARM_ACTIONS = ["activate", "deactivate"] as const;
+
+/** Identifies a proposal; never used twice. */
+export interface ProposalId {
+  readonly member: MemberId;
+  /** Random at each start of the member. */
+  readonly incarnation: number;
+  /** Counts the member's proposals since its start. */
+  readonly number: number;
+}
+
+/** A writer for each proposal would take longer to make than a copy. */
+const scratch = new ByteWriter(4096);
+
+/** The bytes as they are in the log, in memory of their own. */
+export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Array {
+  const writer = scratch;
+  if (writer.length > 0) writer.take(); // left by an exception
+  writer.uint8(FORMAT_VERSION);
+  writer.uint8(TYPE_NUMBERS.get(command.type) ?? 0);
+  writer.int64(id.member);
+  writer.uint32(id.incarnation);
+  writer.uint64(id.number);
+  writeCommand(writer, command);
+  if (command.by !== undefined) writeSigner(writer, command.by);
+  return unshared(writer.finish());
+}
+
+/** The id of the proposal in these bytes; undefined if they are no proposal. */
+export function proposalIdOf(bytes: Uint8Array): ProposalId | undefined {
+  if (bytes.length < HEADER_BYTES || bytes[0] !== FORMAT_VERSION) return undefined;
+  const reader = new ByteReader(bytes);
+  reader.skip(2);
+  const id = { member: reader.uint64AsBigInt(), incarnation: reader.uint32(), number: reader.uint64() };
+  return reader.wrong === undefined ? id : undefined;
+}
+
+/** The command in these bytes, as views of them; undefined if encodeProposal doesn't write such bytes. */
+export function decodeProposal(bytes: Uint8Array): MemberCommand | undefined {
+  if (bytes.length < HEADER_BYTES || bytes[0] !== FORMAT_VERSION) return undefined;
+  const type = TYPES[bytes[1] ?? 0];
+  if (type === undefined) return undefined;
+  const reader = new ByteReader(bytes);
+  reader.skip(HEADER_BYTES);
+  const command = readCommand(reader, type);
+  const signed = reader.isWhole ? command : { ...command, by: readSigner(reader) };
+  return reader.isWhole ? signed : undefined;
+}
+
+function writeCommand(writer: ByteWriter, command: MemberCommand): void {
+  switch (command.type) {
+    case "put":
+      return writePut(writer, command.request);
+    case "delete-range":
+      return writeDeleteRange(writer, command.request);
+    case "txn":
+      writeTxn(writer, command.request);
+      if (command.visitsMax !== undefined) writer.varint(command.visitsMax);
+      return;
+    case "compact":
+      return writer.float64(command.revision);
+    case "lease-grant":
+      writer.int64(command.id);
+      return writer.float64(command.ttlSeconds);
+    case "lease-revoke":
+      return writer.int64(command.id);
+    case "lease-checkpoint":
+      return writeCheckpoints(writer, command.checkpoints);
+    case "member-remove":
+    case "member-promote":
+      return writer.int64(command.id);
+    case "member-add":
+      writer.int64(command.id);
+      writeTexts(writer, command.peerUrls);
+      return writer.boolean(command.isLearner);
+    case "member-update":
+      writer.int64(command.id);
+      return writeTexts(writer, command.peerUrls);
+    case "member-publish":
+      writer.int64(command.id);
+      writer.text(command.name);
+      return writeTexts(writer, command.clientUrls);
+    case "bootstrap":
+      return writeMembers(writer, command.members);
+    case "alarm":
+      writer.uint8(ALARM_ACTIONS.indexOf(command.action));
+      writer.uint8(ALARM_TYPES.indexOf(command.alarm.type));
+      return writer.int64(command.alarm.memberId);
+    case "cluster-version":
+      return writer.varint(command.version);
+    case "auth":
+      return writeChange(writer, command.change);
+    default:
+      return unreachable(command);
+  }
+}
+
+function readCommand(reader: ByteReader, type: MemberCommand["type"]): MemberCommand {
+  switch (type) {
+    case "put":
+      return { type, request: readPut(reader) };
+    case "delete-range":
+      return { type, request: readDeleteRange(reader) };
+    case "txn": {
+      const request = readTxn(reader);
+      return reader.isWhole ? { type, request } : { type, request, visitsMax: reader.varint() };
+    }
+    case "compact":
+      return { type, revision: reader.float64() };
+    case "lease-grant":
+      return { type, id: reader.int64(), ttlSeconds: reader.float64() };
+    case "lease-revoke":
+      return { type, id: reader.int64() };
+    case "lease-checkpoint":
+      return { type, checkpoints: reader.list(() => readCheckpoint(reader)) };
+    case "member-remove":
+    case "member-promote":
+      return { type, id: reader.uint64AsBigInt() };
+    case "member-add":
+      return { type, id: reader.uint64AsBigInt(), peerUrls: readTexts(reader), isLearner: reader.boolean() };
+    case "member-update":
+      return { type, id: reader.uint64AsBigInt(), peerUrls: readTexts(reader) };
+    case "member-publish":
+      return { type, id: reader.uint64AsBigInt(), name: reader.text(), clientUrls: readTexts(reader) };
+    case "bootstrap":
+      return { type, members: readMembers(reader) };
+    case "alarm": {
+      const action = reader.oneOf(ALARM_ACTIONS);
+      const alarmType = reader.oneOf(ALARM_TYPES);
+      return { type, action, alarm: { type: alarmType, memberId: reader.uint64AsBigInt() } };
+    }
+    case "cluster-version":
+      return { type, version: reader.varint() };
+    case "auth":
+      return { type, change: readChange(reader) };
+    default:
+      return unreachable(type);
+  }
+}
+
+function writeCheckpoints(writer: ByteWriter, checkpoints: readonly LeaseCheckpoint[]): void {
+  writer.count(checkpoints.length);
+  for (const { id, remainingSeconds } of checkpoints) {
+    writer.int64(id);
+    writer.float64(remainingSeconds);
+  }
+}
+
+function readCheckpoint(reader: ByteReader): LeaseCheckpoint {
+  return { id: reader.int64(), remainingSeconds: reader.float64() };
+}
+
+/** Also used for the members in the store. */
+export function writeMembers(writer: ByteWriter, members: readonly MemberAttributes[]): void {
+  writer.count(members.length);
+  for (const { id, name, peerUrls, clientUrls } of members) {
+    writer.int64(id);
+    writer.text(name);
+    writeTexts(writer, peerUrls);
+    writeTexts(writer, clientUrls);
+  }
+}
+
+export function readMembers(reader: ByteReader): MemberAttributes[] {
+  return reader.list(() => ({
+    id: reader.uint64AsBigInt(),
+    name: reader.text(),
+    peerUrls: readTexts(reader),
+    clientUrls: readTexts(reader),
+  }));
+}
+
+export function writeTexts(writer: ByteWriter, texts: readonly string[]): void {
+  writer.count(texts.length);
+  for (const text of texts) writer.text(text);
+}
+
+export function readTexts(reader: ByteReader): string[] {
+  return reader.list(() => reader.text());
+}

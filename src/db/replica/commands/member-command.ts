@@ -1,0 +1,70 @@
+// The commands in the log: those of the datastore, and those that change the cluster state.
+
+import type { Alarm, ClusterMember, MemberAttributes, MemberId } from "../../../base/index.ts";
+import type { AuthCommand, AuthRefusal, AuthResult, Signed } from "../../auth/index.ts";
+import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
+
+/** Adds, removes or promotes a member. Checked by the leader, and followed by the change of Raft's membership. */
+export type MembershipCommand =
+  | {
+      readonly type: "member-add";
+      readonly id: MemberId;
+      readonly peerUrls: readonly string[];
+      readonly isLearner: boolean;
+    }
+  | { readonly type: "member-remove"; readonly id: MemberId }
+  | { readonly type: "member-promote"; readonly id: MemberId };
+
+/** Changes the cluster state. */
+export type ClusterCommand =
+  | MembershipCommand
+  /** A member's new addresses for its peers. */
+  | { readonly type: "member-update"; readonly id: MemberId; readonly peerUrls: readonly string[] }
+  /** A member publishes its name and client URLs when it has started, as in etcd. */
+  | {
+      readonly type: "member-publish";
+      readonly id: MemberId;
+      readonly name: string;
+      readonly clientUrls: readonly string[];
+    }
+  /** The first members, proposed by the first leader. */
+  | { readonly type: "bootstrap"; readonly members: readonly MemberAttributes[] }
+  /** Every member supports this version; proposed by the leader. */
+  | { readonly type: "cluster-version"; readonly version: number }
+  | { readonly type: "alarm"; readonly action: "activate" | "deactivate"; readonly alarm: Alarm };
+
+/** Everything that can be proposed. */
+export type MemberCommand = (Command | ClusterCommand | AuthCommand) & Signed;
+
+/** Why the cluster refuses a command, when it is proposed or applied. The command then changed nothing. */
+export const CLUSTER_REFUSALS = [
+  "no-space",
+  "corrupt",
+  "member-exists",
+  "peer-urls-exist",
+  "member-not-found",
+  "member-not-learner",
+  "learner-not-ready",
+  "too-many-learners",
+  /** Removing a member, or adding a voter, would leave too few started members for a quorum (etcd: strict-reconfig-check). */
+  "not-enough-started-members",
+  /** Another change of the membership is in progress, or the leader is new; retry later. */
+  "change-in-progress",
+  /** Anything else that Raft refuses, such as removing the last voter. */
+  "invalid-change",
+] as const;
+
+export type ClusterRefusal = (typeof CLUSTER_REFUSALS)[number];
+
+/** The result of a cluster command: the state after it. */
+export type ClusterResult =
+  | { readonly type: "members"; readonly members: readonly ClusterMember[] }
+  | { readonly type: "alarms"; readonly alarms: readonly Alarm[] };
+
+/** The result of any command, or the reason for refusing it. */
+export type MemberCommandResult =
+  | CommandResult
+  | Refused
+  | ClusterResult
+  | AuthResult
+  | { readonly refused: ClusterRefusal | AuthRefusal };

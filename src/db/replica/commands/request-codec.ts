@@ -1,0 +1,176 @@
+// The encoding of the datastore's requests. Flags say which optional fields follow.
+import type { ByteReader, ByteWriter } from "../../../base/index.ts";
+import type {
+  Compare,
+  CompareTarget,
+  DeleteRangeRequest,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  SortTarget,
+  TxnRequest,
+} from "../../mvcc/index.ts";
+
+/** No request that passed the checks has more deeply nested transactions. */
+const DEPTH_MAX = 1000;
+
+const PUT = { lease: 1, prevKv: 2, ignoreValue: 4, ignoreLease: 8 } as const;
+
+export function writePut(writer: ByteWriter, request: PutRequest): void {
+  const { key, value, lease = 0n, prevKv, ignoreValue, ignoreLease } = request;
+  writer.uint8(
+    (lease === 0n ? 0 : PUT.lease) |
+      (prevKv === true ? PUT.prevKv : 0) |
+      (ignoreValue === true ? PUT.ignoreValue : 0) |
+      (ignoreLease === true ? PUT.ignoreLease : 0),
+  );
+  writer.bytes(key);
+  writer.sharedBytes(value);
+  if (lease !== 0n) writer.int64(lease);
+}
+
+export function readPut(reader: ByteReader): PutRequest {
+  const flags = reader.uint8();
+  const key = reader.bytes();
+  const value = reader.bytes();
+  if (flags === 0) return { key, value };
+  return {
+    key,
+    value,
+    lease: (flags & PUT.lease) === 0 ? 0n : reader.int64(),
+    prevKv: (flags & PUT.prevKv) !== 0,
+    ignoreValue: (flags & PUT.ignoreValue) !== 0,
+    ignoreLease: (flags & PUT.ignoreLease) !== 0,
+  };
+}
+
+const DELETE = { rangeEnd: 1, prevKv: 2 } as const;
+
+export function writeDeleteRange(writer: ByteWriter, { key, rangeEnd, prevKv }: DeleteRangeRequest): void {
+  writer.uint8((rangeEnd === undefined ? 0 : DELETE.rangeEnd) | (prevKv === true ? DELETE.prevKv : 0));
+  writer.bytes(key);
+  if (rangeEnd !== undefined) writer.bytes(rangeEnd);
+}
+
+export function readDeleteRange(reader: ByteReader): DeleteRangeRequest {
+  const flags = reader.uint8();
+  const key = reader.bytes();
+  const prevKv = (flags & DELETE.prevKv) !== 0;
+  return (flags & DELETE.rangeEnd) === 0 ? { key, prevKv } : { key, rangeEnd: reader.bytes(), prevKv };
+}
+
+const SORT_ORDERS = ["none", "ascend", "descend"] as const;
+const SORT_TARGETS = ["key", "version", "create", "mod", "value"] as const satisfies readonly SortTarget[];
+const RANGE = { rangeEnd: 1, keysOnly: 2, countOnly: 4, numbers: 8 } as const;
+const RANGE_NUMBERS = [
+  "limit",
+  "revision",
+  "minModRevision",
+  "maxModRevision",
+  "minCreateRevision",
+  "maxCreateRevision",
+] as const;
+
+/** Ranges are in the log only within transactions that write. */
+function writeRange(writer: ByteWriter, request: RangeRequest): void {
+  const { key, rangeEnd, sortOrder = "none", sortTarget = "key", keysOnly, countOnly } = request;
+  const hasNumbers = RANGE_NUMBERS.some((name) => (request[name] ?? 0) !== 0);
+  writer.uint8(
+    (rangeEnd === undefined ? 0 : RANGE.rangeEnd) |
+      (keysOnly === true ? RANGE.keysOnly : 0) |
+      (countOnly === true ? RANGE.countOnly : 0) |
+      (hasNumbers ? RANGE.numbers : 0),
+  );
+  writer.uint8(SORT_ORDERS.indexOf(sortOrder));
+  writer.uint8(SORT_TARGETS.indexOf(sortTarget));
+  writer.bytes(key);
+  if (rangeEnd !== undefined) writer.bytes(rangeEnd);
+  if (hasNumbers) for (const name of RANGE_NUMBERS) writer.float64(request[name] ?? 0);
+}
+
+function readRange(reader: ByteReader): RangeRequest {
+  const flags = reader.uint8();
+  const sortOrder = reader.oneOf(SORT_ORDERS);
+  const sortTarget = reader.oneOf(SORT_TARGETS);
+  const key = reader.bytes();
+  const rangeEnd = (flags & RANGE.rangeEnd) === 0 ? undefined : reader.bytes();
+  const number = (flags & RANGE.numbers) === 0 ? () => 0 : () => reader.float64();
+  return {
+    key,
+    ...(rangeEnd !== undefined && { rangeEnd }),
+    sortOrder,
+    sortTarget,
+    keysOnly: (flags & RANGE.keysOnly) !== 0,
+    countOnly: (flags & RANGE.countOnly) !== 0,
+    limit: number(),
+    revision: number(),
+    minModRevision: number(),
+    maxModRevision: number(),
+    minCreateRevision: number(),
+    maxCreateRevision: number(),
+  };
+}
+
+const RESULTS = ["equal", "greater", "less", "not-equal"] as const;
+const TARGETS = ["version", "create", "mod", "value", "lease"] as const;
+
+function writeCompare(writer: ByteWriter, compare: Compare): void {
+  writer.uint8(TARGETS.indexOf(compare.target));
+  writer.uint8(RESULTS.indexOf(compare.result));
+  writer.boolean(compare.rangeEnd !== undefined);
+  writer.bytes(compare.key);
+  if (compare.rangeEnd !== undefined) writer.bytes(compare.rangeEnd);
+  if (compare.target === "value") writer.bytes(compare.operand);
+  else if (compare.target === "lease") writer.int64(compare.operand);
+  else writer.float64(compare.operand);
+}
+
+function readCompare(reader: ByteReader): Compare {
+  const target = reader.oneOf(TARGETS);
+  const result = reader.oneOf(RESULTS);
+  const hasRangeEnd = reader.boolean();
+  const key = reader.bytes();
+  const rangeEnd = hasRangeEnd ? { rangeEnd: reader.bytes() } : {};
+  return { key, ...rangeEnd, result, ...readTarget(reader, target) };
+}
+
+function readTarget(reader: ByteReader, target: CompareTarget["target"]): CompareTarget {
+  if (target === "value") return { target, operand: reader.bytes() };
+  if (target === "lease") return { target, operand: reader.int64() };
+  return { target, operand: reader.float64() };
+}
+
+export function writeTxn(writer: ByteWriter, { compare, success, failure }: TxnRequest): void {
+  writer.count(compare.length);
+  for (const each of compare) writeCompare(writer, each);
+  writer.count(success.length);
+  for (const op of success) writeOperation(writer, op);
+  writer.count(failure.length);
+  for (const op of failure) writeOperation(writer, op);
+}
+
+export function readTxn(reader: ByteReader, depth = 0): TxnRequest {
+  if (depth > DEPTH_MAX) reader.fail("a transaction is nested too deeply");
+  const compare = reader.list(() => readCompare(reader));
+  const success = reader.list(() => readOperation(reader, depth));
+  const failure = reader.list(() => readOperation(reader, depth));
+  return { compare, success, failure };
+}
+
+const OPERATIONS = ["range", "put", "delete-range", "txn"] as const;
+
+function writeOperation(writer: ByteWriter, op: RequestOp): void {
+  writer.uint8(OPERATIONS.indexOf(op.type));
+  if (op.type === "put") writePut(writer, op.request);
+  else if (op.type === "range") writeRange(writer, op.request);
+  else if (op.type === "delete-range") writeDeleteRange(writer, op.request);
+  else writeTxn(writer, op.request);
+}
+
+function readOperation(reader: ByteReader, depth: number): RequestOp {
+  const type = reader.oneOf(OPERATIONS);
+  if (type === "put") return { type, request: readPut(reader) };
+  if (type === "range") return { type, request: readRange(reader) };
+  if (type === "delete-range") return { type, request: readDeleteRange(reader) };
+  return { type, request: readTxn(reader, depth + 1) };
+}

@@ -1,0 +1,84 @@
+// What a replica wants done, as data. Its parts write it to the outbox, and the shell takes it once per turn of its event loop.
+import type { NodeId, Term } from "../../raft/index.ts";
+import type { Work } from "../wal/index.ts";
+import type { LeaseOutcome, Outcome, ReadOutcome } from "./outcome.ts";
+import type { PeerMessage } from "./peer-message.ts";
+
+/**
+ * The order doesn't matter, except that outcomes and reads must be answered from the store as it is when the effects are taken, so before
+ * the next event. At most one `append` and one `background` are in flight at a time.
+ */
+export interface Effects extends Readonly<Omit<Outbox, "take">>, TurnEffects {}
+
+/** The effects that a replica determines at the end of a turn. */
+interface TurnEffects {
+  /** Perform its operations, then call Replica.appendDone. */
+  readonly append: Work | undefined;
+  /** Perform its operations beside the appends, then call Replica.backgroundDone. */
+  readonly background: Work | undefined;
+  /** Set if the leader or the term that this replica knows has changed: see Replica.leader. */
+  readonly leaderChange: { readonly leader: NodeId | undefined; readonly term: Term } | undefined;
+  /** This member was removed from the cluster, and must stop. */
+  readonly removed: boolean;
+  /** Replica.maintain has work: call it when nothing else waits. */
+  readonly maintenanceDue: boolean;
+}
+
+const NO_TURN_EFFECTS: TurnEffects = {
+  append: undefined,
+  background: undefined,
+  leaderChange: undefined,
+  removed: false,
+  maintenanceDue: false,
+};
+
+/** What the parts of a replica have written since the last turn. */
+export class Outbox {
+  /** To be sent now. They may be lost, duplicated, delayed and reordered. */
+  messages: PeerMessage[] = [];
+  outcomes: Outcome[] = [];
+  reads: ReadOutcome[] = [];
+  leases: LeaseOutcome[] = [];
+  /** Members or their addresses have changed: see Replica.members. */
+  membersChanged = false;
+  /** See Replica.alarms. */
+  alarmsChanged = false;
+  /** A command was applied, or watchers caught up: watch streams may hold responses. */
+  watchersHaveNews = false;
+  /** A store received from the leader replaced the store. */
+  storeReplaced = false;
+  /** The last compaction has deleted its records. */
+  compacted = false;
+
+  /** Returns everything so far, and empties the outbox. */
+  take({ append, background, leaderChange, removed, maintenanceDue } = NO_TURN_EFFECTS): Effects {
+    // Field by field: this happens in every turn, and copying by spread takes several times as long.
+    const { messages, outcomes, reads, leases } = this;
+    const { membersChanged, alarmsChanged, watchersHaveNews, storeReplaced, compacted } = this;
+    this.messages = [];
+    this.outcomes = [];
+    this.reads = [];
+    this.leases = [];
+    this.membersChanged = false;
+    this.alarmsChanged = false;
+    this.watchersHaveNews = false;
+    this.storeReplaced = false;
+    this.compacted = false;
+    return {
+      messages,
+      outcomes,
+      reads,
+      leases,
+      membersChanged,
+      alarmsChanged,
+      watchersHaveNews,
+      storeReplaced,
+      compacted,
+      append,
+      background,
+      leaderChange,
+      removed,
+      maintenanceDue,
+    };
+  }
+}

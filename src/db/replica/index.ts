@@ -1,0 +1,46 @@
+// One member of a cluster as a state machine: a Raft node, its log on the disk and its store. See docs/replica.md.
+export type { Alarm, AlarmType, ClusterMember, MemberAttributes, MemberId } from "../../base/index.ts";
+export type { LeaseTime } from "../mvcc/index.ts";
+export { NEWEST_VERSION } from "./cluster/cluster-version.ts";
+export { decodeProposal, encodeProposal, type ProposalId, proposalIdOf } from "./commands/command-codec.ts";
+export type {
+  ClusterCommand,
+  ClusterRefusal,
+  ClusterResult,
+  MemberCommand,
+  MemberCommandResult,
+  MembershipCommand,
+} from "./commands/member-command.ts";
+export { Driver, type DriverPorts } from "./driver.ts";
+export type { Effects } from "./effects.ts";
+export type { Engines } from "./engines.ts";
+export { memberIdOf, nodeIdOf, type ReplicaLimits, type ReplicaOptions, type ReplicaPast } from "./options.ts";
+export type {
+  LeaseOutcome,
+  Outcome,
+  ProposalRefusal,
+  ProposeResult,
+  ReadOutcome,
+  RequestId,
+} from "./outcome.ts";
+export {
+  type LeaseAnswer,
+  type LeaseRequest,
+  type LeasesAnswered,
+  type LeasesAsked,
+  type PeerMessage,
+  type ProposalsForwarded,
+  type ProposalsRefused,
+  REFUSALS_BY_LEADER,
+  type RefusedBy,
+  type StoreChunk,
+  type StoreChunkResponse,
+} from "./peer-message.ts";
+export { openingPast } from "./recovery/open-past.ts";
+export { openingStore, StoreTooLargeError } from "./recovery/open-store.ts";
+export { beginRestoredLog, RESTORED } from "./recovery/restored-log.ts";
+export { committed, isOnlyVoter, leftAlone } from "./recovery/whole-log.ts";
+export { Replica } from "./replica.ts";
+export { FIRST_ENGINE } from "./snapshots/snapshot-ref.ts";
+export type { StateHash } from "./state-hashes.ts";
+export { STORE_SHARE } from "./writes/space.ts";

@@ -1,0 +1,139 @@
+// From Ready to advance: makes what Raft hands out durable in groups, and applies it in order.
+//
+// Problem: a put is durable only after a sync of the disk. With a sync for each put, the disk would limit a member to a few thousand puts
+// per second, and often to far fewer.
+//
+// Idea: group commit. One append is in flight at a time; the Readys that come meanwhile share the next one, and its sync. A message that
+// promises something ("I have entry 7") waits for that sync, all others are sent at once. A committed entry is applied as soon as it is
+// durable on this member, so the store never holds what the log could lose.
+//
+// Member 1 leads. While it writes entry 4, its clients send three more puts:
+//
+//   append 4          entries 5, 6 and 7 are already on their way to members 2 and 3
+//   append 5 6 7      one record, one sync
+//   commit 7          2 and 3 have acknowledged it. Member 1 applies 5, 6 and 7 when its own append is done
+import { assert } from "../../base/index.ts";
+import type { Entry, LogIndex, Message, RaftNode, Ready, Snapshot } from "../../raft/index.ts";
+import type { Wal, Work } from "../wal/index.ts";
+
+/** A Ready that isn't done yet. */
+interface Underway {
+  readonly ready: Ready;
+  installed: boolean;
+  /** How many of its committed entries have been applied. */
+  applied: number;
+}
+
+/** Where committed entries and snapshots go. */
+export interface StateMachine {
+  install(snapshot: Snapshot): void;
+  apply(entry: Entry): void;
+  /** The last entry or snapshot isn't done yet: the next one must wait. */
+  readonly isBusy: boolean;
+}
+
+/** Invariant: of #queue the first #persisted are durable, the next #appending are being written, and all before #applying are applied. */
+export class ReadyPipeline {
+  readonly #wal: Wal;
+  readonly #queue: Underway[] = [];
+  #persisted = 0;
+  #appending = 0;
+  #applying = 0;
+  #work: Work | undefined;
+  #durableIndex: LogIndex;
+
+  /** `durableIndex`: the last index of the log that was recovered. */
+  constructor(wal: Wal, durableIndex: LogIndex) {
+    this.#wal = wal;
+    this.#durableIndex = durableIndex;
+  }
+
+  get isAppending(): boolean {
+    return this.#work !== undefined;
+  }
+
+  get isIdle(): boolean {
+    return this.#queue.length === 0 && this.#work === undefined;
+  }
+
+  add(ready: Ready): void {
+    this.#queue.push({ ready, installed: ready.snapshot === undefined, applied: 0 });
+    this.#durableIndex = Math.min(this.#durableIndex, lastIndexBefore(ready));
+  }
+
+  /** The next append, if none is in flight. A Ready that needs no disk is durable immediately; its messages go to `released`. */
+  startAppend(released: Message[], { flush }: { readonly flush: boolean }): Work | undefined {
+    if (this.#work !== undefined) return undefined;
+    if (this.#queue.length === this.#persisted && !this.#wal.isAppendDue && !flush) return undefined;
+    const waiting = this.#queue.slice(this.#persisted);
+    const work = this.#wal.append(
+      waiting.map(({ ready }) => ready),
+      { flush },
+    );
+    this.#appending = waiting.length;
+    if (work === undefined) this.#markPersisted(released);
+    this.#work = work;
+    return work;
+  }
+
+  /** The operations of the append are done. */
+  appendDone(released: Message[]): void {
+    assert(this.#work !== undefined, "only an append that is under way ends");
+    this.#work.done();
+    this.#work = undefined;
+    this.#markPersisted(released);
+  }
+
+  /** Applies what is committed and durable here, and calls `node.advance` for what is done. True: it did. */
+  process(node: RaftNode, machine: StateMachine): boolean {
+    while (this.#applying < this.#queue.length && this.#applyNext(machine)) this.#applying++;
+    const done = Math.min(this.#persisted, this.#applying);
+    if (done === 0) return false;
+    for (const { ready } of this.#queue.splice(0, done)) node.advance(ready);
+    this.#persisted -= done;
+    this.#applying -= done;
+    return true;
+  }
+
+  /** True: everything in the next Ready is applied. */
+  #applyNext(machine: StateMachine): boolean {
+    if (machine.isBusy) return false;
+    const underway = this.#queue[this.#applying];
+    assert(underway !== undefined, "there is a next Ready");
+    const { snapshot, committedEntries } = underway.ready;
+    if (snapshot !== undefined && !underway.installed) {
+      if (this.#applying >= this.#persisted) return false;
+      machine.install(snapshot);
+      underway.installed = true;
+      if (machine.isBusy) return false;
+    }
+    for (let next = committedEntries[underway.applied]; next !== undefined; next = committedEntries[underway.applied]) {
+      if (next.index > this.#durableIndex) return false;
+      underway.applied++;
+      machine.apply(next);
+      if (machine.isBusy) return false;
+    }
+    return true;
+  }
+
+  #markPersisted(released: Message[]): void {
+    const before = this.#persisted;
+    this.#persisted += this.#appending;
+    this.#appending = 0;
+    for (const { ready } of this.#queue.slice(before, this.#persisted)) {
+      for (const message of ready.messagesAfterPersist) released.push(message);
+      const durable = ready.entries.at(-1)?.index ?? ready.snapshot?.lastIncludedIndex;
+      if (durable !== undefined) this.#durableIndex = durable;
+    }
+    // Readys that are already queued may replace the end of what has just become durable.
+    for (const { ready } of this.#queue.slice(this.#persisted)) {
+      this.#durableIndex = Math.min(this.#durableIndex, lastIndexBefore(ready));
+    }
+  }
+}
+
+/** The last index that a Ready leaves in the log. */
+function lastIndexBefore({ snapshot, entries }: Ready): LogIndex {
+  if (snapshot !== undefined) return 0;
+  return (entries[0]?.index ?? Number.POSITIVE_INFINITY) - 1;
+}

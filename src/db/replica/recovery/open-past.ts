@@ -1,0 +1,88 @@
+// Opens a member's store and checks that it fits the log.
+
+import { type HardState, type InitialState, type LogIndex, membershipOf } from "../../../raft/index.ts";
+import type { Steps, Store } from "../../mvcc/index.ts";
+import { CorruptionError, type Recovered, StorageError } from "../../wal/index.ts";
+import type { Engines } from "../engines.ts";
+import { nodeIdOf, type ReplicaPast } from "../options.ts";
+import { decodeTicket, FIRST_ENGINE, type Ticket } from "../snapshots/snapshot-ref.ts";
+import { openingStore, StoreTooLargeError } from "./open-store.ts";
+
+export interface OpenedPast {
+  /** The name of the engine in use. */
+  readonly engine: string;
+  readonly store: Store;
+  readonly initial: InitialState;
+}
+
+/**
+ * Opens the store that the log names, and deletes incomplete engines. The store may be behind the log, which is then applied again, or ahead
+ * of the recovered commit index. Throws CorruptionError if one of the two has lost durable data, and StoreTooLargeError.
+ */
+export function* openingPast({
+  recovered,
+  engines,
+  firstMembers,
+  capacityBytes,
+}: Omit<ReplicaPast, "wal">): Steps<OpenedPast> {
+  const ticket = ticketOf(recovered);
+  const engine = ticket?.engine ?? FIRST_ENGINE;
+  const names = engines.list();
+  if (ticket !== undefined && !names.includes(engine)) throw new CorruptionError(engine, "the store is missing");
+  for (const name of names) if (name !== engine) engines.remove(name);
+  const store = yield* openingIntact(engines, engine, capacityBytes);
+  const lastApplied = checkedLastApplied(store, { engine, ticket, recovered });
+  const { snapshot, entries, hardState } = recovered;
+  const initial: InitialState = {
+    membership: membershipOf(firstMembers.map(({ id }) => nodeIdOf(id))),
+    entries,
+    lastApplied,
+    ...(snapshot !== undefined && { snapshot }),
+    ...(hardState !== undefined && { hardState: raised(hardState, lastApplied) }),
+  };
+  return { engine, store, initial };
+}
+
+/** The storage engine and the store report damaged rows in their own words. */
+function* openingIntact(engines: Engines, name: string, capacityBytes: number | undefined): Steps<Store> {
+  const engine = engines.open(name);
+  try {
+    return yield* openingStore(engine, capacityBytes);
+  } catch (error) {
+    if (error instanceof StorageError || error instanceof CorruptionError || error instanceof StoreTooLargeError)
+      throw error;
+    throw new CorruptionError(name, `the store is damaged: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
+
+function ticketOf({ snapshot }: Recovered): Ticket | undefined {
+  if (snapshot === undefined) return undefined;
+  const ticket = decodeTicket(snapshot.state);
+  if (ticket === undefined) throw new CorruptionError("snapshot", "it does not name a store");
+  return ticket;
+}
+
+/** The index up to which the store has applied the log. A store received from the leader may be ahead of the log. */
+function checkedLastApplied(
+  store: Store,
+  { engine, ticket, recovered }: { engine: string; ticket: Ticket | undefined; recovered: Recovered },
+): LogIndex {
+  const lastIndex = recovered.entries.at(-1)?.index ?? recovered.snapshot?.lastIncludedIndex ?? 0;
+  const least = ticket?.appliedIndex ?? 0;
+  const { appliedIndex } = store;
+  if (appliedIndex < least) {
+    throw new CorruptionError(
+      engine,
+      `the store is at entry ${appliedIndex} of the log, but had been durable at ${least}`,
+    );
+  }
+  if (appliedIndex > Math.max(lastIndex, least)) {
+    throw new CorruptionError(engine, `the store is at entry ${appliedIndex} of the log, which ends at ${lastIndex}`);
+  }
+  return Math.min(appliedIndex, lastIndex);
+}
+
+/** What was applied was committed, even if the log doesn't say so yet. */
+function raised(hardState: HardState, lastApplied: LogIndex): HardState {
+  return { ...hardState, commitIndex: Math.max(hardState.commitIndex, lastApplied) };
+}

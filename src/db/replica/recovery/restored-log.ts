@@ -1,0 +1,37 @@
+// The beginning of the log of a member whose store was restored from a backup.
+//
+// Problem: entries 1, 2, 3, … of a new log say nothing about the restored keys. A member with an empty directory would apply those entries to
+// an empty store, and answer reads with other data than its peers.
+//
+// Idea: the log begins with a snapshot, as if it had been compacted. A member that lacks the snapshot receives the store, like any lagging
+// member. All members restored from the same backup start with the same snapshot, so they need nothing from each other.
+
+import type { MemberAttributes } from "../../../base/index.ts";
+import { type HardState, membershipOf, type Snapshot } from "../../../raft/index.ts";
+import { AuthState } from "../../auth/index.ts";
+import type { Store } from "../../mvcc/index.ts";
+import type { Wal, Work } from "../../wal/index.ts";
+import { ClusterState } from "../cluster/cluster-state.ts";
+import { versionFor } from "../cluster/cluster-version.ts";
+import { nodeIdOf } from "../options.ts";
+import { encodeTicket, FIRST_ENGINE } from "../snapshots/snapshot-ref.ts";
+
+/** Stands for everything in the backup. The first election begins the next term. */
+export const RESTORED = { index: 1, term: 1 } as const;
+
+/** Connects a restored store, in the engine FIRST_ENGINE, with a new log. The store must be durable before this work is done. */
+export function beginRestoredLog(store: Store, wal: Wal, firstMembers: readonly MemberAttributes[]): Work | undefined {
+  const { index, term } = RESTORED;
+  const membership = membershipOf(firstMembers.map(({ id }) => nodeIdOf(id)));
+  const version = versionFor(new AuthState(store));
+  new ClusterState(store, membership, firstMembers).apply({ type: "cluster-version", version });
+  store.commit(index);
+  const snapshot: Snapshot = {
+    lastIncludedIndex: index,
+    lastIncludedTerm: term,
+    membership,
+    state: encodeTicket({ engine: FIRST_ENGINE, appliedIndex: index }),
+  };
+  const hardState: HardState = { currentTerm: term, votedFor: undefined, commitIndex: index };
+  return wal.append([{ snapshot, entries: [], hardState }]);
+}

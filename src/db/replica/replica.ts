@@ -1,0 +1,509 @@
+// One member of a cluster as a state machine: a Raft node, its log on disk and its store. Events in, effects out. Its four parts, writes,
+// reads, leases and snapshots, decide what to propose and what to ask; this file connects them with the log.
+
+import { type Alarm, assert, type ClusterMember, type MemberId } from "../../base/index.ts";
+import {
+  type Entry,
+  type LogIndex,
+  type Membership,
+  type Message,
+  type NodeId,
+  RaftNode,
+  type RaftStatus,
+  type Ready,
+  type Role,
+  type Snapshot,
+  type Term,
+} from "../../raft/index.ts";
+import { type AuthState, bucketsOf } from "../auth/index.ts";
+import { type Backup, finish, type LeaseId, type Steps, TXN_VISITS_MAX, type WatchableStore } from "../mvcc/index.ts";
+import type { StorageError, Wal, Work } from "../wal/index.ts";
+import { AppliedState } from "./applied-state.ts";
+import { Applier, type ApplyListener } from "./applier.ts";
+import { Background } from "./background.ts";
+import type { MemberCommand } from "./commands/member-command.ts";
+import { type Effects, Outbox } from "./effects.ts";
+import { Leases } from "./leases/leases.ts";
+import { Maintenance } from "./maintenance.ts";
+import { faultOf } from "./message-fault.ts";
+import { limitsOf, memberIdOf, nodeIdOf, type ReplicaOptions, type ReplicaPast, raftConfigOf } from "./options.ts";
+import type { ProposeResult, RequestId } from "./outcome.ts";
+import type { PeerMessage } from "./peer-message.ts";
+import { Reads } from "./reads.ts";
+import { ReadyPipeline, type StateMachine } from "./ready-pipeline.ts";
+import { openingPast } from "./recovery/open-past.ts";
+import type { Shared } from "./shared.ts";
+import type { OwnStore } from "./snapshots/snapshot-receiver.ts";
+import { decodeTicket } from "./snapshots/snapshot-ref.ts";
+import type { StoreStream } from "./snapshots/snapshot-sender.ts";
+import { Snapshots } from "./snapshots/snapshots.ts";
+import type { StateHash } from "./state-hashes.ts";
+import { Writes } from "./writes/writes.ts";
+
+/** A question to the leader is repeated after so many ticks without an answer. */
+const RETRY_TICKS = 5;
+
+/**
+ * A replica. Every event carries `now`, a monotonic clock in ms that the shell reads when it handles the event. After the events of one
+ * turn of its event loop, the shell calls `takeEffects` once and performs them. A broken invariant throws AssertionError, a failed disk
+ * StorageError; the replica must not be used afterwards.
+ */
+export class Replica {
+  /** The datastore. Reads and watches are served from it between the turns. */
+  readonly watchable: WatchableStore;
+  readonly #state: AppliedState;
+  readonly #wal: Wal;
+  readonly #node: RaftNode;
+  readonly #shared: Shared;
+  readonly #writes: Writes;
+  readonly #reads: Reads;
+  readonly #leases: Leases;
+  readonly #snapshots: Snapshots;
+  readonly #pipeline: ReadyPipeline;
+  readonly #maintenance: Maintenance;
+  readonly #background: Background;
+  readonly #applier: Applier;
+  #now: number;
+  #released: Message[] = [];
+  #isFlushDue = false;
+  /** Set at each tick, and when background work has ended. */
+  #isBackgroundDue = false;
+  /** The leader and term that the shell was last notified of. */
+  #told: { readonly leader: NodeId | undefined; readonly term: Term };
+  readonly #machine: StateMachine;
+
+  /**
+   * The repairs of `past.wal` must be done. Throws CorruptionError if the store doesn't fit the log, and StoreTooLargeError. A large store
+   * takes seconds to open: to do that in steps, pass the result of `openingPast`.
+   */
+  constructor(options: ReplicaOptions, past: ReplicaPast, now: number, opened = finish(openingPast(past))) {
+    const { createNode = (...args) => new RaftNode(...args) } = options;
+    const config = raftConfigOf(options);
+    const limits = limitsOf(options);
+    const node = createNode({ ...config, seed: options.raft.seed }, opened.initial, now);
+    const self = { node: config.id, member: memberIdOf(config.id), incarnation: options.incarnation };
+    const state = new AppliedState(opened, { ...past, self, node, watchStreamBytesMax: limits.watchStreamBytesMax });
+    const { watchable } = state;
+    const { wal, engines } = past;
+    this.watchable = watchable;
+    this.#state = state;
+    this.#wal = wal;
+    this.#node = node;
+    this.#now = now;
+    this.#told = { leader: undefined, term: node.term };
+    this.#shared = {
+      self,
+      node,
+      watchable,
+      outbox: new Outbox(),
+      config,
+      limits,
+      retryMs: RETRY_TICKS * config.tickMs,
+      cluster: () => state.cluster,
+      auth: () => state.auth,
+    };
+    this.#writes = new Writes(this.#shared);
+    this.#reads = new Reads(this.#shared);
+    this.#leases = new Leases(this.#shared, this.#writes.proposals);
+    this.#snapshots = new Snapshots(this.#shared, {
+      wal,
+      engines,
+      openStore: () => this.storeStream(),
+      ownStore: () => this.#ownStore(),
+      commitOwnStore: () => this.#maintenance.commitSoon(),
+    });
+    this.#pipeline = new ReadyPipeline(wal, node.lastIndex);
+    this.#maintenance = new Maintenance(watchable, limits, now);
+    this.#background = new Background(wal, this.#snapshots.compactor, now);
+    const applier = new Applier(this.#shared, this.#writes, this.#applyListener());
+    this.#applier = applier;
+    const { space } = this.#writes;
+    this.#machine = {
+      install: (snapshot) => this.#install(snapshot),
+      apply: (entry) => applier.apply(entry),
+      get isBusy() {
+        return applier.isBusy || space.awaitsCompaction;
+      },
+    };
+  }
+
+  /** One tick of the timer has passed. */
+  tick(now: number): void {
+    this.#now = now;
+    this.#node.tick(now);
+    this.#isBackgroundDue = true;
+    this.#writes.tick(now);
+    this.#leases.tick(now);
+    this.#snapshots.tick();
+    this.#maintenance.tick(now, this.appliedIndex);
+  }
+
+  /**
+   * A message from a peer has arrived. The transport has checked its form and its `from`. If no member would send such a message, nothing
+   * happens, and the result says what is wrong with it: close the connection.
+   */
+  receive(message: PeerMessage, now: number): string | undefined {
+    this.#now = now;
+    const fault = faultOf(message, { term: this.#node.term, appliedIndex: this.appliedIndex });
+    if (fault === undefined) this.#step(message, now);
+    return fault;
+  }
+
+  #step(message: PeerMessage, now: number): void {
+    const { self } = this.#shared;
+    const { proposals, leaderLog } = this.#writes;
+    const { sender, receiver } = this.#snapshots;
+    if (message.to !== self.node) return;
+    switch (message.type) {
+      case "ProposalsForwarded":
+        return leaderLog.appendForwarded(message, now);
+      case "ProposalsRefused":
+        return proposals.refusedByLeader(message);
+      case "LeasesAsked": {
+        const { from: node, incarnation, requests } = message;
+        return this.#leases.leader.receive({ node, incarnation }, requests, now);
+      }
+      case "LeasesAnswered":
+        if (message.incarnation === self.incarnation) this.#leases.questions.answered(message.answers);
+        return;
+      case "StoreChunk":
+        return receiver.receive(message);
+      case "StoreChunkResponse":
+        return sender.receive(message);
+      case "InstallSnapshot":
+        this.#node.step(receiver.adapt(message), now);
+        // If Raft takes the snapshot, its store must be reserved before the chunks of another one arrive.
+        return this.#takeReadys();
+      case "InstallSnapshotResponse":
+        if (message.done) sender.installed(message.from);
+        return this.#node.step(message, now);
+      default:
+        return this.#node.step(message, now);
+    }
+  }
+
+  /** A peer has connected; `version` is the newest that both support. Called before its first message. */
+  peerConnected(peer: MemberId, version: number, now: number): void {
+    this.#now = now;
+    this.#writes.leaderMembership.versions.set(nodeIdOf(peer), version);
+    this.#node.learnerRestarted(nodeIdOf(peer), now);
+  }
+
+  /** The process of another member has ended: its kernel has closed its connections, and refuses new ones. See RaftNode.peerDied. */
+  peerDied(peer: MemberId, now: number): void {
+    this.#now = now;
+    this.#node.peerDied(nodeIdOf(peer), now);
+  }
+
+  /** The operations of Effects.append are done. */
+  appendDone(now: number): void {
+    this.#now = now;
+    this.#pipeline.appendDone(this.#released);
+  }
+
+  /** The operations of Effects.background are done. */
+  backgroundDone(now: number): void {
+    this.#now = now;
+    this.#background.done();
+    this.#isBackgroundDue = true;
+  }
+
+  /** An operation on the disk has failed. Returns the error to stop with; send and answer nothing afterwards. */
+  diskFailed(cause: unknown): StorageError {
+    return this.#wal.fail(cause);
+  }
+
+  /**
+   * Proposes a command that check-request.ts has accepted. While no leader is known it waits. An Outcome follows, but not always: the shell
+   * has its own timeout, and then calls `abandon`. Don't propose a command again because the leader was lost: the replica does so by itself
+   * when the command is certainly not in the log.
+   */
+  propose(command: MemberCommand, now: number): ProposeResult {
+    this.#now = now;
+    const { proposals, space } = this.#writes;
+    if (this.#state.isRemoved) return { accepted: false, reason: "removed" };
+    const reason = space.refusalOf(command);
+    if (reason !== undefined) return { accepted: false, reason };
+    if (command.type === "txn") return proposals.enqueue({ visitsMax: TXN_VISITS_MAX, ...command });
+    if (command.type !== "lease-grant") return proposals.enqueue(command);
+    return proposals.enqueue({ ...command, ttlSeconds: Math.max(command.ttlSeconds, this.#leases.secondsMin) });
+  }
+
+  /** No one waits for this proposal any more. "withdrawn": no leader received it, or ever will; "unknown": it may still be executed. */
+  abandon(id: RequestId): "withdrawn" | "unknown" {
+    return this.#writes.proposals.abandon(id);
+  }
+
+  /**
+   * Asks for a linearizable read. Reads that share one question to the leader get the same id. A ReadOutcome follows; while no leader is
+   * known the read waits. Undefined: too many are pending.
+   */
+  readIndex(now: number): RequestId | undefined {
+    this.#now = now;
+    return this.#reads.join(now);
+  }
+
+  abandonRead(id: RequestId): void {
+    this.#reads.abandon(id);
+  }
+
+  /** Renews a lease. The question is repeated until the leader answers, or it is abandoned; a LeaseOutcome follows. */
+  leaseKeepAlive(lease: LeaseId, now: number): RequestId | undefined {
+    this.#now = now;
+    return this.#leases.questions.ask("keep-alive", lease);
+  }
+
+  leaseTimeToLive(lease: LeaseId, now: number): RequestId | undefined {
+    this.#now = now;
+    return this.#leases.questions.ask("time-to-live", lease);
+  }
+
+  /** When each lease expires; undefined unless this replica leads. For display only: a deposed leader may still answer. */
+  get leaseExpiries(): Leases["leader"]["expiries"] {
+    return this.#leases.leader.expiries;
+  }
+
+  abandonLease(id: RequestId): void {
+    this.#leases.questions.abandon(id);
+  }
+
+  /** Hands over leadership. "started": it has happened when the leader changes; given up after an election timeout. */
+  transferLeadership(target: MemberId, now: number): "started" | "not-leader" | "bad-target" {
+    this.#now = now;
+    const result = this.#node.transferLeadership(nodeIdOf(target), now);
+    if (result.accepted) return "started";
+    return result.reason === "not-leader" ? "not-leader" : "bad-target";
+  }
+
+  /** Everything since the last call. */
+  takeEffects(now: number): Effects {
+    this.#now = now;
+    const append = this.#drive();
+    const background = this.#startBackground();
+    const leaderChange = this.#leaderChange();
+    return this.#shared.outbox.take({
+      append,
+      background,
+      leaderChange,
+      removed: this.#state.isRemoved,
+      maintenanceDue: this.#applier.isBusy || this.#maintenance.isDue || this.#snapshots.receiver.isLoading,
+    });
+  }
+
+  /**
+   * Does about 1 ms of work that no one waits for: commits to the engine, compaction, lagging watchers, and reading the keys of a store
+   * received from the leader. A long command is continued here, too; until it is done, nothing else happens. True: there is more. Take
+   * the effects afterwards, as after an event.
+   */
+  maintain(now: number): boolean {
+    this.#now = now;
+    if (this.#applier.isBusy) this.#proceed();
+    const { outbox } = this.#shared;
+    // A new store may have revoked the permissions of watchers. They catch up after the shell has been notified.
+    if (this.#applier.isBusy || outbox.storeReplaced) return true;
+    const { receiver } = this.#snapshots;
+    receiver.load();
+    const { synced, compacted } = this.#maintenance.work(now, this.appliedIndex);
+    outbox.watchersHaveNews ||= synced;
+    outbox.compacted ||= compacted;
+    return this.#maintenance.isDue || receiver.isLoading;
+  }
+
+  #proceed(): void {
+    const isShortOfMemory = this.#writes.space.hasTooManyRows;
+    if (!this.#maintenance.relieve({ isShortOfMemory })) this.#applier.proceed();
+  }
+
+  /** Calls `listener` when `maintain` has work although no event has happened. It may be called during an event, and must only take note. */
+  onMaintenanceDue(listener: () => void): void {
+    this.#maintenance.onDue(listener);
+  }
+
+  /** Commits the store and flushes the log, before a clean shutdown. Perform the effects that follow. */
+  flush(now: number): void {
+    this.#now = now;
+    while (this.#applier.isBusy) this.#applier.proceed();
+    while (this.#writes.space.awaitsCompaction)
+      this.watchable.store.continueCompaction(this.#shared.limits.compactedRecords);
+    this.#maintenance.commit(now, this.appliedIndex);
+    this.#isFlushDue = true;
+  }
+
+  get role(): Role {
+    return this.#node.role;
+  }
+  get term(): Term {
+    return this.#node.term;
+  }
+  get leader(): NodeId | undefined {
+    return this.#node.leader;
+  }
+  get commitIndex(): LogIndex {
+    return this.#node.commitIndex;
+  }
+  /** The last index of the log, committed or not. */
+  get lastIndex(): LogIndex {
+    return this.#node.lastIndex;
+  }
+  /** An entry of the log; undefined: it was compacted, or isn't there yet. */
+  entryAt(index: LogIndex): Entry | undefined {
+    return this.#node.entries({ from: index, to: index })?.[0];
+  }
+  /** The last index whose entry is in the store. */
+  get appliedIndex(): LogIndex {
+    return this.#applier.appliedIndex;
+  }
+  /** Whether this member is meant to stay a learner. */
+  get isLearner(): boolean {
+    const { node } = this.#shared.self;
+    return this.#state.cluster.membership.learners.includes(node) && this.#state.cluster.hasPlace(node);
+  }
+  /** The members whose votes count. New voters are among them once they have caught up. */
+  voters(): readonly MemberId[] {
+    return this.#state.cluster.membership.voters.map(memberIdOf);
+  }
+  /** Sorted by id. */
+  members(): readonly ClusterMember[] {
+    return this.#state.cluster.members();
+  }
+  alarms(): readonly Alarm[] {
+    return this.#state.cluster.alarms();
+  }
+  /** A new object after Effects.storeReplaced. */
+  get auth(): AuthState {
+    return this.#state.auth;
+  }
+  /** To compare with those of other members at the same index; see state-hashes.ts. */
+  stateHashes(): readonly StateHash[] {
+    return this.#state.hashes.list(this.appliedIndex, this.watchable.store);
+  }
+  /** Every member supports at least this version; refuse peers that don't. Changes with Effects.membersChanged. */
+  get clusterVersion(): number {
+    return this.#state.cluster.version;
+  }
+  /** Whether a removed member had this id. Remembered since version 2 of the cluster. */
+  wasRemoved(id: MemberId): boolean {
+    return this.#state.cluster.wasRemoved(id);
+  }
+  /** A copy of Raft's state, for display. */
+  raftStatus(): RaftStatus {
+    return this.#node.status();
+  }
+  /** Proposals without an outcome. */
+  get pendingProposals(): number {
+    return this.#writes.proposals.count;
+  }
+
+  /** The store as a stream, and the index that it has applied. While a command is being applied or committed: as of the last commit. */
+  storeStream(): StoreStream {
+    const { store } = this.watchable;
+    if (!this.#applier.isBusy && !store.isCommitting) this.#maintenance.commit(this.#now, this.appliedIndex);
+    return { appliedIndex: store.appliedIndex, chunks: store.snapshot(this.#shared.limits.storeChunkBytes) };
+  }
+
+  /** The store as a file of etcd's. Not allowed while it `isApplying`. */
+  backup(): Backup {
+    this.#maintenance.commit(this.#now, this.appliedIndex);
+    return this.watchable.store.backup(bucketsOf(this.#state.auth));
+  }
+
+  /** Does everything that is possible without waiting for the disk or the peers. */
+  #drive(): Work | undefined {
+    const { self, outbox } = this.#shared;
+    const now = this.#now;
+    let append: Work | undefined;
+    do {
+      this.#writes.proposals.giveToLeader(now);
+      this.#reads.askLeader(now);
+      this.#leases.exchange(now, this.appliedIndex);
+      this.#takeReadys();
+      append ??= this.#pipeline.startAppend(this.#released, { flush: this.#isFlushDue });
+    } while (this.#pipeline.process(this.#node, this.#machine) || this.#node.hasReady());
+    if (append !== undefined || this.#pipeline.isIdle) this.#isFlushDue = false;
+    for (const message of this.#released) outbox.messages.push(message);
+    this.#released = [];
+    if (this.#state.cluster.hasPlace(self.node) && !this.watchable.store.isReplaced)
+      this.#reads.serve(this.appliedIndex);
+    return append;
+  }
+
+  #takeReadys(): void {
+    while (this.#node.hasReady()) this.#takeReady(this.#node.ready());
+  }
+
+  #takeReady(ready: Ready): void {
+    const { sender, receiver } = this.#snapshots;
+    for (const message of ready.messages) {
+      this.#shared.outbox.messages.push(message.type === "InstallSnapshot" ? sender.pass(message) : message);
+    }
+    for (const read of ready.readStates) this.#reads.confirm(read);
+    const ticket = ready.snapshot && decodeTicket(ready.snapshot.state);
+    if (ticket !== undefined) receiver.reserve(ticket.engine);
+    this.#pipeline.add(ready);
+  }
+
+  /** The snapshot is durable, and with it the name of the engine in its ticket. */
+  #install({ membership, state }: Snapshot): void {
+    const ticket = decodeTicket(state);
+    assert(ticket !== undefined, "a snapshot holds the ticket of a store");
+    this.#writes.proposals.snapshotInstalled();
+    if (ticket.engine !== this.#state.engine) this.#applier.begin(this.#replacingStore(ticket.engine, membership));
+  }
+
+  #ownStore(): OwnStore {
+    const durableIndex = this.watchable.store.durableAppliedIndex;
+    const { spareBytes } = this.#writes.space;
+    return { engine: this.#state.engine, appliedIndex: this.appliedIndex, durableIndex, spareBytes };
+  }
+
+  *#replacingStore(engine: string, membership: Membership): Steps<void> {
+    const { outbox } = this.#shared;
+    const store = yield* this.#snapshots.receiver.take(engine, (received) => this.#state.openingInstead(received));
+    this.#state.replace(store, { engine, membership });
+    this.#applier.storeReplaced();
+    outbox.membersChanged = true;
+    outbox.storeReplaced = true;
+    outbox.watchersHaveNews = true;
+  }
+
+  #applyListener(): ApplyListener {
+    const { outbox } = this.#shared;
+    return {
+      reached: (term) => this.#reached(term),
+      applied: (command, result) => {
+        outbox.watchersHaveNews = true;
+        this.#leases.leader.applied(command, result, this.#now);
+        if ("type" in result && result.type === "members") outbox.membersChanged = true;
+        if ("type" in result && result.type === "alarms") outbox.alarmsChanged = true;
+      },
+      membershipApplied: (membership) => {
+        outbox.membersChanged = true;
+        this.#state.membershipApplied(membership);
+      },
+      entryApplied: (index) => this.#state.hashes.applied(index, this.watchable.store),
+    };
+  }
+
+  /** A leader has applied every entry of earlier terms once it reaches the first of its own. */
+  #reached(term: Term): void {
+    if (this.#leases.leader.takeOver(term, this.#now)) this.#writes.leaderMembership.tookOver(this.#now);
+  }
+
+  #leaderChange(): Effects["leaderChange"] {
+    const { leader, term } = this.#node;
+    if (leader === this.#told.leader && term === this.#told.term) return undefined;
+    this.#told = { leader, term };
+    return this.#told;
+  }
+
+  #startBackground(): Work | undefined {
+    if (!this.#isBackgroundDue) return undefined;
+    this.#isBackgroundDue = false;
+    const { durableAppliedIndex: durableIndex, revision } = this.watchable.store;
+    // A new store is at revision 1, and no entry adds more than one revision.
+    const beganFull = revision > this.appliedIndex + 1;
+    const isStreaming = this.#node.isSendingSnapshot;
+    const state = { engine: this.#state.engine, durableIndex, isStreaming, beganFull };
+    return this.#background.start(state, { idle: this.#pipeline.isIdle, now: this.#now });
+  }
+}

@@ -1,0 +1,31 @@
+// What the parts of a replica share.
+
+import type { MemberId } from "../../base/index.ts";
+import type { NodeId, RaftConfig, RaftNode } from "../../raft/index.ts";
+import type { AuthState } from "../auth/index.ts";
+import type { WatchableStore } from "../mvcc/index.ts";
+import type { ClusterState } from "./cluster/cluster-state.ts";
+import type { Outbox } from "./effects.ts";
+import type { ReplicaLimits } from "./options.ts";
+
+/** The ids of this replica. */
+export interface Self {
+  readonly node: NodeId;
+  readonly member: MemberId;
+  /** Random at each start. */
+  readonly incarnation: number;
+}
+
+export interface Shared {
+  readonly self: Self;
+  readonly node: RaftNode;
+  readonly watchable: WatchableStore;
+  readonly outbox: Outbox;
+  readonly config: RaftConfig;
+  readonly limits: ReplicaLimits;
+  /** A question to the leader is repeated after this time without an answer. */
+  readonly retryMs: number;
+  /** New objects after a snapshot was installed. */
+  cluster(): ClusterState;
+  auth(): AuthState;
+}

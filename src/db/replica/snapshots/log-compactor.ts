@@ -1,0 +1,64 @@
+// Compacts the log: drops entries that the engine holds durably and that followers don't need. A snapshot is only a ticket, so this costs no
+// more than a small file.
+import { type LogIndex, members, type RaftNode } from "../../../raft/index.ts";
+import type { Wal, Work } from "../../wal/index.ts";
+import { encodeTicket } from "./snapshot-ref.ts";
+
+export interface CompactionLimits {
+  /** The log is compacted when it has so many entries beyond `keepEntries`. */
+  readonly snapshotCount: number;
+  /** Kept for followers that lag a little. */
+  readonly keepEntries: number;
+  /** A larger log is compacted to about half, whatever that leaves for followers. */
+  readonly logBytesMax: number;
+}
+
+export interface StoreInUse {
+  readonly engine: string;
+  /** The engine holds everything up to this index durably. */
+  readonly durableIndex: LogIndex;
+  /** The store is being sent to a follower. */
+  readonly isStreaming: boolean;
+  /** The store had data before the first entry of the log, as backups restored by version 0.1.0 do. */
+  readonly beganFull: boolean;
+}
+
+export class LogCompactor {
+  readonly #node: RaftNode;
+  readonly #wal: Wal;
+  readonly #limits: CompactionLimits;
+
+  constructor(node: RaftNode, wal: Wal, limits: CompactionLimits) {
+    this.#node = node;
+    this.#wal = wal;
+    this.#limits = limits;
+  }
+
+  /**
+   * The work that makes the next snapshot durable, if one is due; call `done` when it is. While the store is being sent to a follower, only a
+   * log that is too large is compacted.
+   */
+  start(state: StoreInUse): { readonly work: Work; readonly done: () => void } | undefined {
+    const { engine, durableIndex } = state;
+    const index = this.#target(state);
+    if (index === undefined) return undefined;
+    const ticket = encodeTicket({ engine, appliedIndex: durableIndex });
+    const work = this.#wal.saveSnapshot(this.#node.snapshotAt({ index, state: ticket }));
+    return { work, done: () => this.#node.compact({ index, state: ticket, keepEntries: 0 }) };
+  }
+
+  #target({ durableIndex, isStreaming, beganFull }: StoreInUse): LogIndex | undefined {
+    const { firstIndex, lastApplied, logBytes } = this.#node;
+    const { snapshotCount, keepEntries, logBytesMax } = this.#limits;
+    const forgettable = Math.min(durableIndex, lastApplied);
+    // A log that begins with its first entry looks complete to a member without the data from before.
+    if (beganFull && firstIndex === 1 && forgettable >= 1) return 1;
+    const isLong = lastApplied - firstIndex + 1 >= snapshotCount + keepEntries && !isStreaming;
+    const isLarge = logBytes > logBytesMax;
+    if (!isLong && !isLarge) return undefined;
+    const kept = isLarge ? Math.min(keepEntries, Math.floor((lastApplied - firstIndex) / 2)) : keepEntries;
+    const index = Math.min(forgettable, lastApplied - kept);
+    // A member that joined later doesn't know the voters from before it was added. A snapshot must not say that there were none.
+    return index >= firstIndex && members(this.#node.membershipAt(index)).length > 0 ? index : undefined;
+  }
+}

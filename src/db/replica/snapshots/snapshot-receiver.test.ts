@@ -1,0 +1,127 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { membershipOf } from "../../../raft/index.ts";
+import { finish, MemoryEngine, Store } from "../../mvcc/index.ts";
+import { Outbox } from "../effects.ts";
+import type { StoreChunk, StoreChunkResponse } from "../peer-message.ts";
+import { SnapshotReceiver } from "./snapshot-receiver.ts";
+import { decodeTicket } from "./snapshot-ref.ts";
+
+const KEYS = 40;
+/** So large that a few keys make a commit of the loader. */
+const VALUE = new Uint8Array(1024 * 1024);
+
+function chunksOfStore(value = VALUE): readonly Uint8Array[] {
+  const source = new Store(new MemoryEngine());
+  for (let at = 0; at < KEYS; at++) source.apply({ type: "put", request: { key: Uint8Array.of(at), value } });
+  source.commit(KEYS);
+  return [...source.snapshot()];
+}
+
+/** A receiver over an engine that flushes when it is told to. */
+function received() {
+  const engine = new MemoryEngine();
+  const outbox = new Outbox();
+  const node = { term: 1, leader: "b" };
+  const engines = { list: () => [], open: () => engine, remove: () => undefined };
+  const commits: number[] = [];
+  const own = { engine: "store-1", appliedIndex: 0, durableIndex: 0, spareBytes: Number.POSITIVE_INFINITY };
+  const receiver = new SnapshotReceiver("a", {
+    node,
+    outbox,
+    engines,
+    ownStore: () => own,
+    commitOwnStore: () => commits.push(1),
+  });
+  const answers = (): readonly StoreChunkResponse[] =>
+    outbox.take().messages.filter((message) => message.type === "StoreChunkResponse");
+  return { engine, receiver, answers, own, commits };
+}
+
+test("while the disk is behind chunks are not acknowledged; then the leader hears of all, and at last that the store is ready", () => {
+  const { engine, receiver, answers } = received();
+  const chunks = chunksOfStore();
+  const acknowledged: number[] = [];
+  let unflushed = 0;
+  for (let sequence = 0; sequence < chunks.length; ) {
+    const head = { type: "StoreChunk", from: "b", to: "a", term: 1, stream: 1, appliedIndex: KEYS } as const;
+    const chunk = chunks[sequence] ?? new Uint8Array(0);
+    const message: StoreChunk = { ...head, sequence, chunk, isLast: sequence === chunks.length - 1 };
+    receiver.receive(message);
+    const [answer] = answers();
+    assert.equal(answer?.state, "receiving");
+    unflushed = Math.max(unflushed, engine.commits - engine.flushedCommits);
+    if (answer.nextSequence > sequence) {
+      acknowledged.push(answer.nextSequence);
+      sequence++;
+      continue;
+    }
+    receiver.receive(message); // the leader sends it again: it is not taken in twice
+    assert.equal(answers()[0]?.nextSequence, acknowledged.at(-1));
+    engine.flush();
+    receiver.tick();
+    assert.equal(answers()[0]?.nextSequence, sequence + 1);
+    sequence++;
+  }
+  assert(unflushed > 4 && unflushed < 7, `${unflushed} commits waited`);
+  engine.flush();
+  receiver.tick();
+  assert(receiver.isLoading);
+  while (receiver.isLoading) receiver.load();
+  assert.deepEqual(
+    answers().map(({ state }) => state),
+    ["durable"],
+  );
+  receiver.reserve("store-2");
+  assert.equal(finish(receiver.take("store-2", () => assert.fail("it fits"))).liveKeys, KEYS);
+});
+
+test("a store that is ahead of its log is kept when the leader's is older", () => {
+  const { receiver, answers, own, commits } = received();
+  const head = { type: "StoreChunk", from: "b", to: "a", term: 1, stream: 1, appliedIndex: 75, sequence: 0 } as const;
+  const message: StoreChunk = { ...head, chunk: new Uint8Array(9), isLast: true };
+  const ticketFor = (lastIncludedIndex: number) => {
+    const snapshot = {
+      lastIncludedIndex,
+      lastIncludedTerm: 2,
+      membership: membershipOf(["a", "b"]),
+    };
+    const place = {
+      type: "InstallSnapshot",
+      from: "b",
+      to: "a",
+      term: 2,
+      round: 0,
+      offset: 0,
+      totalBytes: 1,
+      sentAt: 0,
+    } as const;
+    return decodeTicket(receiver.adapt({ ...place, ...snapshot, chunk: Uint8Array.of(1) }).chunk);
+  };
+  Object.assign(own, { appliedIndex: 76, durableIndex: 70 });
+  receiver.receive(message);
+  assert.equal(answers()[0]?.state, "receiving");
+  assert.equal(commits.length, 1);
+  assert.equal(ticketFor(75), undefined);
+  own.durableIndex = 76;
+  receiver.receive(message);
+  assert.equal(answers()[0]?.state, "durable");
+  assert.deepEqual(ticketFor(75), { engine: "store-1", appliedIndex: 76 });
+});
+
+test("a store is used for the snapshots that it covers, not for a newer one", () => {
+  const { engine, receiver } = received();
+  const head = { type: "StoreChunk", from: "b", to: "a", term: 1, stream: 1, appliedIndex: KEYS } as const;
+  const chunks = chunksOfStore(Uint8Array.of(1));
+  for (const [sequence, chunk] of chunks.entries()) {
+    receiver.receive({ ...head, sequence, chunk, isLast: sequence === chunks.length - 1 });
+  }
+  engine.flush();
+  receiver.tick();
+  while (receiver.isLoading) receiver.load();
+  const snapshot = { lastIncludedIndex: KEYS, lastIncludedTerm: 1, membership: membershipOf(["a", "b"]) };
+  const place = { offset: 0, chunk: Uint8Array.of(1), totalBytes: 1, sentAt: 0, round: 0 };
+  const message = { type: "InstallSnapshot", from: "b", to: "a", term: 1, ...snapshot, ...place } as const;
+  assert.equal(receiver.adapt({ ...message, lastIncludedIndex: KEYS + 1 }).chunk.length, 0);
+  assert(receiver.adapt(message).chunk.length > 0);
+});

@@ -1,0 +1,256 @@
+// The follower's side of a snapshot: receives the leader's store.
+//
+// Problem: a follower that was away needs entries that the leader's log no longer has. The store that replaces them may have gigabytes, and
+// a crash in between must not leave half a store.
+//
+// Idea: the store is written to a new engine, beside the one in use. Raft learns of the snapshot when the new engine is durable, and saves
+// only its name (a ticket). So after a crash the member has either the old store or the whole new one.
+//
+// Member 1 leads, and member 3 was away:
+//
+//   1 -> 3    the store in chunks. Member 3 writes them to store-2, and still serves reads from store-1
+//   3 -> 1    "durable"
+//   1 -> 3    Raft's InstallSnapshot. Member 3 puts its own ticket into it: store-2
+//   3         saves the ticket, continues with store-2, and removes store-1
+//
+// Member 3 reads the keys of store-2 into memory before it says "durable", so it serves without a break. If the keys of both stores don't
+// fit, it only checks the rows then. After it has saved the ticket, it frees the keys of store-1 and reads those of store-2; reads wait meanwhile.
+//
+// The store may be ahead of the log that came with it. If the log falls behind the leader's again before it has caught up, the member already
+// has what the next snapshot stands for, and another leader's store may be older than its own. So it keeps its own, and says "durable" at once.
+import { assert } from "../../../base/index.ts";
+import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
+import { type Engine, type OversizedStore, SnapshotLoader, type Steps, Store } from "../../mvcc/index.ts";
+import type { Outbox } from "../effects.ts";
+import type { Engines } from "../engines.ts";
+import type { PeerMessage, StoreChunk, StoreChunkResponse } from "../peer-message.ts";
+import { encodeTicket, nextEngineName, type Ticket } from "./snapshot-ref.ts";
+
+type InstallSnapshot = Extract<PeerMessage, { type: "InstallSnapshot" }>;
+
+/** What it needs to know of Raft. */
+type RaftView = Pick<RaftNode, "term" | "leader">;
+
+/** The store in use. */
+export interface OwnStore {
+  readonly engine: string;
+  readonly appliedIndex: LogIndex;
+  /** May be less than what is durable: after a start it is 0 until the first commit. */
+  readonly durableIndex: LogIndex;
+  /** The memory that is left for other stores. */
+  readonly spareBytes: number;
+}
+
+const NO_BYTES = new Uint8Array(0);
+/** While more commits than this wait for the disk, no chunk is acknowledged: they are in memory. */
+const COMMITS_WAITING_MAX = 4;
+
+interface Incoming {
+  readonly leader: NodeId;
+  readonly term: Term;
+  readonly stream: number;
+  readonly appliedIndex: LogIndex;
+  readonly name: string;
+  readonly engine: Engine;
+  readonly loader: SnapshotLoader;
+  nextSequence: number;
+  /** The `nextSequence` that the leader knows. */
+  acknowledged: number;
+  /** "filled": complete, and being written to disk; "loading": durable, and its keys are being read; "ready": they have been read. */
+  state: "receiving" | "filled" | "loading" | "ready";
+  opening: Generator<void, void, void> | undefined;
+  store: Store | OversizedStore | undefined;
+}
+
+export class SnapshotReceiver {
+  readonly #self: NodeId;
+  readonly #node: RaftView;
+  readonly #outbox: Outbox;
+  readonly #engines: Engines;
+  readonly #ownStore: () => OwnStore;
+  readonly #commitOwnStore: () => void;
+  #incoming: Incoming | undefined;
+  /** Raft has the tickets of these, by name: they must be kept. While one is being persisted, the leader may already send a later one. */
+  readonly #reserved = new Map<string, Incoming>();
+  /** Names aren't reused, because a removed engine may still have readers. */
+  #lastName = "";
+
+  constructor(
+    self: NodeId,
+    parts: {
+      readonly node: RaftView;
+      readonly outbox: Outbox;
+      readonly engines: Engines;
+      readonly ownStore: () => OwnStore;
+      /** Makes all that it has applied durable, soon. */
+      readonly commitOwnStore: () => void;
+    },
+  ) {
+    this.#self = self;
+    this.#node = parts.node;
+    this.#outbox = parts.outbox;
+    this.#engines = parts.engines;
+    this.#ownStore = parts.ownStore;
+    this.#commitOwnStore = parts.commitOwnStore;
+  }
+
+  receive(chunk: StoreChunk): void {
+    if (chunk.term !== this.#node.term || chunk.from !== this.#node.leader) return;
+    const own = this.#ownStore();
+    if (own.appliedIndex >= chunk.appliedIndex) {
+      this.#drop();
+      const isDurable = own.durableIndex >= chunk.appliedIndex;
+      if (!isDurable) this.#commitOwnStore();
+      this.#respond(chunk, { nextSequence: 0, state: isDurable ? "durable" : "receiving" });
+      return;
+    }
+    const incoming = this.#incomingOf(chunk);
+    if (incoming === undefined) {
+      this.#respond(chunk, { nextSequence: 0, state: "failed" });
+      return;
+    }
+    if (chunk.sequence === incoming.nextSequence && chunk.chunk.length > 0 && !this.#take(incoming, chunk)) {
+      this.#drop();
+      this.#respond(chunk, { nextSequence: 0, state: "failed" });
+      return;
+    }
+    this.#noteDurable(incoming);
+    this.#acknowledge(incoming);
+  }
+
+  /** Raft's message with this member's own ticket, if it has the whole store; otherwise as a heartbeat, without a ticket. */
+  adapt(message: InstallSnapshot): InstallSnapshot {
+    if (message.chunk.length === 0) return message;
+    const { engine, durableIndex } = this.#ownStore();
+    // What is reserved will replace this store.
+    if (durableIndex >= message.lastIncludedIndex && this.#reserved.size === 0) {
+      return withTicket(message, { engine, appliedIndex: durableIndex });
+    }
+    const incoming = this.#incoming;
+    if (incoming?.state !== "ready" || incoming.appliedIndex < message.lastIncludedIndex) {
+      return { ...message, chunk: NO_BYTES };
+    }
+    return withTicket(message, { engine: incoming.name, appliedIndex: incoming.appliedIndex });
+  }
+
+  /** Continues when the disk has caught up, and drops a store that isn't needed any more. */
+  tick(): void {
+    const incoming = this.#incoming;
+    if (incoming === undefined) return;
+    if (this.#ownStore().appliedIndex >= incoming.appliedIndex) {
+      this.#drop();
+      return;
+    }
+    this.#noteDurable(incoming);
+    if (incoming.acknowledged < incoming.nextSequence && !isBehind(incoming)) this.#acknowledge(incoming);
+  }
+
+  /** Whether `load` has something to do. */
+  get isLoading(): boolean {
+    return this.#incoming?.state === "loading";
+  }
+
+  /** Reads some of the keys; heartbeats and requests are served in between. Notifies the leader when all have been read. */
+  load(): void {
+    const incoming = this.#incoming;
+    if (incoming?.state !== "loading") return;
+    incoming.opening ??= openStore(incoming, this.#spareBytes());
+    if (incoming.opening.next().done !== true) return;
+    incoming.state = "ready";
+    this.#acknowledge(incoming);
+  }
+
+  /** Raft has accepted the snapshot of this engine, and is about to persist it. */
+  reserve(name: string): void {
+    if (this.#incoming?.name !== name) return;
+    this.#reserved.set(name, this.#incoming);
+    this.#incoming = undefined;
+  }
+
+  /** The snapshot of this engine is installed: returns its store. `openInstead` opens one that didn't fit beside the store in use. */
+  *take(name: string, openInstead: (engine: Engine) => Steps<Store>): Steps<Store> {
+    const incoming = this.#reserved.get(name);
+    assert(incoming?.store !== undefined, "the ticket of a snapshot is this member's own");
+    const store = incoming.store instanceof Store ? incoming.store : yield* openInstead(incoming.engine);
+    this.#reserved.delete(name);
+    return store;
+  }
+
+  #spareBytes(): number {
+    let { spareBytes } = this.#ownStore();
+    for (const { store } of this.#reserved.values()) spareBytes -= store?.memoryBytes ?? 0;
+    return spareBytes;
+  }
+
+  /** The stream of a chunk; undefined if its beginning was missed. */
+  #incomingOf({ from, term, stream, sequence, appliedIndex }: StoreChunk): Incoming | undefined {
+    const incoming = this.#incoming;
+    if (incoming?.leader === from && incoming.term === term && incoming.stream === stream) return incoming;
+    if (sequence !== 0) return undefined;
+    this.#drop();
+    const name = nextEngineName([...this.#engines.list(), this.#lastName]);
+    this.#lastName = name;
+    const engine = this.#engines.open(name);
+    const loader = new SnapshotLoader(engine);
+    const place = { leader: from, term, stream, appliedIndex };
+    const beginning = {
+      nextSequence: 0,
+      acknowledged: 0,
+      state: "receiving",
+      opening: undefined,
+      store: undefined,
+    } as const;
+    this.#incoming = { ...place, name, engine, loader, ...beginning };
+    return this.#incoming;
+  }
+
+  /** False: these bytes aren't a store. */
+  #take(incoming: Incoming, { chunk, isLast }: StoreChunk): boolean {
+    if (incoming.state !== "receiving" || incoming.loader.push(chunk) !== undefined) return false;
+    incoming.nextSequence++;
+    if (!isLast) return true;
+    incoming.state = "filled";
+    return incoming.loader.finish() === undefined;
+  }
+
+  #noteDurable(incoming: Incoming): void {
+    if (incoming.state === "filled" && incoming.engine.flushedCommits >= incoming.engine.commits)
+      incoming.state = "loading";
+  }
+
+  #drop(): void {
+    this.#incoming?.opening?.return();
+    if (this.#incoming !== undefined) this.#engines.remove(this.#incoming.name);
+    this.#incoming = undefined;
+  }
+
+  /** Reports progress to the leader; none while the disk is behind. */
+  #acknowledge(incoming: Incoming): void {
+    if (!isBehind(incoming)) incoming.acknowledged = incoming.nextSequence;
+    const { leader: from, term, stream, acknowledged: nextSequence } = incoming;
+    this.#respond(
+      { from, term, stream },
+      { nextSequence, state: incoming.state === "ready" ? "durable" : "receiving" },
+    );
+  }
+
+  #respond(
+    { from: to, term, stream }: Pick<StoreChunk, "from" | "term" | "stream">,
+    answer: Pick<StoreChunkResponse, "nextSequence" | "state">,
+  ): void {
+    this.#outbox.messages.push({ type: "StoreChunkResponse", from: this.#self, to, term, stream, ...answer });
+  }
+}
+
+function withTicket(message: InstallSnapshot, ticket: Ticket): InstallSnapshot {
+  const chunk = encodeTicket(ticket);
+  return { ...message, offset: 0, chunk, totalBytes: chunk.length };
+}
+
+function* openStore(incoming: Incoming, memoryBytesMax: number): Steps<void> {
+  incoming.store = yield* Store.opening(incoming.engine, memoryBytesMax);
+}
+
+function isBehind({ engine }: Incoming): boolean {
+  return engine.commits - engine.flushedCommits > COMMITS_WAITING_MAX;
+}

@@ -1,0 +1,38 @@
+// The ticket that Raft keeps as the state of a snapshot: not the store itself, but the name of the engine that holds it.
+import { ByteReader, ByteWriter } from "../../../base/index.ts";
+import type { LogIndex } from "../../../raft/index.ts";
+
+const FORMAT_VERSION = 1;
+const NAME = /^store-([1-9][0-9]{0,14})$/;
+
+/** The engine of a member that has never received a snapshot. */
+export const FIRST_ENGINE = "store-1";
+
+export interface Ticket {
+  readonly engine: string;
+  /** The store had durably applied at least this index when the ticket was written. */
+  readonly appliedIndex: LogIndex;
+}
+
+export function encodeTicket({ engine, appliedIndex }: Ticket): Uint8Array {
+  const writer = new ByteWriter(32);
+  writer.uint8(FORMAT_VERSION);
+  writer.uint64(appliedIndex);
+  writer.text(engine);
+  return writer.finish();
+}
+
+/** Undefined: these bytes aren't a ticket. */
+export function decodeTicket(bytes: Uint8Array): Ticket | undefined {
+  const reader = new ByteReader(bytes);
+  const version = reader.uint8();
+  const appliedIndex = reader.uint64();
+  const engine = reader.text();
+  return reader.isWhole && version === FORMAT_VERSION && NAME.test(engine) ? { engine, appliedIndex } : undefined;
+}
+
+/** A new name that sorts after all of `names`. */
+export function nextEngineName(names: readonly string[]): string {
+  const numbers = names.map((name) => Number(NAME.exec(name)?.[1] ?? 0));
+  return `store-${Math.max(1, ...numbers) + 1}`;
+}

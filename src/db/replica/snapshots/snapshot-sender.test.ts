@@ -1,0 +1,106 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { membershipOf, type RaftNode } from "../../../raft/index.ts";
+import { Outbox } from "../effects.ts";
+import { SnapshotSender } from "./snapshot-sender.ts";
+
+const NEEDS_SNAPSHOT = {
+  ...({ type: "InstallSnapshot", from: "a", to: "b", term: 1, sentAt: 0, round: 0 } as const),
+  ...{ lastIncludedIndex: 9, lastIncludedTerm: 1, membership: membershipOf(["a", "b"]) },
+  ...{ offset: 0, totalBytes: 1, chunk: Uint8Array.of(1) },
+};
+const RECEIVING = { type: "StoreChunkResponse", from: "b", to: "a", term: 1, state: "receiving" } as const;
+
+function* threeChunks(): Generator<Uint8Array, void, undefined> {
+  for (const byte of [1, 2, 3]) yield Uint8Array.of(byte);
+}
+
+test("a follower that has lost its beginning of a store gets the store anew", () => {
+  const outbox = new Outbox();
+  const node = { role: "leader", term: 1 } as RaftNode;
+  const openStore = () => ({ appliedIndex: 9, chunks: threeChunks() });
+  const sender = new SnapshotSender("a", { node, outbox, openStore }, { chunksInFlightMax: 1 });
+  const needsSnapshot = () => void sender.pass(NEEDS_SNAPSHOT);
+  const answer = (stream: number, nextSequence: number) => sender.receive({ ...RECEIVING, stream, nextSequence });
+  const streams = () => outbox.take().messages.flatMap((sent) => (sent.type === "StoreChunk" ? sent.stream : []));
+
+  needsSnapshot();
+  answer(1, 2);
+  assert.deepEqual(new Set(streams()), new Set([1]));
+  for (let tick = 0; tick < 100; tick++) {
+    sender.tick();
+    answer(1, 1);
+  }
+  streams();
+  needsSnapshot();
+  assert.deepEqual(streams(), [2]);
+});
+
+/** A sender on a stream transport that has sent chunks 0 and 1. `sent`: the chunks since the last call, with "?" for a question. */
+function onStream({ isHeard = true } = {}) {
+  const outbox = new Outbox();
+  const node = { role: "leader", term: 1, transport: "stream", hasJustHeardFrom: (_) => isHeard } as RaftNode;
+  const openStore = () => ({ appliedIndex: 9, chunks: threeChunks() });
+  const sender = new SnapshotSender("a", { node, outbox, openStore }, { chunksInFlightMax: 2 });
+  sender.pass(NEEDS_SNAPSHOT);
+  outbox.take();
+  return {
+    answer: (nextSequence: number) => sender.receive({ ...RECEIVING, stream: 1, nextSequence }),
+    needsSnapshot: () => void sender.pass(NEEDS_SNAPSHOT),
+    wait(ticks: number): void {
+      for (let tick = 0; tick < ticks; tick++) sender.tick();
+    },
+    sent: () =>
+      outbox
+        .take()
+        .messages.flatMap((sent) => (sent.type === "StoreChunk" ? [sent.chunk.length > 0 ? sent.sequence : "?"] : [])),
+  };
+}
+
+test("chunks that a slow stream still holds are not sent again", () => {
+  const { answer, wait, sent } = onStream();
+  wait(10);
+  assert.deepEqual(sent(), ["?", "?"]);
+  // Both chunks arrive, then both questions. Chunk 2 is in flight by then.
+  for (const nextSequence of [1, 2, 2, 2]) answer(nextSequence);
+  assert.deepEqual(sent(), [2]);
+});
+
+test("chunks that a stream has lost are sent again, once", () => {
+  const { answer, wait, sent } = onStream();
+  answer(1);
+  wait(10);
+  assert.deepEqual(sent(), [2, "?", "?"]);
+  answer(1);
+  answer(1);
+  assert.deepEqual(sent(), [1, 2]);
+});
+
+test("late answers to chunks behind a gap cause no second repetition", () => {
+  const { answer, wait, sent } = onStream();
+  // Chunk 0 is lost. The answers to chunk 1 and to the first question are five ticks apart.
+  for (let answers = 0; answers < 2; answers++) {
+    wait(5);
+    answer(0);
+  }
+  assert.deepEqual(sent(), ["?", 0, 1, "?"]);
+  // The repetition is lost, too.
+  wait(5);
+  answer(0);
+  assert.deepEqual(sent(), ["?", 0, 1]);
+});
+
+test("the store is not begun again while its chunks may be queued for a follower that answers heartbeats", () => {
+  const beginsAgain = ({ wait, sent, needsSnapshot }: ReturnType<typeof onStream>, ticks: number): boolean => {
+    wait(ticks);
+    needsSnapshot();
+    return sent().includes(0);
+  };
+  assert.equal(beginsAgain(onStream(), 5000), false);
+  assert.equal(beginsAgain(onStream(), 7000), true);
+  assert.equal(beginsAgain(onStream({ isHeard: false }), 100), true);
+  const astray = onStream();
+  astray.answer(2);
+  astray.answer(1);
+  assert.equal(beginsAgain(astray, 100), true);
+});

@@ -1,0 +1,219 @@
+// The leader's side of a snapshot: streams the store to followers that need compacted entries. Raft's InstallSnapshot, which holds only a
+// ticket, is sent when the follower has the whole store.
+//
+// On a stream transport, silence is no sign of a loss: the connection may still hold the chunks. So the leader sends a question behind them,
+// and repeats them only if its answer shows that some are missing. It also waits much longer for a follower that answers heartbeats: a chunk
+// may hold a large value, or queue behind entries, and starting again would only lengthen the queue.
+import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
+import type { Outbox } from "../effects.ts";
+import type { PeerMessage, StoreChunkResponse } from "../peer-message.ts";
+
+type InstallSnapshot = Extract<PeerMessage, { type: "InstallSnapshot" }>;
+
+/** The leader retries after so many ticks without an answer, and closes the stream after so many. */
+const RESEND_TICKS = 5;
+const GIVE_UP_TICKS = 100;
+/** The same for chunks that may still be queued. An open stream keeps the engine from reusing pages, so it must end some time. */
+const QUEUED_TICKS_MAX = 6000;
+const NO_BYTES = new Uint8Array(0);
+
+/** The store as a stream, and the index that it has applied. */
+export interface StoreStream {
+  readonly appliedIndex: LogIndex;
+  readonly chunks: Generator<Uint8Array, void, undefined>;
+}
+
+interface Stream extends StoreStream {
+  readonly number: number;
+  readonly term: Term;
+  /** Sent and not acknowledged, from `acknowledged` on. */
+  underway: { readonly chunk: Uint8Array; readonly isLast: boolean }[];
+  acknowledged: number;
+  /** On a stream transport, for each unanswered question: the number of chunks that were sent before it. */
+  questions: number[];
+  /** On a stream transport: at most so many answers to messages from before the last repetition may still come. They show a gap that is handled. */
+  staleAnswers: number;
+  /** Read ahead, to know whether the chunk before it is the last one. */
+  next: Uint8Array | undefined;
+  isDurable: boolean;
+  /** Raft's message, until the follower has the store. */
+  held: InstallSnapshot | undefined;
+  /** Ticks since the last answer that fits this stream. */
+  silentTicks: number;
+  /** `silentTicks` when the chunks last may have been queued for a follower that is alive. */
+  queuedTicks: number;
+  /** The last answer asked for chunks that are gone. */
+  isAstray: boolean;
+}
+
+export class SnapshotSender {
+  readonly #node: RaftNode;
+  readonly #self: NodeId;
+  readonly #outbox: Outbox;
+  readonly #openStore: () => StoreStream;
+  readonly #chunksInFlightMax: number;
+  readonly #streams = new Map<NodeId, Stream>();
+  #lastNumber = 0;
+
+  constructor(
+    self: NodeId,
+    parts: { readonly node: RaftNode; readonly outbox: Outbox; readonly openStore: () => StoreStream },
+    { chunksInFlightMax }: { readonly chunksInFlightMax: number },
+  ) {
+    this.#self = self;
+    this.#node = parts.node;
+    this.#outbox = parts.outbox;
+    this.#openStore = parts.openStore;
+    this.#chunksInFlightMax = chunksInFlightMax;
+  }
+
+  /** Raft's message as it may be sent now: as a heartbeat, without its ticket, until the follower has the store. */
+  pass(message: InstallSnapshot): InstallSnapshot {
+    if (message.chunk.length === 0) return message;
+    const stream = this.#streamFor(message);
+    if (stream.isDurable) return message;
+    stream.held = message;
+    return { ...message, chunk: NO_BYTES };
+  }
+
+  receive({ from, term, stream: number, nextSequence, state }: StoreChunkResponse): void {
+    const stream = this.#streams.get(from);
+    if (stream?.number !== number || stream.term !== term) return;
+    if (state === "failed") {
+      this.#close(from);
+      return;
+    }
+    const arrived = nextSequence - stream.acknowledged;
+    if (arrived > 0) {
+      stream.underway.splice(0, arrived);
+      stream.acknowledged = nextSequence;
+      stream.staleAnswers = 0;
+    }
+    // On a stream, only a question or a chunk behind a gap is answered without progress.
+    if (arrived === 0) this.#resendAfterGap(from, stream);
+    // A follower that began anew with a late copy of the first chunk wants chunks that are gone: then the stream has to end.
+    stream.isAstray = arrived < 0;
+    if (!stream.isAstray) {
+      stream.silentTicks = 0;
+      stream.queuedTicks = 0;
+    }
+    if (state === "durable" && !stream.isDurable) {
+      stream.isDurable = true;
+      if (stream.held !== undefined) this.#outbox.messages.push(stream.held);
+      stream.held = undefined;
+    }
+    this.#sendWhatFits(from, stream);
+  }
+
+  /** The follower has installed the snapshot, or doesn't need one. */
+  installed(follower: NodeId): void {
+    this.#close(follower);
+  }
+
+  tick(): void {
+    for (const [follower, stream] of this.#streams) {
+      stream.silentTicks++;
+      if (this.#mayBeQueued(follower, stream)) stream.queuedTicks = stream.silentTicks;
+      if (this.#node.role !== "leader" || stream.term !== this.#node.term) this.#close(follower);
+      else if (stream.silentTicks - stream.queuedTicks >= GIVE_UP_TICKS) this.#close(follower);
+      else if (stream.silentTicks % RESEND_TICKS === 0) this.#retry(follower, stream);
+    }
+  }
+
+  #mayBeQueued(follower: NodeId, { underway, isAstray, silentTicks }: Stream): boolean {
+    if (this.#node.transport !== "stream" || underway.length === 0 || isAstray) return false;
+    return silentTicks < QUEUED_TICKS_MAX && this.#node.hasJustHeardFrom(follower);
+  }
+
+  #streamFor({ to, lastIncludedIndex }: InstallSnapshot): Stream {
+    const present = this.#streams.get(to);
+    if (present?.term === this.#node.term && present.appliedIndex >= lastIncludedIndex) return present;
+    this.#close(to);
+    const { appliedIndex, chunks } = this.#openStore();
+    const stream: Stream = {
+      appliedIndex,
+      chunks,
+      number: ++this.#lastNumber,
+      term: this.#node.term,
+      underway: [],
+      acknowledged: 0,
+      questions: [],
+      staleAnswers: 0,
+      next: undefined,
+      isDurable: false,
+      held: undefined,
+      silentTicks: 0,
+      queuedTicks: 0,
+      isAstray: false,
+    };
+    stream.next = nextOf(chunks);
+    this.#streams.set(to, stream);
+    this.#sendWhatFits(to, stream);
+    return stream;
+  }
+
+  #sendWhatFits(to: NodeId, stream: Stream): void {
+    while (stream.next !== undefined && stream.underway.length < this.#chunksInFlightMax) {
+      const chunk = stream.next;
+      stream.next = nextOf(stream.chunks);
+      stream.underway.push({ chunk, isLast: stream.next === undefined });
+      this.#send(to, stream, stream.underway.length - 1);
+    }
+  }
+
+  #retry(to: NodeId, stream: Stream): void {
+    if (stream.underway.length === 0) {
+      // Every chunk has arrived: this asks whether the store is durable.
+      if (!stream.isDurable) this.#ask(to, stream);
+    } else if (this.#node.transport === "stream") {
+      stream.questions.push(stream.acknowledged + stream.underway.length);
+      this.#ask(to, stream);
+    } else {
+      this.#resend(to, stream);
+    }
+  }
+
+  #resendAfterGap(to: NodeId, stream: Stream): void {
+    if (stream.staleAnswers > 0) {
+      stream.staleAnswers--;
+    } else if (stream.acknowledged < (stream.questions.shift() ?? 0)) {
+      // The first chunk is lost. The others, and the questions, may still be answered.
+      stream.staleAnswers = stream.underway.length - 1 + stream.questions.length;
+      stream.questions = [];
+      this.#resend(to, stream);
+    }
+  }
+
+  #resend(to: NodeId, stream: Stream): void {
+    for (const at of stream.underway.keys()) this.#send(to, stream, at);
+  }
+
+  #send(to: NodeId, stream: Stream, at: number): void {
+    const sent = stream.underway[at];
+    if (sent === undefined) return;
+    this.#push(to, stream, { sequence: stream.acknowledged + at, ...sent });
+  }
+
+  /** An empty chunk: only the answer matters. */
+  #ask(to: NodeId, stream: Stream): void {
+    this.#push(to, stream, { sequence: stream.acknowledged, chunk: NO_BYTES, isLast: false });
+  }
+
+  #push(
+    to: NodeId,
+    { term, number: stream, appliedIndex }: Stream,
+    piece: { readonly sequence: number; readonly chunk: Uint8Array; readonly isLast: boolean },
+  ): void {
+    this.#outbox.messages.push({ type: "StoreChunk", from: this.#self, to, term, stream, appliedIndex, ...piece });
+  }
+
+  #close(follower: NodeId): void {
+    this.#streams.get(follower)?.chunks.return();
+    this.#streams.delete(follower);
+  }
+}
+
+function nextOf(chunks: Generator<Uint8Array, void, undefined>): Uint8Array | undefined {
+  const next = chunks.next();
+  return next.done === true ? undefined : next.value;
+}

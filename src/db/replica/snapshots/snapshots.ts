@@ -1,0 +1,36 @@
+// What replaces the beginning of the log: tickets that allow its compaction, and the whole store for followers that need compacted entries.
+import type { Wal } from "../../wal/index.ts";
+import type { Engines } from "../engines.ts";
+import type { Shared } from "../shared.ts";
+import { LogCompactor } from "./log-compactor.ts";
+import { type OwnStore, SnapshotReceiver } from "./snapshot-receiver.ts";
+import { SnapshotSender, type StoreStream } from "./snapshot-sender.ts";
+
+export class Snapshots {
+  readonly compactor: LogCompactor;
+  /** The leader's side. */
+  readonly sender: SnapshotSender;
+  /** The follower's side. */
+  readonly receiver: SnapshotReceiver;
+
+  constructor(
+    shared: Shared,
+    parts: {
+      readonly wal: Wal;
+      readonly engines: Engines;
+      readonly openStore: () => StoreStream;
+      readonly ownStore: () => OwnStore;
+      readonly commitOwnStore: () => void;
+    },
+  ) {
+    const { self, node, outbox, limits } = shared;
+    this.compactor = new LogCompactor(node, parts.wal, limits);
+    this.sender = new SnapshotSender(self.node, { node, outbox, openStore: parts.openStore }, limits);
+    this.receiver = new SnapshotReceiver(self.node, { node, outbox, ...parts });
+  }
+
+  tick(): void {
+    this.sender.tick();
+    this.receiver.tick();
+  }
+}

@@ -1,0 +1,40 @@
+// Hashes of the store at certain indexes of the log. Members compare them to find out whether their data differs.
+//
+// Problem: equal logs make equal stores, but no two members apply an entry at the same moment, so their current hashes can't be compared.
+//
+// Idea: each member records its hash at every 100th index. Members that are less than 10,000 entries apart have some of these in common. On an
+// idle cluster, they also have the last index in common.
+
+import type { LogIndex } from "../../raft/index.ts";
+import type { Store } from "../mvcc/index.ts";
+
+const EVERY_ENTRIES = 100;
+const KEPT = 100;
+
+export interface StateHash {
+  readonly index: LogIndex;
+  /** See Store.hash. */
+  readonly hash: number;
+}
+
+export class StateHashes {
+  readonly #noted: StateHash[] = [];
+
+  /** The store has applied the log up to `index`. During a compaction its hash differs from that of other members. */
+  applied(index: LogIndex, store: Store): void {
+    if (index % EVERY_ENTRIES !== 0 || store.isCompacting) return;
+    this.#noted.push({ index, hash: store.hash() });
+    if (this.#noted.length > KEPT) this.#noted.shift();
+  }
+
+  /** The recorded hashes, and the current one if it can be compared. */
+  list(index: LogIndex, store: Store): readonly StateHash[] {
+    if (store.isCompacting || store.isApplying) return [...this.#noted];
+    return [...this.#noted, { index, hash: store.hash() }];
+  }
+
+  /** A store received from the leader replaced the store: the hashes of the old one are void. */
+  clear(): void {
+    this.#noted.length = 0;
+  }
+}

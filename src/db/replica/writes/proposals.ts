@@ -1,0 +1,225 @@
+// The proposals of this member, from the client's request until they are applied here.
+//
+// Problem: a leader may crash after it received a command. If the command is proposed again, it may be executed twice. If it isn't, it
+// may be lost.
+//
+// Idea: terms never decrease in the log. Once this member applies an entry of a new term, what it gave to an earlier leader either has been
+// applied, or never will be. Only then is it proposed again.
+//
+// Member 1 leads in term 5, and a client of member 2 puts a key:
+//
+//   2 -> 1    the put, for the leader of term 5
+//   1         crashes. Member 3 leads in term 6; it may have the entry, or not
+//   2         applies the rest of term 5. If the put is there, the client gets its response
+//   2         applies the first entry of term 6. If the put has not come before, it goes to member 3
+import { TransientMap, uint64, viewOf } from "../../../base/index.ts";
+import type { NodeId, Term } from "../../../raft/index.ts";
+import { commandAt } from "../cluster/cluster-version.ts";
+import { encodeProposal } from "../commands/command-codec.ts";
+import type { MemberCommand } from "../commands/member-command.ts";
+import type { ProposalRefusal, ProposeResult, RequestId } from "../outcome.ts";
+import type { ProposalsRefused } from "../peer-message.ts";
+import type { Shared } from "../shared.ts";
+import type { LeaderLog } from "./leader-log.ts";
+
+/** In the header of a command, the version and the type come first, then member and incarnation, then the number. */
+const ORIGIN_FROM = 2;
+const ORIGIN_TO = 14;
+/** Bytes of proposals in one message; a larger proposal is sent alone. */
+const FORWARDED_BYTES_MAX = 1_048_576;
+
+/** What applying an entry must know about the proposal behind it. */
+export interface Claim {
+  readonly id: RequestId;
+  readonly command: MemberCommand;
+  /** No one waits for its outcome. */
+  readonly isSilent: boolean;
+}
+
+interface Pending extends Claim {
+  readonly bytes: Uint8Array;
+  /** The term of the leader that received it; 0: none has yet. */
+  term: Term;
+  /** The number of the message that forwarded it. */
+  batch: number;
+}
+
+export class Proposals {
+  readonly #shared: Shared;
+  readonly #log: LeaderLog;
+  readonly #pending = new TransientMap<RequestId, Pending>();
+  #pendingBytes = 0;
+  #waiting: Pending[] = [];
+  #lastNumber = 0;
+  #lastBatch = 0;
+  /** The leader refused. Nothing is sent until the next tick, or a new leader. */
+  #isHeldBack = false;
+  /** The leader at the last turn. */
+  #leader: NodeId | undefined;
+  #leaderTerm: Term = 0;
+  /** The bytes that all proposals of this replica share. */
+  readonly #origin: Uint8Array;
+
+  constructor(shared: Shared, log: LeaderLog) {
+    this.#shared = shared;
+    this.#log = log;
+    this.#origin = this.#encode({ type: "lease-revoke", id: 0n }).bytes.slice(ORIGIN_FROM, ORIGIN_TO);
+  }
+
+  /** Proposals without an outcome. */
+  get count(): number {
+    return this.#pending.size;
+  }
+
+  /** Encodes a command and queues it for the leader. `isSilent`: no one waits for its outcome. */
+  enqueue(requested: MemberCommand, { isSilent = false } = {}): ProposeResult {
+    const { config, limits, cluster } = this.#shared;
+    const command = commandAt(cluster().version, requested);
+    if (command === undefined) return { accepted: false, reason: "unsupported-by-members" };
+    const { number: id, bytes } = this.#encode(command);
+    if (bytes.length > config.commandBytesMax) return { accepted: false, reason: "too-large" };
+    if (
+      this.#pending.size >= limits.pendingProposalsMax ||
+      this.#pendingBytes + bytes.length > limits.pendingBytesMax
+    ) {
+      return { accepted: false, reason: "too-many-requests" };
+    }
+    const pending: Pending = { id, command, bytes, term: 0, batch: 0, isSilent };
+    this.#pending.set(id, pending);
+    this.#pendingBytes += bytes.length;
+    this.#waiting.push(pending);
+    return { accepted: true, id };
+  }
+
+  /** For the leader's own commands: appends immediately, or not at all. `version`: what all members support. */
+  appendOwn(requested: MemberCommand, now: number, { version = this.#shared.cluster().version } = {}): boolean {
+    const command = commandAt(version, requested);
+    return command !== undefined && !("refused" in this.#log.append(this.#encode(command).bytes, command, now));
+  }
+
+  abandon(id: RequestId): "withdrawn" | "unknown" {
+    const pending = this.#pending.get(id);
+    if (pending === undefined) return "unknown";
+    this.#forget(pending);
+    if (pending.term !== 0) return "unknown";
+    this.#waiting = this.#waiting.filter((other) => other !== pending);
+    return "withdrawn";
+  }
+
+  /** Gives the queue to the leader, if one is known and this member has its final place in the cluster. Called once per turn. */
+  giveToLeader(now: number): void {
+    const { self, node, cluster, watchable, limits } = this.#shared;
+    const { role, leader, term } = node;
+    if (leader !== this.#leader || term !== this.#leaderTerm) this.#isHeldBack = false;
+    this.#leader = leader;
+    this.#leaderTerm = term;
+    if (this.#waiting.length === 0 || this.#isHeldBack || !cluster().hasPlace(self.node)) return;
+    // The log is quicker than the engine. Without this wait, their difference would fill the memory.
+    if (watchable.store.unflushedBytes > limits.unflushedBytesMax) return;
+    if (role === "leader") this.#appendToLog(now);
+    else if (leader !== undefined) this.#forwardToLeader(leader);
+  }
+
+  tick(): void {
+    this.#isHeldBack = false;
+  }
+
+  /** Removes and returns the pending proposal that has these bytes; undefined if they aren't this replica's own. */
+  claim(bytes: Uint8Array): Claim | undefined {
+    if (this.#pending.size === 0 || !this.#isOwn(bytes)) return undefined;
+    const pending = this.#pending.get(uint64(viewOf(bytes), ORIGIN_TO));
+    if (pending !== undefined) this.#forget(pending);
+    return pending;
+  }
+
+  /**
+   * The first entry of `term` is being applied. Terms never decrease in the log: proposals that leaders of earlier terms received are either
+   * applied by now, or never will be. Those are proposed again.
+   */
+  termBegan(term: Term): void {
+    for (const pending of this.#pending.values()) {
+      if (pending.term === 0 || pending.term >= term) continue;
+      pending.term = 0;
+      this.#waiting.push(pending);
+    }
+  }
+
+  /** The leader of a term did not append these. */
+  refusedByLeader({ term, incarnation, batch, refusals }: ProposalsRefused): void {
+    if (incarnation !== this.#shared.self.incarnation) return;
+    for (const { id, reason } of refusals) {
+      const pending = this.#pending.get(id);
+      if (pending?.term !== term || pending.batch !== batch) continue;
+      if (reason === "not-leader") this.#requeue(pending);
+      else this.#refuse(pending, reason);
+    }
+  }
+
+  /** A snapshot has replaced a part of the log. It may contain the proposals that a leader had received. */
+  snapshotInstalled(): void {
+    for (const pending of [...this.#pending.values()].filter(({ term }) => term !== 0)) {
+      this.#forget(pending);
+      if (!pending.isSilent) this.#shared.outbox.outcomes.push({ type: "indeterminate", id: pending.id });
+    }
+  }
+
+  #appendToLog(now: number): void {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const pending of waiting) {
+      if (!this.#pending.has(pending.id)) continue;
+      const appended = this.#log.append(pending.bytes, pending.command, now);
+      if (!("refused" in appended)) pending.term = appended.term;
+      else if (appended.refused === "not-leader") this.#requeue(pending);
+      else this.#refuse(pending, appended.refused);
+    }
+  }
+
+  #forwardToLeader(to: NodeId): void {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    const { self, node, outbox } = this.#shared;
+    const { node: from, incarnation } = self;
+    const { term } = node;
+    for (let at = 0; at < waiting.length; ) {
+      const proposals: Uint8Array[] = [];
+      const batch = ++this.#lastBatch;
+      for (let bytes = 0; at < waiting.length && bytes < FORWARDED_BYTES_MAX; at++) {
+        const pending = waiting[at];
+        if (pending === undefined) break;
+        pending.term = term;
+        pending.batch = batch;
+        proposals.push(pending.bytes);
+        bytes += pending.bytes.length;
+      }
+      outbox.messages.push({ type: "ProposalsForwarded", from, to, term, incarnation, batch, proposals });
+    }
+  }
+
+  #requeue(pending: Pending): void {
+    pending.term = 0;
+    this.#waiting.push(pending);
+    this.#isHeldBack = true;
+  }
+
+  #refuse(pending: Pending, reason: ProposalRefusal): void {
+    this.#forget(pending);
+    if (!pending.isSilent) this.#shared.outbox.outcomes.push({ type: "refused", id: pending.id, reason });
+  }
+
+  #forget(pending: Pending): void {
+    this.#pending.delete(pending.id);
+    this.#pendingBytes -= pending.bytes.length;
+  }
+
+  #isOwn(bytes: Uint8Array): boolean {
+    for (let at = ORIGIN_FROM; at < ORIGIN_TO; at++) if (bytes[at] !== this.#origin[at - ORIGIN_FROM]) return false;
+    return true;
+  }
+
+  #encode(command: MemberCommand): { readonly number: number; readonly bytes: Uint8Array } {
+    const number = ++this.#lastNumber;
+    const { member, incarnation } = this.#shared.self;
+    return { number, bytes: encodeProposal({ member, incarnation, number }, command) };
+  }
+}

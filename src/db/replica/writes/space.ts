@@ -1,0 +1,125 @@
+// Refuses writes that exceed this member's quota or memory, before they are proposed (etcd: NOSPACE).
+import { type DeleteRangeRequest, partsOf, type RequestOp } from "../../mvcc/index.ts";
+import type { MemberCommand } from "../commands/member-command.ts";
+import type { Shared } from "../shared.ts";
+import type { Proposals } from "./proposals.ts";
+
+/** The rest is for deletions: until they are compacted, deleted keys take more memory than before … */
+export const STORE_SHARE = 0.6;
+/** … and each takes this much until it is written. */
+const DELETION_BYTES = 1100;
+/** The share of the free memory that the uncommitted rows of a long command may take. */
+const ROWS_SHARE = 1 / 3;
+
+/** What a version of a key and a lease take besides their contents, by etcd's estimate. */
+const VERSION_BYTES = 256;
+const LEASE_BYTES = 64;
+
+/** After so many ticks the alarm is proposed again, if it isn't raised yet. */
+const RETRY_TICKS = 10;
+
+/**
+ * Under the alarm the whole cluster refuses writes that need space. A member raises it when a client's request doesn't fit, and when commands of
+ * other members use up its memory: it can't refuse what is committed.
+ */
+export class Space {
+  readonly #shared: Shared;
+  readonly #proposals: Proposals;
+  #ticksUntilRetry = 0;
+
+  constructor(shared: Shared, proposals: Proposals) {
+    this.#shared = shared;
+    this.#proposals = proposals;
+  }
+
+  tick(): void {
+    if (this.#ticksUntilRetry > 0) this.#ticksUntilRetry--;
+    if (this.#isMemoryFull && !this.awaitsCompaction) this.#raiseAlarm();
+  }
+
+  /** The memory that is left for a second store, received from the leader. */
+  get spareBytes(): number {
+    const { memoryBytesMax } = this.#shared.limits;
+    if (memoryBytesMax === 0) return Number.POSITIVE_INFINITY;
+    return STORE_SHARE * memoryBytesMax - this.#shared.watchable.store.memoryBytes;
+  }
+
+  /**
+   * The next entry must wait until a compaction has freed memory. A member that catches up applies entries faster than it compacts, so it
+   * would hold the old keys and the new ones together, which the leader never did. Under the alarm no entry adds keys.
+   */
+  get awaitsCompaction(): boolean {
+    const { store } = this.#shared.watchable;
+    if (!store.isCompacting || store.isCompactionHeld) return false;
+    return this.#isMemoryFull && !this.#shared.cluster().hasAlarm("nospace");
+  }
+
+  /**
+   * The rows that wait for a commit take too much of the free memory. Not every deletion can be refused in advance: a lease expires with
+   * any number of keys, and deletions that fit one at a time may follow each other in the log.
+   */
+  get hasTooManyRows(): boolean {
+    const { memoryBytesMax } = this.#shared.limits;
+    const { pendingWrites, memoryBytes } = this.#shared.watchable.store;
+    return memoryBytesMax > 0 && pendingWrites * DELETION_BYTES > ROWS_SHARE * (memoryBytesMax - memoryBytes);
+  }
+
+  /** Why a command isn't proposed. */
+  refusalOf(command: MemberCommand): "no-space" | "too-many-deletions" | undefined {
+    if (this.#areTooMany(rangesDeletedBy(command))) return "too-many-deletions";
+    const needed = spaceFor(command);
+    if (needed === 0) return undefined;
+    const { quotaBytes } = this.#shared.limits;
+    const isQuotaReached = quotaBytes > 0 && this.#shared.watchable.store.sizeBytes + needed >= quotaBytes;
+    if (!isQuotaReached && !this.#isMemoryFull) return undefined;
+    this.#raiseAlarm();
+    return "no-space";
+  }
+
+  /** Counts the keys only if there may be too many. */
+  #areTooMany(ranges: readonly DeleteRangeRequest[]): boolean {
+    const { memoryBytesMax } = this.#shared.limits;
+    const { store } = this.#shared.watchable;
+    const deletionsMax = (memoryBytesMax - store.memoryBytes) / DELETION_BYTES;
+    if (ranges.length === 0 || memoryBytesMax === 0 || store.liveKeys <= deletionsMax) return false;
+    return ranges.reduce((sum, range) => sum + store.countKeys(range), 0) > Math.max(1, deletionsMax);
+  }
+
+  get #isMemoryFull(): boolean {
+    return this.spareBytes <= 0;
+  }
+
+  #raiseAlarm(): void {
+    if (this.#ticksUntilRetry > 0 || this.#shared.cluster().hasAlarm("nospace")) return;
+    this.#ticksUntilRetry = RETRY_TICKS;
+    const alarm = { memberId: this.#shared.self.member, type: "nospace" } as const;
+    this.#proposals.enqueue({ type: "alarm", action: "activate", alarm, by: "cluster" }, { isSilent: true });
+  }
+}
+
+/** The bytes that a command may need, by etcd's estimate. Commands that need some are refused under the alarm NOSPACE. */
+export function spaceFor(command: MemberCommand): number {
+  if (command.type === "lease-grant") return LEASE_BYTES;
+  return command.type === "put" || command.type === "txn" ? spaceForOp(command) : 0;
+}
+
+function spaceForOp(op: RequestOp): number {
+  if (op.type === "put") return VERSION_BYTES + op.request.key.length + (op.request.value?.length ?? 0);
+  if (op.type !== "txn") return 0;
+  const [success, failure] = [op.request.success, op.request.failure].map(spaceForAll);
+  return Math.max(success ?? 0, failure ?? 0);
+}
+
+function spaceForAll(ops: readonly RequestOp[]): number {
+  return ops.reduce((sum, op) => sum + spaceForOp(op), 0);
+}
+
+function rangesDeletedBy(command: MemberCommand): readonly DeleteRangeRequest[] {
+  if (command.type === "put") return [];
+  const parts = command.type === "txn" ? partsOf(command.request) : [command];
+  const ranges: DeleteRangeRequest[] = [];
+  for (const part of parts) {
+    if (part.type === "delete-range" && part.request.rangeEnd !== undefined) ranges.push(part.request);
+  }
+  return ranges;
+}

@@ -1,0 +1,32 @@
+// How a command gets into the log. With member 1 as the leader, and a client of member 2 that puts a key:
+//
+//   member 2   space refuses what doesn't fit; proposals.enqueue; at the end of the turn proposals.giveToLeader forwards it
+//   member 1   leaderLog.appendForwarded
+//   member 2   applies the entry: proposals.claim finds that its own client waits for it
+
+import { LeaderMembership } from "../cluster/leader-membership.ts";
+import type { Shared } from "../shared.ts";
+import { LeaderLog } from "./leader-log.ts";
+import { Proposals } from "./proposals.ts";
+import { Space } from "./space.ts";
+
+export class Writes {
+  readonly space: Space;
+  readonly proposals: Proposals;
+  readonly leaderLog: LeaderLog;
+  /** What the leader proposes by itself. */
+  readonly leaderMembership: LeaderMembership;
+
+  constructor(shared: Shared) {
+    this.leaderLog = new LeaderLog(shared);
+    this.proposals = new Proposals(shared, this.leaderLog);
+    this.space = new Space(shared, this.proposals);
+    this.leaderMembership = new LeaderMembership(shared, this.proposals);
+  }
+
+  tick(now: number): void {
+    this.proposals.tick();
+    this.leaderMembership.tick(now);
+    this.space.tick();
+  }
+}

@@ -1,0 +1,361 @@
+// The write-ahead log of one member: Raft's hard state, entries and snapshots. It returns disk operations as data, and a shell performs them.
+//
+// Problem: a power failure may leave the last record incomplete. It was never acknowledged, so it may be cut off. But a record may also be
+// unreadable because the disk damaged it. If the member forgot that one, the cluster could lose a committed entry.
+//
+// Idea: a record is written only when the one before it is synced. So an unreadable record with an intact one behind it is damage. For the
+// last records there is the synced mark, a small file that says up to which record the log is known to be synced.
+//
+// Member 1 leads, member 3 is down, and member 2 restarts after a power failure. Its record 12 is unreadable:
+//
+//   13 is intact                     12 was synced, and may hold an entry that is committed: member 2 refuses to start
+//   12 is the last, the mark is 12   the same
+//   12 is the last, the mark is 11   12 was being written when the power failed: it is cut off, and member 1 sends its entries again
+import { assert, finish, type Steps } from "../../base/index.ts";
+import type { Entry, HardState, LogIndex, Snapshot } from "../../raft/index.ts";
+import type { DiskOperation, DiskReader } from "./disk.ts";
+import { StorageError } from "./errors.ts";
+import type { Identity } from "./file-header.ts";
+import type { Item, SnapshotPlace } from "./items.ts";
+import { LogPosition } from "./log-position.ts";
+import { encodeRecord } from "./record.ts";
+import { cleanUp, type Past, type Recovered, recoveringPast, type SegmentSpan } from "./recovery.ts";
+import { beginSegment, type SegmentEnd, segmentName } from "./segment.ts";
+import { snapshotName, writeSnapshot } from "./snapshot-file.ts";
+import { SyncedMark } from "./synced-mark.ts";
+
+const SPARE_FILE = "spare.new";
+const DEFAULT_SEGMENT_BYTES = 16 * 1024 * 1024;
+
+export interface WalOptions {
+  readonly identity: Identity;
+  /** 32 random bits, drawn at each opening. */
+  readonly nonce: number;
+  /** Preallocated size of a segment; a larger batch makes a larger one. Default 16 MiB. */
+  readonly segmentBytes?: number;
+}
+
+/** What a Ready asks to persist, together and in this order: the snapshot replaces the log, the entries replace its end. */
+export interface Batch {
+  readonly snapshot: Snapshot | undefined;
+  readonly entries: readonly Entry[];
+  readonly hardState: HardState | undefined;
+}
+
+/** Disk operations to perform in order, up to the first failure. Then call `done`, or after a failure Wal.fail. */
+export interface Work {
+  readonly operations: Iterable<DiskOperation>;
+  /** What an append makes durable. */
+  readonly batches?: readonly Batch[];
+  /** Call this when all operations are done. */
+  done(): void;
+}
+
+export interface OpenedWal {
+  readonly wal: Wal;
+  readonly recovered: Recovered;
+  /** Perform these first, before relying on anything recovered. */
+  readonly repairs: Work;
+}
+
+/** Two lanes of work may be in flight, each with one piece: appends (`append`), and background work (`saveSnapshot`, `background`). */
+export class Wal {
+  readonly #identity: Identity;
+  readonly #nonce: number;
+  readonly #segmentBytes: number;
+  readonly #mark: SyncedMark;
+  #segments: readonly SegmentSpan[];
+  /** The last of them that has its name for good: an append may be making the next one. */
+  #lastNamed: number;
+  /** The file that records are written to. Each one needs it, and a new string would have to be hashed again. */
+  #openSegment: string;
+  #end: SegmentEnd;
+  /** The position after everything that was handed out, and after what is durable of it. */
+  #position: LogPosition;
+  #durable: LogPosition;
+  #syncedSequence: number;
+  /** A hard state that differs only in its commit index. It isn't worth its own sync, so it is written with the next record. */
+  #lazy: HardState | undefined;
+  /** Items that need a record soon. */
+  #due: Item[] = [];
+  /** "taken": the spare file is being renamed; until then no new one may have its name. */
+  #spare: "none" | "preparing" | "ready" | "taken" = "none";
+  #appending = false;
+  #inBackground = false;
+  /** Snapshots or segments have become durable since `#prune` last found nothing to remove. */
+  #mayPrune = true;
+  /** The existing snapshot files. */
+  readonly #snapshotFiles: Set<string>;
+  #failure: string | undefined;
+
+  private constructor(
+    { identity, nonce, segmentBytes }: Required<WalOptions>,
+    past: Omit<Past, "recovered" | "repairs">,
+  ) {
+    this.#identity = identity;
+    this.#nonce = nonce;
+    this.#segmentBytes = segmentBytes;
+    this.#mark = past.mark;
+    this.#segments = past.segments;
+    this.#lastNamed = this.#lastSegment;
+    this.#openSegment = segmentName(this.#lastSegment);
+    this.#end = past.end;
+    this.#position = past.position;
+    this.#durable = past.position.copy();
+    this.#syncedSequence = past.end.sequence - 1;
+    this.#snapshotFiles = new Set(past.position.snapshots.map(snapshotName));
+  }
+
+  /**
+   * Recovers the log, or creates one. Throws CorruptionError if something that was synced is damaged or missing, IncompatibleError if the files belong
+   * to another member or a newer version, StorageError if reading fails. Nothing is changed in these cases.
+   */
+  static open(disk: DiskReader, options: WalOptions): OpenedWal {
+    return finish(Wal.opening(disk, options));
+  }
+
+  /** `open`, one segment per step. */
+  static *opening(disk: DiskReader, options: WalOptions): Steps<OpenedWal> {
+    const settings = { segmentBytes: DEFAULT_SEGMENT_BYTES, ...options };
+    const past = yield* recoveringPast(disk, settings);
+    const { repairs, recovered, ...rest } =
+      "end" in past ? past : createPast(past.mark, { ...settings, names: disk.list() });
+    return { wal: new Wal(settings, rest), recovered, repairs: { operations: repairs, done: () => undefined } };
+  }
+
+  get lastIndex(): LogIndex {
+    return this.#position.lastIndex;
+  }
+
+  /**
+   * Makes these batches durable as one record: one write and one sync, after their snapshots. Undefined: nothing needs the disk now. A commit index
+   * alone waits for the next record, unless `flush`. Throws StorageError after a failure.
+   */
+  append(batches: readonly Batch[], { flush = false } = {}): Work | undefined {
+    this.#requireAlive();
+    assert(!this.#appending, "a record is written only when the one before is synced");
+    const items = this.#itemsOf(batches, flush);
+    if (items.length === 0) return undefined;
+    this.#appending = true;
+    const previous = this.#position.copy();
+    for (const item of items) {
+      const wrong = this.#position.apply(item);
+      assert(wrong === undefined, `a batch fits the log: ${wrong}`);
+    }
+    const position = this.#position.copy();
+    const snapshots = batches.flatMap(({ snapshot }) => snapshot ?? []);
+    const operations = this.#write(items, previous);
+    return {
+      operations: snapshots.length === 0 ? operations : this.#withSnapshots(snapshots, operations),
+      batches,
+      done: () => {
+        this.#appending = false;
+        this.#mayPrune ||= position.snapshots !== this.#durable.snapshots || this.#lastNamed !== this.#lastSegment;
+        this.#lastNamed = this.#lastSegment;
+        if (this.#spare === "taken") this.#spare = "none";
+        this.#durable = position;
+        for (const snapshot of snapshots) this.#snapshotFiles.add(snapshotName(placeOf(snapshot)));
+        this.#syncedSequence = this.#end.sequence - 1;
+      },
+    };
+  }
+
+  /** Makes a snapshot of this log durable. The next append then records it, and the log before it may be deleted. */
+  saveSnapshot(snapshot: Snapshot): Work {
+    const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
+    assert(index <= this.#durable.lastIndex, "a snapshot stands for durable entries");
+    return this.#background(writeSnapshot(snapshot, { identity: this.#identity, nonce: this.#nonce }), () => {
+      this.#mayPrune = true;
+      // A later snapshot from the leader may have replaced the log meanwhile.
+      const latest = this.#position.snapshots[this.#position.snapshots.length - 1];
+      if (latest === undefined || latest.index < index) this.#due.push({ type: "compacted", index, term });
+      this.#snapshotFiles.add(snapshotName({ index, term }));
+    });
+  }
+
+  /** Whether a saved snapshot needs an append, even an empty one. */
+  get isAppendDue(): boolean {
+    return this.#due.length > 0;
+  }
+
+  /**
+   * Work that can be done beside the appends: raising the synced mark, if `isMarkDue`; deleting what a snapshot replaces; preparing the next segment.
+   * Undefined: there is none, or some is in flight.
+   */
+  background({ isMarkDue }: { readonly isMarkDue: boolean }): Work | undefined {
+    this.#requireAlive();
+    if (this.#inBackground) return undefined;
+    return (isMarkDue ? this.#raiseMark() : undefined) ?? this.#prune() ?? this.#prepareSpare();
+  }
+
+  /** The disk has failed: it isn't known what is durable, so nothing more is written. Returns the error to stop with. */
+  fail(cause: unknown): StorageError {
+    this.#failure ??= cause instanceof Error ? cause.message : String(cause);
+    return new StorageError(this.#failure, { cause });
+  }
+
+  #requireAlive(): void {
+    if (this.#failure !== undefined) throw new StorageError(this.#failure);
+  }
+
+  #itemsOf(batches: readonly Batch[], flush: boolean): Item[] {
+    const items: Item[] = this.#due;
+    this.#due = [];
+    let hardState = this.#lazy;
+    let urgent = flush && hardState !== undefined;
+    const promised = this.#position.hardState;
+    for (const batch of batches) {
+      if (batch.snapshot !== undefined) items.push(installed(batch.snapshot));
+      for (const entry of batch.entries) items.push({ type: "entry", entry });
+      hardState = batch.hardState ?? hardState;
+    }
+    if (hardState !== undefined) urgent ||= flush || !samePromise(promised, hardState);
+    const isNeeded = urgent || items.length > 0;
+    this.#lazy = isNeeded ? undefined : hardState;
+    if (isNeeded && hardState !== undefined) items.push({ type: "hard state", hardState });
+    return items;
+  }
+
+  /** Writes and syncs the record, in the current segment, or in the next one if that is full. */
+  #write(items: readonly Item[], previous: LogPosition): readonly DiskOperation[] {
+    const { sequence, chain, salt, at } = this.#end;
+    const record = encodeRecord(items, { sequence, previous: chain, salt });
+    const end = at + record.bytes.length;
+    if (end > this.#segmentBytes) return this.#writeSegment(items, previous);
+    this.#end = { sequence: sequence + 1, chain: record.chain, salt, at: end };
+    const name = this.#openSegment;
+    return [
+      { type: "write", name, at, bytes: record.bytes },
+      { type: "sync", name },
+    ];
+  }
+
+  /** The content comes first, the name last: a segment with its name begins with a whole record. */
+  #writeSegment(items: readonly Item[], previous: LogPosition): readonly DiskOperation[] {
+    const number = this.#lastSegment + 1;
+    const { sequence: firstSequence, chain } = this.#end;
+    const header = { identity: this.#identity, nonce: this.#nonce, number, firstSequence, chain };
+    const { bytes, end } = beginSegment([...previous.items, ...items], header);
+    this.#end = end;
+    this.#segments = [...this.#segments, { number, startIndex: previous.lastIndex }];
+    const to = segmentName(number);
+    this.#openSegment = to;
+    const isSpare = this.#spare === "ready";
+    const from = isSpare ? SPARE_FILE : `${to}.new`;
+    if (isSpare) this.#spare = "taken";
+    return [
+      ...(isSpare ? [] : [{ type: "create" as const, name: from, length: Math.max(this.#segmentBytes, bytes.length) }]),
+      ...named(bytes, { from, to }),
+    ];
+  }
+
+  *#withSnapshots(snapshots: readonly Snapshot[], operations: readonly DiskOperation[]): Generator<DiskOperation> {
+    for (const snapshot of snapshots) yield* writeSnapshot(snapshot, { identity: this.#identity, nonce: this.#nonce });
+    yield* operations;
+  }
+
+  get #lastSegment(): number {
+    return this.#segments[this.#segments.length - 1]?.number ?? 0;
+  }
+
+  #background(operations: Iterable<DiskOperation>, done: () => void): Work {
+    this.#requireAlive();
+    assert(!this.#inBackground, "one piece of background work at a time");
+    this.#inBackground = true;
+    const finish = () => {
+      this.#inBackground = false;
+      done();
+    };
+    return { operations, done: finish };
+  }
+
+  /** Deletes segments that the oldest kept snapshot replaces, and snapshots that aren't kept. */
+  #prune(): Work | undefined {
+    if (!this.#mayPrune) return undefined;
+    const { compactedIndex } = this.#durable;
+    // The entries of a segment that are still part of the log end where the next segment begins.
+    const kept = this.#segments.findLastIndex(({ number, startIndex }) => {
+      return number <= this.#lastNamed && startIndex <= compactedIndex;
+    });
+    const removed = this.#segments.slice(0, Math.max(0, kept));
+    const due = this.#due.flatMap((item) => (item.type === "compacted" ? [item] : []));
+    const needed = new Set([...this.#durable.snapshots, ...this.#position.snapshots, ...due].map(snapshotName));
+    const snapshots = [...this.#snapshotFiles].filter((name) => !needed.has(name));
+    this.#mayPrune = removed.length > 0 || snapshots.length > 0;
+    if (!this.#mayPrune) return undefined;
+    this.#segments = this.#segments.slice(removed.length);
+    for (const name of snapshots) this.#snapshotFiles.delete(name);
+    const names = [...removed.map(({ number }) => segmentName(number)), ...snapshots];
+    const operations: DiskOperation[] = names.map((name) => ({ type: "remove", name }));
+    return this.#background([...operations, { type: "sync-directory" }], () => undefined);
+  }
+
+  /** Fills the next segment with zeros, once the current one is half full. */
+  #prepareSpare(): Work | undefined {
+    if (this.#spare !== "none" || this.#end.at * 2 < this.#segmentBytes) return undefined;
+    this.#spare = "preparing";
+    const operations: DiskOperation[] = [
+      { type: "create", name: SPARE_FILE, length: this.#segmentBytes },
+      { type: "sync", name: SPARE_FILE },
+    ];
+    return this.#background(operations, () => {
+      this.#spare = "ready";
+    });
+  }
+
+  #raiseMark(): Work | undefined {
+    if (this.#mark.sequence >= this.#syncedSequence) return undefined;
+    return this.#background(this.#mark.raise(this.#syncedSequence), () => undefined);
+  }
+}
+
+/** The start of a log in an empty directory. */
+function createPast(
+  found: SyncedMark | undefined,
+  { identity, nonce, segmentBytes, names }: Required<WalOptions> & { readonly names: readonly string[] },
+): Past {
+  const created = found === undefined ? SyncedMark.create(identity, nonce) : undefined;
+  const mark = found ?? created?.mark;
+  assert(mark !== undefined, "a mark is found or created");
+  const position = new LogPosition();
+  const to = segmentName(1);
+  const from = `${to}.new`;
+  const header = { identity, nonce, number: 1, firstSequence: 1, chain: 0 };
+  const { bytes, end } = beginSegment(position.items, header);
+  const repairs: DiskOperation[] = [
+    ...cleanUp(names, { firstSegment: 1, snapshots: [] }),
+    ...(created?.operations ?? SyncedMark.settle),
+    { type: "create", name: from, length: Math.max(segmentBytes, bytes.length) },
+    ...named(bytes, { from, to }),
+    ...mark.raise(1),
+  ];
+  const nothing = { hardState: undefined, snapshot: undefined, entries: [], tornBytes: 0, damagedSnapshots: [] };
+  const segments = [{ number: 1, startIndex: 0 }];
+  return { recovered: { ...nothing, created: true }, mark, position, segments, end, repairs };
+}
+
+/** Writes the beginning of a file under another name, syncs it, and renames it. */
+function named(
+  bytes: Uint8Array,
+  { from, to }: { readonly from: string; readonly to: string },
+): readonly DiskOperation[] {
+  return [
+    { type: "write", name: from, at: 0, bytes },
+    { type: "sync", name: from },
+    { type: "rename", from, to },
+    { type: "sync-directory" },
+  ];
+}
+
+function installed(snapshot: Snapshot): Item {
+  return { type: "installed", ...placeOf(snapshot) };
+}
+
+function placeOf({ lastIncludedIndex: index, lastIncludedTerm: term }: Snapshot): SnapshotPlace {
+  return { index, term };
+}
+
+/** Whether two hard states differ at most in their commit index. */
+function samePromise(a: HardState | undefined, b: HardState): boolean {
+  return a !== undefined && a.currentTerm === b.currentTerm && a.votedFor === b.votedFor;
+}

@@ -1,0 +1,111 @@
+// Unknown fields of a history's records: harmless notes, or misspellings that would change the verdict.
+//
+// Most fields may be left out, and their absence has a meaning. Without `return` an operation may never have happened, so a history whose
+// author wrote `end` passes whatever it says. Without `output` a read returned nil, so a correct read with `result` fails.
+//
+// An unknown field is therefore a suspect when it stands beside a missing field that the record's meaning depends on, or whose name it
+// resembles. It is cleared if some record has both: `node` beside `return` on line 1 is not the return of line 2. A suspect that is never
+// cleared makes the history malformed. All other unknown fields share one warning.
+
+import { similarNames } from "../../../base/index.ts";
+import { HistoryFormatError, quoted } from "./format-error.ts";
+import type { HistoryWarning } from "./warnings.ts";
+
+/** The field names of one record, and what its format expects of it. */
+export interface RecordFields {
+  readonly line: number;
+  readonly names: readonly string[];
+  /** The names that the format reads in such a record. */
+  readonly known: readonly string[];
+  /** Known fields whose absence changes what this record means. */
+  readonly needed: readonly string[];
+  /** A known field that this record needs if any other record has it. */
+  readonly neededIfUsed?: string | undefined;
+}
+
+interface Suspect {
+  readonly unknown: string;
+  readonly missing: string;
+  readonly line: number;
+  /** False: it counts only if the missing field is used elsewhere. */
+  readonly isCertain: boolean;
+}
+
+/** A message lists at most this many names. */
+const LISTED_MAX = 8;
+
+/** The unknown fields of one history. */
+export class UnknownFields {
+  readonly #spell: (name: string) => string;
+  readonly #firstLines = new Map<string, number>();
+  /** By pair of unknown and known name, in order of their lines. */
+  readonly #suspects = new Map<string, Suspect>();
+  readonly #cleared = new Set<string>();
+  readonly #used = new Set<string>();
+  /** By unknown and known name: a long history asks about the same names in every record. */
+  readonly #resemblances = new Map<string, Map<string, boolean>>();
+  #latest: { readonly line: number; readonly names: readonly string[] } | undefined;
+
+  /** `spell` writes a name as the format does. */
+  constructor(spell: (name: string) => string = quoted) {
+    this.#spell = spell;
+  }
+
+  add({ line, names, known, needed, neededIfUsed }: RecordFields): void {
+    if (neededIfUsed !== undefined && names.includes(neededIfUsed)) this.#used.add(neededIfUsed);
+    const unknownNames = names.filter((name) => !known.includes(name));
+    this.#latest = { line, names: unknownNames };
+    for (const unknown of unknownNames) {
+      if (!this.#firstLines.has(unknown)) this.#firstLines.set(unknown, line);
+      for (const field of known) {
+        const isCertain = needed.includes(field) || this.#resembles(unknown, field);
+        if (!isCertain && field !== neededIfUsed) continue;
+        const pair = `${field} ${unknown}`;
+        if (names.includes(field)) this.#cleared.add(pair);
+        else if (!this.#suspects.has(pair)) this.#suspects.set(pair, { unknown, missing: field, line, isCertain });
+      }
+    }
+  }
+
+  /** An error about the latest record, extended by that record's unknown fields: one of them may be the cause. */
+  explain(error: HistoryFormatError): HistoryFormatError {
+    if (this.#latest?.line !== error.line || this.#latest.names.length === 0) return error;
+    return new HistoryFormatError(error.line, `${error.reason}; it has the ${this.#listed(this.#latest.names)}`);
+  }
+
+  /** The warning about all unknown fields, if there are any. Throws HistoryFormatError for a suspect that was not cleared. */
+  conclude(): readonly HistoryWarning[] {
+    const suspects = [...this.#suspects]
+      .filter(([pair, { missing, isCertain }]) => !this.#cleared.has(pair) && (isCertain || this.#used.has(missing)))
+      .map(([, suspect]) => suspect);
+    const [earliest] = suspects;
+    if (earliest !== undefined) throw this.#refusal(suspects.filter(({ line }) => line === earliest.line));
+    const [line] = this.#firstLines.values();
+    return line === undefined ? [] : [{ line, reason: `ignoring the ${this.#listed([...this.#firstLines.keys()])}` }];
+  }
+
+  /** The error for the suspects of one line. A similar name is the likeliest mistake. */
+  #refusal(suspects: readonly Suspect[]): HistoryFormatError {
+    const similar = suspects.filter(({ unknown, missing }) => this.#resembles(unknown, missing));
+    const named = similar.length > 0 ? similar : suspects;
+    const unknown = [...new Set(named.map((suspect) => suspect.unknown))];
+    const missing = [...new Set(named.map((suspect) => this.#spell(suspect.missing)))].join(" and no ");
+    const cure = unknown.length === 1 ? "rename or remove it" : "rename or remove them";
+    return new HistoryFormatError(suspects[0]?.line ?? 1, `${this.#listed(unknown)}, and no ${missing}: ${cure}`);
+  }
+
+  #resembles(unknown: string, field: string): boolean {
+    const byField = this.#resemblances.get(unknown) ?? new Map<string, boolean>();
+    const cached = byField.get(field);
+    if (cached !== undefined) return cached;
+    const resembles = similarNames(unknown.trim(), [field]).length > 0;
+    this.#resemblances.set(unknown, byField.set(field, resembles));
+    return resembles;
+  }
+
+  #listed(names: readonly string[]): string {
+    const listed = names.slice(0, LISTED_MAX).map(this.#spell).join(", ");
+    const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : "";
+    return `unknown ${names.length === 1 ? "field" : "fields"} ${listed}${more}`;
+  }
+}

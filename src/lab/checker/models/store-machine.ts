@@ -1,0 +1,294 @@
+// The machine of transactions: a state is a whole store, as the numbers of the values that its keys hold.
+
+import { unreachable } from "../../../base/index.ts";
+import type { Operation } from "../history.ts";
+import { ILLEGAL, type Machine, type SearchedTimes, type StateFacts } from "../model.ts";
+import { type CellValue, describeValue } from "./cell-value.ts";
+import { type NumberedValue, SeenValues, UNSEEN } from "./seen-values.ts";
+import type { TransactionInput, TransactionOutput, TransactionStep } from "./transaction.ts";
+
+type Transaction = Operation<TransactionInput, TransactionOutput>;
+
+const READ = 0;
+const READ_ANY = 1;
+const WRITE = 2;
+const APPEND = 3;
+const CAS = 4;
+
+interface CompiledStep {
+  readonly code: number;
+  /** Number of the key. */
+  readonly key: number;
+  /** Number of the value read, written or expected, or of the element appended. */
+  readonly first: number;
+  /** Number of the value that a cas writes. */
+  readonly second: number;
+}
+
+/** One key: what it may hold, and how it changes. */
+interface StoreKey {
+  readonly name: CellValue;
+  readonly values: SeenValues;
+  /** Without writes it is a list that only grows. */
+  isWritten: boolean;
+  isAppended: boolean;
+}
+
+/** A store is the numbers of the values of its keys; a state is the number of a store. */
+export class StoreMachine implements Machine {
+  readonly initialState: number;
+  readonly facts: StateFacts;
+  readonly #transactions: readonly (readonly CompiledStep[])[];
+  readonly #isKnown: readonly boolean[];
+  readonly #effects: readonly number[];
+  readonly #keys: StoreKey[] = [];
+  readonly #keyNumbers = new Map<string, number>();
+  readonly #elements: CellValue[] = [];
+  readonly #elementNumbers = new Map<CellValue, number>();
+  readonly #stores: (readonly number[])[] = [];
+  readonly #storeNumbers = new Map<string, number>();
+  /** Steps taken already: the state after, by state and operation. */
+  readonly #taken = new Map<number, number>();
+
+  constructor(operations: readonly Transaction[], initial: CellValue) {
+    const seen = operations.map(({ input, returned }) =>
+      input.steps.map((step, index) => this.#see(step, returned && { output: returned.output[index] })),
+    );
+    const first = this.#keys.map((key) => key.values.add(this.#numbered(initial)));
+    for (const key of this.#keys) key.isWritten ||= first[0] !== 0;
+    this.#transactions = operations.map(({ input }, operation) =>
+      input.steps.map((step, index) => this.#compile(step, seen[operation]?.[index])),
+    );
+    this.#effects = numbersOf(operations.map(({ input }) => JSON.stringify(input)));
+    this.#isKnown = operations.map(({ returned }) => returned !== undefined);
+    this.facts = this.#factsOfRegisters();
+    this.initialState = this.#numberOfStore(first);
+  }
+
+  step(state: number, operation: number): number {
+    // Both factors stay far below 2^26, so that the sum is exact.
+    const name = state * this.#transactions.length + operation;
+    const known = this.#taken.get(name);
+    if (known !== undefined) return known;
+    const after = this.#apply(state, operation);
+    this.#taken.set(name, after);
+    return after;
+  }
+
+  isRead(operation: number): boolean {
+    return this.#steps(operation).every(({ code }) => code === READ || code === READ_ANY);
+  }
+
+  isBlind(operation: number): boolean {
+    const steps = this.#steps(operation);
+    return steps.every(({ code }) => code === WRITE) && new Set(steps.map(({ key }) => key)).size === this.#keys.length;
+  }
+
+  effectOf(operation: number): number {
+    return this.#effects[operation] ?? operation;
+  }
+
+  /** Lists that only grow tell their order: each must lead to those that are yet to be read. */
+  outlook({ dueAt }: SearchedTimes): (state: number) => boolean {
+    const hopeful = this.#keys.map(({ values }) => new Uint8Array(values.size).fill(1));
+    const hopefulLost = this.#keys.map(({ values }) => new Uint8Array(values.size).fill(1));
+    const read = new Map<string, CompiledStep>();
+    this.#transactions.forEach((steps, operation) => {
+      if (dueAt(operation) === Infinity) return;
+      for (const step of steps) {
+        if (step.code === READ && this.#keys[step.key]?.isWritten === false)
+          read.set(`${step.key} ${step.first}`, step);
+      }
+    });
+    for (const { key, first } of read.values()) {
+      const related = this.#keys[key]?.values.related(first);
+      related?.from.forEach((isFrom, value) => {
+        if (isFrom === 1) return;
+        (hopefulLost[key] ?? [])[value] = 0;
+        if (related.before[value] === 0) (hopeful[key] ?? [])[value] = 0;
+      });
+    }
+    return (state) =>
+      (this.#stores[state] ?? []).every((value, key) => {
+        if (this.#keys[key]?.isWritten !== false) return true;
+        return value >= 0 ? hopeful[key]?.[value] === 1 : hopefulLost[key]?.[lastSeen(value)] === 1;
+      });
+  }
+
+  /** That a key holds a value, for keys that are written and never appended to: there each value needs somebody who writes it. */
+  #factsOfRegisters(): StateFacts {
+    const isRegister = this.#keys.map(({ isWritten, isAppended }) => isWritten && !isAppended);
+    const begins = [0];
+    for (const { values } of this.#keys) begins.push((begins.at(-1) ?? 0) + values.size);
+    const factOf = (key: number, value: number): number => (begins[key] ?? 0) + value;
+    const among = (values: ReadonlyMap<number, number>): readonly number[] =>
+      Array.from(values).flatMap(([key, value]) => (isRegister[key] && value !== UNSEEN ? [factOf(key, value)] : []));
+    return {
+      of: (state) => among(new Map(this.#stores[state]?.entries())),
+      lost: (before, after) => {
+        const held = this.#stores[after] ?? [];
+        const left: number[] = [];
+        this.#stores[before]?.forEach((value, key) => {
+          if (value !== held[key] && isRegister[key] && value !== UNSEEN) left.push(factOf(key, value));
+        });
+        return left;
+      },
+      needs: (operation) => {
+        const found = new Map<number, number>();
+        for (const { code, key, first } of this.#steps(operation)) {
+          if (!found.has(key)) found.set(key, code === READ || code === CAS ? first : UNSEEN);
+        }
+        return among(found);
+      },
+      makes: (operation) => {
+        const made = new Map<number, number>();
+        for (const { code, key, first, second } of this.#steps(operation)) {
+          if (code === WRITE) made.set(key, first);
+          if (code === CAS) made.set(key, second);
+        }
+        return among(made);
+      },
+    };
+  }
+
+  bytesHeld(): number {
+    // A store is a list of numbers and a text of them; a step taken is an entry of a map.
+    return this.#stores.length * (16 * this.#keys.length + 200) + this.#taken.size * 40 + this.#elements.length * 200;
+  }
+
+  describeState(state: number): string {
+    const described = (this.#stores[state] ?? []).map((value, key) => {
+      const { name, values, isWritten } = this.#keys[key] ?? { name: "", values: undefined, isWritten: true };
+      if (value >= 0) return `${describeValue(name)}: ${describeValue(this.#plain(values?.valueOf(value) ?? []))}`;
+      if (isWritten || lastSeen(value) === 0) return `${describeValue(name)}: a value that nobody saw`;
+      const seen = describeValue(this.#plain(values?.valueOf(lastSeen(value)) ?? []));
+      return `${describeValue(name)}: ${seen} and more`;
+    });
+    return `{${described.join(", ")}}`;
+  }
+
+  #steps(operation: number): readonly CompiledStep[] {
+    return this.#transactions[operation] ?? [];
+  }
+
+  #apply(state: number, operation: number): number {
+    const store = [...(this.#stores[state] ?? [])];
+    for (const { code, key, first, second } of this.#steps(operation)) {
+      const held = store[key] ?? 0;
+      switch (code) {
+        case READ:
+          if (held !== first) return ILLEGAL;
+          break;
+        case WRITE:
+          store[key] = first;
+          break;
+        case APPEND:
+          store[key] = this.#append(held, key, first);
+          break;
+        case CAS:
+          // Of unknown outcome it may have been refused, which changes nothing.
+          if (held !== first) return this.#isKnown[operation] === true ? ILLEGAL : state;
+          store[key] = second;
+          break;
+        default:
+          break;
+      }
+    }
+    return this.#numberOfStore(store);
+  }
+
+  #append(held: number, key: number, element: number): number {
+    const { values, isWritten } = this.#keys[key] ?? {};
+    if (held < 0 || values === undefined) return held;
+    const longer = values.append(held, element);
+    return longer === UNSEEN && isWritten === false ? lostAfter(held) : longer;
+  }
+
+  /** Notes how a step changes its key. Gives the number of the value that it saw or expects, if it does. */
+  #see(step: TransactionStep, returned: { readonly output: CellValue } | undefined): number | undefined {
+    const key = this.#keys[this.#numberOfKey(step.key)];
+    if (key === undefined) return undefined;
+    if (step.kind === "read") return returned && key.values.add(this.#numbered(returned.output));
+    if (step.kind === "append") key.isAppended = true;
+    else key.isWritten = true;
+    return step.kind === "cas" ? key.values.add(this.#numbered(step.from)) : undefined;
+  }
+
+  /** `seen`: the number of the value that the step saw or expects. */
+  #compile(step: TransactionStep, seen: number | undefined): CompiledStep {
+    const key = this.#numberOfKey(step.key);
+    const values = this.#keys[key]?.values ?? new SeenValues();
+    const numberOf = (value: CellValue): number => values.find(this.#numbered(value));
+    switch (step.kind) {
+      case "read":
+        return { code: seen === undefined ? READ_ANY : READ, key, first: seen ?? 0, second: 0 };
+      case "write":
+        return { code: WRITE, key, first: numberOf(step.value), second: 0 };
+      case "append":
+        return { code: APPEND, key, first: this.#numberOfElement(step.value), second: 0 };
+      case "cas":
+        return { code: CAS, key, first: seen ?? 0, second: numberOf(step.to) };
+      default:
+        return unreachable(step);
+    }
+  }
+
+  #numberOfKey(name: CellValue): number {
+    const text = JSON.stringify(name) ?? "";
+    const number =
+      this.#keyNumbers.get(text) ??
+      this.#keys.push({ name, values: new SeenValues(), isWritten: false, isAppended: false }) - 1;
+    this.#keyNumbers.set(text, number);
+    return number;
+  }
+
+  #numbered(value: CellValue): NumberedValue {
+    if (value === undefined || value === null) return [];
+    return Array.isArray(value)
+      ? value.map((element: CellValue) => this.#numberOfElement(element))
+      : this.#numberOfElement(value);
+  }
+
+  #plain(value: NumberedValue): CellValue {
+    if (typeof value === "number") return this.#elements[value];
+    return value.length === 0 ? null : value.map((element) => this.#elements[element]);
+  }
+
+  #numberOfElement(value: CellValue): number {
+    // Lists are elements by their text, which no plain text is equal to.
+    const name = Array.isArray(value)
+      ? `list ${JSON.stringify(value)}`
+      : typeof value === "string"
+        ? `text ${value}`
+        : value;
+    const number = this.#elementNumbers.get(name) ?? this.#elements.push(value) - 1;
+    this.#elementNumbers.set(name, number);
+    return number;
+  }
+
+  #numberOfStore(store: readonly number[]): number {
+    const name = store.join();
+    const number = this.#storeNumbers.get(name) ?? this.#stores.push(store) - 1;
+    this.#storeNumbers.set(name, number);
+    return number;
+  }
+}
+
+/** A list that grew out of sight, by the last value that somebody saw of it; UNSEEN is another number. */
+function lostAfter(value: number): number {
+  return -2 - value;
+}
+
+function lastSeen(value: number): number {
+  return -2 - value;
+}
+
+/** Equal texts get equal numbers. */
+function numbersOf(texts: readonly string[]): readonly number[] {
+  const numbers = new Map<string, number>();
+  return texts.map((text) => {
+    const number = numbers.get(text) ?? numbers.size;
+    numbers.set(text, number);
+    return number;
+  });
+}

@@ -1,0 +1,135 @@
+// Transactions over a store of many keys. A transaction touches several keys at once, so only keys that none joins can be checked apart.
+
+import { unreachable } from "../../../base/index.ts";
+import type { Operation } from "../history.ts";
+import { type Model, type Part, partitionBy } from "../model.ts";
+import { type CellValue, describeValue } from "./cell-value.ts";
+import { StoreMachine } from "./store-machine.ts";
+import type { TransactionInput, TransactionOutput, TransactionStep } from "./transaction.ts";
+
+/** A store in which every key first holds `initial` (null unless given). An empty list and null are the same to a read. */
+export function transactionsModel({
+  initial = null,
+}: {
+  readonly initial?: CellValue;
+} = {}): Model<TransactionInput, TransactionOutput> {
+  return {
+    name: "transactions",
+    partition,
+    compile: (operations) => new StoreMachine(operations, initial),
+    describe,
+  };
+}
+
+type Transaction = Operation<TransactionInput, TransactionOutput>;
+
+/**
+ * Parts that no transaction joins. Whatever crashed and wrote only what nobody saw is left out: a history that is linearizable with it is
+ * so without it.
+ */
+function partition(history: readonly Transaction[]): readonly Part<TransactionInput, TransactionOutput>[] {
+  const needed = history.filter(isNeededIn(history));
+  const groups = new KeyGroups();
+  for (const { input } of needed) groups.join(input.steps.map(({ key }) => nameOf(key)));
+  const names = groups.names();
+  const parts = partitionBy(needed, {
+    keyOf: ({ steps }) => groups.groupOf(nameOf(steps[0]?.key)),
+    nameOf: (group) => names.get(group) ?? "no key",
+  });
+  return parts.length === 1 ? parts.map((part) => ({ ...part, name: "" })) : parts;
+}
+
+/** Tells the transactions that returned, or wrote a value that somebody saw or expected. */
+function isNeededIn(history: readonly Transaction[]): (transaction: Transaction) => boolean {
+  const seen = new Map<string, Set<CellValue>>();
+  const see = (key: CellValue, value: CellValue): void => {
+    const name = nameOf(key);
+    const ofKey = seen.get(name) ?? new Set();
+    seen.set(name, ofKey);
+    if (!Array.isArray(value)) ofKey.add(value);
+    else for (const element of value) ofKey.add(element);
+  };
+  for (const { input, returned } of history) {
+    input.steps.forEach((step, index) => {
+      if (step.kind === "read" && returned !== undefined) see(step.key, returned.output[index]);
+      if (step.kind === "cas") see(step.key, step.from);
+    });
+  }
+  const isSeen = (step: TransactionStep): boolean => {
+    if (step.kind === "read") return false;
+    const value = step.kind === "cas" ? step.to : step.value;
+    // Lists are compared by what they hold: one that is written or appended whole counts as seen.
+    return Array.isArray(value) || value === null || seen.get(nameOf(step.key))?.has(value) === true;
+  };
+  return ({ input, returned }) => returned !== undefined || input.steps.some(isSeen);
+}
+
+/** Keys that transactions join, directly or through others: disjoint sets, each known by one of its keys. */
+class KeyGroups {
+  readonly #parents = new Map<string, string>();
+
+  join(keys: readonly string[]): void {
+    const [first = ""] = keys;
+    for (const key of keys) this.#parents.set(this.groupOf(key), this.groupOf(first));
+  }
+
+  groupOf(key: string): string {
+    let group = key;
+    for (
+      let above = this.#parents.get(group);
+      above !== undefined && above !== group;
+      above = this.#parents.get(group)
+    ) {
+      // Every second one is skipped from now on, so that the way stays short.
+      this.#parents.set(group, this.#parents.get(above) ?? above);
+      group = above;
+    }
+    return group;
+  }
+
+  /** Each group's keys in words. */
+  names(): ReadonlyMap<string, string> {
+    const groups = new Map<string, string[]>();
+    for (const key of this.#parents.keys()) {
+      const group = this.groupOf(key);
+      const keys = groups.get(group);
+      if (keys === undefined) groups.set(group, [key]);
+      else keys.push(key);
+    }
+    return new Map(Array.from(groups, ([group, keys]) => [group, describeKeys(keys)]));
+  }
+}
+
+/** How many keys the name of a part tells. */
+const KEYS_NAMED = 5;
+
+function describeKeys(keys: readonly string[]): string {
+  const shown = keys.slice(0, KEYS_NAMED).map((key) => describeValue(JSON.parse(key) as CellValue));
+  const more = keys.length > KEYS_NAMED ? ` and ${keys.length - KEYS_NAMED} more` : "";
+  return `${keys.length === 1 ? "key" : "keys"} ${shown.join(", ")}${more}`;
+}
+
+function nameOf(value: CellValue): string {
+  return JSON.stringify(value ?? null);
+}
+
+function describe({ input, returned }: Transaction): string {
+  const steps = input.steps.map((step, index) => describeStep(step, returned?.output[index]));
+  return `txn(${steps.join(", ")})${returned === undefined ? " -> unknown" : ""}`;
+}
+
+function describeStep(step: TransactionStep, seen: CellValue): string {
+  const key = describeValue(step.key);
+  switch (step.kind) {
+    case "read":
+      return `read ${key}${seen === undefined ? "" : ` -> ${describeValue(seen)}`}`;
+    case "write":
+      return `write ${key} ${describeValue(step.value)}`;
+    case "append":
+      return `append ${key} ${describeValue(step.value)}`;
+    case "cas":
+      return `cas ${key} ${describeValue(step.from)} ${describeValue(step.to)}`;
+    default:
+      return unreachable(step);
+  }
+}

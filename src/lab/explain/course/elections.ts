@@ -1,0 +1,211 @@
+// Broken rules of terms and elections (§5.1, §5.2, §5.4.1).
+import { isAppend, isVoteRequest, mayCarry, type PeerMessage } from "../recording/peer-messages.ts";
+import { majorityOf } from "../recording/reach.ts";
+import type { Recording } from "../recording/recording.ts";
+import { list, seconds } from "../text/words.ts";
+import type { Finding } from "./finding.ts";
+import { campaignsOf, cutMoment, inTerm, possibleVoters, type Reign, reignMoment } from "./leadership.ts";
+import { type Answered, answered, isUnconfirmed, markOf, putMoment } from "./replication.ts";
+
+/** The first of the reigns that no majority can have voted for. */
+export function minorityLeader(recording: Recording, reigns: readonly Reign[]): Finding | undefined {
+  const { length } = recording.replicas;
+  // Votes may look exactly like their requests.
+  if (!recording.peers.some(({ kind, isAnswer }) => kind === "vote" && isAnswer)) return undefined;
+  for (const reign of reigns) {
+    const { leader, campaign, event, from } = reign;
+    if (campaign === undefined || campaign.event > event) continue;
+    const voters = possibleVoters(recording, campaign, event);
+    if (voters.length >= majorityOf(length)) continue;
+    const text = `${leader} began to lead${inTerm(reign)} at ${seconds(from)}, when only ${list(voters)} can have voted for it.`;
+    const last = { event, name: "No majority", text, isBroken: true };
+    return {
+      kind: "election-quorum",
+      title: `${leader} led without the votes of a majority`,
+      proof: `${text} A leader needs ${majorityOf(length)} of ${length} votes.`,
+      steps: [cutMoment(recording, leader, from), askMoment(campaign), last],
+    };
+  }
+  return undefined;
+}
+
+/** A replica that granted its vote to two candidates in one term. */
+export function doubleVote(recording: Recording): Finding | undefined {
+  const firsts = new Map<string, PeerMessage>();
+  const votes = recording.peers.filter(
+    (one) => one.kind === "vote" && one.isYes && one.term === one.request?.term && one.fields.get("dst") === one.to,
+  );
+  for (const vote of votes) {
+    const { from: voter, term, event } = vote;
+    const first = firsts.get(`${voter}/${term}`) ?? vote;
+    firsts.set(`${voter}/${term}`, first);
+    if (term === undefined || first.to === vote.to) continue;
+    const restart = restartBetween(recording, first, vote);
+    return {
+      kind: restart ? "state-lost-in-restart" : "double-vote",
+      title: `${voter} voted twice in term ${term}`,
+      proof: `${voter} voted for ${first.to} at ${seconds(first.at)} and for ${vote.to} at ${seconds(vote.at)}.${restart ? " It was restarted in between." : ""}`,
+      steps: [
+        { event: first.event, name: "Vote", text: `${voter} voted for ${first.to} in term ${term}.` },
+        restart,
+        { event, name: "Second vote", text: `${voter} voted for ${vote.to} in the same term.`, isBroken: true },
+      ],
+    };
+  }
+  return undefined;
+}
+
+/** Two replicas that asked for votes in the same term, and both led it. */
+export function twoLeaders(reigns: readonly Reign[]): Finding | undefined {
+  const elected = reigns.filter(({ campaign }) => campaign !== undefined);
+  for (const [first, ...others] of Map.groupBy(elected, ({ term }) => term).values()) {
+    const second = others.find(({ leader }) => leader !== first?.leader);
+    if (first === undefined || second === undefined) continue;
+    return {
+      kind: "double-vote",
+      title: `Term ${first.term} had two leaders`,
+      proof: `${first.leader} sent appends in it from ${seconds(first.from)} on, and ${second.leader} from ${seconds(second.from)} on.`,
+      steps: [reignMoment(first), { ...reignMoment(second), isBroken: true }],
+      evidence: "Each needed a majority, and two majorities share a replica.",
+      candidates: ["election-quorum"],
+    };
+  }
+  return undefined;
+}
+
+/** A replica that acted in a term, and later accepted a request of an older one, or was restarted into an older one. */
+export function olderTerm(recording: Recording): Finding | undefined {
+  const highest = new Map<string, PeerMessage>();
+  for (const message of recording.peers) {
+    const { from, kind, isAnswer, isYes, term, at, event, type } = message;
+    if (term === undefined || (kind !== "append" && kind !== "vote") || (isAnswer && isYes !== true)) continue;
+    const before = highest.get(from) ?? message;
+    if (term >= (before.term ?? 0)) {
+      highest.set(from, message);
+      continue;
+    }
+    const restart = restartBetween(recording, before, message);
+    // A message may wait for a disk or in another thread while the term grows.
+    if (!restart && (message.request?.arrived ?? 0) < before.event) continue;
+    const text = `${from} sent ${type} in term ${term} at ${seconds(at)}.`;
+    return {
+      kind: restart ? "state-lost-in-restart" : "stale-term-accepted",
+      title: `${from} went back from term ${before.term} to term ${term}`,
+      proof: `${text} It had sent ${before.type} in term ${before.term} at ${seconds(before.at)}${restart ? ", before its restart" : ""}.`,
+      steps: [
+        { event: before.event, name: "Newer term", text: `${from} sent ${before.type} in term ${before.term}.` },
+        restart,
+        { event, name: "Older term", text, isBroken: true },
+      ],
+      ...(!restart && { evidence: "A term never decreases, unless a replica copies it from an old message." }),
+    };
+  }
+  return undefined;
+}
+
+/** A busy replica works through its queue within this time. */
+const BACKLOG_MS = 1000;
+
+/** A leader that kept sending appends after a higher term had reached it: in its old term, or in the new one without an election. */
+export function noStepDown(recording: Recording, reigns: readonly Reign[], suspects = reigns): Finding | undefined {
+  const campaigns = campaignsOf(recording);
+  for (const reign of suspects) {
+    const { leader, term, event, to: end } = reign;
+    if (term === undefined) continue;
+    const before = reigns.findLast((each) => each.leader === leader && each.event < event);
+    const lastCampaign = campaigns.findLast((each) => each.from === leader && each.event < event);
+    if (before?.campaign !== undefined && before.campaign === lastCampaign && term > (before.term ?? term)) {
+      const text = `${leader} sent appends in term ${term} from ${seconds(reign.from)} on, without asking for votes in it.`;
+      return {
+        kind: "no-step-down",
+        title: `${leader} led a term for which it was not elected`,
+        proof: `${text} It had been the leader of term ${before.term}.`,
+        steps: [reignMoment(before), { event, name: "Still leading", text, isBroken: true }],
+      };
+    }
+    const during = recording.peersBetween(event, recording.eventAt(end));
+    const news = during.find(
+      (one) => one.to === leader && one.kind === "append" && (one.term ?? 0) > term && one.arrivedAt < end,
+    );
+    const last = during.findLast((one) => one.from === leader && isAppend(one));
+    if (news === undefined || last === undefined || last.at - news.arrivedAt < BACKLOG_MS) continue;
+    const heard = `A message of term ${news.term} from ${news.from} reached ${leader} at ${seconds(news.arrivedAt)}.`;
+    const text = `${leader} still sent appends in term ${term} at ${seconds(last.at)}.`;
+    return {
+      kind: "no-step-down",
+      title: `${leader} kept leading after a higher term had reached it`,
+      proof: `${heard} ${text}`,
+      steps: [
+        { event: news.arrived, name: "Higher term", text: heard, isBroken: true },
+        { event: last.event, name: "Still leading", text },
+      ],
+      evidence: "Only a long queue of unread messages would explain that otherwise.",
+      replicas: [leader, news.from],
+    };
+  }
+  return undefined;
+}
+
+/** The first of the reigns whose leader lacked one of the puts, although a majority can have confirmed it in an earlier term. */
+export function outdatedLeader(
+  recording: Recording,
+  reigns: readonly Reign[],
+  puts = answered(recording, "put"),
+): Finding | undefined {
+  for (const reign of reigns) {
+    const { leader, campaign, event } = reign;
+    if (campaign === undefined) continue;
+    const put = puts.findLast(({ ok }) => ok.event < campaign.event && termAt(recording, ok) < (reign.term ?? 0));
+    if (put === undefined || !lacks(recording, put, campaign) || isUnconfirmed(recording, put, put.ok)) continue;
+    const holders = recording
+      .peersBetween(put.event, campaign.event)
+      .filter(({ puts, arrived }) => puts.includes(put) && arrived < campaign.event)
+      .flatMap(({ from, to }) => [from, to]);
+    const votes = recording
+      .peersBetween(campaign.event, event)
+      .filter(({ kind, isYes, to }) => kind === "vote" && isYes === true && to === leader);
+    const vote = votes.find(({ from }) => holders.includes(from));
+    const text = `${leader} began to lead${inTerm(reign)} at ${seconds(reign.from)}. No append that it could accept had brought it that put.`;
+    const voted = vote && `${vote.from}, which had received the put, voted for ${leader}.`;
+    return {
+      kind: "vote-without-log-check",
+      title: `${leader} was elected without an acknowledged put`,
+      proof: `${put.ok.from} acknowledged the put ${markOf(put)} at ${seconds(put.ok.at)}. ${text}`,
+      steps: [
+        cutMoment(recording, leader, put.ok.at),
+        putMoment(put),
+        vote && { event: vote.event, name: "Vote", text: voted ?? "" },
+        { event, name: "New leader", text, isBroken: true },
+      ],
+      evidence: voted ?? "A majority can have confirmed the put, and every election needs a vote from that majority.",
+      candidates: ["commit-quorum", "election-quorum"],
+    };
+  }
+  return undefined;
+}
+
+/** Whether no message brought a put to a candidate, except appends that it had to reject for their older term. */
+export function lacks(recording: Recording, put: Answered, { from: candidate, event }: PeerMessage): boolean {
+  if (put.attempts.some(({ to, answers }) => to === candidate && answers[0]?.type !== "redirect")) return false;
+  return !recording.peersBetween(put.event, event).some((message) => {
+    const { to, arrived, arrivedAt, term = Infinity } = message;
+    const isStale = term < termAt(recording, { from: to, at: arrivedAt }, 0);
+    return to === candidate && arrived < event && mayCarry(message, put) && !isStale && !isVoteRequest(message);
+  });
+}
+
+function termAt(recording: Recording, { from, at }: { from: string; at: number }, unknown = Infinity): number {
+  return recording.inferredLane(from).at(at)?.term ?? unknown;
+}
+
+function askMoment(campaign: PeerMessage) {
+  return { event: campaign.event, name: "Election", text: `${campaign.from} asked for votes${inTerm(campaign)}.` };
+}
+
+function restartBetween({ lifeEvents }: Recording, first: PeerMessage, second: PeerMessage) {
+  const restart = lifeEvents.find(
+    ({ type, replica, event }) =>
+      type === "restart" && replica === first.from && event > first.event && event < second.event,
+  );
+  return restart && { event: restart.event, name: "Restart", text: `${restart.replica} was restarted.` };
+}

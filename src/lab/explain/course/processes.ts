@@ -1,0 +1,122 @@
+// Replicas that crashed or hang, oversized messages, and broken rules of the course's protocol.
+import { ATTEMPTS_MAX } from "../recording/operations.ts";
+import type { Recording } from "../recording/recording.ts";
+import { list, seconds } from "../text/words.ts";
+import { Exceptions, type PrintedException } from "./exceptions.ts";
+import { type Finding, mostCommon } from "./finding.ts";
+import { isRunning } from "./leadership.ts";
+
+const TOO_LONG = /message too long|EMSGSIZE|message too large/i;
+const BAD_JSON = /JSON|unterminated string|unexpected end/i;
+
+/** The smallest receive buffer in common use. */
+const BUFFER_BYTES = 1024;
+
+/** A replica hangs if it ignores so many deliveries, a request among them, until the end of the run. */
+const IGNORED_MIN = 20;
+const SILENT_MS = 3000;
+
+/** One finding for each exception or way of exiting. */
+export function crashes(recording: Recording): readonly Finding[] {
+  const exceptions = exceptionsOf(recording);
+  const all = recording.lifeEvents.flatMap((change) => {
+    const crash = recording.event(change.event);
+    const exception = exceptions.near(change);
+    return crash.type === "crash"
+      ? [{ ...change, why: exception ? describe(exception) : crash.detail, place: exception?.place }]
+      : [];
+  });
+  return [...Map.groupBy(all, ({ place, why }) => place ?? why).values()].flatMap(([first, ...others]) => {
+    if (first === undefined) return [];
+    const { replica, at, event, why } = first;
+    const text = `${replica} exited at ${seconds(at)}: ${why}.`;
+    const also = others.length === 0 ? "" : ` So did ${list(others.map((one) => one.replica))}.`;
+    const received = recording.peers.filter(({ to, arrived }) => to === replica && arrived < event).slice(-IGNORED_MIN);
+    const large = BAD_JSON.test(why) ? received.find(({ bytes }) => bytes > BUFFER_BYTES) : undefined;
+    return {
+      kind: large || TOO_LONG.test(why) ? "oversized-datagram" : "crash",
+      title: `${replica} crashed`,
+      proof: text + also,
+      steps: [{ event, name: "Crash", text, isBroken: true }],
+      ...(large && { evidence: `It failed to parse JSON after a message of ${large.bytes} bytes had reached it.` }),
+      replicas: [replica],
+    };
+  });
+}
+
+/** A replica printed that a message was too long. */
+export function oversizedMessages(recording: Recording): Finding | undefined {
+  const place = recording.events.findIndex((each) => each.type === "replica-output" && TOO_LONG.test(each.text));
+  const printed = recording.events[place];
+  if (printed?.type !== "replica-output") return undefined;
+  const text = `${printed.replica} printed at ${seconds(printed.at)}: ${printed.text.trim()}`;
+  const steps = [{ event: place + 1, name: "Too long", text, isBroken: true }];
+  const [title, evidence] = [
+    `${printed.replica} reported a long message`,
+    "A socket refuses a datagram in such words.",
+  ];
+  return { kind: "oversized-datagram", title, proof: text, steps, evidence };
+}
+
+/** The first replica that kept running, but sent nothing until the end. */
+export function silentReplica(recording: Recording): Finding | undefined {
+  const { events, replicas, operations } = recording;
+  const end = recording.verdict?.endedAt ?? recording.endMs;
+  for (const replica of replicas.filter((id) => isRunning(recording, id, end))) {
+    const last = events.findLastIndex((each) => each.type === "send" && each.from === replica) + 1;
+    const ignored = events.slice(last).flatMap((each) => (each.type === "deliver" && each.to === replica ? each : []));
+    const asked = ignored.filter(({ from }) => !replicas.includes(from));
+    const at = events[last - 1]?.at ?? 0;
+    if (recording.lifeEvents.some((change) => change.replica === replica && change.event > last)) continue;
+    // A recording may skip the answers in a redirect loop.
+    if (operations.all.some(({ attempts }) => (attempts[ATTEMPTS_MAX - 1]?.at ?? 0) > at)) continue;
+    const exception = exceptionsOf(recording).near({ replica, at });
+    if (ignored.length < IGNORED_MIN || end - at < SILENT_MS || (asked.length === 0 && !exception)) continue;
+    const text = `${replica} sent nothing after ${last ? seconds(at) : "its hello"}, although ${ignored.length} messages reached it.`;
+    return {
+      kind: "silent-replica",
+      title: `${replica} kept running, but fell silent`,
+      proof: exception ? `${text} It had printed ${describe(exception)}.` : text,
+      steps: [{ event: Math.max(last, 1), name: "Last message", text, isBroken: true }],
+      replicas: [replica],
+    };
+  }
+  return undefined;
+}
+
+/** The first offence against each rule that the runner or a replica reported. Wrong values and deaths have rules of their own. */
+export function protocolViolations(recording: Recording): readonly Finding[] {
+  const violations = recording.violations.filter(
+    ({ event, violation }) =>
+      !["died", "no-replica-left", "redirect-storm"].includes(violation.rule) &&
+      !(violation.rule === "correct answers" && recording.event(event - 1).type === "client-return"),
+  );
+  return [...Map.groupBy(violations, ({ violation }) => violation.rule).values()].flatMap(([first]) => {
+    if (first === undefined) return [];
+    const { replica, rule, detail, at } = first.violation;
+    const text = `At ${seconds(at)}, ${replica ?? "the run"}: ${detail}.`;
+    const steps = [{ event: first.event, name: "Rule broken", text, isBroken: true }];
+    return { kind: "protocol", title: `The rule “${rule}” was broken`, proof: text, steps };
+  });
+}
+
+/** The most frequent type of message between replicas. */
+export function messageCount({ peers }: Recording): Finding | undefined {
+  const most = mostCommon(peers, ({ type }) => type);
+  const example = most[most.length >> 1];
+  if (example === undefined) return undefined;
+  const text = `${most.length} of them had the type “${example.type}”.`;
+  const steps = [{ event: example.event, name: "Messages", text }];
+  const title = `The replicas sent ${peers.length} messages to each other`;
+  return { kind: "too-many-messages", title, proof: text, steps };
+}
+
+function exceptionsOf(recording: Recording): Exceptions {
+  const exceptions = new Exceptions();
+  for (const event of recording.events) if (event.type === "replica-output") exceptions.observe(event);
+  return exceptions;
+}
+
+function describe({ text, place }: PrintedException): string {
+  return place === undefined ? text : `${text} (${place})`;
+}

@@ -1,0 +1,90 @@
+// Bounds on what a replica can have known, from causality alone.
+//
+// A leader may acknowledge a put once it knows that a majority has stored it (§5.3), and knowledge travels only in messages. A replica
+// counts if a chain of messages that can carry the put leads to it, and any chain leads from there to the replica that answers:
+//   client → 0000 → 0001 → 0000 → ok     0000 and 0001 can have confirmed the put; 0002 cannot.
+// The bound is never too low, so "fewer than a majority" is a proof.
+import { type Answer, ATTEMPTS_MAX, type Operation } from "../recording/operations.ts";
+import { mayCarry } from "../recording/peer-messages.ts";
+import { majorityOf } from "../recording/reach.ts";
+import type { Recording } from "../recording/recording.ts";
+import { list, seconds } from "../text/words.ts";
+import type { Finding, Moment } from "./finding.ts";
+import { cutMoment } from "./leadership.ts";
+
+/** An operation with its `ok`. */
+export type Answered = Operation & { readonly ok: Answer };
+
+export function answered({ operations }: Recording, name: "get" | "put"): readonly Answered[] {
+  return operations.all.filter((each): each is Answered => each.invoked.name === name && each.ok !== undefined);
+}
+
+/** The replicas of which the sender of `answer` can have known that they had the put, or had heard of the get. */
+function possibleConfirmers(recording: Recording, request: Operation, answer: Answer): readonly string[] {
+  const messages = recording.peersBetween(request.event, answer.event);
+  const receivers =
+    request.attempts.length === ATTEMPTS_MAX ? recording.replicas : request.attempts.map(({ to }) => to);
+  const heard = new Map(receivers.map((replica) => [replica, request.event]));
+  for (const message of messages) {
+    const { event, from, to, arrived } = message;
+    const isCarrier = request.invoked.name === "get" || mayCarry(message, request);
+    if (isCarrier && event > (heard.get(from) ?? Infinity)) heard.set(to, Math.min(arrived, heard.get(to) ?? Infinity));
+  }
+  const told = new Map([[answer.from, answer.event]]);
+  for (const { event, from, to, arrived } of messages.toReversed()) {
+    if (arrived < (told.get(to) ?? 0) && !told.has(from)) told.set(from, event);
+  }
+  return recording.replicas.filter((id) => id === answer.from || (heard.get(id) ?? Infinity) < (told.get(id) ?? 0));
+}
+
+export function isUnconfirmed(recording: Recording, request: Operation, answer: Answer): boolean {
+  return possibleConfirmers(recording, request, answer).length < majorityOf(recording.replicas.length);
+}
+
+/** Puts that were acknowledged before a majority can have confirmed them. `example`: the one to show. */
+export function earlyAnswers(recording: Recording, example?: Answered): Finding | undefined {
+  const puts = answered(recording, "put");
+  const early = puts.filter((put) => isUnconfirmed(recording, put, put.ok));
+  const put = example ?? early[0];
+  if (put === undefined) return undefined;
+  const { from, at, event } = put.ok;
+  const others = possibleConfirmers(recording, put, put.ok).filter((id) => id !== from);
+  const who = others.length === 0 ? "no other replica" : `only ${list(others)}`;
+  const text = `${from} acknowledged the put ${markOf(put)} at ${seconds(at)}, when ${who} can have confirmed it.`;
+  const alone = early.filter((each) => possibleConfirmers(recording, each, each.ok).length === 1).length;
+  const isUnasked = alone * 3 > puts.length;
+  return {
+    kind: isUnasked ? "answer-before-commit" : "commit-quorum",
+    title: `${from} acknowledged a put before a majority had confirmed it`,
+    proof: `${text} ${early.length} of ${puts.length} acknowledged puts had fewer than ${majorityOf(recording.replicas.length)} confirmations, the leader's included.`,
+    steps: [cutMoment(recording, from, at), { event, name: "Too early", text, isBroken: true }],
+    ...(!isUnasked && {
+      evidence: "Another replica answered during most puts, so the leader seems to wait for some.",
+      candidates: ["answer-before-commit"],
+    }),
+  };
+}
+
+/** A run that failed the message floor, in which no message shows a put. */
+export function noReplication(recording: Recording): Finding | undefined {
+  const { peers, verdict } = recording;
+  const [put] = answered(recording, "put");
+  if (!put || !verdict?.failed.some(({ name }) => name === "message floor")) return undefined;
+  if (peers.some(({ puts }) => puts.length > 0)) return undefined;
+  const title = "No message between replicas shows the value of a put";
+  const proof = `The replicas sent each other ${peers.length} messages.`;
+  return { kind: "no-replication", title, proof, steps: [putMoment(put)], evidence: "That is too few for all puts." };
+}
+
+export function putMoment(put: Answered): Moment {
+  return { event: put.ok.event, name: "Written", text: `${put.ok.from} acknowledged the put ${markOf(put)}.` };
+}
+
+export function lastSent({ attempts, event }: Operation): number {
+  return attempts.at(-1)?.event ?? event;
+}
+
+/** A request as the run's log marks it: by the beginning of its last MID. */
+export function markOf({ attempts }: Operation): string {
+  return `#${attempts.at(-1)?.mid.slice(0, 4) ?? ""}`;
+}

@@ -1,0 +1,80 @@
+// Requests that were never answered, grouped by the state of the replica that got them.
+import { ATTEMPTS_MAX, type Attempt, type Operation } from "../recording/operations.ts";
+import { mayCarry } from "../recording/peer-messages.ts";
+import { majorityOf } from "../recording/reach.ts";
+import type { Recording } from "../recording/recording.ts";
+import { count, seconds } from "../text/words.ts";
+import { type Finding, mostCommon } from "./finding.ts";
+import { cutMoment, hasMajority, isRunning, leaderAt } from "./leadership.ts";
+import { markOf } from "./replication.ts";
+
+/** A replica that stays in one state for this long has had time to answer. */
+const ENOUGH_MS = 1000;
+
+type Fate = Pick<Finding, "kind" | "evidence" | "candidates"> & {
+  /** Follows "7 of 9 unanswered requests". */
+  readonly words: string;
+};
+
+/** The most frequent fate. Gets may wait for stalled puts, so a fate that suggests a mistake goes first. */
+export function unansweredRequests(recording: Recording): Finding | undefined {
+  const unanswered = recording.operations.all.flatMap((request) => {
+    const last = request.returned === undefined ? request.attempts.at(-1) : undefined;
+    return last === undefined || last.answers[0]?.type === "ok"
+      ? []
+      : [{ request, last, fate: fateOf(recording, request, last) }];
+  });
+  const telling = unanswered.filter(({ fate }) => fate.kind !== "unknown");
+  const same = mostCommon(telling.length * 4 > unanswered.length ? telling : unanswered, ({ fate }) => fate.words);
+  if (same[0] === undefined) return undefined;
+  const { request, last, fate } = same[0];
+  const text = `The ${request.invoked.name} ${markOf(request)} was last sent at ${seconds(last.at)}, to ${last.to}, and got no ok.`;
+  const steps = [
+    cutMoment(recording, last.to, last.at),
+    { event: last.event, name: "No answer", text, isBroken: true },
+  ];
+  const title = `${same.length} of ${count(unanswered.length, "unanswered request")} ${fate.words}`;
+  return { ...fate, title, proof: text, steps };
+}
+
+function fateOf(recording: Recording, request: Operation, { at, to: replica, event, answers }: Attempt): Fate {
+  const unknown = (words: string): Fate => ({ kind: "unknown", words });
+  const later = at + ENOUGH_MS;
+  if (request.attempts.length === ATTEMPTS_MAX) return unknown("were redirected or failed again and again");
+  if (later > (recording.verdict?.endedAt ?? recording.endMs))
+    return unknown("were last sent in the run's last second");
+  if (answers.length > 0) return unknown("got an answer other than ok");
+  if (!isRunning(recording, replica, at) || !isRunning(recording, replica, later)) {
+    return unknown("went to a replica that was down or paused within a second");
+  }
+  const span = recording.inferredLane(replica).at(at);
+  const isLeading =
+    leaderAt(recording, at) === replica && leaderAt(recording, later) === replica && (span?.to ?? 0) > later;
+  if (!isLeading) {
+    const isCutOff = !hasMajority(recording, replica, at) || !hasMajority(recording, replica, later);
+    const role = span?.role === "leader" ? "did not stay the latest leader for a second" : "did not appear to lead";
+    const words = `went to a replica that ${isCutOff ? "could not reach a majority" : role}`;
+    return { kind: "requests-dropped", words, evidence: "It sent neither a redirect nor a fail for them." };
+  }
+  if (request.invoked.name === "get") {
+    const words = "were gets at a leader that was connected to a majority";
+    return { kind: "unknown", words, candidates: ["commit-stalled", "requests-dropped"] };
+  }
+  const carriers = recording
+    .peersBetween(event, recording.eventAt(Math.min(span?.to ?? at, at + 5 * ENOUGH_MS)))
+    .filter((one) => one.from === replica && mayCarry(one, request));
+  if (carriers.length === 0) {
+    const words = "were puts that the leader did not send on within a second";
+    const evidence = "No append carried them, although the leader was connected to a majority.";
+    return { kind: "no-replication", words, evidence, candidates: ["oversized-datagram", "no-backtracking"] };
+  }
+  const reached = new Set(carriers.filter(({ arrived }) => arrived < Infinity).map(({ to }) => to));
+  if (reached.size + 1 < majorityOf(recording.replicas.length)) {
+    const words = "were puts that did not reach a majority within a second";
+    const evidence = "The leader stayed connected to a majority, so another append would have arrived.";
+    return { kind: "no-retransmission", words, evidence, candidates: ["no-backtracking"] };
+  }
+  const words = "were puts at a leader that was connected to a majority";
+  const evidence = "Appends that can have carried them reached a majority.";
+  return { kind: "commit-stalled", words, evidence, candidates: ["no-backtracking", "no-retransmission"] };
+}

@@ -1,0 +1,98 @@
+// Gets that returned a wrong value, and the reason for each.
+import type { Operation } from "../recording/operations.ts";
+import type { Recording } from "../recording/recording.ts";
+import { seconds } from "../text/words.ts";
+import { type Finding, mostCommon } from "./finding.ts";
+import type { Reign } from "./leadership.ts";
+import { type Answered, answered, isUnconfirmed, lastSent, markOf, putMoment } from "./replication.ts";
+import { laterRead, type Reason, staleReason } from "./stale-reads.ts";
+
+export interface WrongGet {
+  readonly get: Answered;
+  /** The put whose value was expected. */
+  readonly put: Answered | undefined;
+  /** The put whose value it returned. */
+  readonly source: Operation | undefined;
+}
+
+/** Each costs a pass over the messages, and this many show the pattern. */
+const EXAMINED_MAX = 40;
+
+/** The gets that the runner rejected, and those that returned a value that was overwritten before they began. */
+export function wrongGetsOf(recording: Recording): readonly WrongGet[] {
+  const rejected = new Set(
+    recording.violations.flatMap(({ event, violation }) => (violation.rule === "correct answers" ? [event - 1] : [])),
+  );
+  const puts = Map.groupBy(
+    recording.operations.all.filter(({ invoked }) => invoked.name === "put"),
+    ({ invoked }) => invoked.key,
+  );
+  return answered(recording, "get").flatMap((get) => {
+    const ofKey = puts.get(get.invoked.key) ?? [];
+    const isRejected = rejected.has(get.returnedEvent ?? 0);
+    const put = ofKey
+      .filter((each): each is Answered => (each.ok?.event ?? Infinity) < (isRejected ? get.ok.event : get.event))
+      .toSorted((one, other) => one.ok.event - other.ok.event)
+      .at(-1);
+    const source = ofKey.find(({ invoked }) => invoked.value === get.returned?.value);
+    const isStale = put !== undefined && (source === undefined || (source.ok?.event ?? Infinity) < put.event);
+    return isRejected || isStale ? [{ get, put, source }] : [];
+  });
+}
+
+/** A wrong get with the most frequent reason. */
+export function explainWrongGets(recording: Recording, reigns: readonly Reign[]): Finding | undefined {
+  const wrong = wrongGetsOf(recording).slice(0, EXAMINED_MAX);
+  const findings = wrong.map((each) => findingOf(recording, reigns, each));
+  const explained = findings.filter(({ kind }) => kind !== "unknown");
+  const same = mostCommon(explained.length > 0 ? explained : findings, ({ kind }) => kind);
+  return same.find(({ evidence }) => evidence === undefined) ?? same[0];
+}
+
+function findingOf(recording: Recording, reigns: readonly Reign[], { get, put, source }: WrongGet): Finding {
+  const { from, at, event } = get.ok;
+  const isEmpty = get.returned?.value === "";
+  const unwritten = isEmpty ? "an empty value" : "a value that no put of that key had";
+  const what = source ? `the value of the put ${markOf(source)}` : unwritten;
+  const text = `${from} answered the get ${markOf(get)} at ${seconds(at)} with ${what}.`;
+  let title = `${from} returned an unexpected value`;
+  let reason: Reason = { kind: "wrong-store", proof: "", steps: [] };
+  let later: string | undefined;
+  if (source && (!put || (source.ok?.event ?? Infinity) > event || lastSent(source) > lastSent(put))) {
+    reason = newerReason(recording, get, source);
+  } else if (put && (source || isEmpty)) {
+    title = `${from} returned ${source ? "an old value" : "no value for a key that was written"}`;
+    reason = staleReason(recording, reigns, { get, put });
+    later = laterRead(recording, { get, put })?.text;
+  }
+  const steps = [put && putMoment(put), ...reason.steps].filter((step) => step !== undefined && step.event < event);
+  const last = { event, name: "Wrong value", text, isBroken: !steps.some((step) => step?.isBroken) };
+  const isLast = recording.violations.some((each) => each.event - 1 === get.returnedEvent);
+  const expected = put && `The key's last acknowledged put${isLast ? "" : " before the get"} was ${markOf(put)}.`;
+  const proofs = [text, expected, reason.proof, later];
+  return { title, ...reason, proof: proofs.filter(Boolean).join(" "), steps: [...steps, last] };
+}
+
+/** The get returned the value of a put that was sent after the expected one, or not acknowledged yet. */
+function newerReason(recording: Recording, { ok: answer }: Answered, source: Operation): Reason {
+  const { ok, attempts } = source;
+  const name = `The put ${markOf(source)}`;
+  const steps = [{ event: lastSent(source), name: "Put", text: `${name} went to ${attempts.at(-1)?.to}.` }];
+  if (ok !== undefined && ok.event < answer.event) {
+    const proof = `${name} was sent later than that one, but acknowledged earlier.`;
+    return { kind: "answers-out-of-order", proof, steps, evidence: "The store has the value that was sent last." };
+  }
+  if (isUnconfirmed(recording, source, answer)) {
+    const title = `${answer.from} returned a value that it did not know to be committed`;
+    const proof = `${answer.from} cannot have known yet that a majority had stored the put ${markOf(source)}.`;
+    return { kind: "apply-before-commit", title, proof, steps };
+  }
+  const fate = ok ? `was acknowledged only afterwards, at ${seconds(ok.at)}` : "was never acknowledged";
+  const proof = `${name} ${fate}. Raft allows such an answer if the put is committed, but the course does not.`;
+  if ((ok?.from ?? attempts.at(-1)?.to) === answer.from) {
+    const evidence = "The same replica took the put, and would acknowledge it on commit.";
+    return { kind: "apply-before-commit", proof, steps, evidence, candidates: ["commit-stalled"] };
+  }
+  const evidence = "A majority can have stored the put, so it may be committed.";
+  return { kind: "unacknowledged-put", proof, steps, evidence, candidates: ["apply-before-commit", "no-truncation"] };
+}

@@ -1,0 +1,214 @@
+// What happens between two events, one line each, folded so that people can follow.
+import type { SendEvent, StateEvent, TimerEvent, TraceEvent, TraceNodeId } from "../trace/index.ts";
+import { FATE } from "./recording/messages.ts";
+import type { Recording } from "./recording/recording.ts";
+import { eventText } from "./text/event-text.ts";
+import { code, type Phrase, say, strong } from "./text/phrase.ts";
+import { entryNames, list, requestText, valueText } from "./text/words.ts";
+import { ruleWords } from "./violation/rules.ts";
+
+/** Something that happens, as a line. */
+export interface Happening {
+  /** Where it begins. */
+  readonly event: number;
+  readonly at: number;
+  readonly text: Phrase;
+  /** Of less interest: what clients do, and single steps of what another line says as a whole. */
+  readonly isMinor?: boolean;
+}
+
+/** The same thing done by several replicas within this time is one line. */
+const TOGETHER_MS = 100;
+
+/** Of longer messages only the newest entries are new to anybody. */
+const CARRIED_MAX = 20;
+
+/** A line before it is known how many take part in it. */
+interface Draft {
+  readonly event: number;
+  readonly at: number;
+  readonly names: TraceNodeId[];
+  readonly text: (names: readonly TraceNodeId[]) => Phrase;
+  readonly isMinor: boolean;
+}
+
+type Line = Pick<Draft, "text"> & {
+  /** Drafts with the same key become one line. */
+  readonly key?: string;
+  readonly name?: TraceNodeId;
+  readonly isMinor?: boolean;
+  /** It begins a line of its own, or only ever adds to one. */
+  readonly role?: "begins" | "adds";
+};
+
+/** One line for each thing that happens after event `from` - 1, up to and including event `to`. */
+export function happenings(
+  recording: Recording,
+  range: { readonly from: number; readonly to: number },
+): readonly Happening[] {
+  const [from, to] = [Math.max(1, range.from), Math.min(range.to, recording.eventCount)];
+  const drafts: Draft[] = [];
+  const latest = new Map<string, Draft>();
+  for (let number = from; number <= to; number++) {
+    const event = recording.event(number);
+    for (const { key, name, text, isMinor = false, role } of linesOf(recording, event, number)) {
+      const same = key === undefined || role === "begins" ? undefined : latest.get(key);
+      if (same !== undefined && event.at - same.at <= TOGETHER_MS) {
+        if (name !== undefined && !same.names.includes(name)) same.names.push(name);
+        continue;
+      }
+      if (role === "adds") continue;
+      const draft = { event: number, at: event.at, names: name === undefined ? [] : [name], text, isMinor };
+      drafts.push(draft);
+      if (key !== undefined) latest.set(key, draft);
+    }
+  }
+  const { replicas } = recording;
+  const inOrder = (names: readonly TraceNodeId[]): readonly TraceNodeId[] =>
+    names.length < 2 ? names : replicas.filter((id) => names.includes(id));
+  return drafts.map(({ event, at, names, text, isMinor }) => ({
+    event,
+    at,
+    text: text(inOrder(names)),
+    ...(isMinor && { isMinor }),
+  }));
+}
+
+function linesOf(recording: Recording, event: TraceEvent, number: number): readonly Line[] {
+  switch (event.type) {
+    case "kill":
+    case "crash":
+    case "restart":
+    case "pause":
+    case "resume":
+    case "partition":
+    case "heal":
+      return [{ text: () => eventText(recording, number) }];
+    case "timer":
+      return timerLines(recording, event, number);
+    case "state":
+      return stateLines(recording, event, number);
+    case "send":
+      return sendLines(recording, event);
+    case "client-invoke":
+      return [{ text: () => say`${clientName(event.client)} asks: ${code(requestText(event))}`, isMinor: true }];
+    case "client-return": {
+      const { client, outcome, value } = event;
+      const answer =
+        outcome === "ok"
+          ? say`gets its answer: ${value === undefined ? "done" : code(valueText(value))}`
+          : outcome === "fail"
+            ? say`is refused`
+            : say`gets no answer`;
+      return [{ text: () => say`${client} ${answer}`, isMinor: true }];
+    }
+    case "violation":
+      return [{ text: () => say`${strong(`Rule broken: ${ruleWords(event.rule)?.name ?? event.rule}`)}` }];
+    default:
+      return [];
+  }
+}
+
+/** "client c6": its short name alone doesn't say what it is. */
+function clientName(client: string): string {
+  return client.includes("client") ? client : `client ${client}`;
+}
+
+function timerLines(recording: Recording, { replica, timer, action, at }: TimerEvent, number: number): readonly Line[] {
+  if (action !== "fire") return [];
+  if (timer === "check quorum") return [{ text: () => say`${replica} hears from no majority any more` }];
+  if (timer !== "election") return [];
+  const leader = recording.turns.standingAfter(replica, number).leader;
+  const text =
+    leader === undefined ? say`${replica} hears from no leader` : say`${replica} misses the heartbeats of ${leader}`;
+  return [{ text: () => text, key: `timer:${replica}:${at}` }];
+}
+
+function stateLines(recording: Recording, event: StateEvent, number: number): readonly Line[] {
+  const { replica, role, log = [] } = event;
+  const lines: Line[] = [];
+  if (role !== undefined) lines.push(...roleLines(recording, event, number));
+  for (const change of log) {
+    if (change.kind !== "append" || change.entries.length === 0) continue;
+    // A second leader of a term gives its entries the index and term of known ones.
+    const { role: now, term } = recording.turns.standingAfter(replica, number);
+    const own = change.entries.filter(
+      (entry) => recording.entries.origin(entry)?.event === number || (now === "leader" && entry.term === term),
+    );
+    const [first] = change.entries;
+    if (own.length > 0) {
+      const text = (names: readonly TraceNodeId[]): Phrase =>
+        say`${replica} appends ${entryNames(own)}${names.length === 0 ? "" : ` and sends ${own.length === 1 ? "it" : "them"} to ${list(names)}`}`;
+      lines.push({ text, key: `append:${replica}:${own.at(-1)?.index}`, role: "begins" });
+    } else if (first !== undefined) {
+      const text = (names: readonly TraceNodeId[]): Phrase =>
+        say`${list(names)} ${names.length === 1 ? "receives" : "receive"} ${entryNames(change.entries)}`;
+      lines.push({ text, key: `receive:${first.index}:${first.term}:${first.text}`, name: replica, isMinor: true });
+    }
+  }
+  const commits = recording.entries.committedBy(number);
+  // Whoever has the last one has all of them.
+  const last = commits.at(-1);
+  if (last !== undefined) {
+    const entries = commits.flatMap((commit) => recording.entries.origin(commit)?.entry ?? []);
+    const isOne = entries.length === 1;
+    const have = last.holders.length === 1 ? "has" : "have";
+    lines.push({
+      text: () =>
+        say`${entryNames(entries)} ${isOne ? "commits" : "commit"}: ${list(last.holders)} ${have} ${isOne ? "it" : "them"}`,
+    });
+  }
+  return lines;
+}
+
+function roleLines(recording: Recording, { replica, role, term }: StateEvent, number: number): readonly Line[] {
+  const before = recording.turns.standingBefore(replica, number).role;
+  const inTerm = term ?? recording.turns.standingAfter(replica, number).term;
+  if (role === before) return [];
+  // Without a term nothing was told by the replica itself: its messages call it the leader, and it may be wrong.
+  if (inTerm === undefined) return role === "leader" ? [{ text: () => say`${replica} acts as the leader` }] : [];
+  switch (role) {
+    case "leader":
+      return [{ text: () => say`${replica} wins the election for term ${inTerm}` }];
+    case "candidate":
+      return [{ text: () => say`${replica} stands for election in term ${inTerm}` }];
+    case "pre-candidate":
+      return [{ text: () => say`${replica} asks whether the others miss the leader, too` }];
+    case "follower":
+      return before === "leader" ? [{ text: () => say`${replica} steps down` }] : [];
+    default:
+      return [];
+  }
+}
+
+function sendLines(recording: Recording, event: SendEvent): readonly Line[] {
+  const { from, to, term } = event;
+  const { kind, isAnswer, isYes } = recording.meaningOf(event);
+  if (kind === "append" && !isAnswer) return carriedLines(recording, event);
+  if (kind === "vote" && !isAnswer) {
+    return [
+      { key: `ask:${from}:${term}`, name: to, text: (names) => say`${from} asks ${list(names)} for their votes` },
+    ];
+  }
+  if (kind === "vote" && isYes === true) {
+    const text = (names: readonly TraceNodeId[]): Phrase =>
+      say`${list(names)} ${names.length === 1 ? "votes" : "vote"} for ${to}`;
+    return [{ key: `vote:${to}:${term}`, name: from, text }];
+  }
+  if (kind === "handover" && !isAnswer) {
+    return [{ key: `handover:${from}:${to}`, text: () => say`${from} hands leadership to ${to}` }];
+  }
+  return [];
+}
+
+/** The entries that a message carries, as an addition to the lines that say who wrote them. */
+function carriedLines({ messages }: Recording, { id, at, from, to, summary = "" }: SendEvent): readonly Line[] {
+  const row = messages.rowOf(id) ?? 0;
+  const isStopped = messages.fate.values[row] === FATE.lost && messages.endedAt.values[row] === at;
+  const { first, last } = /entries (?<first>\d+)\.\.(?<last>\d+)/.exec(summary)?.groups ?? {};
+  if (isStopped || first === undefined || last === undefined) return [];
+  const count = Math.min(Number(last) - Number(first) + 1, CARRIED_MAX);
+  return Array.from({ length: count }, (_, place): Line => {
+    return { key: `append:${from}:${Number(last) - place}`, name: to, role: "adds", text: () => [] };
+  });
+}

@@ -1,0 +1,228 @@
+// What a page says above its drawing: one sentence on what is going on, and one on why.
+import type { ReplicaView, RunView, TraceEntry, TraceNodeId } from "../trace/index.ts";
+import { actingLeader } from "./recording/acting-leader.ts";
+import { holdersOf } from "./recording/holders.ts";
+import type { LaneSpan } from "./recording/lanes.ts";
+import { canDecide, majorityOf, sideOf, votersOf } from "./recording/reach.ts";
+import type { Recording } from "./recording/recording.ts";
+import { code, type Phrase, say } from "./text/phrase.ts";
+import { count, duration, entryName, list, seconds } from "./text/words.ts";
+import { endingBefore, endingOf } from "./why/endings.ts";
+
+/** An entry that waits for longer than this is worth a word: messages and disks take milliseconds. */
+const LONG_MS = 1000;
+
+export interface Headline {
+  readonly title: Phrase;
+  readonly detail?: Phrase;
+}
+
+/** The sentence for the moment right after an event. */
+export function headline(recording: Recording, event: number): Headline {
+  const number = Math.min(Math.max(event, 1), recording.eventCount);
+  if (number === 0) return { title: say`Nothing has happened yet.` };
+  const moment = new Moment(recording, number);
+  const { leader } = moment;
+  if (leader === undefined) return withoutLeader(moment);
+  return moment.hasJustWon(leader) ? afterElection(moment, leader) : underLeader(moment, leader);
+}
+
+/** A run as it is after an event. */
+class Moment {
+  readonly recording: Recording;
+  readonly event: number;
+  readonly view: RunView;
+  /** Of several leaders the one of the highest term: the others have been replaced. */
+  readonly leader: TraceNodeId | undefined;
+  readonly voters: readonly TraceNodeId[];
+
+  constructor(recording: Recording, event: number) {
+    this.recording = recording;
+    this.event = event;
+    this.view = recording.stateAfter(event);
+    this.leader = this.withRole("leader").toSorted((one, other) => this.termOf(other) - this.termOf(one))[0];
+    this.voters = votersOf(this.view, this.leader);
+  }
+
+  get at(): number {
+    return this.recording.event(this.event).at;
+  }
+
+  replica(id: TraceNodeId): ReplicaView {
+    return this.view.replicas[id] ?? { status: "up" };
+  }
+
+  withRole(role: ReplicaView["role"]): readonly TraceNodeId[] {
+    const replicas = Object.entries(this.view.replicas);
+    const roleOf = (id: TraceNodeId) => (this.#inferred(id) ?? this.replica(id)).role;
+    return replicas.filter(([id, view]) => view.status === "up" && roleOf(id) === role).map(([id]) => id);
+  }
+
+  termOf(id: TraceNodeId): number {
+    return (this.#inferred(id) ?? this.replica(id)).term ?? 0;
+  }
+
+  #inferred(id: TraceNodeId): LaneSpan | undefined {
+    return this.recording.isInferred(id) ? this.recording.lane(id).at(this.at) : undefined;
+  }
+
+  /** The voters that live and can exchange messages with a replica; itself included. */
+  reachOf(id: TraceNodeId): readonly TraceNodeId[] {
+    return sideOf(this.view.partition, id, this.voters).filter((other) => this.replica(other).status === "up");
+  }
+
+  hasJustWon(leader: TraceNodeId): boolean {
+    const turn = this.recording.turns.last(leader, this.event, ({ before, after }) => before.role !== after.role);
+    return turn !== undefined && turn.at === this.at && turn.after.term !== undefined;
+  }
+}
+
+function afterElection(moment: Moment, leader: TraceNodeId): Headline {
+  const title = say`${leader} wins the election for term ${moment.termOf(leader)}`;
+  const turn = moment.recording.turns.last(leader, moment.event, ({ after }) => after.role === "leader");
+  const ending = turn && endingBefore(moment.recording, turn);
+  return { title, ...(ending && { detail: say`${ending.text}.` }) };
+}
+
+function underLeader(moment: Moment, leader: TraceNodeId): Headline {
+  const { voters, view } = moment;
+  const reach = moment.reachOf(leader);
+  const isTold = moment.replica(leader).term !== undefined;
+  const leads = isTold ? "leads" : "acts as the leader";
+  const detail =
+    oldLeaderDetail(moment, leader) ?? cutOffDetail(moment, { leader, reach }) ?? entryDetail(moment, leader);
+  const withDetail = (title: Phrase): Headline => ({ title, ...(detail && { detail }) });
+  if (!canDecide(view, reach, leader)) {
+    const few = reach.length === 1 ? "no other member" : `only ${reach.length} of ${voters.length} members`;
+    return withDetail(say`${leader} ${leads}, but reaches ${few}: no write can commit.`);
+  }
+  const waiting = waitingEntry(moment, leader);
+  if (waiting !== undefined) {
+    return withDetail(
+      say`${leader} leads, but ${entryName(waiting.entry)} has waited for ${duration(waiting.ms)} to commit.`,
+    );
+  }
+  if (reach.length === voters.length)
+    return withDetail(say`${leader} ${leads}, and reaches all ${voters.length} members.`);
+  const so = isTold ? "so writes still commit" : "which is enough for writes";
+  return withDetail(say`${leader} ${leads}. It reaches ${reach.length} of ${voters.length} members, ${so}.`);
+}
+
+/** The first entry that has not committed, if it is there for a long time. */
+function waitingEntry(
+  { recording, view, at }: Moment,
+  leader: TraceNodeId,
+): { readonly entry: TraceEntry; readonly ms: number } | undefined {
+  const { log, commitIndex = 0 } = view.replicas[leader] ?? {};
+  const entry = log?.entries.find(({ index }) => index > commitIndex);
+  const origin = entry && recording.entries.origin(entry);
+  if (entry === undefined || origin === undefined) return undefined;
+  const ms = at - recording.event(origin.event).at;
+  return ms < LONG_MS ? undefined : { entry, ms };
+}
+
+/** A leader of an earlier term that hasn't heard of the new one. */
+function oldLeaderDetail(moment: Moment, leader: TraceNodeId): Phrase | undefined {
+  const [old] = moment.withRole("leader").filter((id) => id !== leader);
+  if (old === undefined || moment.replica(old).term === undefined) return undefined;
+  return say`${old} still acts as the leader of term ${moment.termOf(old)}, and does not know of ${leader}.`;
+}
+
+/** Who is cut off or down, and what became of their newest entry. */
+function cutOffDetail(
+  { voters, recording, view, at }: Moment,
+  { leader, reach }: { readonly leader: TraceNodeId; readonly reach: readonly TraceNodeId[] },
+): Phrase | undefined {
+  const missing = voters.filter((id) => !reach.includes(id));
+  if (missing.length === 0) return undefined;
+  if (missing.every((id) => view.replicas[id]?.status !== "up")) return absenceDetail(view, missing);
+  const since = recording.cuts.at(at)?.from;
+  if (since === undefined) return undefined;
+  // The smaller side is the one that is cut off.
+  const off = canDecide(view, reach, leader) ? missing : reach;
+  const cut = recording.isOfVisitor
+    ? say`You cut off ${list(off)} at ${seconds(since)}.`
+    : say`${list(off)} ${off.length === 1 ? "has" : "have"} been cut off since ${seconds(since)}.`;
+  const lost = off === missing ? replacedEntry(view, { leader, missing }) : undefined;
+  if (lost === undefined || recording.entries.commitOf(lost.entry.index)?.term === lost.entry.term) return cut;
+  return say`${cut} The newest entry of ${lost.replica}, ${entryName(lost.entry)}, never committed: ${leader} has another one in its place.`;
+}
+
+/** "a1 and a2 are down. a3 is paused." */
+function absenceDetail({ replicas }: RunView, absent: readonly TraceNodeId[]): Phrase {
+  const groups = Map.groupBy(absent, (id) => (replicas[id]?.status === "paused" ? "paused" : "down"));
+  return [[...groups].map(([state, ids]) => `${list(ids)} ${ids.length === 1 ? "is" : "are"} ${state}.`).join(" ")];
+}
+
+/** The last entry of a member, where the leader has another one. */
+function replacedEntry(
+  { replicas }: RunView,
+  { leader, missing }: { readonly leader: TraceNodeId; readonly missing: readonly TraceNodeId[] },
+): { readonly replica: TraceNodeId; readonly entry: TraceEntry } | undefined {
+  const log = replicas[leader]?.log;
+  for (const replica of missing) {
+    const entry = replicas[replica]?.log?.entries.at(-1);
+    const ofLeader = entry && log?.entries[entry.index - log.snapshotIndex - 1];
+    if (entry !== undefined && ofLeader !== undefined && ofLeader.term !== entry.term) return { replica, entry };
+  }
+  return undefined;
+}
+
+/** How far the next entry is that will commit. */
+function entryDetail({ view, voters }: Moment, leader: TraceNodeId): Phrase | undefined {
+  const { log, commitIndex = 0, term } = view.replicas[leader] ?? {};
+  const next = log?.entries.find(({ index }) => index > commitIndex);
+  if (next === undefined) return undefined;
+  const holders = holdersOf(view, next).filter((id) => voters.includes(id));
+  const copies = say`${startOf(entryName(next))} is on ${holders.length} of ${voters.length} disks`;
+  if (!canDecide(view, holders, leader)) return say`${copies}, and commits when a majority has it.`;
+  if (term !== undefined && next.term < term)
+    return say`${copies}. It is of term ${next.term}, so it commits with the first entry of term ${term}.`;
+  return say`${copies}: a majority has it.`;
+}
+
+/** As the beginning of a sentence. */
+function startOf([first, ...rest]: Phrase): Phrase {
+  return typeof first === "string"
+    ? [`${first.charAt(0).toUpperCase()}${first.slice(1)}`, ...rest]
+    : [...(first ? [first] : []), ...rest];
+}
+
+function withoutLeader(moment: Moment): Headline {
+  const { recording, event, voters } = moment;
+  if (recording.turns.all.length === 0) return untold(recording, event);
+  const ending = endingOf(recording, { event: event + 1, at: moment.at });
+  const isTold = Object.values(moment.view.replicas).some(({ term }) => term !== undefined);
+  if (!isTold) return { title: say`No member acts as the leader.`, ...(ending && { detail: say`${ending.text}.` }) };
+  const wait = say`Writes wait until a new leader is elected.`;
+  const detail = ending === undefined ? wait : say`${ending.text}. ${wait}`;
+  const living = voters.filter((id) => moment.replica(id).status === "up");
+  const most = majorityOf(voters.length);
+  if (living.length < most) {
+    return {
+      title: say`No leader: only ${living.length} of ${voters.length} members are up, and ${most} must agree on one.`,
+    };
+  }
+  return { title: say`No leader. ${campaignWords(moment)}`, detail };
+}
+
+/** No member tells what it is: then there is only what it does. */
+function untold(recording: Recording, event: number): Headline {
+  const acting = actingLeader(recording, event);
+  const title =
+    acting === undefined
+      ? say`${count(recording.replicas.length, "member")} exchange messages.`
+      : say`${acting.replica} acts as the leader: it sends entries and heartbeats to ${list(acting.to)}.`;
+  return { title, detail: UNTOLD };
+}
+
+function campaignWords(moment: Moment): string {
+  const candidates = moment.withRole("candidate");
+  const [first] = moment.withRole("pre-candidate");
+  if (candidates.length > 1) return `${list(candidates)} compete for the votes.`;
+  if (candidates.length === 1) return `${list(candidates)} asks the others for their votes.`;
+  if (first !== undefined) return `${first} asks whether the others miss one, too.`;
+  return "The first member whose election timer fires will ask for votes.";
+}
+
+const UNTOLD = say`This trace has only messages. To see roles, terms and logs, print a line when they change: ${code('{"keelson": "state", "role": "leader", "term": 3}')}`;

@@ -1,0 +1,24 @@
+// Explains runs to people: any trace as something to look at, moment by moment, with words for what happens and why.
+export { changesAt } from "./changes.ts";
+export type { Cause, Diagnosis } from "./course/diagnosis.ts";
+export { diagnose, diagnosing } from "./course/index.ts";
+export type { CauseKind } from "./course/mistakes.ts";
+export { type Happening, happenings } from "./happenings.ts";
+export { type Headline, headline } from "./headline.ts";
+export type { Cut } from "./recording/cuts.ts";
+export type { EntryCommit, EntryOrigin } from "./recording/entries.ts";
+export type { Lane, LaneSpan } from "./recording/lanes.ts";
+export { meaningOf } from "./recording/message-meaning.ts";
+export { FATE, type Messages } from "./recording/messages.ts";
+export type { Operation, Operations } from "./recording/operations.ts";
+export { Recording } from "./recording/recording.ts";
+export type { Standing, Turn } from "./recording/role-transitions.ts";
+export { story } from "./story.ts";
+export type { LegalOrder, Story, StoryStep } from "./story-parts.ts";
+export { eventText } from "./text/event-text.ts";
+export { code, type Phrase, type PhrasePart, say, textOf } from "./text/phrase.ts";
+export { requestText, valueText } from "./text/words.ts";
+export { violationStory } from "./violation/violation-story.ts";
+export type { Explanation, Question, Step } from "./why/question.ts";
+export { why } from "./why/why.ts";
+export { worthALook } from "./worth-a-look.ts";

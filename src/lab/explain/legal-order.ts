@@ -1,0 +1,78 @@
+// The order in which operations can have taken effect, and the one that fits nowhere.
+import { checkRecorded, readHistory } from "../checker/index.ts";
+import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
+import type { Operation } from "./recording/operations.ts";
+import type { Recording } from "./recording/recording.ts";
+import type { LegalOrder } from "./story-parts.ts";
+import { say } from "./text/phrase.ts";
+import { shortened, valueText } from "./text/words.ts";
+
+/** Model steps: what can't be decided within a second is left out. */
+const STEPS_MAX = 1_000_000;
+
+const SHOWN_MAX = 5;
+
+/** Undefined when all operations fit, or none can be named in a short time. `key`: look at this one first. */
+export function legalOrder(recording: Recording, key?: string): LegalOrder | undefined {
+  const { all } = recording.operations;
+  const ofKey = key === undefined ? undefined : all.filter(({ invoked }) => invoked.key === key);
+  return (ofKey && orderOf(ofKey)) ?? orderOf(all);
+}
+
+function orderOf(operations: readonly Operation[]): LegalOrder | undefined {
+  // By line of the history: what began there.
+  const begun = new Map<number, Operation>();
+  const history = readHistory(historyText(operations, begun));
+  if (history.kind !== "history") return undefined;
+  const result = checkRecorded(history.history, { stepsMax: STEPS_MAX });
+  if (result.verdict !== "not-linearizable") return undefined;
+  const [violation] = result.violations.toSorted((one, other) => one.blocked.line - other.blocked.line);
+  const misfit = violation === undefined ? undefined : begun.get(violation.blocked.line);
+  if (violation === undefined || misfit === undefined) return undefined;
+  const before = violation.prefix.flatMap(({ operation }) => begun.get(operation.line) ?? []).slice(-SHOWN_MAX);
+  return { operations: before.map(named), misfit: named(misfit), reason: reasonOf(operations, misfit) };
+}
+
+/** The operations as a trace of their own, as the checker reads it. */
+function historyText(operations: readonly Operation[], begun: Map<number, Operation>): string {
+  const events = operations
+    .flatMap((operation) => [
+      { event: operation.event, operation, line: operation.invoked },
+      ...(operation.returned === undefined || operation.returnedEvent === undefined
+        ? []
+        : [{ event: operation.returnedEvent, operation: undefined, line: operation.returned }]),
+    ])
+    .toSorted((one, other) => one.event - other.event);
+  for (const [place, { operation }] of events.entries()) if (operation !== undefined) begun.set(place + 2, operation);
+  const run = { type: "run", at: 0, format: TRACE_FORMAT, version: TRACE_VERSION };
+  return [run, ...events.map(({ line }) => line)].map((line) => JSON.stringify(line)).join("\n");
+}
+
+/** "c1 get v1": what was written, or read. */
+function named({ invoked, returned }: Operation): LegalOrder["misfit"] {
+  const { client, name, value, operation } = invoked;
+  const result = value ?? returned?.value;
+  return { operation, text: say`${client} ${name} ${shortened(valueText(result))}` };
+}
+
+/** The proof in a few words, where there is a short one: another value had been written or read before. */
+function reasonOf(operations: readonly Operation[], misfit: Operation): LegalOrder["reason"] {
+  const { invoked, returned } = misfit;
+  const earlier = operations.filter(
+    (each) =>
+      each.invoked.key === invoked.key &&
+      each.returned?.outcome === "ok" &&
+      each.returned.at < invoked.at &&
+      each !== misfit,
+  );
+  const source = operations.find(
+    (each) => each.invoked.name === "put" && each.invoked.value === returned?.value && each.invoked.key === invoked.key,
+  );
+  const newer = earlier
+    .filter(
+      (each) => each.invoked.name === "put" && (source?.returned === undefined || each.invoked.at > source.returned.at),
+    )
+    .at(-1);
+  if (invoked.name !== "get" || newer === undefined) return say`fits nowhere between its call and its return`;
+  return say`fits nowhere: ${valueText(newer.invoked.value)} was written before`;
+}

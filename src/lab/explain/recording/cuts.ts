@@ -1,0 +1,45 @@
+// When the network was cut, and whom that left without a majority.
+import type { CutLink, PartitionEvent, TraceMembership, TraceNodeId } from "../../trace/index.ts";
+
+/** A time in which the network was cut in one way. */
+export interface Cut {
+  /** The event that cut it. */
+  readonly event: number;
+  /** In ms; Infinity: it was never healed. */
+  readonly from: number;
+  readonly to: number;
+  readonly groups: readonly (readonly TraceNodeId[])[];
+  readonly oneWay: readonly CutLink[];
+  /** The replicas whose group had no majority of the voters when the cut began. */
+  readonly withoutMajority: ReadonlySet<TraceNodeId>;
+}
+
+export class Cuts {
+  readonly #cuts: Cut[] = [];
+
+  /** In order of time; they don't overlap. */
+  get all(): readonly Cut[] {
+    return this.#cuts;
+  }
+
+  at(ms: number): Cut | undefined {
+    return this.#cuts.findLast(({ from, to }) => from <= ms && ms < to);
+  }
+
+  cut({ at, groups, oneWay = [] }: PartitionEvent, event: number, membership?: TraceMembership): void {
+    this.heal(at);
+    const { voters = groups.flat(), outgoing = [] } = membership ?? {};
+    const quorums = outgoing.length === 0 ? [voters] : [voters, outgoing];
+    const minorities = groups.filter((group) =>
+      quorums.some((ids) => ids.filter((id) => group.includes(id)).length * 2 <= ids.length),
+    );
+    if (groups.length < 2 && oneWay.length === 0) return;
+    const withoutMajority = new Set(minorities.flat());
+    this.#cuts.push({ event, from: at, to: Number.POSITIVE_INFINITY, groups, oneWay, withoutMajority });
+  }
+
+  heal(at: number): void {
+    const last = this.#cuts.at(-1);
+    if (last?.to === Number.POSITIVE_INFINITY) this.#cuts[this.#cuts.length - 1] = { ...last, to: at };
+  }
+}

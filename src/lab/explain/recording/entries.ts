@@ -1,0 +1,102 @@
+// What became of each entry of the replicated log: who wrote it first, and when it committed.
+import type { RunState, StateEvent, TraceEntry, TraceNodeId } from "../../trace/index.ts";
+
+/** An entry's first appearance in any log: its leader's. */
+export interface EntryOrigin {
+  readonly entry: TraceEntry;
+  readonly event: number;
+  readonly replica: TraceNodeId;
+}
+
+/** The first time that a replica called an entry committed. */
+export interface EntryCommit {
+  readonly index: number;
+  readonly term: number;
+  readonly event: number;
+  readonly at: number;
+  readonly replica: TraceNodeId;
+  /** The replicas whose disks held it at that moment; where a trace doesn't tell of disks, those whose logs did. */
+  readonly holders: readonly TraceNodeId[];
+}
+
+/** Index and term name an entry: Raft gives them to no other one. */
+export class Entries {
+  readonly #origins = new Map<string, EntryOrigin>();
+  readonly #byOperation = new Map<number, EntryOrigin>();
+  readonly #commits = new Map<number, EntryCommit>();
+  readonly #committedBy = new Map<number, EntryCommit[]>();
+  readonly #repeated: EntryOrigin[] = [];
+  #last: EntryCommit | undefined;
+  #commitIndex = 0;
+
+  /** Entries of operations that had one already: their clients had sent them again. */
+  get repeated(): readonly EntryOrigin[] {
+    return this.#repeated;
+  }
+
+  /** The last entry that committed. */
+  get last(): EntryCommit | undefined {
+    return this.#last;
+  }
+
+  origin({ index, term }: { readonly index: number; readonly term: number }): EntryOrigin | undefined {
+    return this.#origins.get(`${index}@${term}`);
+  }
+
+  /** The entry that a client's operation became; of several the first. */
+  ofOperation(operation: number): EntryOrigin | undefined {
+    return this.#byOperation.get(operation);
+  }
+
+  /** The commit at an index; undefined while nobody has called it committed. */
+  commitOf(index: number): EntryCommit | undefined {
+    return this.#commits.get(index);
+  }
+
+  /** What an event committed for the first time. */
+  committedBy(event: number): readonly EntryCommit[] {
+    return this.#committedBy.get(event) ?? [];
+  }
+
+  /** Takes a state event that was applied to `state`. */
+  look(state: RunState, { event, number }: { readonly event: StateEvent; readonly number: number }): void {
+    for (const change of event.log ?? []) {
+      if (change.kind !== "append") continue;
+      for (const entry of change.entries) {
+        const name = `${entry.index}@${entry.term}`;
+        if (this.#origins.has(name)) continue;
+        const origin = { entry, event: number, replica: event.replica };
+        this.#origins.set(name, origin);
+        const { operation } = entry;
+        if (operation === undefined) continue;
+        if (this.#byOperation.has(operation)) this.#repeated.push(origin);
+        else this.#byOperation.set(operation, origin);
+      }
+    }
+    if (event.commitIndex !== undefined && event.commitIndex > this.#commitIndex) {
+      this.#commit(state, { event, number, to: event.commitIndex });
+    }
+  }
+
+  #commit(state: RunState, { event, number, to }: { event: StateEvent; number: number; to: number }): void {
+    const { replica, at } = event;
+    const log = state.replica(replica)?.log;
+    if (log === undefined) return;
+    const commits: EntryCommit[] = [];
+    for (let index = Math.max(this.#commitIndex, log.snapshotIndex) + 1; index <= to; index++) {
+      const term = log.entryAt(index)?.term;
+      // A follower may learn of a commit before it shows the entry.
+      if (term === undefined) break;
+      this.#commitIndex = index;
+      const holders = state.replicas.filter((id) => {
+        const other = state.replica(id);
+        return other?.log?.entryAt(index)?.term === term && (other.durableIndex ?? index) >= index;
+      });
+      const commit = { index, term, event: number, at, replica, holders };
+      this.#commits.set(index, commit);
+      this.#last = commit;
+      commits.push(commit);
+    }
+    if (commits.length > 0) this.#committedBy.set(number, commits);
+  }
+}

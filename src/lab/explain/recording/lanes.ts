@@ -1,0 +1,48 @@
+// What each replica was, from when to when.
+import type { TraceRole } from "../../trace/index.ts";
+import { countUntil } from "../search.ts";
+
+/** A time in which a replica's role and term stayed the same. */
+export interface LaneSpan {
+  /** The event that began it. */
+  readonly event: number;
+  /** In ms; the last span of a lane ends at Infinity. */
+  readonly from: number;
+  readonly to: number;
+  /** Undefined while nobody has told it. */
+  readonly role: TraceRole | undefined;
+  readonly term: number | undefined;
+}
+
+/** Follows one replica. */
+export class Lane {
+  readonly #spans: LaneSpan[] = [];
+
+  /** Without gaps, in order of time. */
+  get spans(): readonly LaneSpan[] {
+    return this.#spans;
+  }
+
+  /** The span that a time is in; undefined before the first. */
+  at(ms: number): LaneSpan | undefined {
+    return this.#spans[this.placeAt(ms)];
+  }
+
+  /** The place of the span that a time is in; -1 before the first. */
+  placeAt(ms: number): number {
+    return countUntil(this.#spans, ({ from }) => from <= ms) - 1;
+  }
+
+  /** Takes the replica's role and term after an event. */
+  set({ event, at, role, term }: Pick<LaneSpan, "event" | "role" | "term"> & { readonly at: number }): void {
+    const last = this.#spans.at(-1);
+    if (last !== undefined && last.role === role && last.term === term) return;
+    if (last !== undefined) {
+      const ended = { ...last, to: at };
+      // Of changes at the same moment only the last one can be seen.
+      if (last.from === at) this.#spans.pop();
+      else this.#spans[this.#spans.length - 1] = ended;
+    }
+    this.#spans.push({ event, from: at, to: Number.POSITIVE_INFINITY, role, term });
+  }
+}

@@ -1,0 +1,86 @@
+// The meaning of a single message between replicas, read from the names of its type and fields. dialect.ts corrects it by behaviour.
+import type { JsonValue, SendEvent } from "../../trace/index.ts";
+
+export type MessageKind = "pre-vote" | "vote" | "append" | "snapshot" | "handover" | "read" | "other";
+
+export interface MessageMeaning {
+  readonly kind: MessageKind;
+  /** An answer, not a request. */
+  readonly isAnswer: boolean;
+  /** The yes or no in an answer; undefined where it can't be told. */
+  readonly isYes: boolean | undefined;
+  readonly term: number | undefined;
+}
+
+/** The fields of a message that are not lists, by path: "term", "payload.term". */
+export type Fields = ReadonlyMap<string, JsonValue>;
+
+const KINDS: readonly (readonly [RegExp, MessageKind])[] = [
+  [/pre[-_ ]?(?:vote|elect|candidate)/i, "pre-vote"],
+  [/vote|elect|ballot/i, "vote"],
+  [/timeout_?now|take_?over|transfer/i, "handover"],
+  [/snapshot|store_?chunk/i, "snapshot"],
+  [/append|replicate|heart[-_]?beat/i, "append"],
+  [/^read/i, "read"],
+];
+const ANSWER = /(?:response|reply|result|ack|resp|answer|voted|appended|granted)$/i;
+const PRE_VOTE = /(?:^|\.)(?:is_?)?pre(?:_?vote)?$/i;
+const YES = /grant|success|accept|agree|approve|^(?:ok|yes|true|voted)$/i;
+const NO = /reject|refus|den[iy]|fail|nack|disagree|not_?(?:grant|ok|accept)|unsuccess|^(?:no|false)$/i;
+const VERDICT = /(?:^|\.)(?:vote|result|status)$/i;
+/** "term", "currentTerm", "payload.term_number"; not "lastLogTerm" or "entry.term". */
+const TERM =
+  /^(?!.*(?:last|prev|entry|log|conflict))(?:.*\.)?(?:cur+(?:ent)?|leader|candidate|my)?_?term_?(?:id|num|number)?$/i;
+
+type Message = Pick<SendEvent, "message" | "summary" | "term"> & { readonly body?: JsonValue | undefined };
+
+export function meaningOf({ message, summary, body, term }: Message): MessageMeaning {
+  const fields = fieldsOf(body);
+  const isPreVote = [...fields].some(([name, value]) => value === true && PRE_VOTE.test(name));
+  const kind = isPreVote ? "pre-vote" : (KINDS.find(([name]) => name.test(message))?.[1] ?? "other");
+  const verdict = verdictIn(fields) ?? verdictOfWord(message);
+  const isAnswer = ANSWER.test(message) || verdict !== undefined;
+  const isYes = isAnswer ? (verdict ?? verdictOfSummary(summary)) : undefined;
+  return { kind, isAnswer, isYes, term: term ?? numberIn(fields, TERM) };
+}
+
+export function fieldsOf(body: JsonValue | undefined, prefix = "", into = new Map<string, JsonValue>()): Fields {
+  if (typeof body !== "object" || body === null || Array.isArray(body)) return into;
+  for (const [name, value] of Object.entries(body)) {
+    if (typeof value !== "object" || value === null) into.set(prefix + name, value ?? null);
+    else if (prefix === "") fieldsOf(value, `${name}.`, into);
+  }
+  return into;
+}
+
+/** The first whole number among the fields with such a name; it may be written as a string. */
+export function numberIn(fields: Fields, name: RegExp): number | undefined {
+  for (const [path, value] of fields) if (name.test(path) && /^-?\d{1,15}$/.test(String(value))) return Number(value);
+  return undefined;
+}
+
+/** One field at the top of a message's body. */
+export function fieldOf(body: JsonValue | undefined, name: string): JsonValue | undefined {
+  const isObject = typeof body === "object" && body !== null && !Array.isArray(body);
+  return isObject ? (body as Readonly<Record<string, JsonValue>>)[name] : undefined;
+}
+
+/** `voteGranted: true`, `rejected: false`, `status: "denied"`. Fields that disagree give none: one of them is unused. */
+function verdictIn(fields: Fields): boolean | undefined {
+  const verdicts = [...fields].flatMap(([path, value]) => {
+    const meansYes = verdictOfWord(path.slice(path.indexOf(".") + 1)) ?? (VERDICT.test(path) || undefined);
+    const says = typeof value === "string" ? verdictOfWord(value) : value;
+    return meansYes !== undefined && typeof says === "boolean" ? [says === meansYes] : [];
+  });
+  return new Set(verdicts).size === 1 ? verdicts[0] : undefined;
+}
+
+function verdictOfWord(word: string): boolean | undefined {
+  if (NO.test(word)) return false;
+  return YES.test(word) || undefined;
+}
+
+function verdictOfSummary(summary = ""): boolean | undefined {
+  if (/^(?:granted|yes|holds|installed)/.test(summary)) return true;
+  return /^(?:refuse|no\b|denied)/.test(summary) ? false : undefined;
+}

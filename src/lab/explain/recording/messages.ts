@@ -1,0 +1,77 @@
+// All messages of a run as columns: a timeline draws thousands of them at once.
+import { type DeliverEvent, type DropEvent, Heartbeats, type SendEvent } from "../../trace/index.ts";
+import { Column } from "./column.ts";
+
+/** What became of a message. */
+export const FATE = { underway: 0, delivered: 1, lost: 2 } as const;
+
+/**
+ * A row per message, in the order of sending. Each further copy of a duplicated message gets a row of its own when its fate is known, so
+ * rows are only almost in order of time.
+ */
+export class Messages {
+  /** Number of the event that sent it, and of the one that ended it; 0 while it is under way. */
+  readonly sent = new Column(Uint32Array);
+  readonly ended = new Column(Uint32Array);
+  /** When, in ms. A message under way ends at Infinity. */
+  readonly sentAt = new Column(Float64Array);
+  readonly endedAt = new Column(Float64Array);
+  /** Places in the names of the recording: replicas first, then clients. */
+  readonly from = new Column(Uint16Array);
+  readonly to = new Column(Uint16Array);
+  /** One of FATE. */
+  readonly fate = new Column(Uint8Array);
+  /** 1: a heartbeat or the answer to one, which pages fold. */
+  readonly isQuiet = new Column(Uint8Array);
+  readonly #heartbeats = new Heartbeats();
+  readonly #rows = new Map<number, number>();
+  #quietCount = 0;
+
+  get count(): number {
+    return this.sent.length;
+  }
+
+  /** How many rows are heartbeats or answers to them. */
+  get quietCount(): number {
+    return this.#quietCount;
+  }
+
+  /** The row of the message with this id; of a duplicated one, that of its first copy. */
+  rowOf(id: number): number | undefined {
+    return this.#rows.get(id);
+  }
+
+  send(event: SendEvent, { number, from, to }: { number: number; from: number; to: number }): void {
+    this.#rows.set(event.id, this.count);
+    this.#push({ number, at: event.at, from, to, isQuiet: this.#heartbeats.isQuiet(event) ? 1 : 0 });
+  }
+
+  /** It arrived, or never will. The end of a message that was never sent is passed over: the trace began in the middle. */
+  end(event: DeliverEvent | DropEvent, number: number): void {
+    const first = this.#rows.get(event.id);
+    if (first === undefined) return;
+    const row = this.ended.values[first] === 0 ? first : this.#copyOf(first);
+    this.ended.values[row] = number;
+    this.endedAt.values[row] = event.at;
+    this.fate.values[row] = event.type === "deliver" ? FATE.delivered : FATE.lost;
+  }
+
+  #copyOf(row: number): number {
+    const [number = 0, at = 0] = [this.sent.values[row], this.sentAt.values[row]];
+    const [from = 0, to = 0, isQuiet = 0] = [this.from.values[row], this.to.values[row], this.isQuiet.values[row]];
+    this.#push({ number, at, from, to, isQuiet });
+    return this.count - 1;
+  }
+
+  #push(row: { number: number; at: number; from: number; to: number; isQuiet: number }): void {
+    this.sent.push(row.number);
+    this.sentAt.push(row.at);
+    this.from.push(row.from);
+    this.to.push(row.to);
+    this.isQuiet.push(row.isQuiet);
+    this.#quietCount += row.isQuiet;
+    this.ended.push(0);
+    this.endedAt.push(Number.POSITIVE_INFINITY);
+    this.fate.push(FATE.underway);
+  }
+}

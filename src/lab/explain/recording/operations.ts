@@ -1,0 +1,96 @@
+// What clients asked and what they were told, from call to return.
+import type { ClientInvokeEvent, ClientReturnEvent, SendEvent } from "../../trace/index.ts";
+import { fieldOf } from "./message-meaning.ts";
+
+/** Of a request that is sent more often, the first attempts and the last one are kept. */
+export const ATTEMPTS_MAX = 20;
+
+/** A replica's answer to a client of the course. */
+export interface Answer {
+  readonly event: number;
+  readonly at: number;
+  readonly from: string;
+  /** ok, fail or redirect. */
+  readonly type: string;
+  /** Its `leader` field. */
+  readonly leader: string;
+}
+
+/** One sending of a request of the course. */
+export interface Attempt {
+  readonly event: number;
+  readonly at: number;
+  readonly to: string;
+  readonly mid: string;
+  /** The first is the one that counts. */
+  readonly answers: Answer[];
+}
+
+/** One operation of a client. */
+export interface Operation {
+  /** The event that began it. */
+  readonly event: number;
+  readonly invoked: ClientInvokeEvent;
+  /** Absent while it is under way, and when nobody ever answered. */
+  returned?: ClientReturnEvent;
+  /** The event that ended it. */
+  returnedEvent?: number;
+  /** Empty outside the course. */
+  readonly attempts: Attempt[];
+  /** The answer that ended it, in the course. */
+  ok?: Answer;
+}
+
+export class Operations {
+  readonly #all: Operation[] = [];
+  readonly #byNumber = new Map<number, Operation>();
+  readonly #byMid = new Map<string, { readonly operation: Operation; readonly attempt: Attempt }>();
+  /** By client: the operation that its next request belongs to. Clients retry immediately after a redirect or a fail. */
+  readonly #next = new Map<string, Operation>();
+
+  /** In the order in which they began. */
+  get all(): readonly Operation[] {
+    return this.#all;
+  }
+
+  of(number: number): Operation | undefined {
+    return this.#byNumber.get(number);
+  }
+
+  begin(invoked: ClientInvokeEvent, event: number): void {
+    const operation: Operation = { event, invoked, attempts: [] };
+    this.#next.set(invoked.client, operation);
+    this.#all.push(operation);
+    this.#byNumber.set(invoked.operation, operation);
+  }
+
+  /** Takes a message. "retry": it belongs to a request that has been sent ATTEMPTS_MAX times, and does not end it. */
+  send({ at, from, to, message: type, body }: SendEvent, event: number): "retry" | undefined {
+    const mid = fieldOf(body, "MID");
+    if (typeof mid !== "string") return undefined;
+    const asking = this.#next.get(from);
+    if (asking !== undefined) {
+      const surplus = asking.attempts.length === ATTEMPTS_MAX ? asking.attempts.pop() : undefined;
+      if (surplus !== undefined) this.#byMid.delete(surplus.mid);
+      const attempt = { event, at, to, mid, answers: [] };
+      asking.attempts.push(attempt);
+      this.#byMid.set(mid, { operation: asking, attempt });
+      return surplus && "retry";
+    }
+    const { operation, attempt } = this.#byMid.get(mid) ?? {};
+    if (operation?.invoked.client !== to || attempt === undefined) return undefined;
+    attempt.answers.push({ event, at, from, type, leader: String(fieldOf(body, "leader")) });
+    if (type === "ok") return undefined;
+    this.#next.set(to, operation);
+    return operation.attempts.length === ATTEMPTS_MAX ? "retry" : undefined;
+  }
+
+  end(returned: ClientReturnEvent, event: number): void {
+    const operation = this.#byNumber.get(returned.operation);
+    if (operation === undefined) return;
+    operation.returned = returned;
+    operation.returnedEvent = event;
+    const ok = operation.attempts.at(-1)?.answers.findLast(({ type }) => type === "ok");
+    if (ok !== undefined) operation.ok = ok;
+  }
+}

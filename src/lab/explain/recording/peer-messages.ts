@@ -1,0 +1,111 @@
+// The messages between the replicas of a course run, with their fates and the puts that they carry.
+import type { Steps } from "../../../base/index.ts";
+import type { JsonValue, SendEvent, TraceEvent } from "../../trace/index.ts";
+import { type Fields, fieldsOf, type MessageMeaning, meaningOf } from "./message-meaning.ts";
+import { FATE, type Messages } from "./messages.ts";
+import type { Operation, Operations } from "./operations.ts";
+
+export interface PeerMessage extends Mutable<MessageMeaning> {
+  /** The event that sent it. */
+  readonly event: number;
+  readonly at: number;
+  readonly from: string;
+  readonly to: string;
+  readonly type: string;
+  /** Its type and the words in its fields, since some replicas name the method in a field. */
+  readonly label: string;
+  readonly bytes: number;
+  readonly fields: Fields;
+  /** The event that delivered it, and its time; both are Infinity if none did. */
+  readonly arrived: number;
+  readonly arrivedAt: number;
+  /** The puts whose values appear in it. */
+  readonly puts: readonly Operation[];
+  /** It may carry other puts, too: the trace has only a part of it, or it is encoded. */
+  isOpaque: boolean;
+  /** Of an answer: its request, if only one fits. */
+  request?: PeerMessage;
+}
+
+interface Source {
+  readonly messages: Messages;
+  readonly operations: Operations;
+  readonly replicas: readonly string[];
+  event(number: number): TraceEvent;
+}
+
+type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
+
+const ENVELOPE = /^(?:src|dst|leader|type|MID)$/;
+const WORD = /^(?!FFFF)[a-z_.-]{1,24}$/i;
+
+/** A text or a list of numbers of this length may be an encoding of puts, or a chunk of one. */
+const ENCODED_LENGTH = 44;
+
+/** A trace may omit the lists of a longer message. */
+const COMPLETE_BYTES = 2000;
+
+/** In the order of sending, with the meanings that their names suggest. A replica's messages to itself are left out. */
+export function* peerMessagesOf(recording: Source): Steps<readonly PeerMessage[]> {
+  const { messages, operations, replicas } = recording;
+  const written = operations.all.filter(({ invoked }) => invoked.name === "put");
+  const byValue = new Map(written.map((put) => [put.invoked.value, put]));
+  // By the event that sent it. A duplicated message has a row for each copy, and the first that arrived counts.
+  const found = new Map<number, PeerMessage>();
+  for (let row = 0; row < messages.count; row++) {
+    if (row % 256 === 0) yield;
+    const event = messages.sent.values[row] ?? 0;
+    const send = recording.event(event);
+    if (send.type !== "send" || Number.isFinite(found.get(event)?.arrived)) continue;
+    const { at, from, to, message: type, body, bytes = 0 } = send;
+    if (from === to || !replicas.includes(from) || !replicas.includes(to)) continue;
+    const ended = (column: ArrayLike<number>): number =>
+      (messages.fate.values[row] === FATE.delivered ? column[row] : undefined) ?? Number.POSITIVE_INFINITY;
+    const fate = { arrived: ended(messages.ended.values), arrivedAt: ended(messages.endedAt.values) };
+    const fields = fieldsOf(body);
+    const words = [...fields].filter(
+      ([name, value]) => !ENVELOPE.test(name) && typeof value === "string" && WORD.test(value),
+    );
+    const label = [type, ...words.map(([, word]) => word)].join();
+    const content = { fields, label, ...cargoOf(send, byValue), ...meaningOf(send) };
+    found.set(event, { event, at, from, to, type, bytes, ...fate, ...content });
+  }
+  const peers = [...found.values()];
+  if (!peers.some(({ puts }) => puts.length > 0)) for (const message of peers) message.isOpaque = true;
+  return peers;
+}
+
+/** Whether a message can have brought a put to its receiver. */
+export function mayCarry({ puts, isOpaque, kind }: PeerMessage, put: Operation): boolean {
+  return isOpaque || kind === "snapshot" || puts.includes(put);
+}
+
+export function isAppend({ kind, isAnswer }: MessageMeaning): boolean {
+  return kind === "append" && !isAnswer;
+}
+
+export function isVoteRequest({ kind, isAnswer }: MessageMeaning): boolean {
+  return kind === "vote" && !isAnswer;
+}
+
+function cargoOf(
+  { body, bytes = 0 }: SendEvent,
+  byValue: ReadonlyMap<JsonValue | undefined, Operation>,
+): Pick<PeerMessage, "puts" | "isOpaque"> {
+  const puts: Operation[] = [];
+  const json = JSON.stringify(body ?? null);
+  let isOpaque = bytes > 2 * json.length || (bytes > COMPLETE_BYTES && !json.includes('":['));
+  const pending = [body];
+  while (pending.length > 0) {
+    const value = pending.pop();
+    if (typeof value === "object" && value !== null) for (const part of Object.values(value)) pending.push(part);
+    isOpaque ||= Array.isArray(value) && value.length >= ENCODED_LENGTH && value.every(Number.isInteger);
+    if (typeof value !== "string") continue;
+    const words = byValue.has(value) ? [value] : value.split(/[\W_]+/);
+    const found = words.flatMap((word) => byValue.get(word) ?? []);
+    puts.push(...found);
+    const mayBeCut = /\w$/.test(value) && !byValue.has(words.at(-1));
+    isOpaque ||= (found.length === 0 || mayBeCut) && value.length >= ENCODED_LENGTH;
+  }
+  return { puts, isOpaque };
+}

@@ -1,0 +1,48 @@
+// Who can talk with whom while the network is cut.
+import type { PartitionView, RunView, TraceNodeId } from "../../trace/index.ts";
+
+/** Whether messages of `from` don't reach `to`. */
+export function isCut(partition: PartitionView | undefined, from: TraceNodeId, to: TraceNodeId): boolean {
+  if (partition === undefined || from === to) return false;
+  const { groups, oneWay = [] } = partition;
+  const side = groups.find((group) => group.includes(from));
+  return (side !== undefined && !side.includes(to)) || oneWay.some((link) => link.from === from && link.to === to);
+}
+
+/** Those of `others` with which a replica can exchange messages in both directions; itself included. */
+export function sideOf(
+  partition: PartitionView | undefined,
+  replica: TraceNodeId,
+  others: readonly TraceNodeId[],
+): readonly TraceNodeId[] {
+  return others.filter((other) => !isCut(partition, replica, other) && !isCut(partition, other, replica));
+}
+
+/** Whether a replica can exchange messages with a majority of `voters`. */
+export function reachesMajority(
+  partition: PartitionView,
+  replica: TraceNodeId,
+  voters: readonly TraceNodeId[],
+): boolean {
+  return sideOf(partition, replica, voters).length >= majorityOf(voters.length);
+}
+
+/** The members that decide, as `replica` knows them; all replicas that take part where the trace doesn't tell. */
+export function votersOf({ replicas }: RunView, replica?: TraceNodeId): readonly TraceNodeId[] {
+  const told = replica === undefined ? Object.values(replicas) : [replicas[replica]];
+  const voters = told.find((view) => view?.membership !== undefined)?.membership?.voters;
+  return voters ?? Object.keys(replicas);
+}
+
+/** Whether replicas are enough to decide: a majority of the voters, and of the voters before while the members are changed. */
+export function canDecide(view: RunView, ids: readonly TraceNodeId[], replica?: TraceNodeId): boolean {
+  const before = replica === undefined ? undefined : view.replicas[replica]?.membership?.outgoing;
+  return [votersOf(view, replica), ...(before === undefined || before.length === 0 ? [] : [before])].every(
+    (voters) => voters.filter((id) => ids.includes(id)).length >= majorityOf(voters.length),
+  );
+}
+
+/** So many of `count` members are a majority. */
+export function majorityOf(count: number): number {
+  return Math.floor(count / 2) + 1;
+}

@@ -1,0 +1,274 @@
+// A whole run, to be looked at: every event, and the way to any moment. Events are added as they come, and what is there can be used at once.
+import { finish, type Steps } from "../../../base/index.ts";
+import {
+  type RunEvent,
+  RunState,
+  type RunView,
+  type SendEvent,
+  type TraceEvent,
+  type TraceNodeId,
+  type VerdictEvent,
+  type ViolationEvent,
+} from "../../trace/index.ts";
+import { countUntil } from "../search.ts";
+import { Cuts } from "./cuts.ts";
+import { learnDialect } from "./dialect.ts";
+import { Entries } from "./entries.ts";
+import { inferLanes, type LifeEvent } from "./inferred-lanes.ts";
+import { Lane } from "./lanes.ts";
+import { Memberships } from "./memberships.ts";
+import { fieldOf, type MessageMeaning, meaningOf } from "./message-meaning.ts";
+import { Messages } from "./messages.ts";
+import { Operations } from "./operations.ts";
+import { type PeerMessage, peerMessagesOf } from "./peer-messages.ts";
+import { standingOf, Turns } from "./role-transitions.ts";
+
+/** A state is kept after so many events at least, and only when they are many times what it holds: so states take little room and time. */
+const EVENTS_BETWEEN_STATES = 1000;
+const EVENTS_PER_ITEM = 8;
+
+/** What can change a replica's role, term or leader. */
+const TURNING: ReadonlySet<string> = new Set(["state", "kill", "crash", "restart", "pause", "resume"]);
+
+/** `skipsRetries` leaves out the messages of a redirect loop. Event numbers then differ from the trace's. */
+type RecordingOptions = Readonly<Partial<Record<"isOfVisitor" | "skipsRetries", boolean>>>;
+
+/** Events have numbers from 1 on, as in `keelson trace print`. */
+export class Recording {
+  readonly messages = new Messages();
+  readonly operations = new Operations();
+  readonly cuts = new Cuts();
+  readonly memberships = new Memberships();
+  readonly entries = new Entries();
+  readonly turns = new Turns();
+  /** The broken rules that the trace names, in order of time. */
+  readonly violations: { readonly event: number; readonly violation: ViolationEvent }[] = [];
+  readonly lifeEvents: LifeEvent[] = [];
+  readonly #events: TraceEvent[] = [];
+  readonly #state = new RunState();
+  readonly #kept: { readonly event: number; readonly view: RunView }[] = [];
+  #nextKept = EVENTS_BETWEEN_STATES;
+  readonly #lanes = new Map<TraceNodeId, Lane>();
+  readonly #places = new Map<TraceNodeId, number>();
+  readonly #skipsRetries: boolean;
+  #run: RunEvent | undefined;
+  #verdict: VerdictEvent | undefined;
+  #peers: readonly PeerMessage[] = [];
+  #inferredLanes: ReadonlyMap<TraceNodeId, Lane> = new Map();
+  /** The number of events when `complete` last ran. */
+  #completed = 0;
+  /** Where the last question about a state ended: the next one is often a step further. */
+  #reached: { event: number; state: RunState } | undefined;
+
+  /** Faults are the acts of the person who looks at the run, as in the playground: explanations say "you". */
+  readonly isOfVisitor: boolean;
+
+  constructor({ isOfVisitor = false, skipsRetries = false }: RecordingOptions = {}) {
+    this.#skipsRetries = skipsRetries;
+    this.isOfVisitor = isOfVisitor;
+  }
+
+  /** The run's first event; undefined before it. */
+  get run(): RunEvent | undefined {
+    return this.#run;
+  }
+
+  /** The producer's verdict; undefined in a trace without one. */
+  get verdict(): VerdictEvent | undefined {
+    return this.#verdict;
+  }
+
+  /** The event with the number n is at n - 1. */
+  get events(): readonly TraceEvent[] {
+    return this.#events;
+  }
+
+  get eventCount(): number {
+    return this.#events.length;
+  }
+
+  /** The time of the last event, in ms. */
+  get endMs(): number {
+    return this.#events.at(-1)?.at ?? 0;
+  }
+
+  /** Replicas in the order of the run event, then any that appeared later. */
+  get replicas(): readonly TraceNodeId[] {
+    return [...this.#lanes.keys()];
+  }
+
+  /** The replicas that count towards a majority at a time: no learners, and no spare machines. */
+  votersAt(ms: number): readonly TraceNodeId[] {
+    return this.memberships.at(ms)?.voters ?? this.replicas;
+  }
+
+  /** The event with this number. Throws RangeError when there is none. */
+  event(number: number): TraceEvent {
+    const event = this.#events[number - 1];
+    if (event === undefined) throw new RangeError(`there is no event ${number} of ${this.eventCount}`);
+    return event;
+  }
+
+  /** The last event at or before a time; 1 before all others. */
+  eventAt(ms: number): number {
+    return Math.max(
+      1,
+      countUntil(this.#events, ({ at }) => at <= ms),
+    );
+  }
+
+  /** Whether the run follows the course's protocol: its config or its first message says so. */
+  get isOfCourse(): boolean {
+    const first = this.messages.count === 0 ? undefined : this.event(this.messages.sent.values[0] ?? 0);
+    if (first?.type !== "send") return fieldOf(this.#run?.config, "lifetimeMs") !== undefined;
+    return ["src", "dst", "leader"].every((name) => fieldOf(first.body, name) !== undefined);
+  }
+
+  /** Learns the dialect of a course run, for `peers`, `meaningOf` and the lanes. Call it after the last event. */
+  complete(): void {
+    finish(this.completing());
+  }
+
+  *completing(): Steps<void> {
+    if (this.#completed === this.eventCount || !this.isOfCourse) return;
+    this.#peers = yield* peerMessagesOf(this);
+    yield* learnDialect(this.#peers, this.operations.all);
+    this.#completed = this.eventCount;
+    this.#inferredLanes = inferLanes(this.replicas, this.#peers, this.lifeEvents);
+  }
+
+  /** The messages between the replicas of a completed course run, in the order of sending. */
+  get peers(): readonly PeerMessage[] {
+    return this.#peers;
+  }
+
+  /** The peer messages sent after one event and before another. */
+  peersBetween(after: number, before: number): readonly PeerMessage[] {
+    const until = (last: number): number => countUntil(this.#peers, ({ event }) => event <= last);
+    return this.#peers.slice(until(after), until(before - 1));
+  }
+
+  /** The meaning of a message: in the run's dialect once that is learned, else by its names. */
+  meaningOf(send: SendEvent): MessageMeaning {
+    const sent = this.messages.sent.values[this.messages.rowOf(send.id) ?? -1] ?? 0;
+    const peer = this.#peers[countUntil(this.#peers, ({ event }) => event < sent)];
+    return peer?.event === sent ? peer : meaningOf(send);
+  }
+
+  /** Roles and terms as the replica reported them; if it reported no term, as its messages show them. */
+  lane(replica: TraceNodeId): Lane {
+    return this.isInferred(replica) ? this.inferredLane(replica) : this.#reportedLane(replica);
+  }
+
+  /** Whether `lane` comes from messages. The roles in `turns` and `stateAfter` are then only the runner's belief. */
+  isInferred(replica: TraceNodeId): boolean {
+    return this.#inferredLanes.has(replica) && this.turns.of(replica).every(({ after }) => after.term === undefined);
+  }
+
+  /** Roles and terms by the messages alone. */
+  inferredLane(replica: TraceNodeId): Lane {
+    return this.#inferredLanes.get(replica) ?? new Lane();
+  }
+
+  #reportedLane(replica: TraceNodeId): Lane {
+    const known = this.#lanes.get(replica);
+    if (known !== undefined) return known;
+    const lane = new Lane();
+    this.#lanes.set(replica, lane);
+    return lane;
+  }
+
+  /** The number by which `messages` names a replica or client. */
+  placeOf(name: TraceNodeId): number {
+    const known = this.#places.get(name);
+    if (known !== undefined) return known;
+    this.#places.set(name, this.#places.size);
+    return this.#places.size - 1;
+  }
+
+  /** Takes the next event. */
+  add(event: TraceEvent): void {
+    const number = this.#events.length + 1;
+    const isRetry = event.type === "send" && this.operations.send(event, number) === "retry";
+    const isOrphan = event.type === "deliver" && this.messages.rowOf(event.id) === undefined;
+    if (this.#skipsRetries && (isRetry || isOrphan)) return;
+    this.#events.push(event);
+    const replica = TURNING.has(event.type) && "replica" in event ? event.replica : undefined;
+    const before = replica === undefined ? undefined : standingOf(this.#state.replica(replica));
+    this.#state.apply(event);
+    if (replica !== undefined && before !== undefined) {
+      const after = standingOf(this.#state.replica(replica));
+      this.turns.look({ event: number, at: event.at, replica, before, after });
+    }
+    this.#note(event, number);
+    if (number < this.#nextKept) return;
+    const view = this.#state.view();
+    this.#kept.push({ event: number, view });
+    this.#nextKept = number + Math.max(EVENTS_BETWEEN_STATES, EVENTS_PER_ITEM * itemsIn(view));
+  }
+
+  /** All that is known right after an event. */
+  stateAfter(number: number): RunView {
+    const reached = this.#reached;
+    const kept = this.#kept.findLast(({ event }) => event <= number);
+    const from =
+      reached !== undefined && reached.event <= number && reached.event >= (kept?.event ?? 0)
+        ? reached
+        : { event: kept?.event ?? 0, state: new RunState(kept?.view) };
+    for (let next = from.event + 1; next <= number; next++) from.state.apply(this.event(next));
+    this.#reached = { event: Math.max(from.event, number), state: from.state };
+    return from.state.view();
+  }
+
+  #look(replica: TraceNodeId, event: number): void {
+    const [role, term] = [this.#state.roleOf(replica), this.#state.termOf(replica)];
+    this.#reportedLane(replica).set({ event, at: this.event(event).at, role, term });
+  }
+
+  #note(event: TraceEvent, number: number): void {
+    switch (event.type) {
+      case "run":
+        this.#run = event;
+        for (const name of [...event.replicas, ...event.clients]) this.placeOf(name);
+        for (const replica of event.replicas) this.#look(replica, number);
+        return;
+      case "send":
+        return this.messages.send(event, { number, from: this.placeOf(event.from), to: this.placeOf(event.to) });
+      case "deliver":
+      case "drop":
+        return this.messages.end(event, number);
+      case "client-invoke":
+        return this.operations.begin(event, number);
+      case "client-return":
+        return this.operations.end(event, number);
+      case "violation":
+        this.violations.push({ event: number, violation: event });
+        return;
+      case "verdict":
+        this.#verdict = event;
+        return;
+      case "partition":
+        return this.cuts.cut(event, number, this.memberships.at(event.at));
+      case "heal":
+        return this.cuts.heal(event.at);
+      case "state":
+        this.memberships.look(this.#state, event);
+        this.entries.look(this.#state, { event, number });
+        return this.#look(event.replica, number);
+      case "kill":
+      case "crash":
+      case "restart":
+      case "pause":
+      case "resume":
+        this.lifeEvents.push({ event: number, at: event.at, replica: event.replica, type: event.type });
+        return this.#look(event.replica, number);
+      default:
+        return;
+    }
+  }
+}
+
+function itemsIn({ replicas, underway, operations }: RunView): number {
+  const entries = Object.values(replicas).reduce((sum, { log }) => sum + 1 + (log?.entries.length ?? 0), 0);
+  return entries + underway.length + operations.length;
+}

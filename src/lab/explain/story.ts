@@ -1,0 +1,61 @@
+// What a broken rule or a wrong answer comes down to.
+import { diagnose } from "./course/index.ts";
+import { wrongGetsOf } from "./course/wrong-gets.ts";
+import { legalOrder } from "./legal-order.ts";
+import type { Recording } from "./recording/recording.ts";
+import type { Story } from "./story-parts.ts";
+import { code, say } from "./text/phrase.ts";
+import { violationStory } from "./violation/violation-story.ts";
+
+/** Undefined when nothing is broken. */
+export function story(recording: Recording): Story | undefined {
+  const told = recording.isOfCourse
+    ? courseStory(recording)
+    : (violationStory(recording) ?? wrongAnswerStory(recording));
+  if (told === undefined || recording.turns.all.some(({ after }) => after.term !== undefined)) return told;
+  return { ...told, toSeeMore: TO_SEE_MORE };
+}
+
+/** Of a program that checks no answers itself: the first one that fits nowhere. */
+function wrongAnswerStory(recording: Recording): Story | undefined {
+  const { run, operations } = recording;
+  if (run?.producer === SIMULATOR || operations.all.length > CHECKED_MAX) return undefined;
+  const misfit = legalOrder(recording)?.misfit;
+  const { returned, returnedEvent } = (misfit && operations.of(misfit.operation)) ?? {};
+  if (returned === undefined || returnedEvent === undefined) return undefined;
+  const { at, operation } = returned;
+  const detail = "no order of the operations explains all answers";
+  const violation = { type: "violation", at, rule: "linearizable", detail, operations: [operation] } as const;
+  return violationStory(recording, { event: returnedEvent, violation });
+}
+
+/** The first cause of a course run that did not pass. Advice that rests on a guess says so. */
+function courseStory(recording: Recording): Story | undefined {
+  const { verdict, causes } = diagnose(recording);
+  const [cause] = causes;
+  if (verdict === "passed" || cause === undefined) return undefined;
+  const { title, proof, steps, guess, advice } = cause;
+  const wrong = wrongGetsOf(recording).find(({ get }) => steps.some(({ event }) => event === get.ok.event));
+  const order = wrong && legalOrder(recording, wrong.get.invoked.key);
+  const condition = guess === undefined ? "" : `A guess: ${guess.mistake}. If so: `;
+  return {
+    badge: verdict === "failed" ? "Failed" : "No verdict",
+    title: say`${title}`,
+    detail: say`${proof}`,
+    question: say`What does the trace show?`,
+    steps,
+    ...(advice && { toChange: { ...advice, text: say`${condition}${advice.text}` } }),
+    ...(order && { order }),
+  };
+}
+
+/** It checks all answers, and notes what it finds. */
+const SIMULATOR = "keelson simulator";
+
+/** More operations would take more than a moment to check. */
+const CHECKED_MAX = 5000;
+
+const TO_SEE_MORE: NonNullable<Story["toSeeMore"]> = {
+  text: say`This trace has only messages. Print a line when the state changes to see logs and commit indexes, too: ${code("docs/trace-format.md")}.`,
+  program: 'print(json.dumps({"keelson": "state", "role": role, "term": term}), flush=True)',
+};

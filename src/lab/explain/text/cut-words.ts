@@ -1,0 +1,50 @@
+// A cut of the network in words.
+import type { PartitionView, TraceNodeId } from "../../trace/index.ts";
+import { isCut } from "../recording/reach.ts";
+import { type Phrase, say } from "./phrase.ts";
+import { list } from "./words.ts";
+
+/** "n1 and n2 are cut off" names those without a majority; a cut of single links, the replica that all of them lead to. */
+export function cutWords(
+  partition: PartitionView,
+  replicas: readonly TraceNodeId[],
+  voters: readonly TraceNodeId[],
+): Phrase {
+  const { groups } = partition;
+  const small = groups.filter((group) => voters.filter((id) => group.includes(id)).length * 2 <= voters.length);
+  if (groups.length > 1 && small.length < groups.length) {
+    const off = small.flat();
+    return say`${list(off)} ${off.length === 1 ? "is" : "are"} cut off`;
+  }
+  if (groups.length > 1) {
+    return say`the network falls into ${groups.length} parts, none of them a majority`;
+  }
+  return linkWords(partition, replicas);
+}
+
+function linkWords(partition: PartitionView, replicas: readonly TraceNodeId[]): Phrase {
+  const links = replicas.flatMap((from) =>
+    replicas.filter((to) => isCut(partition, from, to)).map((to) => ({ from, to })),
+  );
+  const centre = replicas.find((id) => links.every(({ from, to }) => from === id || to === id));
+  if (links.length === 0) return say`all links work again`;
+  if (centre === undefined) {
+    const oneWay = links.filter(({ from, to }) => !isCut(partition, to, from)).length;
+    const count = (links.length + oneWay) / 2;
+    const remark =
+      oneWay === 0 ? "" : oneWay === count ? ", each in one direction" : `, ${oneWay} in one direction only`;
+    return say`${count} links are cut${remark}`;
+  }
+  const deafTo = links.filter(({ to }) => to === centre).map(({ from }) => from);
+  const muteTo = links.filter(({ from }) => from === centre).map(({ to }) => to);
+  const both = deafTo.filter((id) => muteTo.includes(id));
+  const [deaf, mute] = [deafTo, muteTo].map((ids) => ids.filter((id) => !both.includes(id)));
+  const parts = [
+    ...(both.length > 0 ? [`${centre} loses its ${both.length === 1 ? "link" : "links"} to ${list(both)}`] : []),
+    ...(deaf !== undefined && deaf.length > 0 ? [`${centre} no longer hears ${list(deaf)}`] : []),
+    ...(mute !== undefined && mute.length > 0
+      ? [`${list(mute)} no longer ${mute.length === 1 ? "hears" : "hear"} ${centre}`]
+      : []),
+  ];
+  return say`${parts.join("; ")}`;
+}

@@ -1,0 +1,62 @@
+// What a message carries, in words that fit after "sends" and before "arrives".
+import type { SendEvent, TraceNodeId } from "../../trace/index.ts";
+import { fieldOf } from "../recording/message-meaning.ts";
+import type { Recording } from "../recording/recording.ts";
+import { code, type Phrase, say } from "./phrase.ts";
+import { count, requestText } from "./words.ts";
+
+/** "a request for a vote", "a vote", "entries 5 to 7". `isQuiet`: a heartbeat or the answer to one. */
+export function cargoOf(recording: Recording, event: SendEvent, { isQuiet }: { readonly isQuiet: boolean }): Phrase {
+  const ofClient = clientCargo(recording, event);
+  if (ofClient !== undefined) return ofClient;
+  const { kind, isAnswer, isYes } = recording.meaningOf(event);
+  switch (kind) {
+    case "vote":
+      if (!isAnswer) return say`a request for a vote`;
+      return isYes === false ? say`a refusal to vote for it` : say`a vote`;
+    case "pre-vote":
+      if (!isAnswer) return say`the question whether a leader is missing`;
+      return isYes === false ? say`the answer that no election is needed` : say`the answer that a leader is missing`;
+    case "handover":
+      return say`the request to take over`;
+    case "snapshot":
+      return isAnswer ? say`word on the snapshot` : say`a piece of a snapshot`;
+    case "append":
+      return isAnswer ? appendAnswer(event, isYes) : appendCargo(event, isQuiet);
+    case "read":
+      return isAnswer ? say`the confirmation of a read` : say`a read to confirm`;
+    default:
+      return say`${code(event.message)}`;
+  }
+}
+
+function appendCargo({ summary = "", body }: SendEvent, isQuiet: boolean): Phrase {
+  const { from, to } = /entries (?<from>\d+)\.\.(?<to>\d+)/.exec(summary)?.groups ?? {};
+  if (from !== undefined && to !== undefined) return from === to ? say`entry ${from}` : say`entries ${from} to ${to}`;
+  const entries = fieldOf(body, "entries");
+  if (Array.isArray(entries) && entries.length > 0) return say`${count(entries.length, "entry")}`;
+  return isQuiet ? say`a heartbeat` : say`its log's end`;
+}
+
+function appendAnswer({ summary = "" }: SendEvent, isYes: boolean | undefined): Phrase {
+  const { index } = /^holds up to (?<index>\d+)/.exec(summary)?.groups ?? {};
+  if (index !== undefined) return say`word that it holds the entries up to ${index}`;
+  return isYes === false ? say`word that its log differs` : say`its answer`;
+}
+
+/** Between a client and a replica. */
+function clientCargo(recording: Recording, event: SendEvent): Phrase | undefined {
+  const isClient = (id: TraceNodeId): boolean => recording.run?.clients.includes(id) ?? false;
+  const operation = event.operation === undefined ? undefined : recording.operations.of(event.operation)?.invoked;
+  if (isClient(event.from)) {
+    if (operation === undefined) {
+      const [key, value] = [fieldOf(event.body, "key"), fieldOf(event.body, "value")];
+      if (typeof key !== "string") return say`${code(event.message)}`;
+      return say`${code(requestText({ name: event.message, key, ...(value !== undefined && { value }) }))}`;
+    }
+    return say`${code(requestText(operation))}`;
+  }
+  if (!isClient(event.to)) return undefined;
+  if (/refused|redirect/.test(`${event.summary} ${event.message}`)) return say`the word to ask another member`;
+  return say`its answer`;
+}

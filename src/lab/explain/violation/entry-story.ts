@@ -1,0 +1,84 @@
+// An entry that was called committed without a majority, lost although it had committed, or replaced.
+import type { TraceEntry, TraceNodeId } from "../../trace/index.ts";
+import { holdersOf } from "../recording/holders.ts";
+import { votersOf } from "../recording/reach.ts";
+import type { Recording } from "../recording/recording.ts";
+import { type Phrase, say, strong } from "../text/phrase.ts";
+import { entryName, list } from "../text/words.ts";
+import { electionOf } from "../why/election.ts";
+import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./told.ts";
+
+/** The rules that say that an entry committed without enough copies. */
+const TOO_EARLY = /^R(?:9|10)\b/;
+
+export function entryStory(recording: Recording, broken: Broken): Told | undefined {
+  const { violation, event, replicas } = broken;
+  const [replica] = replicas;
+  const { index, term } = /entry (?<index>\d+)(?:@(?<term>\d+))?/.exec(violation.detail)?.groups ?? {};
+  if (index === undefined || replica === undefined) return undefined;
+  const place = Number(index);
+  const view = recording.stateAfter(event);
+  const log = view.replicas[replica]?.log;
+  const commit = recording.entries.commitOf(place);
+  const found = log?.entries[place - log.snapshotIndex - 1] ?? commit;
+  const name = term === undefined ? found : { index: place, term: Number(term) };
+  const origin = name && recording.entries.origin(name);
+  if (origin === undefined) return undefined;
+  const { entry } = origin;
+  const what = entryName(entry);
+  const steps: ToldStep[] = [
+    {
+      event: origin.event,
+      at: recording.event(origin.event).at,
+      name: "Written",
+      text: say`${origin.replica}, the leader of term ${entry.term}, appended ${what} as entry ${place}`,
+    },
+  ];
+  if (!TOO_EARLY.test(violation.rule) && commit !== undefined && commit.event < event && commit.term === entry.term) {
+    const text = say`${what} committed on ${list(commit.holders)}`;
+    steps.push({ event: commit.event, at: commit.at, name: "Committed", text });
+  }
+  steps.push(...electionSteps(recording, { replica, since: origin.event, until: event }));
+  const text = breachText(recording, broken, { replica, entry });
+  return { steps: [...inOrder(steps), brokenStep(broken, text)], question: say`What happened to ${what}?` };
+}
+
+/** The last election that the replica won since the entry was written. */
+function electionSteps(
+  recording: Recording,
+  { replica, since, until }: { readonly replica: TraceNodeId; readonly since: number; readonly until: number },
+): readonly ToldStep[] {
+  const won = recording.turns.last(
+    replica,
+    until,
+    ({ before, after }) => after.role === "leader" && before.role !== "leader",
+  );
+  if (won === undefined || won.event <= since) return [];
+  const { votes } = electionOf(recording, replica, won.event);
+  const who = votes.length === 0 ? say`` : say` with the votes of ${list(votes.map(({ from }) => from))}`;
+  const text = say`${replica} won the election for term ${won.after.term ?? "?"}${who}`;
+  return [{ event: won.event, at: won.at, name: "New leader", text, messages: votes.map(({ row }) => row) }];
+}
+
+function breachText(
+  recording: Recording,
+  { event, violation }: Broken,
+  { replica, entry }: { readonly replica: TraceNodeId; readonly entry: TraceEntry },
+): Phrase {
+  const committed = strong(`${replica} committed it`);
+  if (/^R9\b/.test(violation.rule)) {
+    const { term = "?" } = recording.turns.standingAfter(replica, event);
+    return say`${committed} by counting its copies, though it led term ${term} and the entry is of term ${entry.term}`;
+  }
+  if (!/^R10\b/.test(violation.rule)) return say`${strong(violation.detail)}`;
+  const view = recording.stateAfter(event);
+  const { outgoing = [] } = view.replicas[replica]?.membership ?? {};
+  const voting = [...votersOf(view, replica), ...outgoing];
+  const holders = holdersOf(view, entry).filter((id) => voting.includes(id));
+  if (holders.length === 0) return say`${committed} before it was on any disk`;
+  const [now, before] = [votersOf(view, replica), outgoing].map(
+    (voters) => `${voters.filter((id) => holders.includes(id)).length} of ${voters.length}`,
+  );
+  const share = outgoing.length === 0 ? `${now} members` : `${now} new members and ${before} old ones`;
+  return say`${committed} when it was on ${holders.length === 1 ? "the disk" : "the disks"} of ${list(holders)} only: ${share}`;
+}

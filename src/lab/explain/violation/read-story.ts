@@ -1,0 +1,187 @@
+// A read that returned less than had committed when it was asked for.
+import type { TraceEntry, TraceNodeId } from "../../trace/index.ts";
+import type { EntryCommit } from "../recording/entries.ts";
+import type { Operation } from "../recording/operations.ts";
+import { majorityOf, reachesMajority } from "../recording/reach.ts";
+import type { Recording } from "../recording/recording.ts";
+import type { Turn } from "../recording/role-transitions.ts";
+import { cutWords } from "../text/cut-words.ts";
+import { code, type Phrase, say, strong } from "../text/phrase.ts";
+import { duration, entryName, list, seconds } from "../text/words.ts";
+import { electionOf, heardAt } from "../why/election.ts";
+import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./told.ts";
+
+/** How the simulator words it. */
+const DETAIL =
+  /^(?<replica>\S+) answered \w+\((?<key>[^)]*)\) of (?<client>\S+) from its state at (?<had>\d+); (?<needed>\d+) was committed/;
+
+interface StaleRead {
+  readonly replica: TraceNodeId;
+  readonly key: string;
+  readonly operation: Operation | undefined;
+  /** The last entry that it had applied, and the last one that had committed. */
+  readonly had: number;
+  readonly needed: number;
+  /** Of those in between the one that matters most: the last write of the key, or of any. */
+  readonly missed: { readonly commit: EntryCommit; readonly entry: TraceEntry };
+  /** The leader of a later term than the one that the replica leads. */
+  readonly ruler: Turn | undefined;
+}
+
+export function readStory(recording: Recording, broken: Broken): Told | undefined {
+  const read = readOf(recording, broken);
+  if (read === undefined) return undefined;
+  const { replica, key, needed, missed, ruler, operation } = read;
+  const { commit, entry } = missed;
+  const isOfKey = entry.key === key;
+  const what = entry.index === needed || isOfKey ? entryName(entry) : say`entry ${needed}`;
+  const steps: ToldStep[] = [
+    { event: commit.event, at: commit.at, name: "Written", text: say`${what} committed on ${list(commit.holders)}` },
+    ...(ruler === undefined ? confirmationSteps(recording, broken, read) : overthrowSteps(recording, ruler, replica)),
+  ];
+  const answered = {
+    ...brokenStep(broken, answerText(recording, broken, read)),
+    ...(operation !== undefined && { operation: operation.invoked.operation }),
+  };
+  return {
+    title: titleOf(read, broken),
+    detail: detailOf(recording, broken, read),
+    question: say`Why did ${operation?.invoked.client ?? "the client"} read an old ${isOfKey ? "value" : "state"}?`,
+    steps: [...inOrder(steps), answered],
+  };
+}
+
+function titleOf({ replica, key, missed: { commit, entry }, ruler }: StaleRead, { violation: { at } }: Broken): Phrase {
+  const late = duration(at - commit.at);
+  if (entry.key === key) {
+    return say`${replica} returned an old value of ${code(key)}, ${late} after ${entryName(entry)} had committed`;
+  }
+  if (ruler !== undefined) {
+    return say`${replica} answered a read ${duration(at - ruler.at)} after ${ruler.replica} had replaced it as the leader`;
+  }
+  return say`${replica} answered a read from an old state, ${late} after ${entryName(entry)} had committed`;
+}
+
+function detailOf({ turns }: Recording, { event }: Broken, { replica, ruler, had }: StaleRead): Phrase {
+  const { role, term, leader } = turns.standingAfter(replica, event);
+  if (ruler !== undefined) {
+    const { replica: other, after, at } = ruler;
+    return say`${replica} still acts as the leader of term ${term ?? "?"}. ${other} has led term ${after.term ?? "?"} since ${seconds(at)}, and ${replica} does not know.`;
+  }
+  if (role === "leader") return say`${replica} leads, but had applied only the entries up to ${had}.`;
+  const standing = leader === replica ? "takes itself for the leader" : `follows ${leader}`;
+  return say`${replica} ${leader === undefined ? "knows of no leader" : standing}, and had applied only the entries up to ${had}.`;
+}
+
+function readOf(recording: Recording, { violation, event }: Broken): StaleRead | undefined {
+  const { replica, key, client, had = 0, needed = 0 } = DETAIL.exec(violation.detail)?.groups ?? {};
+  if (replica === undefined || key === undefined) return undefined;
+  const operation = recording.operations.all.findLast(
+    ({ invoked, event: begun }) => begun < event && invoked.client === client && invoked.key === key,
+  );
+  const missed = [];
+  for (let index = Number(needed); index > Number(had); index--) {
+    const commit = recording.entries.commitOf(index);
+    const entry = commit && recording.entries.origin(commit)?.entry;
+    if (commit !== undefined && entry !== undefined) missed.push({ commit, entry });
+  }
+  const main =
+    missed.find(({ entry }) => entry.key === key) ?? missed.find(({ entry }) => entry.key !== undefined) ?? missed[0];
+  if (main === undefined) return undefined;
+  const ruler = newerLeader(recording, event, replica);
+  return { replica, key, operation, had: Number(had), needed: Number(needed), missed: main, ruler };
+}
+
+function newerLeader({ turns }: Recording, event: number, replica: TraceNodeId): Turn | undefined {
+  const own = turns.standingAfter(replica, event);
+  if (own.role !== "leader") return undefined;
+  return turns.all.find(
+    ({ event: won, after, before }) =>
+      won < event && after.role === "leader" && before.role !== "leader" && (after.term ?? 0) > (own.term ?? 0),
+  );
+}
+
+/** How another one came to lead, and why the old leader didn't notice. */
+function overthrowSteps(recording: Recording, ruler: Turn, old: TraceNodeId): readonly ToldStep[] {
+  const { handover } = electionOf(recording, ruler.replica, ruler.event);
+  const { replicas, cuts } = recording;
+  const cut = cuts.all.findLast(
+    (each) =>
+      each.from <= ruler.at + 1000 && each.to > ruler.at && !reachesMajority(each, old, recording.votersAt(each.from)),
+  );
+  const steps: ToldStep[] = [
+    {
+      event: ruler.event,
+      at: ruler.at,
+      name: "New leader",
+      text: say`${ruler.replica} won the election for term ${ruler.after.term ?? "?"}`,
+    },
+  ];
+  if (cut !== undefined) {
+    steps.push({
+      event: cut.event,
+      at: cut.from,
+      name: "Cut",
+      text: say`a partition: ${cutWords(cut, replicas, recording.votersAt(cut.from))}`,
+    });
+  }
+  if (handover !== undefined) {
+    const text = say`${handover.from} handed leadership to ${ruler.replica}`;
+    steps.push({ event: handover.event, at: handover.at, name: "Handover", text, messages: [handover.row] });
+  }
+  return steps;
+}
+
+/** The leader's word that a read may be served, when the replica had asked for it. */
+function confirmationSteps(
+  recording: Recording,
+  { event }: Broken,
+  { replica, operation, needed }: StaleRead,
+): readonly ToldStep[] {
+  for (let number = event; number > (operation?.event ?? event); number--) {
+    const heard = recording.event(number).type === "deliver" ? heardAt(recording, number) : undefined;
+    if (heard?.sent.to !== replica) continue;
+    const { kind, isAnswer } = recording.meaningOf(heard.sent);
+    const { index } = / at (?<index>\d+)$/.exec(heard.sent.summary ?? "")?.groups ?? {};
+    if (kind !== "read" || !isAnswer || index === undefined) continue;
+    const { from, at } = heard.sent;
+    const text =
+      Number(index) < needed
+        ? say`${strong(`${from} said that entry ${index} is enough`)}, though ${needed} had committed`
+        : say`${from} said that the read needs entry ${index}`;
+    return [{ event: heard.sentEvent, at, name: "Asked", text, messages: [heard.heard.row] }];
+  }
+  return [];
+}
+
+/** Whom a leader heard from between question and answer tells whether it asked. */
+function answerText(recording: Recording, { event }: Broken, { replica, operation, had, needed }: StaleRead): Phrase {
+  const answered = strong(`${replica} answered from its own store`);
+  const isLeader = recording.turns.standingAfter(replica, event).role === "leader";
+  const voters = recording.votersAt(recording.event(event).at);
+  if (isLeader && heardSince(recording, { replica, operation, event }) < majorityOf(voters.length)) {
+    return say`${answered}, without asking a majority whether it still leads`;
+  }
+  return say`${answered} at entry ${had}, without waiting for entry ${needed}`;
+}
+
+/** From how many replicas, itself included, it heard something that was said after the question had arrived. */
+function heardSince(
+  recording: Recording,
+  {
+    replica,
+    operation,
+    event,
+  }: { readonly replica: TraceNodeId; readonly operation: Operation | undefined; readonly event: number },
+): number {
+  const heard = new Set([replica]);
+  let askedAt = Number.POSITIVE_INFINITY;
+  for (let number = operation?.event ?? event; number < event; number++) {
+    const each = recording.event(number);
+    if (each.type !== "deliver" || each.to !== replica) continue;
+    if (each.from === operation?.invoked.client) askedAt = Math.min(askedAt, each.at);
+    const sentAt = heardAt(recording, number)?.sent.at ?? 0;
+    if (sentAt >= askedAt && recording.replicas.includes(each.from)) heard.add(each.from);
+  }
+  return heard.size;
+}

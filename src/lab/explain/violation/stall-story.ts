@@ -1,0 +1,68 @@
+// A cluster that could work and doesn't: what its members are, who asks for votes, and who refuses.
+import type { TraceNodeId } from "../../trace/index.ts";
+import { headline } from "../headline.ts";
+import type { Recording } from "../recording/recording.ts";
+import { say, strong } from "../text/phrase.ts";
+import { duration, entryName, list } from "../text/words.ts";
+import { heardAt } from "../why/election.ts";
+import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./told.ts";
+
+export function stallStory(recording: Recording, broken: Broken): Told {
+  const { event, violation } = broken;
+  const lastCommit = recording.entries.last;
+  const { title, detail } = headline(recording, event - 1);
+  const since = lastCommit?.event ?? 1;
+  const steps: ToldStep[] = [];
+  if (lastCommit !== undefined) {
+    const entry = recording.entries.origin(lastCommit)?.entry;
+    const what = entry === undefined ? `entry ${lastCommit.index}` : entryName(entry);
+    steps.push({
+      event: lastCommit.event,
+      at: lastCommit.at,
+      name: "Last commit",
+      text: say`${what} committed: the last entry that did`,
+    });
+  }
+  const healed = recording.cuts.all.findLast(({ to }) => to <= violation.at && to > (lastCommit?.at ?? 0));
+  if (healed !== undefined) {
+    steps.push({
+      event: recording.eventAt(healed.to),
+      at: healed.to,
+      name: "Change",
+      text: say`the network changed for the last time`,
+    });
+  }
+  steps.push(...campaignSteps(recording, { since, until: event }));
+  const text = say`${strong(`nothing had committed for ${duration(violation.at - (lastCommit?.at ?? 0))}`)}, though a majority could talk`;
+  return {
+    title: say`Nothing commits any more, though a majority can talk`,
+    detail: detail === undefined ? title : say`${title} ${detail}`,
+    question: say`Why does nothing commit?`,
+    steps: [...inOrder(steps), brokenStep(broken, text)],
+  };
+}
+
+/** For each member that asked for votes in vain: how often, and who refused at the end. */
+function campaignSteps(recording: Recording, { since, until }: { since: number; until: number }): readonly ToldStep[] {
+  const asked = new Map<TraceNodeId, { times: number; event: number; refusedBy: Set<TraceNodeId> }>();
+  for (let number = since; number < until; number++) {
+    const event = recording.event(number);
+    if (event.type === "timer" && event.timer === "election" && event.action === "fire") {
+      const known = asked.get(event.replica);
+      asked.set(event.replica, { times: (known?.times ?? 0) + 1, event: number, refusedBy: new Set() });
+    }
+    if (event.type !== "deliver") continue;
+    const sent = heardAt(recording, number)?.sent;
+    const meaning = sent && recording.meaningOf(sent);
+    const isVote = meaning?.kind === "vote" || meaning?.kind === "pre-vote";
+    if (isVote && meaning.isYes === false) asked.get(event.to)?.refusedBy.add(event.from);
+  }
+  return [...asked]
+    .toSorted(([, one], [, other]) => other.times - one.times)
+    .slice(0, 2)
+    .map(([replica, { times, event, refusedBy }]) => {
+      const refusal = refusedBy.size === 0 ? "" : `; at the end ${list([...refusedBy].toSorted())} refused`;
+      const text = say`${replica} asked for votes ${times === 1 ? "once" : `${times} times`} since${refusal}`;
+      return { event, at: recording.event(event).at, name: "In vain", text };
+    });
+}

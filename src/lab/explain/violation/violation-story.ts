@@ -1,0 +1,167 @@
+// The story of a broken rule that the simulator, or a replica itself, has noticed.
+import type { TraceNodeId, ViolationEvent } from "../../trace/index.ts";
+import { legalOrder } from "../legal-order.ts";
+import type { Recording } from "../recording/recording.ts";
+import type { Story, StoryStep } from "../story-parts.ts";
+import { eventText } from "../text/event-text.ts";
+import { type Phrase, say, strong } from "../text/phrase.ts";
+import { chainOf } from "../why/causes.ts";
+import type { Step } from "../why/question.ts";
+import { answerStory, twiceStory } from "./answer-story.ts";
+import { entryStory } from "./entry-story.ts";
+import { readStory } from "./read-story.ts";
+import { ruleWords } from "./rules.ts";
+import { stallStory } from "./stall-story.ts";
+import { type Broken, brokenStep, type Told, type ToldStep } from "./told.ts";
+import { voteStory } from "./vote-story.ts";
+
+const STEPS_MAX = 5;
+
+/** `first`: the broken rule to tell of; by default the first one that the trace names. */
+export function violationStory(
+  recording: Recording,
+  first: Pick<Broken, "event" | "violation"> | undefined = recording.violations[0],
+): Story | undefined {
+  if (first === undefined) return undefined;
+  const { violation } = first;
+  const words = ruleWords(violation.rule);
+  const broken: Broken = { ...first, replicas: replicasIn(recording, violation), words };
+  const told = tellerOf(violation)(recording, broken) ?? chainStory(recording, broken);
+  const toChange = told.toChange ?? (words && say`${words.toChange}`);
+  const order = isAboutAnswers(violation) ? legalOrder(recording) : undefined;
+  const own = detailOf(violation) === violation.rule ? undefined : say`${detailOf(violation)}.`;
+  const detail = told.detail ?? (words === undefined ? own : say`${words.harm}`);
+  return {
+    badge: violation.oracle === "assertion" ? "Program error" : `Rule broken: ${words?.name ?? violation.rule}`,
+    title: told.title ?? titleOf(broken),
+    ...(detail && { detail }),
+    question: told.question ?? say`How did it come to this?`,
+    steps: shown(told.steps),
+    ...(toChange && { toChange: { text: toChange, ...(words?.paper !== undefined && { rule: words.paper }) } }),
+    ...(order && { order }),
+  };
+}
+
+function tellerOf({ rule }: ViolationEvent): (recording: Recording, broken: Broken) => Told | undefined {
+  if (/^L5\b/.test(rule)) return readStory;
+  if (/^(?:L1\b|linearizable)/.test(rule)) return answerStory;
+  if (/^L4\b/.test(rule)) return twiceStory;
+  if (/^R(?:1|2|3)\b/.test(rule)) return voteStory;
+  if (/^(?:R(?:6|7|8|9|10|14|15)|L2)\b/.test(rule)) return entryStory;
+  if (/^R19\b/.test(rule)) return stallStory;
+  return chainStory;
+}
+
+function isAboutAnswers({ rule }: ViolationEvent): boolean {
+  return /^L[1-5]\b|linearizable/.test(rule);
+}
+
+function titleOf({ violation, replicas: [replica], words }: Broken): Phrase {
+  if (violation.oracle === "assertion") return say`A member stopped with an error: ${violation.rule}`;
+  if (words === undefined) return say`This no longer holds: ${violation.rule}`;
+  return say`${replica ?? "A member"} ${words.did}`;
+}
+
+/** Without the numbers of stores that only their program understands, and without what follows in further lines. */
+function detailOf({ detail }: ViolationEvent): string {
+  const [line = ""] = detail.split("\n");
+  return line
+    .replace(/: \[.*$/, " differs from the others")
+    .replace(/: \S+ (?:down|leader|follower|learner|candidate|pre-candidate)\b.*$/, "")
+    .replace(/\.$/, "");
+}
+
+/** The last steps before the rule broke: what the replica received, and where that came from. */
+function chainStory(recording: Recording, broken: Broken): Told {
+  const { event, violation, replicas } = broken;
+  const { oracle } = violation;
+  // Nothing that just happened explains a state that differs, or a rule that names no replica.
+  const isSudden = oracle !== "state-hash" && (replicas.length > 0 || oracle === "assertion");
+  const last = isSudden ? lastOf(recording, event, replicas) : undefined;
+  const chain = last === undefined ? [] : chainOf(recording, last, { max: STEPS_MAX - 1 }).toReversed();
+  const steps = chain.map((number): ToldStep => {
+    const { at, type } = recording.event(number);
+    return { event: number, at, name: NAMES[type] ?? "Before", text: eventText(recording, number) };
+  });
+  const before = steps.length > 0 ? steps : lifeSteps(recording, event, replicas);
+  return { steps: [...before, brokenStep(broken, say`${strong(detailOf(violation))}`)] };
+}
+
+/** Restarts, crashes and received snapshots: what sets one replica apart from the others. */
+function lifeSteps(recording: Recording, event: number, [replica]: readonly TraceNodeId[]): readonly ToldStep[] {
+  const steps: ToldStep[] = [];
+  for (let number = event - 1; number >= 1 && steps.length < 3; number--) {
+    const each = recording.event(number);
+    if (!("replica" in each) || (replica !== undefined && each.replica !== replica)) continue;
+    const base = { event: number, at: each.at };
+    if (each.type === "restart") steps.push({ ...base, name: "Restart", text: eventText(recording, number) });
+    if (each.type === "kill" || each.type === "crash")
+      steps.push({ ...base, name: "Crash", text: eventText(recording, number) });
+    const received = each.type === "state" ? each.log?.find((change) => change.kind === "compact") : undefined;
+    if (received?.kind === "compact" && each.type === "state" && each.log?.[0]?.kind === "truncate") {
+      steps.push({
+        ...base,
+        name: "Snapshot",
+        text: say`${each.replica} took over a snapshot up to entry ${received.to}`,
+      });
+    }
+  }
+  return steps.toReversed();
+}
+
+const NAMES: Readonly<Record<string, string>> = {
+  send: "Sent",
+  deliver: "Received",
+  state: "Changed",
+  persist: "Disk",
+  timer: "Timer",
+  restart: "Restart",
+  "client-invoke": "Request",
+};
+
+/** The last event of the first of the replicas; of any, when none is named. */
+function lastOf(recording: Recording, event: number, [replica]: readonly TraceNodeId[]): number | undefined {
+  for (let number = event - 1; number >= 1; number--) {
+    const owner = ownerOf(recording, number);
+    if (owner !== undefined && (replica === undefined || owner === replica)) return number;
+  }
+  return undefined;
+}
+
+function ownerOf(recording: Recording, number: number): TraceNodeId | undefined {
+  const event = recording.event(number);
+  if (event.type === "annotation") return undefined;
+  const owner =
+    event.type === "send"
+      ? event.from
+      : event.type === "deliver"
+        ? event.to
+        : "replica" in event
+          ? event.replica
+          : undefined;
+  return owner !== undefined && recording.replicas.includes(owner) ? owner : undefined;
+}
+
+/** At most so many steps: those nearest to the breach. Each is shown until the next one begins. */
+function shown(steps: readonly ToldStep[]): readonly StoryStep[] {
+  const last = steps.slice(-STEPS_MAX);
+  return last.map((step, place) => {
+    const next: Step | undefined = last[place + 1];
+    return {
+      ...step,
+      from: Math.max(0, step.at - 20),
+      to: Math.max(step.at + 5, Math.min(step.at + 30, next?.at ?? step.at)),
+    };
+  });
+}
+
+/** Where the first name is not the one that the rule is about: "... of n2 changed n3", "lost touch with the leader n5". */
+const CULPRIT = /(?:changed|touch with the leader) ([\w-]+)/;
+
+/** In the order in which the violation names them. */
+function replicasIn(recording: Recording, { replica, detail }: ViolationEvent): readonly TraceNodeId[] {
+  const words = [...(replica === undefined ? [] : [replica]), ...detail.split(/[^\p{L}\p{N}_-]+/u)];
+  const [, culprit] = CULPRIT.exec(detail) ?? [];
+  const named = new Set([culprit ?? "", ...words].filter((word) => recording.replicas.includes(word)));
+  return [...named];
+}

@@ -1,0 +1,59 @@
+// A member that voted twice, forgot its vote or term, or led without the votes it needs.
+import type { TraceNodeId } from "../../trace/index.ts";
+import type { Recording } from "../recording/recording.ts";
+import { say, strong } from "../text/phrase.ts";
+import { list } from "../text/words.ts";
+import { electionOf } from "../why/election.ts";
+import { type Broken, brokenStep, inOrder, type Told } from "./told.ts";
+
+export function voteStory(recording: Recording, broken: Broken): Told | undefined {
+  const { violation, event, replicas } = broken;
+  const [replica] = replicas;
+  if (replica === undefined) return undefined;
+  const steps = [...voteSteps(recording, { replica, before: event })];
+  if (/^R1\b/.test(violation.rule)) steps.push(...electionSteps(recording, { replica, before: event }));
+  return { steps: [...inOrder(steps), brokenStep(broken, say`${strong(violation.detail)}`)] };
+}
+
+/** The votes of one member in its last term, and its restarts since. */
+function voteSteps(recording: Recording, { replica, before }: { replica: TraceNodeId; before: number }): Told["steps"] {
+  const steps: Told["steps"][number][] = [];
+  for (let number = before - 1; number >= 1 && steps.length < 3; number--) {
+    const event = recording.event(number);
+    if (!("replica" in event) || event.replica !== replica) continue;
+    if (event.type === "kill" || event.type === "crash")
+      steps.push({ event: number, at: event.at, name: "Crash", text: say`${replica} crashed` });
+    if (event.type === "restart") {
+      const text = say`${replica} started again${event.wiped === true ? " with an empty disk" : ""}`;
+      steps.push({ event: number, at: event.at, name: "Restart", text });
+    }
+    if (event.type === "state" && event.votedFor != null) {
+      const { term } = recording.turns.standingAfter(replica, number);
+      const text = say`${replica} voted for ${event.votedFor === replica ? "itself" : event.votedFor} in term ${term ?? "?"}`;
+      steps.push({ event: number, at: event.at, name: "Vote", text });
+      break;
+    }
+  }
+  return steps;
+}
+
+function electionSteps(
+  recording: Recording,
+  { replica, before }: { replica: TraceNodeId; before: number },
+): Told["steps"] {
+  const { timer, asked, votes, preVotes } = electionOf(recording, replica, before - 1);
+  const steps: Told["steps"][number][] = [];
+  if (timer !== undefined) steps.push({ ...timer, name: "Timer", text: say`the election timer of ${replica} fired` });
+  if (asked !== undefined) steps.push({ ...asked, name: "Question", text: say`${replica} asked for votes` });
+  const [pre] = preVotes;
+  if (pre !== undefined && asked === undefined) {
+    const text = say`${list(preVotes.map(({ from }) => from))} agreed that a leader was missing: that is no vote yet`;
+    steps.push({ event: pre.event, at: pre.at, name: "No vote", text, messages: preVotes.map(({ row }) => row) });
+  }
+  const [vote] = votes;
+  if (vote !== undefined) {
+    const text = say`${list(votes.map(({ from }) => from))} voted for it`;
+    steps.push({ event: vote.event, at: vote.at, name: "Votes", text, messages: votes.map(({ row }) => row) });
+  }
+  return steps;
+}

@@ -1,0 +1,106 @@
+// From an event back to the one that made it happen: what its replica had just received, or what a timer, a client or a fault began.
+import type { TraceEvent, TraceNodeId } from "../../trace/index.ts";
+import type { Recording } from "../recording/recording.ts";
+import { heardAt } from "./election.ts";
+
+/** A real replica answers within this time, so its answer belongs to the last question. */
+const ANSWER_MS_MAX = 1000;
+
+/** The events from one back to its first cause, itself first. */
+export function chainOf(recording: Recording, number: number, { max }: { readonly max: number }): readonly number[] {
+  const chain = [number];
+  for (
+    let next = causeOf(recording, number);
+    next !== undefined && chain.length < max;
+    next = causeOf(recording, next)
+  ) {
+    chain.push(next);
+  }
+  return chain;
+}
+
+/** The event that made this one happen; undefined where the trace doesn't prove any. */
+function causeOf(recording: Recording, number: number): number | undefined {
+  const event = recording.event(number);
+  switch (event.type) {
+    case "deliver":
+    case "drop":
+      return heardAt(recording, number)?.sentEvent;
+    case "client-return":
+      return lastBefore(recording, number, (each) => isFor(each, event.client));
+    case "send":
+      return triggerOf(recording, number, event.from) ?? questionOf(recording, number);
+    case "persist":
+      return event.phase === "done" ? writeOf(recording, number) : triggerOf(recording, number, event.replica);
+    case "state":
+      return triggerOf(recording, number, event.replica);
+    default:
+      return undefined;
+  }
+}
+
+/** What the replica took in right before, at the same moment. */
+function triggerOf(recording: Recording, number: number, replica: TraceNodeId): number | undefined {
+  const { at } = recording.event(number);
+  return lastBefore(
+    recording,
+    number,
+    (each) =>
+      isFor(each, replica) ||
+      ("replica" in each &&
+        each.replica === replica &&
+        ((each.type === "timer" && each.action === "fire") ||
+          (each.type === "persist" && each.phase === "done") ||
+          each.type === "restart")),
+    at,
+  );
+}
+
+/** The question that an answer answers, of a replica that takes its time. */
+function questionOf(recording: Recording, number: number): number | undefined {
+  const event = recording.event(number);
+  if (event.type !== "send") return undefined;
+  const isToClient = recording.run?.clients.includes(event.to) ?? false;
+  if (!isToClient && !recording.meaningOf(event).isAnswer) return undefined;
+  return lastBefore(
+    recording,
+    number,
+    (each) => isFor(each, event.from) && each.from === event.to,
+    event.at - ANSWER_MS_MAX,
+  );
+}
+
+/** The beginning of a write to the disk. */
+function writeOf(recording: Recording, number: number): number | undefined {
+  const done = recording.event(number);
+  if (done.type !== "persist") return undefined;
+  return lastBefore(
+    recording,
+    number,
+    (each) =>
+      each.type === "persist" &&
+      each.replica === done.replica &&
+      each.phase === "start" &&
+      (each.lastIndex === undefined || each.lastIndex === done.lastIndex),
+    done.at - ANSWER_MS_MAX,
+  );
+}
+
+function isFor(event: TraceEvent, name: string): event is Extract<TraceEvent, { type: "deliver" }> {
+  return event.type === "deliver" && event.to === name;
+}
+
+/** The last event before another one that passes, not older than `from`. */
+function lastBefore(
+  recording: Recording,
+  number: number,
+  passes: (event: TraceEvent) => boolean,
+  from = recording.event(number).at,
+): number | undefined {
+  for (let earlier = number - 1; earlier >= 1; earlier--) {
+    const event = recording.event(earlier);
+    if (event.at < from) return undefined;
+    if (passes(event)) return earlier;
+  }
+  return undefined;
+}

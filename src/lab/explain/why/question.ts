@@ -1,0 +1,34 @@
+// What can be asked about a run, and how answers look.
+import type { TraceNodeId } from "../../trace/index.ts";
+import type { Phrase } from "../text/phrase.ts";
+
+export type Question =
+  /** Why is a replica what it is at this event? */
+  | { readonly kind: "role"; readonly replica: TraceNodeId; readonly event: number }
+  /** Why is the entry in this replica's log committed, not committed, or replaced, as things are at this event? */
+  | { readonly kind: "entry"; readonly replica: TraceNodeId; readonly index: number; readonly event: number }
+  /** Why did this happen: a message, its loss, a crash, an answer? */
+  | { readonly kind: "event"; readonly event: number }
+  /** Why this answer, or none? */
+  | { readonly kind: "operation"; readonly operation: number };
+
+/** A chain of causes, from what was asked about back to what began it. */
+export interface Explanation {
+  /** "Why does n4 lead?" */
+  readonly question: Phrase;
+  readonly steps: readonly Step[];
+}
+
+export interface Step {
+  readonly event: number;
+  readonly at: number;
+  readonly text: Phrase;
+  /** The messages that show it: rows of `recording.messages`. */
+  readonly messages?: readonly number[];
+  /** The number of the client operation that it is about. */
+  readonly operation?: number;
+  /** Where the paper says so: "Raft §5.4.2". */
+  readonly rule?: string;
+  /** Here a rule was broken. */
+  readonly isBroken?: boolean;
+}

@@ -1,0 +1,95 @@
+// Why an entry is committed, not committed yet, or replaced.
+import type { RunView, TraceEntry, TraceNodeId } from "../../trace/index.ts";
+import type { EntryCommit } from "../recording/entries.ts";
+import { holdersOf } from "../recording/holders.ts";
+import { canDecide, majorityOf, sideOf, votersOf } from "../recording/reach.ts";
+import type { Recording } from "../recording/recording.ts";
+import { type Phrase, say } from "../text/phrase.ts";
+import { entryName, list } from "../text/words.ts";
+import type { Explanation, Step } from "./question.ts";
+
+export function whyEntry(
+  recording: Recording,
+  { replica, index, event }: { readonly replica: TraceNodeId; readonly index: number; readonly event: number },
+): Explanation | undefined {
+  const view = recording.stateAfter(event);
+  const log = view.replicas[replica]?.log;
+  const entry = log?.entries[index - log.snapshotIndex - 1];
+  if (entry === undefined) return undefined;
+  const known = recording.entries.commitOf(index);
+  const commit = known !== undefined && known.event <= event ? known : undefined;
+  const fate =
+    commit === undefined
+      ? waitingStep(recording, { view, entry, event, replica })
+      : commitStep(recording, { commit, entry, voters: votersOf(view, replica).length });
+  return { question: questionOf(entry, commit), steps: [fate, ...beginningSteps(recording, entry)] };
+}
+
+function questionOf(entry: TraceEntry, commit: EntryCommit | undefined): Phrase {
+  const name = entryName(entry);
+  if (commit === undefined) return say`Why is ${name} not committed?`;
+  return commit.term === entry.term ? say`Why is ${name} committed?` : say`Why was ${name} replaced?`;
+}
+
+function commitStep(
+  recording: Recording,
+  { commit, entry, voters }: { readonly commit: EntryCommit; readonly entry: TraceEntry; readonly voters: number },
+): Step {
+  const { event, at, holders, term, index } = commit;
+  const base = { event, at, rule: "Raft §5.3" };
+  if (term === entry.term)
+    return { ...base, text: say`${list(holders)} had it on disk: ${holders.length} of ${voters}` };
+  const other = recording.entries.origin(commit)?.entry;
+  return {
+    ...base,
+    text: say`another entry committed in its place: ${other === undefined ? `entry ${index}` : entryName(other)}`,
+  };
+}
+
+function waitingStep(
+  recording: Recording,
+  {
+    view,
+    entry,
+    event,
+    replica,
+  }: { readonly view: RunView; readonly entry: TraceEntry; readonly event: number; readonly replica: TraceNodeId },
+): Step {
+  const { at } = recording.event(event);
+  const voters = votersOf(view, replica);
+  const holders = holdersOf(view, entry).filter((id) => voters.includes(id));
+  const copies = `it is on ${holders.length} of ${voters.length} disks`;
+  const leader = Object.entries(view.replicas).find(([, { role, status }]) => role === "leader" && status === "up");
+  const term = leader?.[1].term ?? entry.term;
+  if (!canDecide(view, holders, replica)) {
+    return { event, at, text: say`${copies}, and ${majorityOf(voters.length)} are needed`, rule: "Raft §5.3" };
+  }
+  if (term > entry.term) {
+    return {
+      event,
+      at,
+      text: say`${copies}, but it is of term ${entry.term}: it commits with the first entry of term ${term}`,
+      rule: "Raft §5.4.2",
+    };
+  }
+  return { event, at, text: say`${copies}: the leader commits it when it has heard so`, rule: "Raft §5.3" };
+}
+
+/** Who wrote it, and for whom. */
+function beginningSteps(recording: Recording, entry: TraceEntry): readonly Step[] {
+  const origin = recording.entries.origin(entry);
+  if (origin === undefined) return [];
+  const { event, replica } = origin;
+  const view = recording.stateAfter(event);
+  const voters = votersOf(view, replica);
+  const side = sideOf(view.partition, replica, voters);
+  const reach = side.length < voters.length ? `, while it reached ${side.length} of ${voters.length} members` : "";
+  const text = say`${replica}, the leader of term ${entry.term}, appended it${reach}`;
+  const steps: Step[] = [{ event, at: recording.event(event).at, text }];
+  const operation = entry.operation === undefined ? undefined : recording.operations.of(entry.operation);
+  if (operation !== undefined) {
+    const { client, at } = operation.invoked;
+    steps.push({ event: operation.event, at, text: say`${client} asked for it` });
+  }
+  return steps;
+}

@@ -1,0 +1,78 @@
+// Why an event happened: back from it to a timer, a client or a fault.
+import type { DropEvent } from "../../trace/index.ts";
+import type { Recording } from "../recording/recording.ts";
+import { eventText } from "../text/event-text.ts";
+import { say } from "../text/phrase.ts";
+import { chainOf } from "./causes.ts";
+import { heardAt } from "./election.ts";
+import { endingOf } from "./endings.ts";
+import type { Explanation, Step } from "./question.ts";
+import { whyOperation } from "./why-operation.ts";
+import { whyRole } from "./why-role.ts";
+
+const STEPS_MAX = 8;
+
+export function whyEvent(recording: Recording, number: number): Explanation | undefined {
+  const event = recording.event(number);
+  switch (event.type) {
+    case "client-invoke":
+    case "client-return":
+      return whyOperation(recording, event.operation);
+    case "kill":
+    case "crash":
+    case "pause":
+      return whyRole(recording, { replica: event.replica, event: number });
+    case "run":
+    case "heal":
+    case "annotation":
+      return undefined;
+    case "drop":
+      return whyLost(recording, event, number);
+    default: {
+      const turn = recording.turns.at(number);
+      if (turn !== undefined && turn.before.role !== turn.after.role && turn.after.role !== "follower") {
+        return whyRole(recording, { replica: turn.replica, event: number });
+      }
+      return { question: say`Why this: ${eventText(recording, number)}?`, steps: stepsOf(recording, number) };
+    }
+  }
+}
+
+/** A lost message: when it was sent, and what stood in its way. */
+function whyLost(recording: Recording, { at, to, from, reason, detail }: DropEvent, number: number): Explanation {
+  const steps: Step[] = [];
+  const cut = reason === "partition" ? recording.cuts.at(at) : undefined;
+  const death = reason === "dead" ? recording.turns.last(to, number, ({ after }) => after.role === "dead") : undefined;
+  if (cut !== undefined) steps.push({ event: cut.event, at: cut.from, text: eventText(recording, cut.event) });
+  else if (death !== undefined)
+    steps.push({ event: death.event, at: death.at, text: eventText(recording, death.event) });
+  else steps.push({ event: number, at, text: say`${detail ?? LOSSES[reason] ?? `it was lost: ${reason}`}` });
+  const sent = heardAt(recording, number);
+  if (sent !== undefined) {
+    const { sentEvent, heard } = sent;
+    steps.push({ event: sentEvent, at: sent.sent.at, text: eventText(recording, sentEvent), messages: [heard.row] });
+  }
+  return { question: say`Why was this message from ${from} to ${to} lost?`, steps };
+}
+
+const LOSSES: Readonly<Record<string, string>> = {
+  loss: "the run lost it by chance: networks do that",
+  aimed: "the run lost this very message on purpose",
+  "not-ready": "its receiver was not ready yet",
+  overflow: "its receiver took in messages too slowly",
+  malformed: "it was not well-formed",
+};
+
+function stepsOf(recording: Recording, number: number): readonly Step[] {
+  const [, ...causes] = chainOf(recording, number, { max: STEPS_MAX });
+  const steps: Step[] = causes.map((event) => {
+    const cause = recording.event(event);
+    const row = cause.type === "deliver" || cause.type === "send" ? recording.messages.rowOf(cause.id) : undefined;
+    return { event, at: cause.at, text: eventText(recording, event), ...(row !== undefined && { messages: [row] }) };
+  });
+  const first = causes.at(-1);
+  const root = first === undefined ? undefined : recording.event(first);
+  if (first === undefined || root?.type !== "timer") return steps;
+  const ending = endingOf(recording, { event: first, at: root.at, except: root.replica });
+  return ending === undefined ? steps : [...steps, { event: ending.event, at: ending.at, text: ending.text }];
+}

@@ -1,0 +1,54 @@
+// Why a follower knows no leader: what it heard or did last, and what became of the leaders.
+import type { TraceNodeId } from "../../trace/index.ts";
+import type { Recording } from "../recording/recording.ts";
+import type { Turn } from "../recording/role-transitions.ts";
+import { say } from "../text/phrase.ts";
+import { heardAt } from "./election.ts";
+import { endingOf } from "./endings.ts";
+import type { Explanation, Step } from "./question.ts";
+
+export function whyLeaderless(
+  recording: Recording,
+  { replica, event }: { readonly replica: TraceNodeId; readonly event: number },
+): Explanation {
+  const last = recording.turns.last(replica, event, ({ before }) => before.role !== "paused");
+  return {
+    question: say`Why does ${replica} have no leader?`,
+    steps: [...(last === undefined ? [] : [ownStep(recording, last)]), leaderStep(recording, { replica, event })],
+  };
+}
+
+/** What made it a follower without a leader. */
+function ownStep(recording: Recording, { event, at, replica, before, after }: Turn): Step {
+  const isNew = before.role === undefined || before.role === "dead";
+  if (isNew) return { event, at, text: say`it started, and members start as followers`, rule: "Raft §5.2" };
+  if (after.term === before.term) return { event, at, text: say`it asked for votes, and did not get enough` };
+  const heard = event > 1 ? heardAt(recording, event - 1) : undefined;
+  const term = after.term ?? "?";
+  if (heard?.sent.to !== replica) return { event, at, text: say`it entered term ${term}, and knows no leader of it` };
+  const { kind, isAnswer } = recording.meaningOf(heard.sent);
+  const text =
+    kind === "vote" && !isAnswer
+      ? say`${heard.sent.from} asked for its vote in term ${term}`
+      : say`it heard of term ${term} from ${heard.sent.from}`;
+  return { event, at, text, messages: [heard.heard.row], rule: "Raft §5.1" };
+}
+
+/** Where the leader is: not reached by it, gone, or not elected yet. */
+function leaderStep(
+  recording: Recording,
+  { replica, event }: { readonly replica: TraceNodeId; readonly event: number },
+): Step {
+  const { turns, replicas } = recording;
+  const leading = replicas
+    .flatMap((id) => turns.last(id, event, ({ before, after }) => before.role !== after.role) ?? [])
+    .filter(({ after }) => after.role === "leader")
+    .toSorted((one, other) => (other.after.term ?? 0) - (one.after.term ?? 0))[0];
+  if (leading !== undefined) {
+    const text = say`${leading.replica} leads term ${leading.after.term ?? "?"}, and ${replica} has not heard from it since`;
+    return { event: leading.event, at: leading.at, text };
+  }
+  const ending = endingOf(recording, { event: event + 1, at: recording.event(event).at });
+  if (ending !== undefined) return { event: ending.event, at: ending.at, text: ending.text };
+  return { event: 1, at: 0, text: say`no leader has been elected yet` };
+}

@@ -1,0 +1,181 @@
+// Why a client got its answer, or none.
+import type { DeliverEvent, DropEvent, SendEvent } from "../../trace/index.ts";
+import type { Operation } from "../recording/operations.ts";
+import { majorityOf, sideOf } from "../recording/reach.ts";
+import type { Recording } from "../recording/recording.ts";
+import { code, type Phrase, say, strong } from "../text/phrase.ts";
+import { duration, entryName, list, requestText, valueText } from "../text/words.ts";
+import { heardAt } from "./election.ts";
+import type { Explanation, Step } from "./question.ts";
+
+/** Of a request that was sent again and again, so many sendings are told. */
+const ATTEMPTS_MAX = 3;
+
+/** The last write of a key is looked for among so many entries. */
+const WRITES_MAX = 10_000;
+
+/** A crash that comes later than this has nothing to do with the missing answer. */
+const CRASH_MS_MAX = 1000;
+
+/** One sending of a request, and what became of it. */
+interface Attempt {
+  readonly event: number;
+  readonly sent: SendEvent;
+  readonly row: number;
+  /** How the request itself ended. */
+  end?: DeliverEvent | DropEvent;
+  answer?: { readonly event: number; readonly sent: SendEvent; readonly row: number };
+}
+
+export function whyOperation(recording: Recording, number: number): Explanation | undefined {
+  const operation = recording.operations.of(number);
+  if (operation === undefined) return undefined;
+  const { invoked, returned } = operation;
+  const attempts = attemptsOf(recording, operation);
+  const what = code(requestText(invoked));
+  const first = { event: operation.event, at: invoked.at, text: say`${invoked.client} asked for it` };
+  if (returned?.outcome === "ok") {
+    const question =
+      returned.value === undefined || (returned.value === null && invoked.value !== undefined)
+        ? say`Why did ${what} succeed?`
+        : say`Why did ${what} return ${code(valueText(returned.value))}?`;
+    return { question, steps: [...answerSteps(recording, operation, attempts), first] };
+  }
+  const question =
+    returned?.outcome === "fail" ? say`Why did ${what} fail?` : say`Why is the outcome of ${what} unknown?`;
+  return { question, steps: [...unknownSteps(recording, operation, attempts), first] };
+}
+
+function answerSteps(recording: Recording, operation: Operation, attempts: readonly Attempt[]): readonly Step[] {
+  const { invoked, returned, returnedEvent } = operation;
+  if (returned === undefined || returnedEvent === undefined) return [];
+  const steps: Step[] = [];
+  const last = attempts.findLast(({ answer }) => answer !== undefined);
+  const took = duration(returned.at - invoked.at);
+  if (last?.answer === undefined) {
+    steps.push({ event: returnedEvent, at: returned.at, text: say`${invoked.client} got its answer after ${took}` });
+  } else {
+    const { event, sent, row } = last.answer;
+    steps.push({
+      event,
+      at: sent.at,
+      text: say`${strong(`${sent.from} answered`)}, ${took} after it was asked for`,
+      messages: [row],
+    });
+  }
+  // An answer that takes long has often waited for a leader.
+  const won = recording.turns.all.findLast(
+    ({ at, before, after }) =>
+      at > invoked.at && at < returned.at && after.role === "leader" && before.role !== "leader",
+  );
+  if (won !== undefined) steps.push({ event: won.event, at: won.at, text: say`${won.replica} came to lead` });
+  const origin = recording.entries.ofOperation(invoked.operation);
+  const commit = origin === undefined ? undefined : recording.entries.commitOf(origin.entry.index);
+  if (origin !== undefined && commit !== undefined && commit.term === origin.entry.term) {
+    const text = say`${entryName(origin.entry)} committed: ${list(commit.holders)} had it on disk`;
+    steps.push({ event: commit.event, at: commit.at, text, rule: "Raft §5.3" });
+    steps.push({
+      event: origin.event,
+      at: recording.event(origin.event).at,
+      text: say`${origin.replica}, the leader, appended it`,
+    });
+  }
+  if (origin === undefined) steps.push(...readSteps(recording, operation, last?.answer?.event ?? returnedEvent));
+  const before = attempts.filter((attempt) => attempt !== last).slice(-ATTEMPTS_MAX);
+  return [...steps, ...before.toReversed().map((attempt) => attemptStep(recording, attempt))];
+}
+
+/** Of a read: the last write of the key that had committed when it was answered. */
+function readSteps(recording: Recording, { invoked }: Operation, answered: number): readonly Step[] {
+  const { entries } = recording;
+  const last = entries.last?.index ?? 0;
+  for (let index = last; index > last - WRITES_MAX; index--) {
+    const commit = entries.commitOf(index);
+    const entry = commit && entries.origin(commit)?.entry;
+    if (commit === undefined || commit.event > answered || entry?.key !== invoked.key) continue;
+    // An exchange may have been refused: only its client's answer tells.
+    const result =
+      entry.operation === undefined ? undefined : recording.operations.of(entry.operation)?.returned?.value;
+    if (result === "refused") continue;
+    if (entry.text?.startsWith("cas") === true && result !== "swapped") return [];
+    return [
+      { event: commit.event, at: commit.at, text: say`the last write of that key had committed: ${entryName(entry)}` },
+    ];
+  }
+  return [];
+}
+
+function unknownSteps(recording: Recording, operation: Operation, attempts: readonly Attempt[]): readonly Step[] {
+  const { invoked, returned, returnedEvent } = operation;
+  const steps: Step[] = [];
+  if (returned !== undefined && returnedEvent !== undefined) {
+    const text = say`${invoked.client} gave up after ${duration(returned.at - invoked.at)}`;
+    steps.push({ event: returnedEvent, at: returned.at, text });
+  }
+  const origin = recording.entries.ofOperation(invoked.operation);
+  if (origin !== undefined) steps.push(fateOfEntry(recording, origin));
+  return [
+    ...steps,
+    ...attempts
+      .slice(-ATTEMPTS_MAX)
+      .toReversed()
+      .map((attempt) => attemptStep(recording, attempt)),
+  ];
+}
+
+function fateOfEntry(recording: Recording, origin: NonNullable<ReturnType<Recording["entries"]["ofOperation"]>>): Step {
+  const { entry, replica, event } = origin;
+  const commit = recording.entries.commitOf(entry.index);
+  const { at } = recording.event(event);
+  if (commit === undefined)
+    return { event, at, text: say`${replica} appended it as entry ${entry.index}, which never committed` };
+  const isSame = commit.term === entry.term;
+  const text: Phrase = isSame
+    ? say`it did take effect: it committed as entry ${entry.index}`
+    : say`it had no effect: another entry committed in its place, ${entry.index}`;
+  return { event: commit.event, at: commit.at, text, rule: "Raft §5.3" };
+}
+
+function attemptStep(recording: Recording, { event, sent, row, end: arrival, answer }: Attempt): Step {
+  const base = { event, at: sent.at, messages: answer === undefined ? [row] : [row, answer.row] };
+  const { to } = sent;
+  if (arrival?.type === "drop") {
+    const why = arrival.reason === "dead" ? `, which was down` : `, and the message was lost`;
+    return { ...base, text: say`it went to ${to}${why}` };
+  }
+  const end = recording.turns.of(to).find(({ at, after }) => at >= sent.at && after.role === "dead");
+  if (answer === undefined && end !== undefined && end.at - sent.at < CRASH_MS_MAX) {
+    const when = end.at - sent.at < 1 ? "at that very moment" : `${duration(end.at - sent.at)} later`;
+    return { ...base, text: say`it went to ${to}, which crashed ${when}` };
+  }
+  if (answer !== undefined) return { ...base, text: say`it went to ${to}, which did not lead and sent it away` };
+  const cut = recording.cuts.at(sent.at);
+  const voters = recording.votersAt(sent.at);
+  const side = sideOf(cut, to, voters).length;
+  if (side < majorityOf(voters.length)) {
+    return { ...base, text: say`it went to ${to}, which reached only ${side} of ${voters.length} members` };
+  }
+  return { ...base, text: say`it went to ${to}, which gave no answer in time` };
+}
+
+function attemptsOf(recording: Recording, { event: begin, invoked, returnedEvent }: Operation): readonly Attempt[] {
+  const { client, operation } = invoked;
+  const attempts: Attempt[] = [];
+  for (let number = begin + 1; number <= (returnedEvent ?? recording.eventCount); number++) {
+    const event = recording.event(number);
+    if (event.type === "client-invoke" && event.client === client) break;
+    if (event.type === "send" && event.from === client && (event.operation ?? operation) === operation) {
+      attempts.push({ event: number, sent: event, row: recording.messages.rowOf(event.id) ?? 0 });
+    } else if (event.type === "deliver" && event.to === client) {
+      const heard = heardAt(recording, number);
+      // After a change of leader another one may answer.
+      const attempt = attempts.findLast(({ sent }) => sent.to === event.from) ?? attempts.at(-1);
+      if (heard === undefined || attempt === undefined || (heard.sent.operation ?? operation) !== operation) continue;
+      attempt.answer = { event: heard.sentEvent, sent: heard.sent, row: heard.heard.row };
+    } else if ((event.type === "deliver" || event.type === "drop") && event.from === client) {
+      const attempt = attempts.findLast(({ sent }) => sent.id === event.id);
+      if (attempt !== undefined) attempt.end = event;
+    }
+  }
+  return attempts;
+}

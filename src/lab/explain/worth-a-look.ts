@@ -1,0 +1,92 @@
+// Times worth a look in a long run.
+import type { TraceNodeId } from "../trace/index.ts";
+import type { Happening } from "./happenings.ts";
+import type { Recording } from "./recording/recording.ts";
+import { code, say, strong } from "./text/phrase.ts";
+import { duration } from "./text/words.ts";
+
+/** Of each kind, the longest ones. */
+const KIND_MAX = 4;
+
+/** Times without a leader, with two leaders, the slowest answer, broken rules; in order of time. */
+export function worthALook(recording: Recording): readonly Happening[] {
+  const periods = leaderPeriods(recording);
+  const led = periods.findIndex(({ leaders }) => leaders.length > 0);
+  const none = periods.filter(({ leaders }, place) => leaders.length === 0 && place > led && led >= 0);
+  const several = periods.filter(({ leaders }) => leaders.length > 1);
+  const found = [
+    ...longest(none).map((period) => withoutLeader(periods, period)),
+    ...longest(several).map(withLeaders),
+    ...slowestAnswer(recording),
+    ...violations(recording),
+  ];
+  return found.toSorted((one, other) => one.event - other.event);
+}
+
+interface Leader {
+  readonly replica: TraceNodeId;
+  readonly term: number | undefined;
+}
+
+/** A time in which the same replicas called themselves leaders. */
+interface Period {
+  readonly event: number;
+  readonly from: number;
+  readonly to: number;
+  readonly leaders: readonly Leader[];
+}
+
+function leaderPeriods({ turns, endMs }: Recording): readonly Period[] {
+  const leading = new Map<TraceNodeId, Leader>();
+  const periods: Period[] = [{ event: 1, from: 0, to: endMs, leaders: [] }];
+  for (const { event, at, replica, before, after } of turns.all) {
+    if (after.role === "leader") leading.set(replica, { replica, term: after.term });
+    else if (before.role === "leader") leading.delete(replica);
+    else continue;
+    const last = periods.pop();
+    if (last !== undefined && last.from < at) periods.push({ ...last, to: at });
+    periods.push({ event, from: at, to: endMs, leaders: [...leading.values()] });
+  }
+  return periods;
+}
+
+function longest(periods: readonly Period[]): readonly Period[] {
+  return periods.toSorted((one, other) => other.to - other.from - (one.to - one.from)).slice(0, KIND_MAX);
+}
+
+function withoutLeader(periods: readonly Period[], period: Period): Happening {
+  const { event, from, to } = period;
+  const [next] = periods[periods.indexOf(period) + 1]?.leaders ?? [];
+  const then = next === undefined ? say`, until the end` : say`, then ${next.replica} leads${termOf(next, " term ")}`;
+  return { event, at: from, text: say`${strong("No leader")} for ${duration(to - from)}${then}` };
+}
+
+function withLeaders({ event, from, to, leaders }: Period): Happening {
+  const names = leaders.map((leader) => `${leader.replica}${termOf(leader, " in term ")}`).join(", ");
+  const title = leaders.length === 2 ? "Two leaders" : `${leaders.length} leaders`;
+  return { event, at: from, text: say`${strong(title)} for ${duration(to - from)}: ${names}` };
+}
+
+function termOf({ term }: Leader, words: string): string {
+  return term === undefined ? "" : `${words}${term}`;
+}
+
+function slowestAnswer({ operations }: Recording): readonly Happening[] {
+  let slowest: Happening | undefined;
+  let slowestMs = 0;
+  for (const { event, invoked, returned } of operations.all) {
+    if (returned?.outcome !== "ok" || returned.at - invoked.at <= slowestMs) continue;
+    slowestMs = returned.at - invoked.at;
+    const text = say`${strong("Slowest answer")}: ${duration(slowestMs)} for ${invoked.name} ${code(invoked.key)}`;
+    slowest = { event, at: invoked.at, text };
+  }
+  return slowest === undefined ? [] : [slowest];
+}
+
+function violations(recording: Recording): readonly Happening[] {
+  return recording.violations.slice(0, KIND_MAX).map(({ event, violation }) => ({
+    event,
+    at: violation.at,
+    text: say`${strong(`Rule broken: ${violation.rule}`)}`,
+  }));
+}

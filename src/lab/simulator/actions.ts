@@ -1,0 +1,121 @@
+// Everything that can be done to a world at a time of its own: operations, faults, an operator's wishes.
+import { changeMembership, isJoint, type Membership, type MembershipChange } from "../../raft/index.ts";
+import type { CoverageCounter } from "./coverage.ts";
+import type { Action } from "./decisions.ts";
+import { isQuorumOf } from "./quorums.ts";
+import * as trace from "./tracing/trace-events.ts";
+import { canDoWithout, NOTED, type World } from "./world.ts";
+
+/** Does what a decision says; one that makes no sense here and now does nothing. */
+export function perform(world: World, action: Action): void {
+  const { journal, network, coverage } = world;
+  if (action.type !== "operation") {
+    journal.note(NOTED.action, action.type.length, 0, 0);
+    journal.tell(() => trace.annotation(journal.at, action));
+  }
+  switch (action.type) {
+    case "operation":
+      operate(world, action);
+      break;
+    case "crash":
+      world.machineOf(action.node)?.crash("any time", { downMs: action.downMs, damage: action.damage });
+      break;
+    case "wipe":
+      wipe(world, action.node);
+      break;
+    case "pause":
+      pause(world, action);
+      break;
+    case "partition":
+      network.partition(action.cut);
+      journal.tell(() => trace.partition(journal.at, { cut: action.cut, nodes: world.settings.nodes }));
+      break;
+    case "clog":
+      network.clog(action.link, action.ms);
+      coverage.note("links clogged");
+      break;
+    case "request":
+    case "watch":
+    case "upgrade":
+      world.system.perform?.(action);
+      break;
+    default:
+      ask(world, action);
+  }
+}
+
+function operate(world: World, { client, node, request }: Extract<Action, { type: "operation" }>): void {
+  const target = world.numberOf(node);
+  const begun = target !== undefined && world.clientOf(client)?.invoke(request, target);
+  if (begun === true) world.operations++;
+}
+
+/** Passed over when the others would not be a quorum of every configuration in use: nothing survives that. */
+function wipe(world: World, node: string): void {
+  const victim = world.machineOf(node);
+  if (victim === undefined || victim.retired || !canDoWithout(world, [node])) return;
+  victim.wipe();
+  world.coverage.note("disks lost");
+}
+
+function pause(world: World, { node, ms }: Extract<Action, { type: "pause" }>): void {
+  const { journal, queue, coverage } = world;
+  const replica = world.machineOf(node);
+  if (replica?.running === undefined) return;
+  replica.pause(ms);
+  coverage.note("pauses");
+  if (!journal.isTraced) return;
+  journal.tell(() => ({ type: "pause", at: journal.at, replica: node }));
+  queue.after(ms, () => journal.tell(() => ({ type: "resume", at: journal.at, replica: node })));
+}
+
+function ask(
+  world: World,
+  action: Extract<Action, { type: "membership" | "transfer" | "campaign" | "death-notice" }>,
+): void {
+  const { coverage } = world;
+  const machine = world.machineOf(action.node);
+  switch (action.type) {
+    case "campaign":
+      machine?.turn(({ node }) => node.campaign(machine.clock));
+      break;
+    case "death-notice":
+      machine?.turn(({ node }) => {
+        if (node.leader === action.dead)
+          coverage.note(
+            world.machineOf(action.dead)?.running === undefined ? "leaders known to be dead" : "leaders taken for dead",
+          );
+        node.peerDied(action.dead, machine.clock);
+      });
+      break;
+    case "transfer":
+      machine?.turn(({ node }) => {
+        if (node.transferLeadership(action.target, machine.clock).accepted) coverage.note("transfers begun");
+      });
+      break;
+    case "membership":
+      machine?.turn(({ node }) => {
+        const before = node.membership;
+        // A member has its own way. And the core that must live has been chosen for the configurations of before.
+        if (world.settings.database !== undefined || machine.isCalm || !keepsLiveQuorum(world, before, action.changes))
+          return;
+        const result = node.proposeMembership(action.changes, machine.clock);
+        if (result.accepted) noteChange(coverage, before, node.membership);
+        else if (result.reason === "change-in-progress") coverage.note("changes refused while one is under way");
+      });
+      break;
+  }
+}
+
+function noteChange(coverage: CoverageCounter, before: Membership, after: Membership): void {
+  coverage.note(isJoint(after) ? "joint configurations begun" : "single-server changes");
+  if (after.learners.some((id) => !before.learners.includes(id))) coverage.note("learners added");
+  if (after.voters.some((id) => before.learners.includes(id))) coverage.note("learners promoted");
+}
+
+/** No operator asks for a configuration whose quorum needs disks that are lost for good: nothing would bring it back. */
+function keepsLiveQuorum({ machines }: World, before: Membership, changes: readonly MembershipChange[]): boolean {
+  const result = changeMembership(before, changes);
+  const alive = new Set(machines.filter(({ retired }) => !retired).map(({ id }) => id));
+  return !result.ok || isQuorumOf(result.membership, alive);
+}

@@ -1,0 +1,35 @@
+// What clients and replicas say to each other.
+import type { LogIndex } from "../../../raft/index.ts";
+import type { WriteResult } from "../core/key-value-store.ts";
+import type { OperationRequest } from "../decisions.ts";
+
+/** One attempt of one operation; a retry has the same `seq`. */
+export interface ClientRequest {
+  readonly type: "ClientRequest";
+  readonly client: number;
+  readonly seq: number;
+  readonly attempt: number;
+  readonly request: OperationRequest;
+}
+
+export type ClientAnswer =
+  /** A get's value; undefined: the key was never written. `index`: up to where the state that it was read from had been applied. */
+  | {
+      readonly type: "value";
+      readonly value: string | undefined;
+      readonly index: LogIndex;
+      /** Of the database: the store's revision in the answer. */
+      readonly revision?: number;
+    }
+  /** "refused": it found another value than it expected, or nothing to delete, and changed nothing. */
+  | { readonly type: "written"; readonly result: WriteResult; readonly revision?: number }
+  /** This attempt certainly has no effect; perhaps `leader` knows better. */
+  | { readonly type: "refused"; readonly leader: string | undefined };
+
+export interface ClientResponse {
+  readonly type: "ClientResponse";
+  readonly client: number;
+  readonly seq: number;
+  readonly attempt: number;
+  readonly answer: ClientAnswer;
+}

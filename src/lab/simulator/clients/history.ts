@@ -1,0 +1,143 @@
+// What clients saw, and the oracle that has nothing else to go by: is there an order in which it could have happened?
+
+import type { LogIndex } from "../../../raft/index.ts";
+import {
+  type CellOperation,
+  checkHistory,
+  compileCell,
+  type Model,
+  type Operation,
+  partitionBy,
+} from "../../checker/index.ts";
+import type { CoverageCounter } from "../coverage.ts";
+import type { OperationRequest } from "../decisions.ts";
+import type { EventQueue } from "../event-queue.ts";
+import { acknowledgedIsCommitted, type Session, type Sessions, tookEffectAt } from "../invariants/client-rules.ts";
+import type { Ghost } from "../invariants/ghost.ts";
+import { RuleBroken } from "../violation.ts";
+import type { Client, Outcome, Pending } from "./client.ts";
+import type { ClientAnswer } from "./client-messages.ts";
+
+export type ClientOperation = Operation<OperationRequest, ClientAnswer>;
+
+/** Model steps for one history; most need a hundredth of it. */
+const STEPS_MAX = 1_000_000;
+
+/** What all clients saw. */
+export interface ClientHistory {
+  readonly operations: readonly ClientOperation[];
+  /** What was certainly not written, as its client was told. */
+  readonly refused: readonly string[];
+}
+
+/** All operations of a run, as their clients saw them; held against the ghost at once, and against a model in the end. */
+export class History implements ClientHistory {
+  readonly operations: ClientOperation[] = [];
+  readonly refused: string[] = [];
+  /** What the ghost knows of them. */
+  readonly #sessionOf = new Map<ClientOperation, Session>();
+  readonly #queue: EventQueue;
+  readonly #coverage: CoverageCounter;
+  readonly #sessions: Sessions;
+  readonly #ghost: Ghost;
+
+  constructor(world: { queue: EventQueue; coverage: CoverageCounter; sessions: Sessions; ghost: Ghost }) {
+    this.#queue = world.queue;
+    this.#coverage = world.coverage;
+    this.#sessions = world.sessions;
+    this.#ghost = world.ghost;
+  }
+
+  invoked({ number }: Client, { seq }: Pending): void {
+    this.#coverage.note("operations begun");
+    this.#sessions.begin(number, seq, this.#ghost.committed.length);
+  }
+
+  returned({ number, name }: Client, { seq, request, invokedAt }: Pending, outcome: Outcome): void {
+    const session = this.#sessions.of(number, seq);
+    if (outcome.type === "failed") {
+      this.#coverage.note("operations that failed for certain");
+      session.failed = true;
+      if (request.value !== undefined) this.refused.push(request.value);
+      return;
+    }
+    const returned = outcome.type === "answered" ? { at: this.#queue.now, output: outcome.answer } : undefined;
+    const operation: ClientOperation = { process: name, input: request, invokedAt, returned };
+    this.operations.push(operation);
+    this.#sessionOf.set(operation, session);
+    if (returned?.output.type === "value") session.committedAt = returned.output.index;
+    this.#coverage.note(returned === undefined ? "operations of unknown outcome" : "operations answered");
+    if (returned === undefined || request.kind === "get") return;
+    acknowledgedIsCommitted(this.#ghost, session, `${describeRequest(request)} of ${name}`);
+  }
+
+  /** Throws RuleBroken when no order explains what the clients saw. */
+  judge(): void {
+    const decided = checkLinearizable(this.operations, (operation) => {
+      const session = this.#sessionOf.get(operation);
+      return session && tookEffectAt(session, operation.input.kind);
+    });
+    this.#coverage.note(decided ? "histories linearizable" : "histories too hard to check");
+  }
+}
+
+/** The store that clients believe to talk to, one key at a time. */
+const MODEL: Model<OperationRequest, ClientAnswer> = {
+  name: "key-value",
+  partition: (history) => partitionBy(history, { keyOf: ({ key }) => String(key), nameOf: (key) => `key ${key}` }),
+  compile: (operations) => compileCell(operations.map(cellOperation), undefined),
+  describe,
+};
+
+/**
+ * Checks a history. Returns false when it is too hard to tell; throws RuleBroken when no order explains it. `placeOf`: where the ghost saw
+ * operations take effect, which is only a hint: an order counts when what clients saw fits it.
+ */
+export function checkLinearizable(
+  history: readonly ClientOperation[],
+  placeOf: (operation: ClientOperation) => LogIndex | undefined = () => undefined,
+): boolean {
+  const result = checkHistory({ model: MODEL, history, stepsMax: STEPS_MAX, placeOf });
+  if (result.verdict === "not-linearizable") {
+    const detail = result.violations.map(({ explanation }) => explanation).join("\n");
+    throw new RuleBroken("linearizability", "L1 linearizable history", detail);
+  }
+  return result.verdict === "linearizable";
+}
+
+function cellOperation({ input, returned }: ClientOperation): CellOperation {
+  const { kind, value = "", expected = "" } = input;
+  const answer = returned?.output;
+  switch (kind) {
+    case "get":
+      return answer?.type === "value" ? { kind: "read", seen: answer.value } : { kind: "read-any" };
+    case "put":
+      return { kind: "write", value };
+    case "append":
+      return { kind: "append", value };
+    case "delete":
+      // What was not there tells as much as a read.
+      return answer?.type === "written" && answer.result === "refused"
+        ? { kind: "read", seen: undefined }
+        : { kind: "delete", absent: undefined };
+    case "create":
+    case "cas": {
+      const swapped = answer?.type === "written" ? answer.result === "swapped" : "any";
+      return { kind: "cas", from: kind === "create" ? undefined : expected, to: value, swapped };
+    }
+  }
+}
+
+function describe({ input, returned }: ClientOperation): string {
+  const what = describeRequest(input);
+  const answer = returned?.output;
+  if (answer === undefined) return `${what} -> unknown`;
+  if (answer.type === "value") return `${what} -> ${answer.value ?? "nothing"}`;
+  return answer.type === "written" ? `${what} -> ${answer.result}` : `${what} -> refused`;
+}
+
+/** An operation in words: cas(k1, a -> b). */
+export function describeRequest({ kind, key, value, expected }: OperationRequest): string {
+  if (kind === "get" || kind === "delete") return `${kind}(k${key})`;
+  return kind === "cas" ? `cas(k${key}, ${expected} -> ${value})` : `${kind}(k${key}, ${value})`;
+}

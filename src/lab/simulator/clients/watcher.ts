@@ -1,0 +1,160 @@
+// A client that watches keys at one member, and goes on at another when that goes down; nothing that it asked for may be missing, doubled or
+// out of order.
+import { decodeText, encodeText } from "../../../base/index.ts";
+import type { KeyEvent, WatchEvent, WatchRequest, WatchStream } from "../../../db/mvcc/index.ts";
+import type { CoverageCounter } from "../coverage.ts";
+import type { Member, MemberProcess } from "../database/member.ts";
+import { violated } from "../invariants/ghost.ts";
+import { ALL_KEYS, isSameKv, type Ledger, lineOfKv } from "../invariants/ledger.ts";
+import type { Surroundings } from "../machine/machine.ts";
+
+/** Revision, kind, key and value, as one line. */
+type EventLine = string;
+
+/** What watchers ask for: everything, one key, and no deletions. */
+const WISHES: readonly WatchRequest[] = [
+  { ...ALL_KEYS, prevKv: true },
+  { key: encodeText("k0"), prevKv: true },
+  { ...ALL_KEYS, noDelete: true },
+];
+
+export class Watcher {
+  readonly #wish: WatchRequest;
+  readonly #ledger: Ledger;
+  readonly #coverage: CoverageCounter;
+  readonly #name: string;
+  readonly #learnt: Surroundings["learnt"];
+  readonly #events: EventLine[] = [];
+  /** Versions that came as the ones before, of events that the ledger may not know yet. */
+  readonly #previous: { readonly event: WatchEvent; readonly isGone: boolean }[] = [];
+  #next = 2;
+  /** Revisions that were compacted before it saw them. */
+  readonly #gaps: { readonly from: number; readonly to: number }[] = [];
+  #stream: WatchStream | undefined;
+  #member: Member | undefined;
+  #process: MemberProcess | undefined;
+
+  /** `number` chooses what it asks for. */
+  constructor(
+    number: number,
+    { ledger, coverage, learnt }: Pick<Surroundings, "coverage" | "learnt"> & { readonly ledger: Ledger },
+  ) {
+    this.#name = `w${number + 1}`;
+    this.#learnt = learnt;
+    this.#wish = WISHES[number % WISHES.length] ?? ALL_KEYS;
+    this.#ledger = ledger;
+    this.#coverage = coverage;
+  }
+
+  /** Whether the process that it watches at still runs. */
+  get isConnected(): boolean {
+    return this.#process !== undefined && this.#member?.running === this.#process;
+  }
+
+  /** Whether it has seen everything up to `revision`. A stream with little room needs several turns for that. */
+  hasSeen(revision: number): boolean {
+    return this.#next > revision;
+  }
+
+  /** Goes on at this member, if it runs. */
+  open(member: Member): void {
+    const { running } = member;
+    if (running === undefined) return;
+    if (this.#process !== undefined) this.#coverage.note("watcher resumed at another member");
+    this.#stream?.close();
+    this.#member = member;
+    this.#process = running;
+    this.#stream = running.replica.watchable.openStream();
+    this.#stream.watch({ ...this.#wish, startRevision: this.#next });
+  }
+
+  /** Takes what has come. */
+  take(): void {
+    const [stream, running] = [this.#stream, this.#process];
+    if (stream === undefined || running === undefined || !this.isConnected) return;
+    // Asked for before what waits is taken: progress comes after all that it speaks for.
+    stream.progress();
+    const { compactRevision } = running.replica.watchable.store;
+    for (const response of stream.take()) {
+      if (response.type === "compacted") {
+        this.#skip(response.compactRevision);
+        return;
+      }
+      if (response.revision < this.#next - (response.type === "progress" ? 1 : 0)) {
+        missed(`${response.type} of revision ${response.revision} after all before ${this.#next}`);
+      }
+      // Whoever goes on after this revision must miss nothing.
+      this.#next = response.revision + 1;
+      if (response.type === "progress") {
+        this.#coverage.note("progress of a watcher");
+        continue;
+      }
+      this.#coverage.note("event watched", response.events.length);
+      if (this.#member !== undefined) this.#learnt(this.#member, () => `${this.#name} sees ${textOf(response.events)}`);
+      for (const event of response.events) {
+        this.#events.push(line(response.revision, event.type, event.kv));
+        const isGone = event.kv.modRevision - 1 < compactRevision;
+        if (this.#wish.prevKv === true) this.#previous.push({ event, isGone });
+      }
+    }
+  }
+
+  /**
+   * Every event that it asked for, and that was not compacted before, was seen once, and in order; with the version before it, if that was
+   * not compacted. Throws RuleBroken.
+   */
+  judge(): void {
+    const expected: EventLine[] = [];
+    for (let revision = 2; revision < this.#ledger.next; revision++) {
+      if (this.#gaps.some(({ from, to }) => from <= revision && revision < to)) continue;
+      for (const event of this.#ledger.at(revision)) {
+        if (this.#wants(event)) expected.push(line(revision, event.type, event.kv));
+      }
+    }
+    const wrong = expected.findIndex((event, at) => event !== this.#events[at]);
+    if (wrong >= 0) missed(`instead of "${expected[wrong]}" it saw "${this.#events[wrong] ?? "nothing"}"`);
+    if (this.#events.length > expected.length) {
+      missed(`it saw "${this.#events[expected.length]}", which never happened`);
+    }
+    for (const each of this.#previous) this.#requirePrevious(each);
+  }
+
+  #wants({ type, kv }: KeyEvent): boolean {
+    const { noDelete = false, key, rangeEnd } = this.#wish;
+    return !(noDelete && type === "delete") && (rangeEnd !== undefined || decodeText(kv.key) === decodeText(key));
+  }
+
+  #requirePrevious({ event: { kv, prevKv }, isGone }: { readonly event: WatchEvent; readonly isGone: boolean }): void {
+    const before = this.#ledger.versionOf(decodeText(kv.key), kv.modRevision - 1);
+    if (prevKv === undefined ? before === undefined || isGone : before !== undefined && isSameKv(before, prevKv))
+      return;
+    const [expected, found] = [before, prevKv].map((version) => version && lineOfKv(version));
+    const detail = `before ${lineOfKv(kv)} it was told of ${found ?? "nothing"}, not of ${expected ?? "nothing"}`;
+    violated("a watcher is told the version before", detail);
+  }
+
+  /** What it wants next is gone, and it was told so: it goes on with what is there. */
+  #skip(compactRevision: number): void {
+    if (compactRevision <= this.#next) missed("compacted, though nothing that it needs was");
+    this.#coverage.note("watcher ended by compaction");
+    this.#gaps.push({ from: this.#next, to: compactRevision });
+    this.#next = compactRevision;
+    this.#stream?.watch({ ...this.#wish, startRevision: this.#next });
+  }
+}
+
+function textOf(events: readonly WatchEvent[]): string {
+  return events
+    .map(({ type, kv }) =>
+      type === "put" ? `${decodeText(kv.key)}=${decodeText(kv.value)}` : `no ${decodeText(kv.key)}`,
+    )
+    .join(", ");
+}
+
+function missed(what: string): never {
+  violated("a watcher sees everything, once and in order", what);
+}
+
+function line(revision: number, type: string, kv: { readonly key: Uint8Array; readonly value: Uint8Array }): EventLine {
+  return `${revision} ${type} ${decodeText(kv.key)} ${decodeText(kv.value)}`;
+}

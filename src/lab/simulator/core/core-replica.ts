@@ -1,0 +1,113 @@
+// The bare core on a machine: a RaftNode driven as docs/raft.md describes, with a small store as its state machine. It shows what the database
+// never uses: joint consensus, reads by lease, snapshots in several pieces.
+import { AssertionError } from "../../../base/index.ts";
+import type { Recovered } from "../../../db/wal/index.ts";
+import type { Logger, Message, Snapshot } from "../../../raft/index.ts";
+import type { ClientRequest } from "../clients/client-messages.ts";
+import { WatchedNode } from "../invariants/watched-node.ts";
+import { firstShown } from "../invariants/watched-replica.ts";
+import { Machine, type Place, type Surroundings } from "../machine/machine.ts";
+import type { CrashDamage, CrashFate } from "../machine/machine-disk.ts";
+import type { CoreProcess } from "./core-process.ts";
+import type { CoreService } from "./core-service.ts";
+import { KeyValueStore } from "./key-value-store.ts";
+import { ReadyPipeline, type StateMachineListener } from "./ready-pipeline.ts";
+import { ReplicaLog } from "./replica-log.ts";
+
+/** Here all messages come from members, and no disk forgets what it has acknowledged: a warning is a bug. */
+const logger: Logger = {
+  info: () => {},
+  warn: (line) => {
+    throw new AssertionError(line);
+  },
+};
+
+export class CoreReplica extends Machine<CoreProcess> {
+  readonly #log = new ReplicaLog();
+  readonly #pipeline: ReadyPipeline;
+  readonly #service: CoreService;
+  readonly #listener: StateMachineListener;
+
+  constructor(
+    world: Surroundings,
+    place: Place,
+    { service, listener }: { service: CoreService; listener: StateMachineListener },
+  ) {
+    super(world, place);
+    this.#service = service;
+    this.#listener = listener;
+    this.#pipeline = new ReadyPipeline(this, { world, listener, log: this.#log });
+  }
+
+  get isWriting(): boolean {
+    return this.#log.isWriting;
+  }
+
+  receive(message: Message): void {
+    this.turn(({ node }) => node.step(message, this.clock));
+  }
+
+  serve(request: ClientRequest): void {
+    this.#service.receive(this, request);
+  }
+
+  protected boot(seed: string): { readonly running: CoreProcess; readonly recovered: Recovered } {
+    const recovered = this.#log.open();
+    this.noteRecovered(recovered);
+    const { hardState, snapshot, entries } = recovered;
+    const state = this.#stateFor(snapshot);
+    const past = {
+      membership: this.membership,
+      ...(hardState && { hardState }),
+      ...(snapshot && { snapshot }),
+      entries,
+      lastApplied: state.appliedIndex,
+    };
+    const options = { ...this.world.settings.raft, id: this.id, seed, logger };
+    const node = new WatchedNode(this.nodeListener, options, past, this.clock);
+    const running = {
+      ...firstShown(node, this.durable, state.appliedIndex),
+      underway: [],
+      writing: false,
+      ...state,
+      handOutPlanned: false,
+      compactionWanted: false,
+    };
+    if (snapshot !== undefined) this.#listener.restored(this, running, snapshot);
+    return { running, recovered };
+  }
+
+  protected shutDown(fate: CrashFate): CrashDamage {
+    return this.#log.crash(fate);
+  }
+
+  protected loseDisk(): void {
+    this.#log.wipe();
+  }
+
+  protected tick({ node }: CoreProcess): void {
+    node.tick(this.clock);
+  }
+
+  /** Ticks that were missed follow each other quickly. */
+  protected nextTick(due: number): number {
+    return Math.max(due + this.tickMs, this.clock + 0.1 * this.tickMs);
+  }
+
+  protected settle(running: CoreProcess): void {
+    this.#pipeline.planHandOut(running);
+  }
+
+  /** The state machine at its start: as it was, where it survives, or from the snapshot. */
+  #stateFor(snapshot: Snapshot | undefined): Pick<CoreProcess, "store" | "appliedIndex" | "appliedTerm"> {
+    const index = snapshot?.lastIncludedIndex ?? 0;
+    const surviving = this.previous;
+    const commit = Math.max(this.durable.hardState?.commitIndex ?? 0, index);
+    if (this.world.settings.process.stateSurvives && surviving !== undefined && surviving.appliedIndex >= index) {
+      const { store, appliedIndex, appliedTerm } = surviving;
+      if (appliedIndex <= commit) return { store, appliedIndex, appliedTerm };
+    }
+    const store = snapshot === undefined ? new KeyValueStore() : KeyValueStore.decode(snapshot.state);
+    return { store, appliedIndex: index, appliedTerm: snapshot?.lastIncludedTerm ?? 0 };
+  }
+}

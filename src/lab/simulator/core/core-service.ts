@@ -1,0 +1,103 @@
+// The side of the core's replicas that clients talk to: writes go into the log, reads wait for their index, and answers come from the state
+// machine.
+import type { Entry, ReadState, Term } from "../../../raft/index.ts";
+import type { ClientAnswer, ClientRequest } from "../clients/client-messages.ts";
+import type { Surroundings } from "../machine/machine.ts";
+import { encodeCommand, isWriteKind } from "./command.ts";
+import type { CoreMachine, CoreProcess } from "./core-process.ts";
+import type { WriteResult } from "./key-value-store.ts";
+
+/** What a running replica owes to clients; a crash forgets it. */
+class Waiting {
+  /** By log index: the write that was proposed there, in that term. */
+  readonly writes = new Map<number, { readonly term: Term; readonly request: ClientRequest }>();
+  readonly reads = new Map<string, ClientRequest>();
+}
+
+export class CoreService {
+  readonly #world: Surroundings;
+  readonly #waiting = new WeakMap<CoreProcess, Waiting>();
+
+  constructor(world: Surroundings) {
+    this.#world = world;
+  }
+
+  /** A request arrives at a running replica. */
+  receive(replica: CoreMachine, message: ClientRequest): void {
+    if (message.request.kind === "get") this.#read(replica, message);
+    else this.#write(replica, message);
+  }
+
+  /** The replica's state machine has applied an entry. */
+  applied(replica: CoreMachine, running: CoreProcess, entry: Entry, result: WriteResult | undefined): void {
+    const { writes } = this.#waitingAt(running);
+    if (writes.size === 0) return;
+    const waiting = writes.get(entry.index);
+    if (waiting === undefined) return;
+    writes.delete(entry.index);
+    const { request, term } = waiting;
+    // Another leader's entry took the place, so the one that was proposed here will never be committed.
+    if (entry.term !== term || result === undefined) this.#refuse(replica, request);
+    else this.#answer(replica, request, { type: "written", result });
+  }
+
+  /** The replica may serve a read. */
+  readable(replica: CoreMachine, running: CoreProcess, { context }: ReadState): ClientRequest | undefined {
+    const { reads } = this.#waitingAt(running);
+    const request = reads.get(context);
+    if (request === undefined) return undefined;
+    reads.delete(context);
+    const value = running.store.get(request.request.key);
+    this.#answer(replica, request, { type: "value", value, index: running.appliedIndex });
+    return request;
+  }
+
+  #read(replica: CoreMachine, message: ClientRequest): void {
+    const { coverage } = this.#world;
+    replica.turn((running) => {
+      const { node } = running;
+      const context = `${message.client}/${message.seq}/${message.attempt}`;
+      const how = node.role !== "leader" ? "forwarded by followers" : node.lease ? "by lease" : "by round";
+      const result = node.readIndex(context, replica.clock);
+      if (result.accepted) {
+        coverage.note(`reads ${how}`);
+        this.#waitingAt(running).reads.set(context, message);
+      } else {
+        coverage.note("reads refused");
+        this.#refuse(replica, message, result.leader);
+      }
+    });
+  }
+
+  #write(replica: CoreMachine, message: ClientRequest): void {
+    const { client, seq } = message;
+    const { kind, key, value = "", expected = "" } = message.request;
+    if (!isWriteKind(kind)) return;
+    replica.turn((running) => {
+      const command = encodeCommand({ client, seq, kind, key, value, expected });
+      const result = running.node.propose(command, replica.clock);
+      if (result.accepted) {
+        this.#waitingAt(running).writes.set(result.index, { term: result.term, request: message });
+      } else {
+        if (result.reason === "too-many-uncommitted") this.#world.coverage.note("writes refused by limits");
+        this.#refuse(replica, message, result.leader);
+      }
+    });
+  }
+
+  #refuse(replica: CoreMachine, message: ClientRequest, leader?: string): void {
+    this.#answer(replica, message, { type: "refused", leader });
+  }
+
+  #answer(replica: CoreMachine, { client, seq, attempt }: ClientRequest, answer: ClientAnswer): void {
+    this.#world.respond(replica, { type: "ClientResponse", client, seq, attempt, answer });
+  }
+
+  #waitingAt(running: CoreProcess): Waiting {
+    const known = this.#waiting.get(running);
+    if (known !== undefined) return known;
+    const waiting = new Waiting();
+    this.#waiting.set(running, waiting);
+    return waiting;
+  }
+}

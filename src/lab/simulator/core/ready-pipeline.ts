@@ -1,0 +1,182 @@
+// Does what the Readys of a replica's node say, in their order: hands out, writes, sends, applies, compacts. Each step takes its time, so
+// Readys overlap, and between two steps the process may die.
+import { assert } from "../../../base/index.ts";
+import type { Entry, ReadState, Ready, Snapshot } from "../../../raft/index.ts";
+import type { Boundary } from "../decisions.ts";
+import type { Surroundings } from "../machine/machine.ts";
+import { decodeCommand } from "./command.ts";
+import type { CoreMachine, CoreProcess, Underway } from "./core-process.ts";
+import { KeyValueStore, type WriteResult } from "./key-value-store.ts";
+import type { ReplicaLog } from "./replica-log.ts";
+
+/** What a state machine tells about itself, when it has just happened. */
+export interface StateMachineListener {
+  /** It begins from the snapshot of its disk. */
+  restored(replica: CoreMachine, running: CoreProcess, snapshot: Snapshot): void;
+  /** It has loaded a snapshot. */
+  installed(replica: CoreMachine, running: CoreProcess, snapshot: Snapshot): void;
+  /** It has applied an entry; `result` is what a command answered. */
+  applied(replica: CoreMachine, running: CoreProcess, entry: Entry, result: WriteResult | undefined): void;
+  /** A read may be served from it now. */
+  readable(replica: CoreMachine, running: CoreProcess, read: ReadState): void;
+}
+
+/** One for each replica, over all its incarnations; what a crash loses is in `running`. */
+export class ReadyPipeline {
+  readonly #replica: CoreMachine;
+  readonly #world: Surroundings;
+  readonly #listener: StateMachineListener;
+  readonly #log: ReplicaLog;
+  readonly #counts = { sync: 0, apply: 0 };
+  readonly #passed = new Map<Boundary, number>();
+
+  constructor(
+    replica: CoreMachine,
+    { world, log, listener }: { world: Surroundings; log: ReplicaLog; listener: StateMachineListener },
+  ) {
+    this.#replica = replica;
+    this.#world = world;
+    this.#log = log;
+    this.#listener = listener;
+  }
+
+  /** Takes the next Ready now, after a while, or when there is room for it. */
+  planHandOut(running: CoreProcess): void {
+    if (running.handOutPlanned || running.underway.length >= this.#world.settings.process.pipelineMax) return;
+    const gatherMs = this.#replica.isCalm ? 0 : this.#world.settings.process.gatherMs;
+    if (gatherMs === 0) {
+      this.#handOut(running);
+      return;
+    }
+    running.handOutPlanned = true;
+    this.#replica.later(running, gatherMs, () => {
+      running.handOutPlanned = false;
+      this.#handOut(running);
+    });
+  }
+
+  #handOut(running: CoreProcess): void {
+    const { node } = running;
+    if (this.#replica.running !== running || !node.hasReady()) return;
+    const ready = node.ready();
+    running.underway.push({ ready, stage: "handed" });
+    if (this.#diesAt("before sending")) return;
+    for (const message of ready.messages) this.#world.sent(this.#replica, message);
+    this.#writeNext(running);
+    this.planHandOut(running);
+  }
+
+  /** One write at a time: the end of one begins the next. */
+  #writeNext(running: CoreProcess): void {
+    if (this.#replica.running !== running || running.writing) return;
+    const next = running.underway.find(({ stage }) => stage === "handed");
+    if (next === undefined) {
+      if (running.compactionWanted) this.#compact(running);
+      return;
+    }
+    const { ready } = next;
+    const nothing = ready.snapshot === undefined && ready.entries.length === 0 && ready.hardState === undefined;
+    if (nothing) {
+      this.#persisted(running, next);
+      return;
+    }
+    running.writing = true;
+    this.#replica.durable.writing = [ready];
+    this.#log.beginAppend(ready);
+    if (this.#diesAt("before persisting")) return;
+    this.#sync(running, () => {
+      this.#world.watch.persisted(this.#replica, [ready]);
+      this.#persisted(running, next);
+    });
+  }
+
+  /** Waits as long as a sync takes, and ends what was being written; a disk that failed stops the process (it is never tried again). */
+  #sync(running: CoreProcess, done: () => void): void {
+    const n = ++this.#counts.sync;
+    const failure = this.#world.choices.syncError(this.#replica.number, n);
+    this.#replica.later(running, this.#world.choices.duration(this.#replica.number, "sync", n), () => {
+      running.writing = false;
+      // A disk that was to fail has healed meanwhile with all the rest.
+      if (this.#log.finish({ fails: failure !== undefined && !this.#replica.isCalm })) {
+        done();
+        this.#writeNext(running);
+      } else this.#replica.crash("sync error", { downMs: 0, damage: undefined, ...failure, processOnly: true });
+    });
+  }
+
+  #persisted(running: CoreProcess, underway: Underway): void {
+    underway.stage = "persisted";
+    const { ready } = underway;
+    if (this.#diesAt("after persisting")) return;
+    for (const message of ready.messagesAfterPersist) this.#world.sent(this.#replica, message);
+    underway.stage = "sent";
+    if (this.#diesAt("before applying")) return;
+    const nothing = ready.snapshot === undefined && ready.committedEntries.length === 0;
+    const ms = nothing ? 0 : this.#world.choices.duration(this.#replica.number, "apply", ++this.#counts.apply);
+    this.#replica.later(running, ms, () => this.#applyNext(running));
+    this.#writeNext(running);
+  }
+
+  #applyNext(running: CoreProcess): void {
+    const first = running.underway[0];
+    assert(first?.stage === "sent", "Readys are applied in order, after they have been sent");
+    const { ready } = first;
+    this.#apply(running, ready);
+    if (this.#diesAt("after applying")) return;
+    running.underway.shift();
+    running.node.advance(ready);
+    this.#wantCompaction(running);
+    this.planHandOut(running);
+    this.#writeNext(running);
+  }
+
+  #apply(running: CoreProcess, ready: Ready): void {
+    const { snapshot } = ready;
+    if (snapshot !== undefined) {
+      running.store = KeyValueStore.decode(snapshot.state);
+      running.appliedIndex = snapshot.lastIncludedIndex;
+      running.appliedTerm = snapshot.lastIncludedTerm;
+      this.#listener.installed(this.#replica, running, snapshot);
+    }
+    for (const entry of ready.committedEntries) {
+      const result = entry.type === "command" ? running.store.apply(decodeCommand(entry.command)) : undefined;
+      this.#listener.applied(this.#replica, running, entry, result);
+      running.appliedIndex = entry.index;
+      running.appliedTerm = entry.term;
+    }
+    for (const read of ready.readStates) this.#listener.readable(this.#replica, running, read);
+  }
+
+  #wantCompaction(running: CoreProcess): void {
+    const { snapshotEvery } = this.#world.settings.process;
+    if (running.appliedIndex - this.#replica.durable.log.baseIndex >= snapshotEvery) running.compactionWanted = true;
+  }
+
+  /** Writes the state machine down and the log after it, then forgets the log before it (§7). */
+  #compact(running: CoreProcess): void {
+    running.compactionWanted = false;
+    const { appliedIndex: index, appliedTerm: term, store, node } = running;
+    const { log } = this.#replica.durable;
+    if (index <= log.baseIndex || index > log.lastIndex) return;
+    const snapshot: Snapshot = {
+      lastIncludedIndex: index,
+      lastIncludedTerm: term,
+      membership: log.membershipAt(index),
+      state: store.encode(),
+    };
+    running.writing = true;
+    this.#log.beginSnapshot(snapshot);
+    if (this.#diesAt("before persisting")) return;
+    const { keepEntries } = this.#world.settings.process;
+    this.#sync(running, () => node.compact({ index, state: snapshot.state, keepEntries }));
+  }
+
+  #diesAt(boundary: Boundary): boolean {
+    const n = (this.#passed.get(boundary) ?? 0) + 1;
+    this.#passed.set(boundary, n);
+    const death = this.#world.choices.death(this.#replica.number, boundary, n);
+    if (death === undefined) return false;
+    this.#replica.crash(boundary, death);
+    return true;
+  }
+}

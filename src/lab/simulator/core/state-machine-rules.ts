@@ -1,0 +1,39 @@
+// The rules of the core's state machines (§5.4.3), and the oracle that compares state hashes.
+import type { LogIndex } from "../../../raft/index.ts";
+import { type Ghost, violated } from "../invariants/ghost.ts";
+import type { WatchedReplica } from "../invariants/watched-replica.ts";
+import { RuleBroken } from "../violation.ts";
+import type { CoreProcess } from "./core-process.ts";
+import { KeyValueStore } from "./key-value-store.ts";
+
+/** R7: entries are applied in order, without a gap, once per incarnation. */
+export function appliesInOrder({ id }: WatchedReplica, { appliedIndex }: CoreProcess, index: LogIndex): void {
+  if (index !== appliedIndex + 1) {
+    violated("R7 entries are applied in order", `${id} applied entry ${index} after entry ${appliedIndex}`);
+  }
+}
+
+/** S2: all replicas have the same state at the same applied index. */
+export function statesAreEqual({ committed }: Ghost, { id }: WatchedReplica, index: LogIndex, stateHash: number): void {
+  const entry = committed[index - 1];
+  if (entry === undefined) return;
+  if (entry.stateHash === undefined) entry.stateHash = stateHash;
+  else if (entry.stateHash !== stateHash) {
+    throw new RuleBroken(
+      "state-hash",
+      "S2 equal states",
+      `${id} has another state after entry ${index} than another replica had`,
+    );
+  }
+}
+
+/** S7, S8: the state that a snapshot gives back, and the hash kept in passing, are those of the state itself. */
+export function snapshotGivesStateBack(id: string, { store }: CoreProcess): void {
+  if (KeyValueStore.decode(store.encode()).hash !== store.hash) {
+    throw new RuleBroken(
+      "state-hash",
+      "S7 a snapshot gives the state back",
+      `${id}'s state changes on its way through a snapshot`,
+    );
+  }
+}

@@ -1,0 +1,118 @@
+// What is asked of a member in a simulated run, as a command of the database; and commands in words, for traces.
+
+import { decodeText, encodeText } from "../../../base/index.ts";
+import { type AuthChange, type Permission, ROOT } from "../../../db/auth/index.ts";
+import type { RequestOp } from "../../../db/mvcc/index.ts";
+import { type MemberAttributes, type MemberCommand, memberIdOf } from "../../../db/replica/index.ts";
+import type { MemberRequest } from "../decisions.ts";
+
+/** The role of Ann. */
+export const ROLE = "writer";
+export const GUARDED_KEY = encodeText("guarded");
+const GUARDED_WRITES: Permission = { type: "write", key: GUARDED_KEY, rangeEnd: new Uint8Array(0) };
+
+/** How a member that nobody has named yet is known. */
+export function attributesOf(id: string): MemberAttributes {
+  return { id: memberIdOf(id), name: "", peerUrls: [`http://peer-${id}`], clientUrls: [] };
+}
+
+/** What the request proposes. `lockRevision`: the revision with which its lease got the lock that it names; 0: it never got it. */
+export function commandOf(
+  request: Exclude<MemberRequest, { kind: "lease-keep-alive" | "users" | "put-as-ann" }>,
+  lockRevision = 0,
+): MemberCommand {
+  switch (request.kind) {
+    case "lock": {
+      const key = encodeText(request.lock);
+      const isFree = { key, result: "equal", target: "version", operand: 0 } as const;
+      const value = encodeText(`lease ${request.lease}`);
+      const take = { type: "put", request: { key, value, lease: BigInt(request.lease) } } as const;
+      return { type: "txn", request: { compare: [isFree], success: [take], failure: [] } };
+    }
+    case "put-locked": {
+      const lock = { key: encodeText(request.lock), result: "equal", target: "create", operand: lockRevision } as const;
+      const put = {
+        type: "put",
+        request: { key: encodeText(request.key), value: encodeText(request.value) },
+      } as const;
+      return { type: "txn", request: { compare: [lock], success: [put], failure: [] } };
+    }
+    case "lease-grant":
+      return { type: "lease-grant", id: BigInt(request.lease), ttlSeconds: request.ttlSeconds };
+    case "lease-revoke":
+      return { type: "lease-revoke", id: BigInt(request.lease) };
+    case "put-held":
+      return { type: "txn", request: { compare: [], success: changesOf(request), failure: [] } };
+    case "delete-held":
+      return { type: "delete-range", request: { key: encodeText(request.from), rangeEnd: encodeText(request.to) } };
+    case "compact":
+      return { type: "compact", revision: request.revision };
+    case "permission": {
+      const type = request.isAllowed ? "role-grant" : "role-revoke";
+      return { type: "auth", change: { type, role: ROLE, permission: GUARDED_WRITES } };
+    }
+    case "member-add": {
+      const { peerUrls, id } = attributesOf(request.id);
+      return { type: "member-add", id, peerUrls, isLearner: request.isLearner };
+    }
+    case "member-promote":
+    case "member-remove":
+      return { type: request.kind, id: memberIdOf(request.id) };
+  }
+}
+
+function changesOf({ keys, value, lease, pastRevision }: Extract<MemberRequest, { kind: "put-held" }>): RequestOp[] {
+  const held = lease === undefined ? {} : lease === "same" ? { ignoreLease: true } : { lease: BigInt(lease) };
+  const puts = keys.map((key): RequestOp => {
+    // Every value is another one, so that what was written twice shows.
+    return { type: "put", request: { key: encodeText(key), value: encodeText(`${value} ${key}`), ...held } };
+  });
+  if (pastRevision === undefined) return puts;
+  return [{ type: "range", request: { key: encodeText(keys[0] ?? ""), revision: pastRevision } }, ...puts];
+}
+
+/** Ann, who has a role without permissions, and root, without whom authentication can't be turned on. */
+export const USERS: readonly AuthChange[] = [
+  { type: "user-add", user: ROOT, passwordHash: "" },
+  { type: "user-grant", user: ROOT, role: ROOT },
+  { type: "user-add", user: "ann", passwordHash: "" },
+  { type: "role-add", role: ROLE },
+  { type: "user-grant", user: "ann", role: ROLE },
+  { type: "enable", tokenKey: new Uint8Array(0) },
+];
+
+/** A trace shows only the size of a larger value. */
+const SHOWN_BYTES_MAX = 1000;
+
+/** A command in words, for traces. */
+export function textOf(command: MemberCommand): string {
+  switch (command.type) {
+    case "put":
+      return `put ${decodeText(command.request.key)}=${valueText(command.request.value)}`;
+    case "delete-range":
+      return `delete ${decodeText(command.request.key)}`;
+    case "txn":
+      return `txn ${command.request.success.map(opText).join(", ")}`;
+    case "auth":
+      return `${command.type} ${command.change.type}`;
+    case "compact":
+      return `compact to revision ${command.revision}`;
+    case "lease-grant":
+    case "lease-revoke":
+    case "member-add":
+    case "member-remove":
+    case "member-promote":
+    case "member-publish":
+      return `${command.type} ${command.id.toString(16)}`;
+    default:
+      return command.type;
+  }
+}
+
+function valueText(value: Uint8Array): string {
+  return value.length > SHOWN_BYTES_MAX ? `(${value.length} bytes)` : decodeText(value);
+}
+
+function opText(op: RequestOp): string {
+  return op.type === "put" ? `put ${decodeText(op.request.key)}=${decodeText(op.request.value)}` : op.type;
+}

@@ -1,0 +1,54 @@
+// The contents of a member's store, for readings.
+import { decodeText } from "../../../base/index.ts";
+import { decodeProposal, type Replica } from "../../../db/replica/index.ts";
+import type { Entry } from "../../../raft/index.ts";
+import { type StoreContents, VALUES_MAX } from "../system.ts";
+
+/** As a key, the first of all; as the end of a range, beyond the last. */
+const EVERY_KEY = Uint8Array.of(0);
+
+/** Undefined in the middle of a command. */
+export function contentsOf(replica: Replica, before: StoreContents | undefined): StoreContents | undefined {
+  const { store } = replica.watchable;
+  if (store.isApplying) return undefined;
+  const found = store.range({ key: EVERY_KEY, rangeEnd: EVERY_KEY, limit: VALUES_MAX });
+  if (!("kvs" in found)) return undefined;
+  return {
+    appliedIndex: replica.appliedIndex,
+    revision: store.revision,
+    values: found.kvs.map(({ key, value }) => [decodeText(key), decodeText(value)]),
+    keyCount: store.liveKeys,
+    ineffective: before === undefined ? [] : ineffectiveSince(replica, before),
+  };
+}
+
+/** The entries whose puts are in none of the new revisions. A failed put goes unreported if an equal one was applied along with it. */
+function ineffectiveSince(
+  replica: Replica,
+  { appliedIndex, revision = 0 }: StoreContents,
+): StoreContents["ineffective"] {
+  const { store } = replica.watchable;
+  if (revision < store.compactRevision) return [];
+  const written = new Set(
+    [...store.history({ from: revision + 1, to: store.revision })]
+      .flatMap(({ events }) => events)
+      .flatMap(({ type, kv }) => (type === "put" ? [nameOf(kv)] : [])),
+  );
+  return Array.from({ length: replica.appliedIndex - appliedIndex }, (_, place) => appliedIndex + 1 + place)
+    .flatMap((index) => replica.entryAt(index) ?? [])
+    .filter((entry) => {
+      const puts = putsOf(entry);
+      return puts.length > 0 && !puts.some((put) => written.has(put));
+    })
+    .map(({ index, term }) => ({ index, term }));
+}
+
+function putsOf(entry: Entry): readonly string[] {
+  const command = entry.type === "command" ? decodeProposal(entry.command) : undefined;
+  const operations = command?.type === "txn" ? command.request.success : command === undefined ? [] : [command];
+  return operations.flatMap((operation) => (operation.type === "put" ? [nameOf(operation.request)] : []));
+}
+
+function nameOf({ key, value }: { readonly key: Uint8Array; readonly value: Uint8Array }): string {
+  return JSON.stringify([decodeText(key), decodeText(value)]);
+}

@@ -1,0 +1,141 @@
+// What is done to whole members at random times, besides what is done to any machine: by holders of leases, by watchers and by an operator.
+import { memberIdOf } from "../../../db/replica/index.ts";
+import type { MemberRequest } from "../decisions.ts";
+import type { ChaosPorts, Deeds } from "../system.ts";
+import type { Member, MemberProcess } from "./member.ts";
+
+/** The keys are shared, so that they go from one lease to another. */
+const HELD_KEYS = ["held a", "held b", "held c", "held d", "held e"];
+const TTL_SECONDS = 4;
+
+/** Whom it is done to. */
+export interface Population {
+  readonly members: readonly Member[];
+  readonly watchers: readonly unknown[];
+}
+
+export class DatabaseChaos {
+  readonly #population: Population;
+  readonly #ports: ChaosPorts;
+  #leases = 0;
+  #values = 0;
+  #hasUsers = false;
+
+  constructor(population: Population, ports: ChaosPorts) {
+    this.#population = population;
+    this.#ports = ports;
+  }
+
+  deeds(): Deeds {
+    const atRates = {
+      lease: () => this.#holdLease(),
+      compaction: () => this.#compact(),
+      membership: () => this.#changeMembers(),
+      users: () => this.#useUsers(),
+      watch: () => this.#moveWatcher(),
+      upgrade: () => this.#ports.do({ type: "upgrade", node: this.#ports.prng.pick(this.#population.members).id }),
+    };
+    return { atRates, askReplaced: ({ id }) => this.#renewNewLeaseAt(id) };
+  }
+
+  #renewNewLeaseAt(node: string): void {
+    const { prng, after, leader } = this.#ports;
+    const granter = leader()?.id;
+    if (granter === undefined || granter === node) return;
+    const lease = ++this.#leases;
+    this.#ports.do({
+      type: "request",
+      node: granter,
+      request: { kind: "lease-grant", lease, ttlSeconds: TTL_SECONDS },
+    });
+    after(100 * prng.float(), () =>
+      this.#ports.do({ type: "request", node, request: { kind: "lease-keep-alive", lease } }),
+    );
+  }
+
+  /** Takes a lease, brings keys to it, keeps it alive for a while, and then forgets it or gives it back. */
+  #holdLease(): void {
+    const { prng, after } = this.#ports;
+    const lease = ++this.#leases;
+    this.#request({ kind: "lease-grant", lease, ttlSeconds: TTL_SECONDS });
+    let at = 0;
+    for (let changes = prng.integer({ from: 1, to: 3 }); changes > 0; changes--) {
+      at += 100 * prng.float();
+      after(at, () => this.#request(this.#changeOf(lease)));
+    }
+    if (prng.chance(0.2)) {
+      after(at + 100 * prng.float(), () => this.#request({ kind: "lease-revoke", lease }));
+      return;
+    }
+    for (let renewals = prng.integer({ from: 0, to: 4 }); renewals > 0; renewals--) {
+      at += prng.float() * 750 * TTL_SECONDS;
+      after(at, () => this.#request({ kind: "lease-keep-alive", lease }));
+    }
+  }
+
+  #changeOf(lease: number): MemberRequest {
+    const { prng } = this.#ports;
+    if (prng.chance(0.1)) return { kind: "delete-held", from: "held ", to: "held c" };
+    const keys = prng.shuffle(HELD_KEYS).slice(0, prng.integer({ from: 1, to: 4 }));
+    // Some are longer than a sector of a disk, so that their records can be torn.
+    const value = `held ${++this.#values}${prng.chance(0.2) ? " ".repeat(900) : ""}`;
+    const holding = prng.chance(0.8) ? { lease } : prng.chance(0.5) ? { lease: "same" as const } : {};
+    const revision = this.#anyRunning()?.replica.watchable.store.revision ?? 1;
+    const past = prng.chance(0.2) ? { pastRevision: prng.integer({ from: 1, to: revision }) } : {};
+    return { kind: "put-held", keys, value, ...holding, ...past };
+  }
+
+  /** Often everything but the present: watchers that are behind have to cope. */
+  #compact(): void {
+    const { prng } = this.#ports;
+    const revision = this.#leader()?.replica.watchable.store.revision;
+    if (revision === undefined) return;
+    this.#request({ kind: "compact", revision: prng.chance(0.5) ? revision : prng.integer({ from: 1, to: revision }) });
+  }
+
+  #changeMembers(): void {
+    const { prng } = this.#ports;
+    const members = this.#leader()?.replica.members() ?? [];
+    const learner = members.find(({ isLearner }) => isLearner);
+    const spare = this.#population.members.find((member) => !member.isInvited && !member.retired);
+    const idOf = (id: bigint): string => id.toString(16);
+    if (learner !== undefined) this.#request({ kind: "member-promote", id: idOf(learner.id) });
+    else if (members.length > 3) this.#request({ kind: "member-remove", id: idOf(prng.pick(members).id) });
+    else if (spare !== undefined && !members.some(({ id }) => id === memberIdOf(spare.id))) {
+      this.#request({ kind: "member-add", id: spare.id, isLearner: prng.chance(0.5) });
+    }
+  }
+
+  #useUsers(): void {
+    const { prng } = this.#ports;
+    if (!this.#hasUsers || prng.chance(0.1)) this.#request({ kind: "users" });
+    else if (prng.chance(0.4)) this.#request({ kind: "permission", isAllowed: prng.chance(0.5) });
+    else this.#request({ kind: "put-as-ann", value: `ann ${++this.#values}` });
+    this.#hasUsers = true;
+  }
+
+  #moveWatcher(): void {
+    const { prng } = this.#ports;
+    const watcher = `w${prng.integer({ from: 1, to: this.#population.watchers.length })}`;
+    this.#ports.do({ type: "watch", watcher, node: prng.pick(this.#present()).id });
+  }
+
+  #request(request: MemberRequest): void {
+    const { prng, leader } = this.#ports;
+    const node = (prng.chance(0.5) ? leader() : undefined) ?? prng.pick(this.#present());
+    this.#ports.do({ type: "request", node: node.id, request });
+  }
+
+  #present(): readonly Member[] {
+    return this.#population.members.filter(({ isInvited }) => isInvited);
+  }
+
+  #anyRunning(): MemberProcess | undefined {
+    return this.#population.members.find(({ running }) => running !== undefined)?.running;
+  }
+
+  #leader(): MemberProcess | undefined {
+    const id = this.#ports.leader()?.id;
+    return this.#population.members.find((member) => member.id === id)?.running;
+  }
+}

@@ -1,0 +1,98 @@
+// The end of a run of the database: everybody comes back, leases end, watchers catch up, and then all must agree.
+import { Prng } from "../../../base/index.ts";
+import { runningMembers } from "../invariants/store-rules.ts";
+import type { EndingWorld } from "../system.ts";
+import { RuleBroken } from "../violation.ts";
+import type { Member, MemberProcess } from "./member.ts";
+
+/** For every lease to end, the longest on its way there. */
+const LEASES_WITHIN_MS = 60_000;
+/** For so long leaders still change meanwhile. */
+const HANDING_OVER_MS = 5000;
+const STEP_MS = 250;
+const AGREED_WITHIN_MS = 60_000;
+
+/** Brings the members to where all have applied the same, and nothing is under way. Throws RuleBroken. */
+export function bringToRest(world: EndingWorld, members: readonly Member[], seed: string): void {
+  const prng = new Prng(`${seed}/ending`);
+  world.bringEverybodyBack();
+  const hasLeases = () => running(members).some(({ replica }) => replica.watchable.store.leases().length > 0);
+  for (let ms = 0; hasLeases(); ms += STEP_MS) {
+    tidyUp(world, members);
+    if (ms >= LEASES_WITHIN_MS) broken("a lease that nobody keeps alive ends", "there are some left");
+    if (ms < HANDING_OVER_MS && prng.chance(0.15)) handOver(world, prng.pick(members));
+    world.run(STEP_MS);
+  }
+  const isSoon = () => {
+    tidyUp(world, members);
+    return world.run(STEP_MS, () => isAtRest(world, members));
+  };
+  let isThere = false;
+  for (let ms = 0; ms < AGREED_WITHIN_MS && !isThere; ms += STEP_MS) isThere = isSoon();
+  if (!isThere) {
+    requireNamesAndVotes(members);
+    const states = members.map(({ id, running: process, retired }) => {
+      return process === undefined ? `${id} ${retired ? "gone" : "down"}` : `${id} applied ${process.appliedIndex}`;
+    });
+    broken("everybody comes back", states.join("; "));
+  }
+}
+
+/**
+ * What an operator tidies up: who was removed while it was down or cut off doesn't learn of it, for nobody speaks to it any more, and who lost
+ * its disk still counts as a member.
+ */
+function tidyUp(world: EndingWorld, members: readonly Member[]): void {
+  const leader = members.find((member) => member === world.leader);
+  leader?.turn(({ node, replica }) => {
+    if (node.commitIndex !== node.lastIndex) return;
+    const { membership } = node;
+    for (const member of members) {
+      const { id, isInvited, retired, memberId } = member;
+      const belongs = membership.voters.includes(id) || membership.learners.includes(id);
+      if (belongs && retired) replica.propose({ type: "member-remove", id: memberId, by: "cluster" }, leader.clock);
+      else if (isInvited && !belongs && !retired) member.retire();
+    }
+  });
+}
+
+function handOver(world: EndingWorld, target: Member): void {
+  const { leader } = world;
+  leader?.turn(({ node }) => node.transferLeadership(target.id, leader.clock));
+}
+
+/** Whoever belongs to the cluster runs, has applied all that is committed, and is known by its name; new voters have their vote. */
+function isAtRest({ leader }: EndingWorld, members: readonly Member[]): boolean {
+  const committed = leader?.running?.node.commitIndex;
+  if (committed === undefined || leader?.running?.node.lastIndex !== committed) return false;
+  const belonging = members.filter(({ isInvited, retired }) => isInvited && !retired);
+  return (
+    belonging.every(({ running: process }) => process?.replica.appliedIndex === committed) &&
+    running(members).every((process) => unnamedIn(process) === undefined && waitingIn(process) === undefined)
+  );
+}
+
+function requireNamesAndVotes(members: readonly Member[]): void {
+  for (const { id, running: process } of runningMembers(members)) {
+    const [unnamed, waiting] = [unnamedIn(process), waitingIn(process)];
+    if (unnamed !== undefined) broken("a member that published itself is known", `${id} does not know ${unnamed}`);
+    if (waiting !== undefined) broken("a new voter gets its vote", `member ${waiting} waits`);
+  }
+}
+
+function unnamedIn({ replica }: MemberProcess): bigint | undefined {
+  return replica.members().find(({ name }) => name === "")?.id;
+}
+
+function waitingIn({ replica }: MemberProcess): bigint | undefined {
+  const voters = replica.voters();
+  return replica.members().find(({ id, isLearner }) => !isLearner && !voters.includes(id))?.id;
+}
+
+function running(members: readonly Member[]): readonly MemberProcess[] {
+  return runningMembers(members).map((member) => member.running);
+}
+
+function broken(rule: string, detail: string): never {
+  throw new RuleBroken("liveness", rule, detail);
+}

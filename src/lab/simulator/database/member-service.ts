@@ -1,0 +1,147 @@
+// The side of a member that clients talk to: their requests become commands and reads, and what comes of these their answers.
+import { decodeText, encodeText } from "../../../base/index.ts";
+import type { MemberCommand, MemberCommandResult } from "../../../db/replica/index.ts";
+import type { ClientAnswer, ClientRequest } from "../clients/client-messages.ts";
+import type { OperationRequest } from "../decisions.ts";
+import { readSeesCommitted } from "../invariants/client-rules.ts";
+import type { Surroundings } from "../machine/machine.ts";
+import type { Member, MemberProcess } from "./member.ts";
+
+/** A member gives a write up after this share of its client's patience: early enough to say that it will not happen. */
+const PATIENCE = 0.8;
+
+export class MemberService {
+  /** Somebody has asked to turn authentication on: commands need a signature from now on. */
+  signs = false;
+  readonly #world: Surroundings;
+  /** Who asked for a proposal, by the name that it has in the log. */
+  readonly #askedFor = new Map<string, ClientRequest>();
+
+  constructor(world: Surroundings) {
+    this.#world = world;
+  }
+
+  /** Which client's write a command of the log is; undefined: nobody's. */
+  requestOf(proposal: string): ClientRequest | undefined {
+    return this.#askedFor.get(proposal);
+  }
+
+  /** A request arrives at a running member. */
+  receive(member: Member, message: ClientRequest): void {
+    const command = commandOf(message.request);
+    member.turn((running) => {
+      if (command === undefined) this.#read(member, running, message);
+      else this.#write(member, running, { message, command });
+    });
+  }
+
+  #read(member: Member, running: MemberProcess, message: ClientRequest): void {
+    const id = running.replica.readIndex(member.clock);
+    if (id === undefined) {
+      this.#answer(member, message, REFUSED);
+      return;
+    }
+    const { reads } = running.waiting;
+    reads.set(id, [...(reads.get(id) ?? []), () => this.#serve(member, running, message)]);
+  }
+
+  /** Clients other than ann may do everything. */
+  signed(command: MemberCommand): MemberCommand {
+    return this.signs ? { ...command, by: "cluster" } : command;
+  }
+
+  #write(
+    member: Member,
+    running: MemberProcess,
+    { message, command }: { message: ClientRequest; command: MemberCommand },
+  ): void {
+    const { replica, incarnation } = running;
+    const proposed = replica.propose(this.signed(command), member.clock);
+    if (!proposed.accepted) {
+      this.#answer(member, message, REFUSED);
+      return;
+    }
+    const { id } = proposed;
+    const { proposals } = running.waiting;
+    this.#askedFor.set(proposalName({ member: member.memberId, incarnation, number: id }), message);
+    proposals.set(id, (outcome) => {
+      // Nobody knows what became of an indeterminate one: its client waits in vain.
+      if (outcome.type === "indeterminate" || (outcome.type === "applied" && isUnsigned(outcome.result))) return;
+      this.#answer(member, message, outcome.type === "refused" ? REFUSED : answerTo(outcome.result));
+    });
+    member.later(running, PATIENCE * this.#world.settings.clients.giveUpMs, () => {
+      if (!proposals.delete(id) || replica.abandon(id) === "unknown") return;
+      this.#world.coverage.note("write withdrawn");
+      this.#answer(member, message, REFUSED);
+    });
+  }
+
+  /** Answers a read from the store as it is now. */
+  #serve(member: Member, { replica }: MemberProcess, message: ClientRequest): void {
+    const { client, seq, request } = message;
+    const found = replica.watchable.store.range({ key: keyOf(request) });
+    if (!("kvs" in found)) throw new Error("a read of the present is never refused");
+    const [kv] = found.kvs;
+    const index = replica.appliedIndex;
+    const what = `get(k${request.key}) of c${client + 1}`;
+    readSeesCommitted(this.#world.sessions.of(client, seq), { id: member.id, what, index });
+    const value = kv && decodeText(kv.value);
+    this.#answer(member, message, { type: "value", value, index, revision: found.revision });
+  }
+
+  #answer(member: Member, { client, seq, attempt }: ClientRequest, answer: ClientAnswer): void {
+    this.#world.respond(member, { type: "ClientResponse", client, seq, attempt, answer });
+  }
+}
+
+/** It was proposed before there were users, and applied when authentication was on. It is in the log, so its client must not repeat it. */
+function isUnsigned(result: MemberCommandResult): boolean {
+  return "refused" in result && result.refused === "not-signed-in";
+}
+
+/** A proposal's name in the log. */
+export function proposalName(id: { member: bigint; incarnation: number; number: number }): string {
+  return `${id.member}/${id.incarnation}/${id.number}`;
+}
+
+const REFUSED: ClientAnswer = { type: "refused", leader: undefined };
+
+function keyOf({ key }: Pick<OperationRequest, "key">): Uint8Array {
+  return encodeText(`k${key}`);
+}
+
+/** undefined: it is a read. */
+function commandOf({ kind, key, value = "", expected = "" }: OperationRequest): MemberCommand | undefined {
+  const name = encodeText(`k${key}`);
+  const put = { type: "put", request: { key: name, value: encodeText(value) } } as const;
+  switch (kind) {
+    case "put":
+      return put;
+    case "delete":
+      return { type: "delete-range", request: { key: name } };
+    case "create": {
+      const isAbsent = { key: name, result: "equal", target: "version", operand: 0 } as const;
+      return { type: "txn", request: { compare: [isAbsent], success: [put], failure: [] } };
+    }
+    case "cas": {
+      const isExpected = { key: name, result: "equal", target: "value", operand: encodeText(expected) } as const;
+      return { type: "txn", request: { compare: [isExpected], success: [put], failure: [] } };
+    }
+    default:
+      return undefined;
+  }
+}
+
+function answerTo(result: MemberCommandResult): ClientAnswer {
+  if ("refused" in result) throw new Error(`a client's write was refused: ${result.refused}`);
+  switch (result.type) {
+    case "put":
+      return { type: "written", result: "ok", revision: result.revision };
+    case "delete-range":
+      return { type: "written", result: result.deleted === 0 ? "refused" : "ok", revision: result.revision };
+    case "txn":
+      return { type: "written", result: result.succeeded ? "swapped" : "refused", revision: result.revision };
+    default:
+      throw new Error(`an answer of another kind: ${result.type}`);
+  }
+}

@@ -1,0 +1,362 @@
+// A whole member of the database on a machine: the replica that ships, on its log and its storage engine, driven as the server drives it.
+import { AssertionError, Prng } from "../../../base/index.ts";
+import {
+  Driver,
+  type Effects,
+  type LeaseOutcome,
+  type MemberAttributes,
+  type MemberId,
+  memberIdOf,
+  NEWEST_VERSION,
+  type Outcome,
+  type PeerMessage,
+  Replica,
+  type RequestId,
+} from "../../../db/replica/index.ts";
+import { CorruptionError, type OpenedWal, type Recovered, Wal, type Work } from "../../../db/wal/index.ts";
+import type { RaftNode } from "../../../raft/index.ts";
+import type { Death } from "../choices.ts";
+import type { ClientRequest } from "../clients/client-messages.ts";
+import type { Boundary, Step } from "../decisions.ts";
+import { LogImage } from "../invariants/log-image.ts";
+import { WatchedNode } from "../invariants/watched-node.ts";
+import { firstShown } from "../invariants/watched-replica.ts";
+import { Machine, type Place, type Process, type Sender, type Surroundings } from "../machine/machine.ts";
+import { type CrashDamage, type CrashFate, MachineDisk } from "../machine/machine-disk.ts";
+import { MemoryEngines } from "../machine/memory-engines.ts";
+import { misread } from "../machine/misread.ts";
+import type { DatabaseSettings } from "../settings.ts";
+
+/** Who waits for a replica's answers, by the number of the request. */
+export interface Waiting {
+  readonly proposals: Map<RequestId, (outcome: Outcome) => void>;
+  /** Reads that wait for the same round of messages share a number. */
+  readonly reads: Map<RequestId, readonly (() => void)[]>;
+  readonly leases: Map<RequestId, (outcome: LeaseOutcome) => void>;
+}
+
+/** What a crash takes from a member. */
+export interface MemberProcess extends Process {
+  readonly replica: Replica;
+  readonly waiting: Waiting;
+  readonly driver: Driver;
+  /** Drawn anew at each start; its proposals are named by it. */
+  readonly incarnation: number;
+  /** The latest life of each peer that it has heard from, by number. */
+  readonly heardFrom: Map<number, number>;
+  /** Something has happened since the effects were taken. */
+  hasNews: boolean;
+  isTurnPlanned: boolean;
+}
+
+export interface MemberListener {
+  /** A client's request has arrived. */
+  asked(member: Member, request: ClientRequest): void;
+  /** All that was waited for has been answered. */
+  delivered(member: Member, running: MemberProcess, effects: Effects): void;
+}
+
+export interface MemberPlace extends Place {
+  /** Those that the cluster begins with; none for who joins later. */
+  readonly firstMembers: readonly MemberAttributes[];
+  readonly settings: DatabaseSettings;
+}
+
+const CLUSTER_ID = 7n;
+/** The server gives a proposal up after 5 s and two election timeouts. */
+const GIVEN_UP_MS = 6000;
+/** Work that nobody waits for comes this much after what else there is to do. */
+const MAINTENANCE_MS = 1;
+
+export class Member extends Machine<MemberProcess> {
+  readonly memberId: MemberId;
+  /** The newest version that its program supports. */
+  version: number;
+  /** It belongs to the cluster, and may start. */
+  isInvited: boolean;
+  readonly #listener: MemberListener;
+  readonly #firstMembers: readonly MemberAttributes[];
+  readonly #settings: DatabaseSettings;
+  readonly #disk = new MachineDisk();
+  #engines = new MemoryEngines();
+  readonly #counts: Record<Step | "start", number> = { sync: 0, apply: 0, background: 0, flush: 0, start: 0 };
+  readonly #passed = new Map<Boundary, number>();
+  /** How the append that comes next will go, or the one that is under way. */
+  #nextSync: { readonly ms: number; readonly failure: Death | undefined } | undefined;
+
+  constructor(world: Surroundings, place: MemberPlace, listener: MemberListener) {
+    super(world, place);
+    this.memberId = memberIdOf(place.id);
+    this.#firstMembers = place.firstMembers;
+    this.#settings = place.settings;
+    this.#listener = listener;
+    this.version = place.settings.version;
+    this.isInvited = place.firstMembers.length > 0;
+  }
+
+  get isWriting(): boolean {
+    return this.#disk.isAppending;
+  }
+
+  override get isPresent(): boolean {
+    return this.isInvited;
+  }
+
+  override start(): void {
+    if (this.isInvited) super.start();
+  }
+
+  /** Everything heals, and every member gets the newest program. */
+  override calm(): void {
+    super.calm();
+    if (this.version === NEWEST_VERSION) return;
+    this.version = NEWEST_VERSION;
+    this.crash("is upgraded", { downMs: 0, damage: undefined, processOnly: true });
+  }
+
+  /** It was removed from the cluster: its process ends for good. */
+  retire(): void {
+    this.retired = true;
+    this.crash("was removed", { downMs: 0, damage: undefined, processOnly: true });
+  }
+
+  /** Somebody changes by hand what is on the disk of a member that is down. */
+  changeByHand(change: (disk: MachineDisk, engines: MemoryEngines) => void): void {
+    change(this.#disk, this.#engines);
+  }
+
+  /** A learner that is down gets an empty disk: nobody has counted on what it promised. */
+  replaceDisk(): void {
+    this.loseDisk();
+    this.world.watch.forget(this.number);
+    const log = new LogImage(this.membership);
+    Object.assign(this.durable, { hardState: undefined, snapshot: undefined, log, writing: [] });
+  }
+
+  /** Each process connects anew, and whoever accepts that hears no more of the one before. */
+  receive(message: PeerMessage, { from, life }: Sender<Member>): void {
+    this.turn(({ replica, heardFrom }) => {
+      const known = heardFrom.get(from.number) ?? 0;
+      if (life < known) return;
+      if (life > known) replica.peerConnected(from.memberId, Math.min(from.version, this.version), this.clock);
+      heardFrom.set(from.number, life);
+      const fault = replica.receive(message, this.clock);
+      if (fault !== undefined) throw new AssertionError(`a member sends what no member sends: ${fault}`);
+    });
+  }
+
+  serve(request: ClientRequest): void {
+    this.#listener.asked(this, request);
+  }
+
+  /** Somebody waits for what becomes of a proposal; after a while the server gives it up. */
+  awaitOutcome(running: MemberProcess, id: RequestId, heard: (outcome: Outcome) => void = () => undefined): void {
+    const { proposals } = running.waiting;
+    proposals.set(id, heard);
+    this.later(running, GIVEN_UP_MS, () => {
+      if (proposals.delete(id)) running.replica.abandon(id);
+    });
+  }
+
+  protected boot(seed: string): { readonly running: MemberProcess; readonly recovered: Recovered } | undefined {
+    const prng = new Prng(seed);
+    const opened = this.#openLog(prng.uint32());
+    if (opened === undefined) return undefined;
+    const { wal, recovered, repairs } = opened;
+    this.#disk.run(repairs);
+    this.noteRecovered(recovered);
+    const incarnation = prng.uint32();
+    const { raft } = this.world.settings;
+    let node: RaftNode | undefined;
+    const createNode = (...args: ConstructorParameters<typeof RaftNode>) => {
+      node = new WatchedNode(this.nodeListener, ...args);
+      return node;
+    };
+    const limits = { ...this.#settings.limits, ...this.#settings.ownLimits?.[this.id] };
+    const options = { raft: { ...raft, id: this.id, seed }, incarnation, limits, createNode };
+    const past = { wal, recovered, firstMembers: this.#firstMembers, engines: this.#engines };
+    const replica = new Replica(options, past, this.clock);
+    if (node === undefined) throw new AssertionError("a replica makes its node at once");
+    const { coverage } = this.world;
+    if (replica.appliedIndex < replica.commitIndex) coverage.note("store behind its log at a start");
+    if (replica.watchable.store.isCompacting) coverage.note("compaction interrupted by a crash");
+    const running: MemberProcess = {
+      ...firstShown(node, this.durable, node.lastApplied),
+      replica,
+      driver: new Driver(
+        replica,
+        this.#portsOf(() => running),
+      ),
+      waiting: { proposals: new Map(), reads: new Map(), leases: new Map() },
+      incarnation,
+      heardFrom: new Map(),
+      appliedIndex: replica.appliedIndex,
+      hasNews: false,
+      isTurnPlanned: false,
+    };
+    return { running, recovered };
+  }
+
+  protected shutDown(fate: CrashFate): CrashDamage {
+    this.previous?.driver.end();
+    this.#nextSync = undefined;
+    const damage = this.#disk.crash(fate);
+    this.world.coverage.note(damage.isPowerLost ? "power lost" : "process killed");
+    if (damage.isPowerLost) this.#engines = this.#engines.crashed(new Prng(fate.damage ?? 0));
+    return damage;
+  }
+
+  protected loseDisk(): void {
+    this.#disk.wipe();
+    this.#engines = new MemoryEngines();
+  }
+
+  protected tick({ replica }: MemberProcess): void {
+    this.#flushEngines();
+    replica.tick(this.clock);
+  }
+
+  /** A timer of Node's that comes late comes once. */
+  protected nextTick(due: number): number {
+    return Math.max(due, this.clock) + this.tickMs;
+  }
+
+  protected settle(running: MemberProcess): void {
+    running.hasNews = true;
+    if (running.isTurnPlanned) return;
+    running.isTurnPlanned = true;
+    this.later(running, this.isCalm ? 0 : this.world.settings.process.gatherMs, () => {
+      while (running.hasNews && this.running === running) {
+        running.hasNews = false;
+        running.driver.turn();
+        running.appliedIndex = running.replica.appliedIndex;
+      }
+      running.isTurnPlanned = false;
+    });
+  }
+
+  /** undefined: what it reads is damaged. It stays down, and nothing has changed. */
+  #openLog(nonce: number): OpenedWal | undefined {
+    const { segmentBytes } = this.#settings;
+    const options = { identity: { clusterId: CLUSTER_ID, memberId: this.memberId }, nonce, segmentBytes };
+    const wrong = this.world.choices.misread(this.number, ++this.#counts.start);
+    if (wrong === undefined) return Wal.open(this.#disk.files, options);
+    try {
+      return Wal.open(misread(this.#disk.files, new Prng(wrong.damage ?? 0)), options);
+    } catch (error) {
+      if (!(error instanceof CorruptionError)) throw error;
+      this.world.coverage.note("damaged log refused");
+      this.world.queue.after(wrong.downMs, () => this.start());
+      return undefined;
+    }
+  }
+
+  #portsOf(process: () => MemberProcess): ConstructorParameters<typeof Driver>[1] {
+    return {
+      now: () => this.clock,
+      send: (messages) => {
+        if (this.#diesAt("before sending")) return;
+        for (const message of messages) this.world.sent(this, message);
+      },
+      appendNow: (work) => this.#appendNow(process(), work),
+      append: (work) => this.#append(process(), work),
+      background: (work) => this.#workInBackground(process(), work),
+      deliver: (effects) => this.#deliver(process(), effects),
+      planMaintenance: () => {
+        const running = process();
+        this.later(running, MAINTENANCE_MS, () => this.turn(({ driver }) => driver.maintain()));
+      },
+    };
+  }
+
+  #deliver(running: MemberProcess, effects: Effects): void {
+    const { proposals, reads, leases } = running.waiting;
+    for (const outcome of effects.outcomes) take(proposals, outcome.id)?.(outcome);
+    for (const { id } of effects.reads) for (const answer of take(reads, id) ?? []) answer();
+    for (const outcome of effects.leases) take(leases, outcome.id)?.(outcome);
+    if (this.running === running) this.#listener.delivered(this, running, effects);
+    if (this.running === running && effects.storeReplaced) this.#diesAt("after installing");
+  }
+
+  /** The server waits for a disk that is quick. */
+  #appendNow(running: MemberProcess, work: Work): boolean {
+    const sync = this.#drawSync();
+    this.#nextSync = sync;
+    if (sync.ms > 0) return false;
+    this.#beginAppend(work);
+    this.#endAppend(running, work);
+    return true;
+  }
+
+  #append(running: MemberProcess, work: Work): void {
+    const sync = this.#nextSync ?? this.#drawSync();
+    this.#nextSync = sync;
+    this.#beginAppend(work);
+    // The disk goes on while the process stands still; only the news of it waits.
+    this.world.queue.after(sync.ms, () => {
+      if (this.running === running && this.#endAppend(running, work)) {
+        this.turn(({ replica }) => replica.appendDone(this.clock));
+      }
+    });
+  }
+
+  #drawSync(): { readonly ms: number; readonly failure: Death | undefined } {
+    const n = ++this.#counts.sync;
+    const { choices } = this.world;
+    return { failure: choices.syncError(this.number, n), ms: choices.duration(this.number, "sync", n) };
+  }
+
+  #beginAppend(work: Work): void {
+    this.durable.writing = work.batches ?? [];
+    this.#disk.beginAppend(work);
+    this.#diesAt("before persisting");
+  }
+
+  /** False: the process has died. */
+  #endAppend(running: MemberProcess, work: Work): boolean {
+    const failure = this.#nextSync?.failure;
+    this.#nextSync = undefined;
+    if (this.running !== running) return false;
+    if (failure !== undefined && !this.isCalm) {
+      this.#disk.failAppend();
+      this.crash("sync error", { ...failure, processOnly: true });
+      return false;
+    }
+    this.#disk.finishAppend();
+    this.world.watch.persisted(this, work.batches ?? []);
+    return !this.#diesAt("after persisting");
+  }
+
+  #workInBackground(running: MemberProcess, work: Work): void {
+    this.#disk.beginBackground(work);
+    if (this.#diesAt("in the background")) return;
+    const ms = this.world.choices.duration(this.number, "background", ++this.#counts.background);
+    this.later(running, ms, () => {
+      this.#disk.finishBackground();
+      this.turn(({ replica }) => replica.backgroundDone(this.clock));
+    });
+  }
+
+  /** What the storage engine has committed becomes durable, by and by. */
+  #flushEngines(): void {
+    const ms = this.world.choices.duration(this.number, "flush", ++this.#counts.flush);
+    const flush = this.#engines.flushing();
+    if (ms === 0) flush();
+    else this.world.queue.after(ms, flush);
+  }
+
+  #diesAt(boundary: Boundary): boolean {
+    const n = (this.#passed.get(boundary) ?? 0) + 1;
+    this.#passed.set(boundary, n);
+    const death = this.world.choices.death(this.number, boundary, n);
+    if (death === undefined) return false;
+    this.crash(boundary, death);
+    return true;
+  }
+}
+
+function take<Value>(from: Map<RequestId, Value>, id: RequestId): Value | undefined {
+  const value = from.get(id);
+  from.delete(id);
+  return value;
+}

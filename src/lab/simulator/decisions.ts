@@ -1,0 +1,151 @@
+// A run as a list of decisions: everything that the seed chose after the settings, as plain JSON.
+//
+// A run is determined by its settings, its seed (election timeouts come from each node's own generator) and its decisions. Every
+// decision departs from a default: without decisions nobody asks anything, nothing fails, and every message takes `delayMs`. So any list
+// can be replayed, with any of its decisions left out: what has no decision takes the default, and a decision about something that
+// does not come about (the 90th message on a link that carries 50) is passed over.
+import type { MembershipChange } from "../../raft/index.ts";
+import type { WriteKind } from "./core/command.ts";
+
+/**
+ * What a client asks. A cas writes `value` if the key holds `expected`, a create if there is no such key. The core knows no delete and no
+ * create, the database no append: who doesn't know a request passes it over.
+ */
+export interface OperationRequest {
+  readonly kind: "get" | WriteKind | "delete" | "create";
+  readonly key: number;
+  readonly value?: string;
+  readonly expected?: string;
+}
+
+/** What is asked of a member of the database besides: by holders of leases, and by its operator. Members by name. */
+export type MemberRequest =
+  | { readonly kind: "lease-grant"; readonly lease: number; readonly ttlSeconds: number }
+  | { readonly kind: "lease-keep-alive"; readonly lease: number }
+  | { readonly kind: "lease-revoke"; readonly lease: number }
+  /**
+   * Puts all keys in one revision. They come to `lease`, stay with the one they have ("same"), or lose it. With `pastRevision` it also reads
+   * the first key as it was then.
+   */
+  | {
+      readonly kind: "put-held";
+      readonly keys: readonly string[];
+      readonly value: string;
+      readonly lease?: number | "same";
+      readonly pastRevision?: number;
+    }
+  | { readonly kind: "delete-held"; readonly from: string; readonly to: string }
+  /** Takes a lock for the holder of a lease, if nobody has it: puts the key `lock`, which ends with the lease. */
+  | { readonly kind: "lock"; readonly lock: string; readonly lease: number }
+  /** Puts a key if the lock still has the revision with which this lease got it: what a careful holder asks, however late. */
+  | {
+      readonly kind: "put-locked";
+      readonly lock: string;
+      readonly lease: number;
+      readonly key: string;
+      readonly value: string;
+    }
+  | { readonly kind: "compact"; readonly revision: number }
+  /** Creates the user ann, and turns authentication on. */
+  | { readonly kind: "users" }
+  /** Ann may write the key "guarded", or no longer. */
+  | { readonly kind: "permission"; readonly isAllowed: boolean }
+  | { readonly kind: "put-as-ann"; readonly value: string }
+  | { readonly kind: "member-add"; readonly id: string; readonly isLearner: boolean }
+  | { readonly kind: "member-promote" | "member-remove"; readonly id: string };
+
+/** Something that happens at a time, in the safety phase. Nodes and clients by name ("n1", "c1"); times in virtual ms. */
+export type Action = { readonly at: number } & (
+  | { readonly type: "operation"; readonly client: string; readonly node: string; readonly request: OperationRequest }
+  /**
+   * The process dies, and starts again after `downMs`. `damage` seeds whether the machine loses its power, and what then becomes of
+   * un-synced writes; absent: it does, and they are lost.
+   */
+  | { readonly type: "crash"; readonly node: string; readonly downMs: number; readonly damage?: number }
+  /** The process dies and its disk with it; the id never comes back. */
+  | { readonly type: "wipe"; readonly node: string }
+  | { readonly type: "pause"; readonly node: string; readonly ms: number }
+  /** From now on exactly these links ("n1>n2") carry nothing; the empty list heals the network. */
+  | { readonly type: "partition"; readonly cut: readonly string[] }
+  /** What is sent on the link arrives only when the clog ends. */
+  | { readonly type: "clog"; readonly link: string; readonly ms: number }
+  | { readonly type: "membership"; readonly node: string; readonly changes: readonly MembershipChange[] }
+  | { readonly type: "transfer"; readonly node: string; readonly target: string }
+  | { readonly type: "campaign"; readonly node: string }
+  /** The kernel of `dead` tells the node that this process has ended. It may be late, or wrong. */
+  | { readonly type: "death-notice"; readonly node: string; readonly dead: string }
+  | { readonly type: "request"; readonly node: string; readonly request: MemberRequest }
+  /** A watcher ("w1") goes on at this member. */
+  | { readonly type: "watch"; readonly watcher: string; readonly node: string }
+  /** The member's process ends, and starts again as the newest program. */
+  | { readonly type: "upgrade"; readonly node: string }
+);
+
+/** An action without its time. */
+export type Deed = Action extends infer Each ? (Each extends Action ? Omit<Each, "at"> : never) : never;
+
+/** The places between two steps of its work at which a process can die. Only the database does something in the background, and installs stores. */
+export const boundaries = [
+  "before sending",
+  "before persisting",
+  "after persisting",
+  "in the background",
+  "after installing",
+  "before applying",
+  "after applying",
+] as const;
+export type Boundary = (typeof boundaries)[number];
+
+export function isBoundary(why: string): why is Boundary {
+  return boundaries.some((boundary) => boundary === why);
+}
+
+/** The steps of a machine that take time: of the core "sync" and "apply", of the database all but "apply". */
+export type Step = "sync" | "apply" | "background" | "flush";
+
+/** Something that befalls the n-th thing of its kind, counted from 1 over the whole run. */
+export type Incident =
+  /** The n-th message on a link arrives after these many ms, once for each; the empty list: it is lost. */
+  | { readonly type: "message"; readonly link: string; readonly n: number; readonly arrivesAfter: readonly number[] }
+  /** The node's n-th step of a kind takes this long. */
+  | { readonly type: "slow"; readonly node: string; readonly step: Step; readonly n: number; readonly ms: number }
+  /** The node's n-th sync fails, and the process stops; the machine goes on. */
+  | {
+      readonly type: "sync-error";
+      readonly node: string;
+      readonly n: number;
+      readonly downMs: number;
+      readonly damage?: number;
+    }
+  /** At the node's n-th start a bit reads wrong; `damage` tells which. It stays down for so long, and finds the disk whole again. */
+  | {
+      readonly type: "misread";
+      readonly node: string;
+      readonly n: number;
+      readonly downMs: number;
+      readonly damage?: number;
+    }
+  /** The process dies when it passes this boundary for the n-th time. */
+  | {
+      readonly type: "die";
+      readonly node: string;
+      readonly boundary: Boundary;
+      readonly n: number;
+      readonly downMs: number;
+      readonly damage?: number;
+    };
+
+/**
+ * How the liveness phase begins: these nodes stay out of it, the others are healed. It is passed over when the others would not be a
+ * quorum of every configuration in use.
+ */
+export interface Outsiders {
+  readonly type: "outsiders";
+  /** down: does not run. isolated: neither heard nor hearing. deaf: heard, not hearing. mute: hearing, not heard. */
+  readonly nodes: readonly { readonly node: string; readonly state: OutsiderState }[];
+}
+
+export type OutsiderState = "down" | "isolated" | "deaf" | "mute";
+
+/** One choice that departs from the default. */
+export type Decision = Action | Incident | Outsiders;

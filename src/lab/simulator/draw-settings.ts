@@ -1,0 +1,322 @@
+// The settings of a seed. Each family of faults is on in about half of the seeds, and its amount is drawn over orders of magnitude, so
+// that combinations differ, not only amounts (swarm testing, Groce et al. 2012).
+import { Prng } from "../../base/index.ts";
+import { NEWEST_VERSION } from "../../db/replica/index.ts";
+import { logUniform } from "./distributions.ts";
+import {
+  type ClientSettings,
+  heldTypes,
+  heldTypesOfMembers,
+  type NetworkSettings,
+  type ProcessSettings,
+  type Rates,
+  type Settings,
+} from "./settings.ts";
+
+/** What runs on the machines: the bare core, or whole members of the database. */
+export type SystemName = "core" | "members";
+
+const TICK_MS = 50;
+const ELECTION_TICKS = 10;
+const ELECTION_MS = TICK_MS * ELECTION_TICKS;
+
+/** What a seed need not draw. */
+export interface Wanted {
+  /** Default: the bare core. */
+  readonly system?: SystemName | undefined;
+  /** So many begin; those that may join later stay as many. */
+  readonly voters?: number | undefined;
+}
+
+/** Draws the settings of a seed. */
+export function drawSettings(seed: string, { system, voters }: Wanted = {}): Settings {
+  const prng = new Prng(`${seed}/settings`);
+  const drawn = system === "members" ? withStreams(new Prng(`${seed}/lanes`), drawMembers(prng)) : drawCore(prng);
+  const settings = withDeathNotices(new Prng(`${seed}/deaths`), drawn);
+  return voters === undefined ? settings : resized(settings, voters);
+}
+
+/** Nodes that serve reads by lease must not believe them. */
+function withDeathNotices(prng: Prng, settings: Settings): Settings {
+  if (!prng.chance(settings.raft.leaseReads === true ? 0.1 : 0.3)) return settings;
+  const deathNotice = logUniform(prng, { from: ELECTION_MS, to: 20 * ELECTION_MS });
+  return { ...settings, rates: { ...settings.rates, deathNotice } };
+}
+
+/**
+ * Nine in ten clusters expect streams, as the server does; four of them have links of limited bandwidth. The tenth repeats entries after a
+ * timeout, as earlier releases do. The network keeps all its faults: safety relies on no stream.
+ */
+function withStreams(prng: Prng, settings: Settings): Settings {
+  const isNarrow = prng.chance(0.4);
+  if (!isNarrow && prng.chance(1 / 6)) return settings;
+  const network = isNarrow ? { ...settings.network, bytesPerMs: prng.pick([30, 100]) } : settings.network;
+  return { ...settings, raft: { ...settings.raft, transport: "stream" }, network };
+}
+
+function resized(settings: Settings, voters: number): Settings {
+  const { nodes, voters: drawn, database } = settings;
+  const all = namesOf(database === undefined ? "n" : "a", voters + nodes.length - drawn.length);
+  return { ...settings, nodes: all, voters: all.slice(0, voters) };
+}
+
+/** n1, n2, ...; those of members are also their ids, in hexadecimal. */
+function namesOf(letter: "n" | "a", count: number): string[] {
+  return Array.from({ length: count }, (_, at) => `${letter}${at + 1}`);
+}
+
+function drawCore(prng: Prng): Settings {
+  const general = drawGeneral(prng);
+  if (prng.chance(0.35)) return temptingLeases(prng, general);
+  if (!prng.chance(0.15)) return general;
+  return { ...general, network: { ...general.network, heldType: prng.pick(heldTypes) } };
+}
+
+function drawGeneral(prng: Prng): Settings {
+  const size = prng.pick([1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7, 9]);
+  const spares = prng.integer({ from: 0, to: Math.min(3, 10 - size) });
+  const nodes = namesOf("n", size + spares);
+  const raft = drawRaft(prng);
+  return {
+    nodes,
+    voters: nodes.slice(0, size),
+    raft,
+    clocks: drawClocks(prng, { nodes, drift: raft.clockDriftMax ?? 0, shares: prng.pick([[0], [0, 1, prng.float()]]) }),
+    network: drawNetwork(prng),
+    process: drawProcess(prng),
+    clients: drawClients(prng),
+    rates: drawRates(prng),
+    safetyMs: 20_000,
+    operationsMin: 200,
+  };
+}
+
+/** Quick worlds with leaders cut off and clocks as far apart as is allowed: they tempt a leader to trust its lease too long. */
+function temptingLeases(prng: Prng, general: Settings): Settings {
+  const nodes = namesOf("n", prng.integer({ from: 3, to: 5 }));
+  const { rates, network, farApart } = prng.pick(temptations);
+  const drift = farApart === true ? 0.9 : prng.pick([0.1, 0.5, 0.5]);
+  const slow = farApart === true ? prng.shuffle(nodes).slice(0, (nodes.length - 1) >> 1) : [];
+  return {
+    ...general,
+    nodes,
+    voters: nodes,
+    raft: { ...general.raft, replication: "eager", heartbeatTicks: 1, leaseReads: true, clockDriftMax: drift },
+    clocks: {
+      ...drawClocks(prng, { nodes, drift, shares: farApart === true ? [1] : [0, 1] }),
+      ...drawClocks(prng, { nodes: slow, drift, shares: [0] }),
+    },
+    network: { ...general.network, delayMs: 5, loss: 0, duplication: 0, holding: 0.01, ...network },
+    process: { ...general.process, gatherMs: 0, syncMs: 1, applyMs: 0, crashAtBoundary: 0, downMaxMs: ELECTION_MS / 2 },
+    // They give up soon, so that somebody is always there to read.
+    clients: { ...general.clients, count: 10, reads: 0.6, giveUpMs: ELECTION_MS },
+    rates: {
+      operation: 40,
+      cutOffLeader: 4 * ELECTION_MS,
+      ...rates,
+    },
+  };
+}
+
+/** What goes together in a seed that tempts leases. Few at a time: all together they keep each other from succeeding. */
+const temptations: readonly {
+  readonly rates: Partial<Rates>;
+  readonly network?: Partial<NetworkSettings>;
+  /** A minority's clocks are at one end of a wide bound, the others at the other. Who is slow wins no election, but is handed the leadership. */
+  readonly farApart?: true;
+}[] = [
+  { rates: { transfer: 3 * ELECTION_MS, campaign: ELECTION_MS / 4 }, farApart: true },
+  { rates: { transfer: 2 * ELECTION_MS, campaign: ELECTION_MS / 4 }, farApart: true },
+  { rates: { pause: 3 * ELECTION_MS } },
+  { rates: { campaign: ELECTION_MS / 2 } },
+  { rates: { crash: 3 * ELECTION_MS, campaign: ELECTION_MS / 2 } },
+  { rates: { crash: ELECTION_MS, campaign: ELECTION_MS / 4 } },
+  { rates: { transfer: ELECTION_MS }, network: { heldType: "TimeoutNow" } },
+  { rates: { transfer: ELECTION_MS, clog: ELECTION_MS, pause: 3 * ELECTION_MS }, network: { heldType: "TimeoutNow" } },
+];
+
+/** Machines that may join later. */
+const SPARES = 6;
+
+function drawMembers(prng: Prng): Settings {
+  const settings = drawDatabase(prng);
+  return prng.chance(0.5) ? outOfStep(prng, settings) : settings;
+}
+
+/** Logs that are compacted while a follower still needs them, queues that are full at once, and messages that come when all has gone on. */
+function outOfStep(prng: Prng, { raft, network, database, ...others }: DatabaseRun): Settings {
+  const heldType = prng.chance(0.25) ? { heldType: prng.pick(heldTypesOfMembers) } : {};
+  const limits = {
+    pendingProposalsMax: prng.pick([3, 16_384]),
+    pendingBytesMax: prng.pick([2000, 1_000_000]),
+    logBytesMax: prng.pick([1000, 4000, 1_000_000]),
+    snapshotCount: prng.pick([3, 10]),
+    keepEntries: prng.pick([0, 2]),
+  };
+  return {
+    ...others,
+    raft: {
+      ...raft,
+      uncommittedBytesMax: prng.pick([300, 1000, 1_000_000]),
+      committedEntriesPerReadyMax: prng.pick([1, 4096]),
+      pendingReadsMax: prng.pick([1, 1000]),
+    },
+    network: { ...network, lateCopies: prng.pick([0, 0.5, 1]), ...heldType },
+    database: { ...database, limits: { ...database.limits, ...limits } },
+  };
+}
+
+type DatabaseRun = Settings & Required<Pick<Settings, "database">>;
+
+/** Whole members: Raft as the database sets it, and limits so small that what happens rarely happens often. */
+function drawDatabase(prng: Prng): DatabaseRun {
+  const nodes = namesOf("a", prng.pick([3, 3, 3, 5]) + SPARES);
+  const general = drawGeneral(prng);
+  const sometimes = (probability: number): number => (prng.chance(0.5) ? probability : 0);
+  const { tickMs, electionTimeoutTicks, heartbeatTicks, clockDriftMax = 0 } = general.raft;
+  const times = ELECTION_MS;
+  return {
+    ...general,
+    nodes,
+    voters: nodes.slice(0, -SPARES),
+    raft: {
+      ...(tickMs && { tickMs }),
+      ...(electionTimeoutTicks && { electionTimeoutTicks }),
+      ...(heartbeatTicks && { heartbeatTicks }),
+      clockDriftMax,
+      entriesPerMessageMax: prng.pick([1, 2, 64]),
+      messageBytesMax: prng.pick([1, 100, 1_000_000]),
+      inflightMessagesMax: prng.pick([1, 2, 64]),
+      inflightBytesMax: prng.pick([100, 1_000_000]),
+      uncommittedBytesMax: prng.pick([1000, 1_000_000]),
+    },
+    clocks: drawClocks(prng, { nodes, drift: clockDriftMax, shares: prng.pick([[0], [0, 1, prng.float()]]) }),
+    // They send a write only once, and wait in vain for the answers that got lost.
+    clients: { ...general.clients, count: 3 * general.clients.count },
+    safetyMs: 12_000,
+    process: { ...general.process, gatherMs: prng.pick([0, 0, 1, 5]) },
+    database: {
+      limits: {
+        snapshotCount: prng.pick([10, 30, 60]),
+        keepEntries: prng.pick([2, 8]),
+        commitRows: prng.pick([1, 6, 50]),
+        commitIntervalMs: prng.pick([50, 150, 1000]),
+        stepUnits: prng.pick([1, 1, 30_000]),
+        compactedRecords: prng.pick([1, 3, 1000]),
+        syncedEvents: prng.pick([1, 2, 500]),
+        storeChunkBytes: prng.pick([1, 300, 65_536]),
+        chunksInFlightMax: prng.pick([1, 2]),
+        leaseCheckpointMs: 2000,
+        leaseRevokesPerSecond: prng.pick([3, 1000]),
+        watchStreamBytesMax: prng.pick([500, 4_194_304]),
+      },
+      segmentBytes: prng.pick([4096, 16_384]),
+      backgroundMs: prng.pick([0, 2, 20]),
+      flushMs: prng.pick([0, 200, 2000]),
+      misreading: sometimes(0.3),
+      watchers: 3,
+      installMs: prng.pick([100, 100, 5000]),
+      version: prng.pick([1, 2, NEWEST_VERSION, NEWEST_VERSION]),
+    },
+    rates: {
+      ...general.rates,
+      membership: logUniform(prng, { from: 2 * times, to: 10 * times }),
+      lease: logUniform(prng, { from: times / 2, to: 2 * times }),
+      compaction: logUniform(prng, { from: 2 * times, to: 20 * times }),
+      watch: 4 * times,
+      upgrade: 4 * times,
+      users: times,
+    },
+  };
+}
+
+function drawRaft(prng: Prng): Settings["raft"] {
+  return {
+    tickMs: TICK_MS,
+    electionTimeoutTicks: ELECTION_TICKS,
+    heartbeatTicks: prng.integer({ from: 1, to: 4 }),
+    resendTicks: prng.integer({ from: 2, to: 5 }),
+    replication: prng.pick(["eager", "thrifty"]),
+    leaseReads: prng.chance(0.5),
+    clockDriftMax: prng.pick([0.05, 0.1, 0.5]),
+    entriesPerMessageMax: prng.pick([1, 2, 64]),
+    messageBytesMax: prng.pick([1, 100, 1_000_000]),
+    pendingReadsMax: prng.pick([1, 1000]),
+    inflightMessagesMax: prng.pick([1, 2, 64]),
+    inflightBytesMax: prng.pick([30, 100, 1_000_000]),
+    uncommittedBytesMax: prng.pick([300, 1_000_000]),
+    snapshotChunkBytesMax: prng.pick([20, 200, 10_000]),
+  };
+}
+
+/** Every clock runs faster than true time by one of the `shares` of the greatest drift. */
+function drawClocks(
+  prng: Prng,
+  { nodes, drift, shares }: { nodes: readonly string[]; drift: number; shares: readonly number[] },
+): Settings["clocks"] {
+  const clock = () => ({ offsetMs: Math.floor(prng.float() * 3_600_000), speed: 1 + prng.pick(shares) * drift });
+  return Object.fromEntries(nodes.map((id) => [id, clock()]));
+}
+
+function drawNetwork(prng: Prng): NetworkSettings {
+  const on = () => prng.chance(0.5);
+  return {
+    delayMs: prng.pick([1, 5, 5, 20, 20, 80]),
+    loss: on() ? logUniform(prng, { from: 0.005, to: 0.3 }) : 0,
+    duplication: on() ? logUniform(prng, { from: 0.01, to: 0.5 }) : 0,
+    jitter: on() ? logUniform(prng, { from: 0.05, to: 1 }) : 0,
+    jitterMs: logUniform(prng, { from: 5, to: 300 }),
+    holding: on() ? logUniform(prng, { from: 0.0005, to: 0.02 }) : 0,
+    heldMaxMs: prng.integer({ from: 1, to: 10 }) * ELECTION_MS,
+  };
+}
+
+function drawProcess(prng: Prng): ProcessSettings {
+  const on = () => prng.chance(0.5);
+  return {
+    gatherMs: prng.pick([0, 0, 0, 0, 20, 60]),
+    syncMs: prng.pick([0, 0, 2, 5, 20, 100]),
+    applyMs: prng.pick([0, 0, 10]),
+    slowness: on() ? logUniform(prng, { from: 0.01, to: 0.5 }) : 0,
+    slowMaxMs: logUniform(prng, { from: 10, to: 1000 }),
+    pipelineMax: prng.pick([1, 2, 4]),
+    crashAtBoundary: prng.chance(0.4) ? logUniform(prng, { from: 0.0003, to: 0.003 }) : 0,
+    syncError: prng.chance(0.4) ? logUniform(prng, { from: 0.001, to: 0.02 }) : 0,
+    tornWrites: prng.chance(0.8),
+    downMaxMs: prng.pick([1, 4, 20]) * ELECTION_MS,
+    stateSurvives: prng.chance(0.5),
+    snapshotEvery: prng.pick([3, 5, 10, 40, 1_000_000]),
+    keepEntries: prng.pick([0, 0, 2, 10]),
+  };
+}
+
+function drawClients(prng: Prng): ClientSettings {
+  return {
+    count: prng.integer({ from: 6, to: 10 }),
+    keys: prng.pick([1, 2, 3, 6]),
+    operationsPerKey: prng.pick([10, 20, 40]),
+    reads: prng.pick([0.2, 0.5, 0.7]),
+    attemptMs: prng.pick([0.4, 1, 1]) * ELECTION_MS,
+    giveUpMs: prng.pick([2, 4, 4, 6]) * ELECTION_MS,
+  };
+}
+
+function drawRates(prng: Prng): Rates {
+  const times = ELECTION_MS;
+  const sometimes = (name: keyof Rates, { from, to, chance = 0.5 }: { from: number; to: number; chance?: number }) =>
+    prng.chance(chance) ? { [name]: logUniform(prng, { from: from * times, to: to * times }) } : {};
+  return {
+    operation: prng.pick([30, 60, 90]),
+    ...sometimes("partition", { from: 2, to: 20 }),
+    ...sometimes("cutOffLeader", { from: 4, to: 20 }),
+    ...sometimes("swizzle", { from: 8, to: 30, chance: 0.3 }),
+    ...sometimes("clog", { from: 2, to: 20 }),
+    ...sometimes("crash", { from: 2, to: 20 }),
+    ...sometimes("crashMany", { from: 8, to: 40, chance: 0.2 }),
+    ...sometimes("pause", { from: 2, to: 20 }),
+    ...sometimes("wipe", { from: 10, to: 40, chance: 0.2 }),
+    ...sometimes("membership", { from: 0.5, to: 10 }),
+    ...sometimes("transfer", { from: 1, to: 10 }),
+    ...sometimes("campaign", { from: 1, to: 10 }),
+  };
+}

@@ -1,0 +1,176 @@
+// A replica of the core as an automaton: each of its steps is computed once, by running the node that ships.
+import { assert } from "../../../base/index.ts";
+import {
+  type Entry,
+  type HardState,
+  type Membership,
+  type Message,
+  RaftNode,
+  type Ready,
+} from "../../../raft/index.ts";
+
+/** Something that happens to one replica. */
+export type Input =
+  /** Its timer runs until it starts an election or, on a leader without answers, until it steps down. */
+  | { readonly type: "timeout" }
+  | { readonly type: "message"; readonly message: Message }
+  | { readonly type: "proposal" }
+  /** Its process crashes, and starts again from the disk. */
+  | { readonly type: "restart" };
+
+interface Disk {
+  readonly hardState: HardState | undefined;
+  readonly entries: readonly Entry[];
+}
+
+/** One state of one replica. States are equal if and only if they are the same object. */
+export interface LocalState {
+  readonly number: number;
+  readonly id: string;
+  readonly term: number;
+  readonly isLeader: boolean;
+  readonly commitIndex: number;
+  /** Its entries in short: term and kind. */
+  readonly log: readonly string[];
+  /** What a crash leaves. Between two steps everything is on the disk. */
+  readonly disk: Disk;
+  /** The earliest way to get there. */
+  way: Way;
+}
+
+/** The disk and the clock when a process started, and its inputs since. */
+interface Way {
+  readonly birth: { readonly disk: Disk; readonly at: number };
+  readonly inputs: readonly TimedInput[];
+}
+
+interface TimedInput {
+  readonly input: Input;
+  readonly at: number;
+}
+
+/** What an input leads to: the next state, and the messages that were sent. */
+export interface Step {
+  readonly next: LocalState;
+  readonly sent: readonly Message[];
+}
+
+/** A timeout of two ticks, so that few heartbeats are sent in between. */
+const RAFT = { tickMs: 1, electionTimeoutTicks: 2, heartbeatTicks: 1, resendTicks: 1, clockDriftMax: 0 } as const;
+/** No timer runs longer than this. */
+export const TIMEOUT_MS = 4;
+
+export class Automaton {
+  readonly #membership: Membership;
+  readonly #states = new Map<string, LocalState>();
+
+  constructor(membership: Membership) {
+    this.#membership = membership;
+  }
+
+  /** The number of states so far. */
+  get size(): number {
+    return this.#states.size;
+  }
+
+  /** A replica that starts for the first time. */
+  begin(id: string): LocalState {
+    const disk = { hardState: undefined, entries: [] };
+    return this.#restarted(id, disk, 0);
+  }
+
+  /**
+   * Runs the node. `dies`: its process crashes before anything of this step is on the disk, and starts again. Throws AssertionError if an invariant
+   * of the node breaks.
+   */
+  step(state: LocalState, { input, at, dies = false }: TimedInput & { readonly dies?: boolean }): Step {
+    const { id } = state;
+    const { birth, inputs } = state.way;
+    if (input.type === "restart") return { next: this.#restarted(id, state.disk, at), sent: [] };
+    const node = this.#nodeFrom(id, birth.disk, birth.at);
+    let { disk } = birth;
+    for (const past of inputs) disk = carryOut(node, past, disk).disk;
+    handle(node, { input, at });
+    if (dies) {
+      const sent = node.hasReady() ? node.ready().messages : [];
+      return { next: this.#restarted(id, state.disk, at), sent };
+    }
+    const done = settle(node, disk);
+    return {
+      next: this.#stateOf(node, { id, disk: done.disk, way: { birth, inputs: [...inputs, { input, at }] } }),
+      sent: done.sent,
+    };
+  }
+
+  #restarted(id: string, disk: Disk, at: number): LocalState {
+    return this.#stateOf(this.#nodeFrom(id, disk, at), { id, disk, way: { birth: { disk, at }, inputs: [] } });
+  }
+
+  #nodeFrom(id: string, { hardState, entries }: Disk, now: number): RaftNode {
+    const past = { membership: this.#membership, entries, ...(hardState && { hardState }) };
+    return new RaftNode({ ...RAFT, id, seed: "exhaustive" }, past, now);
+  }
+
+  #stateOf(node: RaftNode, how: Pick<LocalState, "id" | "disk" | "way">): LocalState {
+    const text = JSON.stringify([how.id, node, how.disk]);
+    const known = this.#states.get(text);
+    if (known !== undefined) {
+      if (lastAt(how.way) < lastAt(known.way)) known.way = how.way;
+      return known;
+    }
+    const { term, role, commitIndex } = node;
+    const log = how.disk.entries.map((entry) => `${entry.term} ${entry.type}`);
+    const state = { ...how, number: this.#states.size, term, isLeader: role === "leader", commitIndex, log };
+    this.#states.set(text, state);
+    return state;
+  }
+}
+
+function lastAt({ birth, inputs }: Way): number {
+  return inputs.at(-1)?.at ?? birth.at;
+}
+
+function carryOut(
+  node: RaftNode,
+  input: TimedInput,
+  disk: Disk,
+): { readonly disk: Disk; readonly sent: readonly Message[] } {
+  handle(node, input);
+  return settle(node, disk);
+}
+
+function handle(node: RaftNode, { input, at }: TimedInput): void {
+  switch (input.type) {
+    case "message":
+      return node.step(input.message, at);
+    case "proposal":
+      node.propose(new Uint8Array(0), at);
+      return;
+    case "timeout": {
+      const { role } = node;
+      for (let left = TIMEOUT_MS; left > 0 && node.role === role; left--) node.tick(at - left + 1);
+      return;
+    }
+    case "restart":
+      assert(false, "a restart makes another node");
+  }
+}
+
+/** Does everything that the node wants done. */
+function settle(node: RaftNode, before: Disk): { readonly disk: Disk; readonly sent: readonly Message[] } {
+  const sent: Message[] = [];
+  let disk = before;
+  while (node.hasReady()) {
+    const ready = node.ready();
+    disk = written(disk, ready);
+    sent.push(...ready.messages, ...ready.messagesAfterPersist);
+    node.advance(ready);
+  }
+  return { disk, sent };
+}
+
+function written({ hardState, entries }: Disk, ready: Ready): Disk {
+  const [first] = ready.entries;
+  const kept = first === undefined ? entries : entries.slice(0, first.index - 1);
+  return { hardState: ready.hardState ?? hardState, entries: [...kept, ...ready.entries] };
+}

@@ -1,0 +1,56 @@
+// The rules of Raft, for one state of a cluster and the step that led there. They share no code with src/raft.
+import { violated } from "../invariants/ghost.ts";
+import type { LocalState } from "./automaton.ts";
+import type { Mail } from "./mail.ts";
+
+/** An entry that was committed, as LocalState.log writes it. */
+export interface Committed {
+  readonly entry: string;
+  /** The term of the replica that was the first to commit it. */
+  readonly term: number;
+}
+
+export interface Situation {
+  readonly replicas: readonly LocalState[];
+  readonly messages: bigint;
+  /** Everything that was ever committed, in order. */
+  readonly committed: readonly Committed[];
+}
+
+/** Throws RuleBroken. Returns what is committed now. */
+export function requireRules(
+  { replicas, messages, committed }: Situation,
+  changed: LocalState,
+  mail: Mail,
+): readonly Committed[] {
+  const { id, log, term, isLeader, commitIndex } = changed;
+  const others = replicas.filter((replica) => replica !== changed);
+  if (isLeader) {
+    const rival = others.find((other) => (mail.ofLeader(other.id, term) & messages) !== 0n);
+    if (rival !== undefined) violated("R1 election safety", `${id} and ${rival.id} lead term ${term}`);
+    const missing = committed.findIndex((each, at) => each.term < term && log[at] !== each.entry);
+    if (missing >= 0)
+      violated("R6 leader completeness", `${id} leads term ${term} without committed entry ${missing + 1}`);
+  }
+  for (const other of others) requireMatchingLogs(changed, other);
+  const shared = Math.min(commitIndex, committed.length);
+  const wrong = committed.slice(0, shared).findIndex(({ entry }, at) => log[at] !== entry);
+  if (wrong >= 0)
+    violated("R7 state machine safety", `${id} commits another entry ${wrong + 1} than was committed before`);
+  if (commitIndex <= committed.length) return committed;
+  const holders = replicas.filter((replica) => replica.log[commitIndex - 1] === log[commitIndex - 1]);
+  if (2 * holders.length <= replicas.length)
+    violated(
+      "R10 commit is durable on a quorum",
+      `entry ${commitIndex}, which ${id} commits, is on ${holders.length} disk`,
+    );
+  return [...committed, ...log.slice(committed.length, commitIndex).map((entry) => ({ entry, term }))];
+}
+
+/** R5: logs that agree at an index agree in everything before it. */
+function requireMatchingLogs(one: LocalState, other: LocalState): void {
+  const last = one.log.findLastIndex((entry, at) => other.log[at] === entry);
+  const wrong = one.log.slice(0, Math.max(0, last)).findIndex((entry, at) => other.log[at] !== entry);
+  if (wrong >= 0)
+    violated("R5 log matching", `${one.id} and ${other.id} agree at index ${last + 1}, but not at ${wrong + 1}`);
+}

@@ -1,0 +1,241 @@
+// Every order in which a few things can happen to three replicas: elections, proposals, crashes, and messages that are lost, late or doubled.
+//
+// The search visits states, not runs, so what several runs have in common is visited once. Messages are never taken away: each that was ever sent
+// may arrive at any time, repeatedly, or never. That covers all faults of the network, and makes many states superfluous: if two differ only in
+// their messages, whatever can happen with the smaller set can happen with the larger one.
+import { assert } from "../../../base/index.ts";
+import { membershipOf } from "../../../raft/index.ts";
+import { RuleBroken, type Violation } from "../violation.ts";
+import { Automaton, type Input, type LocalState, type Step, TIMEOUT_MS } from "./automaton.ts";
+import { Mail } from "./mail.ts";
+import { type Committed, requireRules } from "./rules.ts";
+
+/** How often something happens in one run, at most. */
+export interface Bounds {
+  readonly timeouts: number;
+  readonly proposals: number;
+  readonly crashes: number;
+}
+
+export interface ExhaustiveProgress {
+  /** States of the cluster that were visited. */
+  readonly states: number;
+  /** Steps that were tried from them. */
+  readonly steps: number;
+  /** States that the search has yet to go on from. */
+  readonly open: number;
+}
+
+export interface ExhaustiveResult extends ExhaustiveProgress {
+  readonly violation?: Pick<Violation, "oracle" | "rule" | "detail">;
+  /** What leads to the violation, step by step. */
+  readonly path: readonly string[];
+}
+
+const NODES = ["n1", "n2", "n3"];
+const STATES_PER_LOOK = 1000;
+const TIMEOUT = { type: "timeout" } as const;
+const PROPOSAL = { type: "proposal" } as const;
+const RESTART = { type: "restart" } as const;
+
+/** Something that happens to one replica. */
+interface Event {
+  readonly place: number;
+  readonly input: Input;
+  /** The process crashes before anything of this is on its disk. */
+  readonly dies: boolean;
+}
+
+/** One state of the cluster, and how the search came there. */
+interface State {
+  readonly replicas: readonly LocalState[];
+  readonly messages: bigint;
+  readonly left: Bounds;
+  readonly committed: readonly Committed[];
+  /** All clocks show this. */
+  readonly at: number;
+  readonly before?: { readonly state: State; readonly event: Event };
+}
+
+/** What can happen to a replica in one state, at one time. */
+interface Outlook {
+  /** The messages that have been tried. */
+  tried: bigint;
+  /** Those that change the replica. */
+  readonly moves: { readonly bit: bigint; readonly input: Input }[];
+  /** Those that are only answered. */
+  readonly answers: { readonly bit: bigint; readonly sent: bigint }[];
+  readonly steps: Map<Input, Step>;
+  readonly crashes: Map<Input, Step>;
+}
+
+/** Searches until there is nothing new within the bounds, or a rule is broken. Yields regularly, so that the caller can show progress or stop. */
+export function* searchExhaustively(bounds: Bounds): Generator<ExhaustiveProgress, ExhaustiveResult, void> {
+  const search = new Search(bounds);
+  while (search.progress.open > 0) {
+    const end = search.visitSome(STATES_PER_LOOK);
+    if (end !== undefined) return { ...search.progress, ...end };
+    yield search.progress;
+  }
+  return { ...search.progress, path: [] };
+}
+
+class Search {
+  readonly #automaton = new Automaton(membershipOf(NODES));
+  readonly #mail = new Mail();
+  readonly #outlooks = new Map<string, Outlook>();
+  /** By everything but the messages: the largest sets with which a state was reached. */
+  readonly #reached = new Map<string, readonly bigint[]>();
+  readonly #open: State[] = [];
+  #states = 0;
+  #steps = 0;
+
+  constructor(bounds: Bounds) {
+    const replicas = NODES.map((id) => this.#automaton.begin(id));
+    this.#add({ replicas, messages: 0n, left: bounds, committed: [], at: 0 });
+  }
+
+  get progress(): ExhaustiveProgress {
+    return { states: this.#states, steps: this.#steps, open: this.#open.length };
+  }
+
+  visitSome(count: number): Pick<ExhaustiveResult, "violation" | "path"> | undefined {
+    for (let left = count; left > 0; left--) {
+      const state = this.#next();
+      if (state === undefined) return undefined;
+      this.#states++;
+      for (const event of this.#eventsAfter(state)) {
+        try {
+          this.#add(this.#after(state, event));
+        } catch (error) {
+          return { violation: violationOf(error), path: pathTo({ ...state, before: { state, event } }) };
+        }
+      }
+    }
+    return undefined;
+  }
+
+  /** The latest open state. One that was reached with more messages since is skipped. */
+  #next(): State | undefined {
+    for (let state = this.#open.pop(); state !== undefined; state = this.#open.pop()) {
+      if (this.#reached.get(keyOf(state))?.includes(state.messages) === true) return state;
+    }
+    return undefined;
+  }
+
+  *#eventsAfter(state: State): Generator<Event> {
+    const { left, messages, at } = state;
+    for (const [place, replica] of state.replicas.entries()) {
+      const inputs: Input[] = [];
+      for (const { bit, input } of this.#outlookOf(replica, state).moves)
+        if ((bit & messages) !== 0n) inputs.push(input);
+      // All replicas are alike until something has happened to one of them.
+      if (left.timeouts > 0 && (at > 0 || place === 0)) inputs.push(TIMEOUT);
+      if (left.proposals > 0 && replica.isLeader) inputs.push(PROPOSAL);
+      for (const input of inputs) yield { place, input, dies: false };
+      if (left.crashes === 0) continue;
+      yield { place, input: RESTART, dies: false };
+      for (const input of inputs) yield { place, input, dies: true };
+    }
+  }
+
+  #after(state: State, event: Event): State {
+    this.#steps++;
+    const { place, input, dies } = event;
+    const replica = state.replicas[place];
+    assert(replica !== undefined, "events happen to replicas");
+    const at = input === TIMEOUT ? state.at + TIMEOUT_MS : state.at;
+    const outlook = this.#outlookOf(replica, { messages: 0n, at });
+    const steps = dies ? outlook.crashes : outlook.steps;
+    const step = steps.get(input) ?? this.#automaton.step(replica, { input, at, dies });
+    steps.set(input, step);
+    const replicas = state.replicas.with(place, step.next);
+    const messages = this.#withAnswers({ replicas, at, messages: state.messages | this.#mail.setOf(step.sent) });
+    const committed = requireRules({ replicas, messages, committed: state.committed }, step.next, this.#mail);
+    return { replicas, messages, committed, at, left: spent(state.left, event), before: { state, event } };
+  }
+
+  #add(state: State): void {
+    const key = keyOf(state);
+    const known = this.#reached.get(key) ?? [];
+    if (known.some((messages) => (state.messages & ~messages) === 0n)) return;
+    this.#reached.set(key, [...known.filter((messages) => (messages & ~state.messages) !== 0n), state.messages]);
+    this.#open.push(state);
+  }
+
+  /** The messages, with the answers to all that change nothing else. */
+  #withAnswers({ replicas, at, messages }: Pick<State, "replicas" | "at" | "messages">): bigint {
+    let all = messages;
+    for (let before = -1n; before !== all; ) {
+      before = all;
+      for (const replica of replicas) {
+        for (const { bit, sent } of this.#outlookOf(replica, { messages: all, at }).answers)
+          if ((all & bit) !== 0n) all |= sent;
+      }
+    }
+    return all;
+  }
+
+  #outlookOf(replica: LocalState, { messages, at }: Pick<State, "messages" | "at">): Outlook {
+    const key = `${replica.number} ${at}`;
+    let outlook = this.#outlooks.get(key);
+    if (outlook === undefined) {
+      outlook = { tried: 0n, moves: [], answers: [], steps: new Map(), crashes: new Map() };
+      this.#outlooks.set(key, outlook);
+    }
+    const untried = messages & this.#mail.to(replica.id) & ~outlook.tried;
+    if (untried === 0n) return outlook;
+    outlook.tried |= untried;
+    for (const { message, bit } of [...this.#mail.in(untried)]) {
+      const input = { type: "message", message } as const;
+      const step = this.#automaton.step(replica, { input, at });
+      if (step.next !== replica) {
+        outlook.moves.push({ bit, input });
+        outlook.steps.set(input, step);
+      } else if (step.sent.length > 0) outlook.answers.push({ bit, sent: this.#mail.setOf(step.sent) });
+    }
+    return outlook;
+  }
+}
+
+function spent({ timeouts, proposals, crashes }: Bounds, { input, dies }: Event): Bounds {
+  return {
+    timeouts: timeouts - (input === TIMEOUT ? 1 : 0),
+    proposals: proposals - (input === PROPOSAL ? 1 : 0),
+    crashes: crashes - (dies || input === RESTART ? 1 : 0),
+  };
+}
+
+/** Everything but the messages. The timeouts that are left follow from the time. */
+function keyOf({ replicas, left, committed, at }: State): string {
+  const numbers = replicas.map(({ number }) => number);
+  return `${numbers.join()} ${at} ${left.proposals} ${left.crashes} ${committed.map(({ entry, term }) => `${entry} ${term}`).join()}`;
+}
+
+function pathTo(state: State): readonly string[] {
+  const path: string[] = [];
+  for (let { before } = state; before !== undefined; before = before.state.before) path.unshift(textOf(before.event));
+  return path;
+}
+
+function textOf({ place, input, dies }: Event): string {
+  const end = dies ? ", and crashes before anything of that is on its disk" : "";
+  const id = NODES[place];
+  switch (input.type) {
+    case "timeout":
+      return `${id} times out${end}`;
+    case "proposal":
+      return `${id} appends a command${end}`;
+    case "restart":
+      return `${id} crashes and restarts`;
+    case "message":
+      return `${id} receives ${input.message.type} of ${input.message.from}, term ${input.message.term}${end}`;
+  }
+}
+
+/** A mistake of the node may also end in an exception of the language. */
+function violationOf(error: unknown): NonNullable<ExhaustiveResult["violation"]> {
+  if (error instanceof RuleBroken) return { oracle: error.oracle, rule: error.rule, detail: error.message };
+  if (!(error instanceof Error)) throw error;
+  return { oracle: "assertion", rule: error.message, detail: `${error.name}: ${error.message}` };
+}

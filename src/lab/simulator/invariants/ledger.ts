@@ -1,0 +1,219 @@
+// What every revision did, as the first member told it that had it: all others must tell the same, and reads of the past must agree with it.
+import { decodeText, type Prng } from "../../../base/index.ts";
+import type { KeyEvent, KeyValue, Store } from "../../../db/mvcc/index.ts";
+import { RuleBroken } from "../violation.ts";
+
+/** All keys, as a range. */
+export const ALL_KEYS = { key: new Uint8Array([0]), rangeEnd: new Uint8Array([0]) } as const;
+
+interface Version {
+  readonly revision: number;
+  /** Undefined: the key was deleted. */
+  readonly kv: KeyValue | undefined;
+}
+
+/** The history of one run. Compaction must not run ahead of it: see `next`. */
+export class Ledger {
+  readonly #events = new Map<number, readonly KeyEvent[]>();
+  readonly #versions = new Map<string, Version[]>();
+  /** The values of #versions in the order of their keys, unless keys were added since. */
+  #ordered: readonly (readonly Version[])[] = [];
+  #next = 2;
+  /** How far the history of a store has been compared. */
+  readonly #compared = new WeakMap<Store, number>();
+
+  /** The first revision that it does not know. */
+  get next(): number {
+    return this.#next;
+  }
+
+  /** The changes of a known revision, in order. */
+  at(revision: number): readonly KeyEvent[] {
+    return this.#events.get(revision) ?? [];
+  }
+
+  /** The version of a key that a reader at `revision` sees. */
+  versionOf(key: string, revision: number): KeyValue | undefined {
+    return versionAt(this.#versions.get(key) ?? [], revision)?.kv;
+  }
+
+  /** The same, as text: the value alone. */
+  valueOf(key: string, revision: number): string | undefined {
+    const kv = this.versionOf(key, revision);
+    return kv && decodeText(kv.value);
+  }
+
+  /** Whether a revision put or deleted a key. */
+  changes(key: string, revision: number): boolean {
+    return this.at(revision).some(({ kv }) => decodeText(kv.key) === key);
+  }
+
+  /** Every value that was ever put. Each put has its own: what was proposed once is not carried out twice. Throws RuleBroken. */
+  values(): ReadonlySet<string> {
+    const seen = new Set<string>();
+    for (const [revision, events] of this.#events) {
+      for (const { type, kv } of events) {
+        const value = decodeText(kv.value);
+        if (type === "put" && seen.has(value)) broken("no put happens twice", `${value} again at revision ${revision}`);
+        if (type === "put") seen.add(value);
+      }
+    }
+    return seen;
+  }
+
+  /** Reads what came to a member's history, or all of it: takes down what is new, compares what is known. Throws RuleBroken. */
+  take(store: Store, { isWhole = false } = {}): void {
+    let expected = Math.max(2, store.compactRevision, isWhole ? 0 : (this.#compared.get(store) ?? 0));
+    this.#compared.set(store, store.revision + 1);
+    for (const { revision, events } of store.history({ from: expected, to: store.revision })) {
+      if (revision !== expected) broken("revisions have no gaps", `${revision} comes where ${expected} should`);
+      expected++;
+      if (revision < this.#next) this.#compare(revision, events);
+      else this.#note(revision, events);
+    }
+    if (expected <= store.revision) broken("revisions have no gaps", `there is nothing from ${expected} on`);
+  }
+
+  /** Reads a member's present and a revision of its past; what was compacted and what is to come it must refuse. Throws RuleBroken. */
+  requireReads(store: Store, prng: Prng): void {
+    const { revision, compactRevision } = store;
+    const oldest = Math.max(1, compactRevision);
+    for (const at of [oldest, prng.integer({ from: oldest, to: revision }), revision]) this.#requireState(store, at);
+    requireRefused(store, { at: revision + 1, reason: "future-revision" });
+    if (compactRevision > 1) requireRefused(store, { at: compactRevision - 1, reason: "compacted" });
+  }
+
+  #requireState(store: Store, at: number): void {
+    const expected: KeyValue[] = [];
+    for (const versions of this.#inOrderOfKeys()) {
+      const kv = versionAt(versions, at)?.kv;
+      if (kv !== undefined) expected.push(kv);
+    }
+    const found = store.range({ ...ALL_KEYS, revision: at });
+    if (!("kvs" in found)) broken("what was not compacted can be read", `revision ${at}: ${found.refused}`);
+    const difference = differenceOf(expected, found.kvs, { isSame: isSameKv, lineOf: lineOfKv });
+    if (difference !== undefined) broken("reads of the past see the past", `at revision ${at} ${difference}`);
+    const counted = store.range({ ...ALL_KEYS, revision: at, countOnly: true });
+    if ("count" in counted && counted.count === expected.length) return;
+    broken("reads of the past see the past", `at revision ${at} the count of keys is not ${expected.length}`);
+  }
+
+  #inOrderOfKeys(): readonly (readonly Version[])[] {
+    if (this.#ordered.length < this.#versions.size)
+      this.#ordered = [...this.#versions].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, versions]) => versions);
+    return this.#ordered;
+  }
+
+  #compare(revision: number, events: readonly KeyEvent[]): void {
+    const difference = differenceOf(this.at(revision), events, { isSame: isSameEvent, lineOf: lineOfEvent });
+    if (difference !== undefined) broken("a revision is the same everywhere", `revision ${revision}: ${difference}`);
+  }
+
+  #note(revision: number, events: readonly KeyEvent[]): void {
+    for (const event of events) this.#noteEvent(revision, event);
+    this.#events.set(revision, events);
+    this.#next = revision + 1;
+  }
+
+  #noteEvent(revision: number, { type, kv }: KeyEvent): void {
+    const key = decodeText(kv.key);
+    const before = this.versionOf(key, revision);
+    if (type === "delete" && before === undefined)
+      broken("generations", `${revision} deletes ${key}, which is not there`);
+    const version = 1 + (before?.version ?? 0);
+    const createRevision = before?.createRevision ?? revision;
+    const isRight = kv.modRevision === revision && kv.version === version && kv.createRevision === createRevision;
+    if (type === "put" && !isRight)
+      broken("generations", `${lineOfKv(kv)} is not version ${version} of ${createRevision}`);
+    const versions = this.#versions.get(key) ?? [];
+    versions.push({ revision, kv: type === "put" ? kv : undefined });
+    this.#versions.set(key, versions);
+  }
+}
+
+/** The last of these versions, in order, that is not after `revision`. */
+function versionAt(versions: readonly Version[], revision: number): Version | undefined {
+  let [from, to] = [0, versions.length];
+  while (from < to) {
+    const middle = (from + to) >> 1;
+    if ((versions[middle]?.revision ?? 0) <= revision) from = middle + 1;
+    else to = middle;
+  }
+  return versions[from - 1];
+}
+
+/** Keys belong to leases that exist, and these know them. Throws RuleBroken. */
+export function requireLeasesOfKeys(store: Store): void {
+  const found = store.range(ALL_KEYS);
+  const attached = new Map<bigint, string[]>();
+  for (const { key, lease } of "kvs" in found ? found.kvs : []) {
+    if (lease === 0n) continue;
+    if (store.lease(lease) === undefined)
+      broken("the keys of a lease end with it", `${decodeText(key)} outlived ${lease}`);
+    attached.set(lease, [...(attached.get(lease) ?? []), decodeText(key)]);
+  }
+  for (const { id } of store.leases()) {
+    const known = store.leaseKeys(id).map(decodeText);
+    const difference = differenceOf((attached.get(id) ?? []).sort(), known.sort(), {
+      isSame: Object.is,
+      lineOf: String,
+    });
+    if (difference !== undefined) broken("a lease knows its keys", `lease ${id}: ${difference}`);
+  }
+}
+
+/** A version, as one line to compare. */
+export function lineOfKv({ key, value, createRevision, modRevision, version, lease }: KeyValue): string {
+  return `${decodeText(key)}=${decodeText(value)} create ${createRevision} mod ${modRevision} version ${version} lease ${lease}`;
+}
+
+function lineOfEvent({ type, kv }: KeyEvent): string {
+  return `${type} ${lineOfKv(kv)}`;
+}
+
+export function isSameKv(one: KeyValue, other: KeyValue): boolean {
+  return (
+    one.modRevision === other.modRevision &&
+    one.createRevision === other.createRevision &&
+    one.version === other.version &&
+    one.lease === other.lease &&
+    isSameBytes(one.key, other.key) &&
+    isSameBytes(one.value, other.value)
+  );
+}
+
+/** Its own, so that a mistake in the code under test can't hide a difference. */
+function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {
+  if (one.length !== other.length) return false;
+  for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false;
+  return true;
+}
+
+function isSameEvent(one: KeyEvent, other: KeyEvent): boolean {
+  return one.type === other.type && isSameKv(one.kv, other.kv);
+}
+
+/** The first difference, in words; undefined if there is none. */
+function differenceOf<Item>(
+  expected: readonly Item[],
+  found: readonly Item[],
+  { isSame, lineOf }: { readonly isSame: (a: Item, b: Item) => boolean; readonly lineOf: (item: Item) => string },
+): string | undefined {
+  for (const [at, wanted] of expected.entries()) {
+    const other = found[at];
+    if (other === undefined) return `instead of "${lineOf(wanted)}" there is nothing`;
+    if (!isSame(wanted, other)) return `instead of "${lineOf(wanted)}" there is "${lineOf(other)}"`;
+  }
+  const extra = found[expected.length];
+  return extra === undefined ? undefined : `there is also "${lineOf(extra)}"`;
+}
+
+function requireRefused(store: Store, { at, reason }: { readonly at: number; readonly reason: string }): void {
+  const found = store.range({ ...ALL_KEYS, revision: at });
+  if ("refused" in found && found.refused === reason) return;
+  broken("reads outside of the history are refused", `revision ${at} is not refused as ${reason}`);
+}
+
+function broken(rule: string, detail: string): never {
+  throw new RuleBroken("ghost", rule, detail);
+}

@@ -1,0 +1,287 @@
+// Watches Raft nodes: holds the rules of elections, logs and configurations against every event, and counts what came about. It doesn't know
+// what the entries mean, nor what runs the nodes.
+
+import type { Batch, Recovered } from "../../../db/wal/index.ts";
+import {
+  type Entry,
+  isJoint,
+  type LogIndex,
+  type Membership,
+  type Message,
+  type Ready,
+  type Snapshot,
+} from "../../../raft/index.ts";
+import type { CoverageCounter } from "../coverage.ts";
+import * as elections from "./election-rules.ts";
+import { committedHash, type Ghost, newGhost, replicaOf, violated } from "./ghost.ts";
+import type { LogImage } from "./log-image.ts";
+import * as logs from "./log-rules.ts";
+import * as memberships from "./membership-rules.ts";
+import * as snapshots from "./snapshot-rules.ts";
+import type { Input, Shown, WatchedReplica } from "./watched-replica.ts";
+
+/** What the watch passes on. */
+export interface RaftWatchListener {
+  leaderChanged(): void;
+  /** Some leader has committed an entry, the first to do so. */
+  committed(entry: Entry): void;
+  /** A new process runs; `replica.previous` shows the one before. */
+  started(replica: WatchedReplica): void;
+  /** A node has handled an input; `running.seen` still shows what was before. */
+  observed(replica: WatchedReplica, running: Shown, input: Input): void;
+  handedOut(replica: WatchedReplica, running: Shown, ready: Ready): void;
+  persisted(replica: WatchedReplica, batches: readonly Batch[]): void;
+  compacted(replica: WatchedReplica, snapshot: Snapshot): void;
+  /** Time for what is too much work for every event. */
+  sweepIsDue(): void;
+}
+
+/** Events between two sweeps over the whole cluster. */
+const SWEEP_EVERY = 4096;
+
+export class RaftWatch {
+  readonly ghost: Ghost;
+  /** In a run: set once, when they exist. */
+  replicas: readonly WatchedReplica[] = [];
+  readonly #coverage: CoverageCounter;
+  readonly #listener: RaftWatchListener;
+  /** Terms whose election a leadership transfer began. */
+  readonly #transferTerms = new Set<number>();
+  /** What the latest input brought, if that was a message. */
+  #lastMessage: Message | undefined;
+  #handled = 0;
+
+  constructor(options: {
+    nodes: readonly string[];
+    membership: Membership;
+    coverage: CoverageCounter;
+    listener: RaftWatchListener;
+  }) {
+    this.ghost = newGhost(options.nodes, options.membership);
+    this.#coverage = options.coverage;
+    this.#listener = options.listener;
+  }
+
+  /** The number of a replica, a new one for who was never heard of. */
+  numberOf(id: string): number {
+    const { numbers } = this.ghost;
+    const number = numbers.get(id) ?? numbers.size;
+    numbers.set(id, number);
+    return number;
+  }
+
+  /** A learner's disk was lost and replaced: nothing was counted on what it had promised. */
+  forget(number: number): void {
+    const { hardStates, votes } = this.ghost;
+    hardStates.delete(number);
+    for (const key of votes.keys()) if (replicaOf(key) === number) votes.delete(key);
+  }
+
+  /** The hash of the committed log up to an index: what a snapshot there stands for. */
+  logHashAt(index: LogIndex): number {
+    return committedHash(this.ghost, index);
+  }
+
+  /** A new process has read this log from its disk; `durable` still shows what a sync had confirmed. */
+  recovered({ id, durable }: WatchedReplica, found: LogImage): void {
+    const { log, writing } = durable;
+    const written = log.copy();
+    for (const batch of writing) written.store(batch, this.logHashAt(batch.snapshot?.lastIncludedIndex ?? 0));
+    logs.recoversWhatWasSynced(id, { found, synced: log, written });
+  }
+
+  /** The node of a new process exists. */
+  started(replica: WatchedReplica, running: Shown, { hardState, snapshot, tornBytes }: Recovered): void {
+    if (hardState !== undefined) this.#coverage.note("restarts");
+    if (tornBytes > 0) this.#coverage.note("torn tails cut off");
+    elections.remembersAcrossRestart(this.ghost, replica, running);
+    elections.findsItsPromises(this.ghost, replica, hardState);
+    if (snapshot !== undefined) snapshots.isCommittedPrefix(this.ghost, replica, snapshot);
+    this.#listener.started(replica);
+  }
+
+  /** The node has handled an input. */
+  handled(replica: WatchedReplica, running: Shown, input: Input): void {
+    const { node, seen } = running;
+    running.inputsSinceHandOut++;
+    elections.termsGrow(replica, running);
+    logs.commitGrows(replica, running);
+    if (input.type === "message") this.#checkMessage(replica, running, input.message);
+    // A follower hears of it, too, but may still take a voter for a learner.
+    if (input.type === "learner-restarted" && node.role === "leader")
+      logs.forgetMatchOfLearner(this.ghost, running, input.id);
+    if (input.type === "propose" || input.type === "membership") memberships.transferringTakesNothing(replica, running);
+    const isLeader = node.role === "leader";
+    if (isLeader && seen.role !== "leader") this.#becameLeader(replica, running);
+    if (node.commitIndex > seen.commitIndex) {
+      if (isLeader || (seen.role === "leader" && node.term === seen.term)) this.#leaderCommits(replica, running);
+      memberships.removedLeaderStepsDown(replica, running);
+    }
+    if (node.membership !== seen.membership) this.#changedMembership(running);
+    this.#lastMessage = input.type === "message" ? input.message : undefined;
+    if (node.role !== seen.role || node.term !== seen.term) this.#changedRole(input, running);
+    this.#listener.observed(replica, running, input);
+    see(running);
+    if (++this.#handled % SWEEP_EVERY === 0) this.#listener.sweepIsDue();
+  }
+
+  /** The node has handed out a Ready; nothing of it has been done. */
+  handedOut(replica: WatchedReplica, running: Shown, ready: Ready): void {
+    const { ghost } = this;
+    const { node, handed, inputsSinceHandOut: inputs } = running;
+    running.inputsSinceHandOut = 0;
+    const { snapshot, entries } = ready;
+    logs.leaderAppendOnly(replica, running, ready);
+    logs.truncatesOnlyConflicts(replica, running, { ready, inputs });
+    if (entries[0] !== undefined && entries[0].index <= handed.lastIndex)
+      this.#coverage.note("follower logs truncated");
+    handed.store(ready, snapshot === undefined ? 0 : this.logHashAt(snapshot.lastIncludedIndex));
+    const isLeader = node.role === "leader";
+    if (entries.length > 0) {
+      logs.logMatching(ghost, replica, running, ready);
+      memberships.usesLastConfiguration(replica, running);
+      memberships.oneChangeAtATime(replica, running, ready);
+    }
+    if (isLeader && running.ledTerm !== node.term) logs.leaderCompleteness(ghost, replica, running);
+    running.ledTerm = isLeader ? node.term : undefined;
+    running.handedCommit = ready.committedEntries.at(-1)?.index ?? snapshot?.lastIncludedIndex ?? running.handedCommit;
+    if (snapshot !== undefined) snapshots.isCommittedPrefix(ghost, replica, snapshot);
+    for (const { index } of ready.committedEntries)
+      logs.committedIsEqual(ghost, replica.id, index, handed.hashAt(index));
+    for (const message of ready.messagesAfterPersist) {
+      elections.votesForUpToDateLogs(ghost, replica, { message, handed, inputs });
+      if (inputs === 1) elections.repeatsItsVote(replica, { running, message, request: this.#lastMessage });
+    }
+    this.#listener.handedOut(replica, running, ready);
+  }
+
+  /** A sync has confirmed what was being written. */
+  persisted(replica: WatchedReplica, batches: readonly Batch[]): void {
+    const { number, durable } = replica;
+    durable.writing = [];
+    for (const batch of batches) {
+      const { snapshot, hardState } = batch;
+      durable.log.store(batch, snapshot === undefined ? 0 : this.logHashAt(snapshot.lastIncludedIndex));
+      durable.snapshot = snapshot ?? durable.snapshot;
+      durable.hardState = hardState ?? durable.hardState;
+    }
+    if (durable.hardState !== undefined) this.ghost.hardStates.set(number, durable.hardState);
+    this.#listener.persisted(replica, batches);
+  }
+
+  /** A message leaves the replica. */
+  sent(replica: WatchedReplica, message: Message): void {
+    elections.promisesAreDurable(replica, message);
+    elections.oneVoteATerm(this.ghost, replica, message);
+    elections.noteCandidate(this.ghost, replica, message);
+    if (message.type === "InstallSnapshot") this.#coverage.note("snapshot chunks sent");
+    if (message.type === "RequestVote" && message.leadershipTransfer) this.#transferTerms.add(message.term);
+  }
+
+  /** A snapshot of the replica's own is durable, and the log up to `forgotTo` forgotten (0: nothing). */
+  compacted(replica: WatchedReplica, snapshot: Snapshot, { forgotTo }: { readonly forgotTo: LogIndex }): void {
+    this.#coverage.note("snapshots taken");
+    snapshots.isCommittedPrefix(this.ghost, replica, snapshot);
+    snapshots.standsForWhatIsForgotten(replica, { snapshot, forgotTo });
+    this.#listener.compacted(replica, snapshot);
+  }
+
+  #checkMessage(replica: WatchedReplica, running: Shown, message: Message): void {
+    const { node, seen } = running;
+    if (message.term < seen.term) {
+      this.#coverage.note("messages of older terms received");
+      elections.staleMessagesChangeNothing(this.ghost, replica, { running, message });
+    }
+    logs.commitsOnlyVerified(replica, running, message);
+    if (node.role !== "leader") return;
+    if (message.type === "AppendEntriesResponse" || message.type === "InstallSnapshotResponse") {
+      const follower = this.replicas[this.ghost.numbers.get(message.from) ?? -1];
+      logs.matchIsDurable(replica, running, follower);
+      logs.matchGrows(this.ghost, replica, { node, follower });
+    }
+  }
+
+  #becameLeader(replica: WatchedReplica, running: Shown): void {
+    elections.electionSafety(this.ghost, replica, running);
+    elections.electedByQuorum(this.ghost, replica, running);
+    this.#coverage.note("elections won");
+    if (this.#transferTerms.has(running.node.term)) this.#coverage.note("elections won by transfer");
+    this.#listener.leaderChanged();
+  }
+
+  #leaderCommits(replica: WatchedReplica, running: Shown): void {
+    const { ghost, replicas } = this;
+    const { node, seen, handed } = running;
+    logs.commitsOwnTerm(replica, running);
+    const hash = handed.hashAt(node.commitIndex) ?? Number.NaN;
+    logs.commitIsDurable(seen.membership, { index: node.commitIndex, hash, by: replica.id }, replicas);
+    if (isJoint(seen.membership)) this.#coverage.note("commits by a joint configuration");
+    for (let index = seen.commitIndex + 1; index <= node.commitIndex; index++) {
+      const entry = handed.entryAt(index);
+      const entryHash = handed.hashAt(index) ?? Number.NaN;
+      if (entry === undefined) violated("R10 commit is durable on a quorum", `${replica.id} committed ${index} unseen`);
+      if (index <= ghost.committed.length) logs.committedIsEqual(ghost, replica.id, index, entryHash);
+      else this.#firstCommit(entry, { hash: entryHash, committedIn: node.term });
+    }
+  }
+
+  #firstCommit(entry: Entry, { hash, committedIn }: { hash: number; committedIn: number }): void {
+    const { ghost, replicas } = this;
+    const { index, term } = entry;
+    this.#coverage.note("entries committed");
+    if (term < committedIn) this.#coverage.note("entries of earlier terms committed");
+    logs.noteCommitted(ghost, { index, term, hash, committedIn });
+    if (entry.type === "membership") ghost.memberships.push({ index, membership: entry.membership });
+    this.#listener.committed(entry);
+    logs.laterLeadersHave(ghost, index, replicas);
+  }
+
+  #changedMembership(running: Shown): void {
+    const { node, seen } = running;
+    memberships.configurationsOverlap(this.ghost, this.replicas);
+    if (node.role === "leader") logs.forgetMatches(this.ghost, running, this.replicas);
+    if (node.role === "leader" && isJoint(seen.membership) && !isJoint(node.membership)) {
+      this.#coverage.note("joint configurations left");
+    }
+  }
+
+  #changedRole(input: Input, { node, seen }: Shown): void {
+    if (seen.role === "candidate" && node.role !== "leader" && node.role !== "candidate") {
+      this.#coverage.note("candidates that failed");
+    }
+    if (seen.role !== "leader" || node.role === "leader") return;
+    if (input.type === "tick") this.#coverage.note("leaders that stepped down by CheckQuorum");
+    else if (node.term === seen.term) this.#coverage.note("leaders removed by a committed change");
+  }
+}
+
+function see({ node, seen }: Shown): void {
+  seen.role = node.role;
+  seen.term = node.term;
+  seen.votedFor = node.votedFor;
+  seen.leader = node.leader;
+  seen.commitIndex = node.commitIndex;
+  seen.lastIndex = node.lastIndex;
+  seen.lastApplied = node.lastApplied;
+  seen.electionElapsedTicks = node.electionElapsedTicks;
+  seen.membership = node.membership;
+}
+
+const RAFT_TYPES: ReadonlySet<string> = new Set<Message["type"]>([
+  "PreVote",
+  "PreVoteResponse",
+  "RequestVote",
+  "RequestVoteResponse",
+  "AppendEntries",
+  "AppendEntriesResponse",
+  "InstallSnapshot",
+  "InstallSnapshotResponse",
+  "ReadIndexRequest",
+  "ReadIndexResponse",
+  "TimeoutNow",
+]);
+
+/** Whether Raft itself says this, and not what members say besides. */
+export function isOfRaft(message: { readonly type: string }): message is Message {
+  return RAFT_TYPES.has(message.type);
+}

@@ -1,0 +1,37 @@
+// The rules of snapshots (§7).
+import { type LogIndex, type Snapshot, sameMembership } from "../../../raft/index.ts";
+import { committedMembership, type Ghost, violated } from "./ghost.ts";
+import type { WatchedReplica } from "./watched-replica.ts";
+
+/** R16, §7: a snapshot stands for a committed prefix of the log, with its last term and its membership. */
+export function isCommittedPrefix(ghost: Ghost, { id }: WatchedReplica, snapshot: Snapshot): void {
+  const { lastIncludedIndex: index, lastIncludedTerm, membership } = snapshot;
+  const term = ghost.committed[index - 1]?.term;
+  if (term === undefined)
+    violated("R16 snapshot of what is committed", `${id} has a snapshot at ${index}, which was never committed`);
+  if (term !== lastIncludedTerm) {
+    violated(
+      "R16 snapshot's last term",
+      `${id} has a snapshot at ${index} of term ${lastIncludedTerm}; the entry is of term ${term}`,
+    );
+  }
+  const expected = committedMembership(ghost, index);
+  if (!sameMembership(membership, expected)) {
+    const [has, is] = [JSON.stringify(membership), JSON.stringify(expected)];
+    violated("R16 snapshot's membership", `${id} has a snapshot at ${index} with ${has}; committed there is ${is}`);
+  }
+}
+
+/** R17: only what a durable snapshot stands for is compacted. */
+export function standsForWhatIsForgotten(
+  { id }: WatchedReplica,
+  { snapshot, forgotTo }: { snapshot: Snapshot; forgotTo: LogIndex },
+): void {
+  const upTo = snapshot.lastIncludedIndex;
+  if (forgotTo > upTo) {
+    violated(
+      "R17 compaction follows a snapshot",
+      `${id} forgot its log up to ${forgotTo}; its snapshot ends at ${upTo}`,
+    );
+  }
+}

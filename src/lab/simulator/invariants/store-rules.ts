@@ -1,0 +1,91 @@
+// What must hold of the stores of members, and of the answers that their clients got.
+import { finish } from "../../../db/mvcc/index.ts";
+import type { ClientOperation } from "../clients/history.ts";
+import type { Member, MemberProcess } from "../database/member.ts";
+import { RuleBroken } from "../violation.ts";
+import { violated } from "./ghost.ts";
+import type { Ledger } from "./ledger.ts";
+
+/** A member whose process runs. */
+export interface RunningMember {
+  readonly id: string;
+  readonly running: MemberProcess;
+}
+
+export function runningMembers(members: readonly Member[]): readonly RunningMember[] {
+  return members.flatMap(({ id, running }) => (running === undefined ? [] : [{ id, running }]));
+}
+
+/** Hashing every record takes long when the history does: up to so many revisions at each sweep, beyond them only at the end. */
+const HASHED_REVISIONS_MAX = 1000;
+
+/** Members that have applied the same log hold the same, and think the same of who belongs to the cluster. */
+export function storesAreEqual(members: readonly RunningMember[], { isWhole }: { readonly isWhole: boolean }): void {
+  const states = new Map<string, string>();
+  for (const { id, running } of members) {
+    const { replica } = running;
+    const { store } = replica.watchable;
+    if (store.isApplying) continue;
+    const isHashed = isWhole || store.revision - store.compactRevision <= HASHED_REVISIONS_MAX;
+    const state = [store.hash(), isHashed && finish(store.hashKv(0))];
+    requireEqual(states, { id, at: `index ${replica.appliedIndex}`, state });
+    const list = replica.members().map((member) => [`${member.id}`, member.name, member.peerUrls, member.isLearner]);
+    // Until the log says who the first members are, only they know; and who joined later knows of none before the first change.
+    if (store.getMeta("bootstrapped") === undefined || list.length === 0) continue;
+    requireEqual(states, { id, at: `index ${replica.appliedIndex}, members`, state: list });
+  }
+}
+
+function requireEqual(states: Map<string, string>, own: { id: string; at: string; state: unknown }): void {
+  const state = JSON.stringify(own.state);
+  const other = states.get(own.at) ?? state;
+  if (state !== other) {
+    throw new RuleBroken(
+      "state-hash",
+      "equal logs make equal stores",
+      `${own.id} at ${own.at}: ${state}, another: ${other}`,
+    );
+  }
+  states.set(own.at, state);
+}
+
+/** What members compare while they run: a difference would raise the alarm CORRUPT. */
+export function hashesAreEqual(members: readonly RunningMember[]): void {
+  const hashes = new Map<number, number>();
+  for (const { id, running } of members)
+    for (const { index, hash } of running.replica.stateHashes()) {
+      const other = hashes.get(index) ?? hash;
+      if (hash !== other) throw new RuleBroken("state-hash", "equal logs make equal hashes", `${id} at index ${index}`);
+      hashes.set(index, hash);
+    }
+}
+
+/** Every answer agrees with what its revision did, and what was refused for certain never happened. */
+export function answersAgree(
+  ledger: Ledger,
+  { operations, refused }: { readonly operations: readonly ClientOperation[]; readonly refused: readonly string[] },
+): void {
+  for (const operation of operations) answerAgrees(ledger, operation);
+  const written = ledger.values();
+  const phantom = refused.find((value) => written.has(value));
+  if (phantom !== undefined) violated("L3 no phantoms", `${phantom} was written, though refused`);
+}
+
+function answerAgrees(ledger: Ledger, { input, returned }: ClientOperation): void {
+  const answer = returned?.output;
+  if (answer === undefined || answer.type === "refused" || answer.revision === undefined) return;
+  const { revision } = answer;
+  const key = `k${input.key}`;
+  const found = ledger.valueOf(key, revision);
+  const isWrite = answer.type === "written" && answer.result !== "refused";
+  if (isWrite && !ledger.changes(key, revision)) {
+    violated("L2 acknowledged writes are committed", `revision ${revision} has no ${input.kind} of ${key}`);
+  }
+  // A cas that was refused only tells that another value was there.
+  if (!isWrite && input.kind !== "get" && input.kind !== "delete") return;
+  const expected = answer.type === "value" ? answer.value : input.kind === "delete" ? undefined : input.value;
+  if (found !== expected) {
+    const detail = `after ${input.kind} of ${key} at revision ${revision} there is ${found}, not ${expected}`;
+    violated("an answer tells what its revision holds", detail);
+  }
+}

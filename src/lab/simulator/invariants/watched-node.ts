@@ -1,0 +1,91 @@
+// A Raft node that tells of every input and every Ready, so that the rules can be held against it whatever runs it.
+import { type LogIndex, type Message, RaftNode, type Ready } from "../../../raft/index.ts";
+import type { Input } from "./watched-replica.ts";
+
+/** Every method is called when the thing has just happened. */
+export interface NodeListener {
+  handled(input: Input): void;
+  /** Nothing of the Ready has been done. */
+  handedOut(ready: Ready): void;
+  /** The state machine holds everything up to `index` durably; the log up to `forgotTo` is forgotten (0: nothing). */
+  compacted(index: LogIndex, log: { readonly forgotTo: LogIndex }): void;
+}
+
+export class WatchedNode extends RaftNode {
+  readonly #listener: NodeListener;
+
+  constructor(listener: NodeListener, ...node: ConstructorParameters<typeof RaftNode>) {
+    super(...node);
+    this.#listener = listener;
+  }
+
+  override tick(now: number): void {
+    super.tick(now);
+    this.#listener.handled({ type: "tick" });
+  }
+
+  override step(message: Message, now: number): void {
+    super.step(message, now);
+    this.#listener.handled({ type: "message", message });
+  }
+
+  override campaign(now: number): void {
+    super.campaign(now);
+    this.#listener.handled({ type: "campaign" });
+  }
+
+  override peerDied(id: string, now: number): void {
+    super.peerDied(id, now);
+    this.#listener.handled({ type: "death" });
+  }
+
+  override propose(...args: Parameters<RaftNode["propose"]>): ReturnType<RaftNode["propose"]> {
+    const result = super.propose(...args);
+    this.#listener.handled({ type: "propose" });
+    return result;
+  }
+
+  override proposeMembership(
+    ...args: Parameters<RaftNode["proposeMembership"]>
+  ): ReturnType<RaftNode["proposeMembership"]> {
+    const result = super.proposeMembership(...args);
+    this.#listener.handled({ type: "membership" });
+    return result;
+  }
+
+  override readIndex(...args: Parameters<RaftNode["readIndex"]>): ReturnType<RaftNode["readIndex"]> {
+    const result = super.readIndex(...args);
+    this.#listener.handled({ type: "read" });
+    return result;
+  }
+
+  override transferLeadership(
+    ...args: Parameters<RaftNode["transferLeadership"]>
+  ): ReturnType<RaftNode["transferLeadership"]> {
+    const result = super.transferLeadership(...args);
+    this.#listener.handled({ type: "transfer" });
+    return result;
+  }
+
+  override learnerRestarted(id: string, now: number): void {
+    super.learnerRestarted(id, now);
+    this.#listener.handled({ type: "learner-restarted", id });
+  }
+
+  override ready(): Ready {
+    const ready = super.ready();
+    this.#listener.handedOut(ready);
+    return ready;
+  }
+
+  override advance(ready: Ready): void {
+    super.advance(ready);
+    this.#listener.handled({ type: "advance" });
+  }
+
+  override compact(options: Parameters<RaftNode["compact"]>[0]): void {
+    const { firstIndex } = this;
+    super.compact(options);
+    this.#listener.compacted(options.index, { forgotTo: this.firstIndex > firstIndex ? this.firstIndex - 1 : 0 });
+  }
+}

@@ -1,0 +1,79 @@
+// What the rules know of a replica, whatever runs its node.
+
+import type { Batch } from "../../../db/wal/index.ts";
+import type { HardState, LogIndex, Membership, Message, RaftNode, Role, Snapshot, Term } from "../../../raft/index.ts";
+import type { LogImage } from "./log-image.ts";
+
+/** What a node was given, and what it was given it with. */
+export type Input =
+  | { readonly type: "tick" | "advance" | "propose" | "read" | "membership" | "transfer" | "campaign" | "death" }
+  /** A learner may have lost its disk: what it acknowledged counts no more. */
+  | { readonly type: "learner-restarted"; readonly id: string }
+  | { readonly type: "message"; readonly message: Message };
+
+/** What is on the disk for certain, as the ghost knows it. */
+export interface Durable {
+  hardState: HardState | undefined;
+  snapshot: Snapshot | undefined;
+  log: LogImage;
+  /** What is being written, all of it or nothing: a crash may keep it. */
+  writing: readonly Batch[];
+}
+
+/** What was last seen of a node: the rules compare it with what is. */
+export interface Seen {
+  role: Role;
+  term: Term;
+  votedFor: string | undefined;
+  leader: string | undefined;
+  commitIndex: LogIndex;
+  lastIndex: LogIndex;
+  lastApplied: LogIndex;
+  electionElapsedTicks: number;
+  membership: Membership;
+}
+
+/** What a node has shown since its process started. */
+export interface Shown {
+  readonly node: RaftNode;
+  readonly seen: Seen;
+  /** The node's log as far as Readys have shown it. */
+  readonly handed: LogImage;
+  /** The term that it led when its last Ready was taken; undefined: it did not lead. */
+  ledTerm: Term | undefined;
+  /** Up to here it has handed out committed entries. */
+  handedCommit: LogIndex;
+  inputsSinceHandOut: number;
+}
+
+export interface WatchedReplica {
+  readonly id: string;
+  readonly number: number;
+  readonly durable: Durable;
+  /** undefined while its process does not run. */
+  readonly running: Shown | undefined;
+  /** What ran until the process last died. */
+  readonly previous: Shown | undefined;
+}
+
+/** What a new process of a replica has shown: nothing but where it begins. */
+export function firstShown(node: RaftNode, { log }: Durable, appliedIndex: LogIndex): Shown {
+  return {
+    node,
+    seen: {
+      role: "follower",
+      term: node.term,
+      votedFor: node.votedFor,
+      leader: undefined,
+      commitIndex: node.commitIndex,
+      lastIndex: node.lastIndex,
+      lastApplied: node.lastApplied,
+      electionElapsedTicks: 0,
+      membership: node.membership,
+    },
+    handed: log.copy(),
+    ledTerm: undefined,
+    handedCommit: appliedIndex,
+    inputsSinceHandOut: 0,
+  };
+}

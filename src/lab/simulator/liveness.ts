@@ -1,0 +1,255 @@
+// The second phase of a seed: a core of the cluster heals, and must prove that it lives. A leader, a committed write, the same log
+// everywhere, and then no more elections, each within a stated bound.
+
+import { Prng } from "../../base/index.ts";
+import { isJoint } from "../../raft/index.ts";
+import { perform } from "./actions.ts";
+import type { Decision, OutsiderState, Outsiders } from "./decisions.ts";
+import { committedMembership } from "./invariants/ghost.ts";
+import type { Machine } from "./machine/machine.ts";
+import { linksWhere } from "./network/partitions.ts";
+import { isQuorumOf } from "./quorums.ts";
+import { electionMs } from "./settings.ts";
+import { partition } from "./tracing/trace-events.ts";
+import { RuleBroken } from "./violation.ts";
+import { canDoWithout, type World } from "./world.ts";
+
+/** How long a healed core may take to commit something and to converge, in election timeouts; and for each entry that it must move. */
+const PROBE_WITHIN = 20;
+const CONVERGED_WITHIN = 60;
+/** With the smallest limits, an entry a round trip is what eager followers get, and an entry a heartbeat what thrifty ones get. */
+const ENTRY_BY_ROUND_TRIP = 0.1;
+const ENTRY_BY_HEARTBEAT = 0.6;
+/** What was under way when the core healed arrives within this long, a TimeoutNow perhaps. */
+const LATE_ARRIVALS = 2;
+/** After such a time nothing may disturb the leader. */
+const SETTLED_AFTER = 4;
+const CALM = 5;
+/** With limited bandwidth: the election timeouts that a large value needs on a link, and the most that may be sent for it, as a factor. */
+const LARGE_WRITE_TAKES = 3;
+const LARGE_WRITE_SENT_MAX = 1.2;
+
+/** No other operation touches it. */
+const PROBE_KEY = 65_535;
+
+/** How quickly a healed core came back, virtual ms after healing. */
+export interface Recovery {
+  readonly probeAfterMs: number;
+  readonly convergedAfterMs: number;
+}
+
+/** Heals a core and demands that it lives. Throws RuleBroken. */
+export function proveLife(world: World, outsiders: Outsiders | undefined): Recovery {
+  let healedAt = world.queue.now;
+  let cut = heal(world, outsiders);
+  let probeWithin = probeWithinMs(world);
+  const hasWritten = probe(world);
+  let commits = world.run(probeWithin, hasWritten);
+  if (!commits && !isAnyoneElectable(coreOf(world))) {
+    healedAt = world.queue.now;
+    cut = heal(world, undefined);
+    probeWithin = probeWithinMs(world);
+    commits = world.run(probeWithin, hasWritten);
+  }
+  if (!commits) {
+    broken("R19 a healed core commits", `no write was committed within ${Math.round(probeWithin)} virtual ms`, world);
+  }
+  const unit = electionMs(world.settings);
+  const core = coreOf(world);
+  const probeAfterMs = world.queue.now - healedAt;
+  const convergedWithin = (CONVERGED_WITHIN + longestLogOf(core) * ENTRY_BY_HEARTBEAT) * unit;
+  if (!world.run(convergedWithin, converged(world, core))) {
+    broken("R19 a healed core converges", `logs differ ${Math.round(convergedWithin)} virtual ms later`, world);
+  }
+  const convergedAfterMs = world.queue.now - healedAt;
+  world.run(SETTLED_AFTER * unit);
+  staysCalm(world, "R19 no election without need", "nothing had happened");
+  writeLargeValue(world, core);
+  cutOffOneFollower(world, core, cut);
+  world.sweepIsDue();
+  return { probeAfterMs, convergedAfterMs };
+}
+
+function coreOf(world: World): readonly Machine[] {
+  return world.machines.filter(({ excluded, retired }) => !excluded && !retired);
+}
+
+function longestLogOf(core: readonly Machine[]): number {
+  return Math.max(0, ...core.map(({ running }) => running?.node.lastIndex ?? 0));
+}
+
+function probeWithinMs(world: World): number {
+  const core = coreOf(world);
+  const longest = longestLogOf(core);
+  const uncommitted = Math.max(0, longest - world.watch.ghost.committed.length);
+  const missing = longest - shortestVoterLog(world, core);
+  const entries = uncommitted * ENTRY_BY_ROUND_TRIP + missing * ENTRY_BY_HEARTBEAT;
+  return (PROBE_WITHIN + entries) * electionMs(world.settings);
+}
+
+/**
+ * Whether a member of the core has a log for which a quorum may vote. A promoted learner that doesn't know of its vote yet can't be elected,
+ * and if a later leader, now an outsider, gave it an entry, it refuses all others. Raft has no remedy until such an outsider is back.
+ */
+function isAnyoneElectable(core: readonly Machine[]): boolean {
+  const nodes = core.flatMap(({ id, running }) => (running === undefined ? [] : [{ id, ...running }]));
+  return nodes.some(({ id, node: { membership }, handed: own }) => {
+    const voting = nodes.filter(({ handed }) => {
+      return handed.lastTerm < own.lastTerm || (handed.lastTerm === own.lastTerm && handed.lastIndex <= own.lastIndex);
+    });
+    return membership.voters.includes(id) && isQuorumOf(membership, new Set(voting.map((voter) => voter.id)));
+  });
+}
+
+function staysCalm(world: World, rule: string, event: string): void {
+  const term = world.leader?.running?.node.term;
+  world.run(CALM * electionMs(world.settings));
+  const after = world.leader?.running?.node.term;
+  if (after === undefined || after !== term) broken(rule, `term ${term} became ${after} although ${event}`, world);
+}
+
+/** R21: an entry that needs several election timeouts on a link deposes no leader, and is sent to each follower once. */
+function writeLargeValue(world: World, core: readonly Machine[]): void {
+  const { bandwidth, leader, settings } = world;
+  if (bandwidth === undefined || leader === undefined) return;
+  const bytes = Math.ceil(LARGE_WRITE_TAKES * electionMs(settings) * bandwidth.bytesPerMs);
+  const links = core.map(({ id }) => ({ from: leader.id, to: id }));
+  const before = links.map((link) => bandwidth.entryBytes(link));
+  const client = world.clients.find(({ isIdle }) => isIdle);
+  if (client?.invoke({ kind: "put", key: PROBE_KEY, value: "x".repeat(bytes) }, leader.number) !== true) return;
+  world.operations++;
+  staysCalm(world, "R21 a full link deposes no leader", `a value of ${bytes} bytes had only filled the links`);
+  for (const [at, link] of links.entries()) {
+    const sent = bandwidth.entryBytes(link) - (before[at] ?? 0);
+    if (sent <= LARGE_WRITE_SENT_MAX * bytes) continue;
+    broken("R21 entries are sent once", `${link.to} was sent ${sent} bytes for a value of ${bytes}`, world);
+  }
+}
+
+/** R20: a follower that cannot reach the leader, but all others, deposes nobody, for they hear the leader. */
+function cutOffOneFollower(world: World, core: readonly Machine[], cut: readonly string[]): void {
+  const { leader } = world;
+  const membership = committedMembership(world.watch.ghost);
+  const others = (id: string) => new Set(core.map((replica) => replica.id).filter((other) => other !== id));
+  const spare = core.find(({ id }) => {
+    return id !== leader?.id && membership.voters.includes(id) && isQuorumOf(membership, others(id));
+  });
+  if (leader === undefined || spare === undefined) return;
+  world.coverage.note("followers cut off from the leader alone");
+  const [one, other] = [leader.id, spare.id];
+  perform(world, { at: world.queue.now, type: "partition", cut: [...cut, `${one}>${other}`, `${other}>${one}`] });
+  staysCalm(world, "R20 no leader deposed without need", `${other} had merely lost touch with the leader ${one}`);
+}
+
+/** How far the log of the core's most backward voter goes: a quorum may need it, and must wait until it has caught up. */
+function shortestVoterLog(world: World, core: readonly Machine[]): number {
+  const { voters } = committedMembership(world.watch.ghost);
+  const logs = core.filter(({ id }) => voters.includes(id)).map(({ running }) => running?.node.lastIndex ?? 0);
+  return logs.length === 0 ? 0 : Math.min(...logs);
+}
+
+/** Draws who stays out: nobody in every second seed, else so many that the others are just still a quorum of everything in use. */
+export function drawOutsiders(
+  world: World,
+  { seed, record }: { seed: string; record: Decision[] | undefined },
+): Outsiders | undefined {
+  const prng = new Prng(`${seed}/outsiders`);
+  if (prng.chance(0.5)) return undefined;
+  const states: readonly OutsiderState[] = ["down", "isolated", "deaf", "mute"];
+  const nodes: { node: string; state: OutsiderState }[] = [];
+  for (const { id } of prng.shuffle(world.machines)) {
+    const others = [...nodes.map(({ node }) => node), id];
+    if (prng.chance(0.7) && canDoWithout(world, others)) nodes.push({ node: id, state: prng.pick(states) });
+  }
+  if (nodes.length === 0) return undefined;
+  const outsiders: Outsiders = { type: "outsiders", nodes };
+  record?.push(outsiders);
+  return outsiders;
+}
+
+/** Heals all but the outsiders; returns the links that stay cut. */
+function heal(world: World, outsiders: Outsiders | undefined): string[] {
+  const asked = outsiders?.nodes ?? [];
+  const out = canDoWithout(
+    world,
+    asked.map(({ node }) => node),
+  )
+    ? asked
+    : [];
+  const inState = (state: OutsiderState) => new Set(out.filter((each) => each.state === state).map(({ node }) => node));
+  const [isolated, deaf, mute] = [inState("isolated"), inState("deaf"), inState("mute")];
+  const isCut = (from: string, to: string) => isolated.has(from) || isolated.has(to) || mute.has(from) || deaf.has(to);
+  if (out.length > 0) world.coverage.note("liveness with outsiders");
+  world.journal.tell(() => ({
+    type: "annotation",
+    at: world.journal.at,
+    text: "heal",
+    topic: "phase",
+    ...(out.length > 0 && { detail: `without ${out.map(({ node, state }) => `${node} (${state})`).join(", ")}` }),
+  }));
+  const { nodes } = world.settings;
+  const cut = linksWhere(nodes, isCut);
+  world.journal.tell(() => partition(world.journal.at, { cut, nodes }));
+  world.choices.calm();
+  world.network.heal(cut, LATE_ARRIVALS * electionMs(world.settings));
+  for (const replica of world.machines) {
+    replica.calm();
+    const state = out.find(({ node }) => node === replica.id)?.state;
+    replica.excluded = state !== undefined;
+    if (state === "down") replica.crash("any time", { downMs: 0, damage: undefined });
+    else replica.start();
+  }
+  return cut;
+}
+
+/** A client writes until one of its writes is answered by a cluster that has committed it in the leader's own term. */
+function probe(world: World): () => boolean {
+  const { ghost } = world.watch;
+  const unit = electionMs(world.settings);
+  const before = ghost.committed.length;
+  let wrote = false;
+  let probes = 0;
+  const ask = () => {
+    const { leader } = world;
+    const last = ghost.committed[ghost.committed.length - 1];
+    wrote = ghost.committed.length > before && probes > 0 && last?.term === leader?.running?.node.term;
+    if (wrote) return;
+    const client = world.clients.find(({ isIdle }) => isIdle);
+    if (
+      leader !== undefined &&
+      client?.invoke({ kind: "put", key: PROBE_KEY, value: `probe${++probes}` }, leader.number) === true
+    ) {
+      world.operations++;
+    }
+    world.queue.after(unit / 10, ask);
+  };
+  ask();
+  return () => wrote;
+}
+
+/** Whether every core member holds and has applied all that is committed, and nothing else, and no change is half done (M7). */
+function converged(world: World, core: readonly Machine[]): () => boolean {
+  const { ghost } = world.watch;
+  return () => {
+    const membership = committedMembership(ghost);
+    const last = ghost.committed.length;
+    if (isJoint(membership) || world.leader === undefined || world.clients.some(({ isIdle }) => !isIdle)) return false;
+    return core.every(({ id, running }) => {
+      const isMember = membership.voters.includes(id) || membership.learners.includes(id);
+      return !isMember || (running?.appliedIndex === last && running.node.lastIndex === last);
+    });
+  };
+}
+
+function broken(rule: string, detail: string, world: World): never {
+  const states = world.machines.map(({ id, running, retired }) => {
+    if (running === undefined) return `${id} ${retired ? "lost" : "down"}`;
+    const { role, term, lastIndex } = running.node;
+    return `${id} ${role} of term ${term}, log to ${lastIndex}, applied ${running.appliedIndex}`;
+  });
+  throw new RuleBroken(
+    "liveness",
+    rule,
+    `${detail}: ${states.join("; ")}; committed ${world.watch.ghost.committed.length}`,
+  );
+}

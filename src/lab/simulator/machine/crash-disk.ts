@@ -1,0 +1,195 @@
+// A disk in memory that can lose power: what was synced stays, of the rest any part survives, as the worst of disks would have it.
+import type { Prng } from "../../../base/index.ts";
+import { type DiskOperation, type DiskReader, StorageError } from "../../../db/wal/index.ts";
+
+const SECTOR_BYTES = 512;
+
+interface File {
+  /** As a reader sees it, and as it survives for certain. */
+  bytes: Uint8Array;
+  durable: Uint8Array;
+  /** First bytes of the sectors that have been written since the last sync. */
+  readonly dirty: Set<number>;
+}
+
+/** One change of names; it survives whole or not at all. */
+interface NameChange {
+  readonly gone: string | undefined;
+  readonly name: string | undefined;
+  readonly file: File | undefined;
+}
+
+/** What survives of that which no sync confirmed. */
+export type CrashClass =
+  | "nothing"
+  | "everything"
+  /** The first few sectors, and the first few names. */
+  | "prefix"
+  /** Any sectors, and any names. */
+  | "subset"
+  /** As subset, but what does not survive is garbage. */
+  | "garbage";
+
+export const CRASH_CLASSES: readonly CrashClass[] = ["nothing", "everything", "prefix", "subset", "garbage"];
+
+/** A single fault of one operation. */
+export type OperationFault = "EIO" | "ENOSPC" | "short write";
+
+export class CrashDisk implements DiskReader {
+  readonly #names = new Map<string, File>();
+  #durableNames = new Map<string, File>();
+  #nameChanges: NameChange[] = [];
+
+  /** How many sectors and file names a power loss could take. */
+  get unsynced(): number {
+    let unsynced = this.#nameChanges.length;
+    for (const { dirty } of this.#names.values()) unsynced += dirty.size;
+    return unsynced;
+  }
+
+  list(): readonly string[] {
+    return [...this.#names.keys()].sort();
+  }
+
+  read(name: string): Uint8Array | undefined {
+    return this.#names.get(name)?.bytes.slice();
+  }
+
+  run(operation: DiskOperation): void {
+    switch (operation.type) {
+      case "create": {
+        const file = fileOf(new Uint8Array(operation.length), new Uint8Array(0));
+        markDirty(file, 0, operation.length);
+        return this.#rename({ gone: undefined, name: operation.name, file });
+      }
+      case "write":
+        return write(this.#file(operation.name), operation);
+      case "sync":
+        return sync(this.#file(operation.name));
+      case "rename":
+        return this.#rename({ gone: operation.from, name: operation.to, file: this.#file(operation.from) });
+      case "remove":
+        this.#file(operation.name);
+        return this.#rename({ gone: operation.name, name: undefined, file: undefined });
+      case "sync-directory":
+        this.#durableNames = new Map(this.#names);
+        this.#nameChanges = [];
+    }
+  }
+
+  /** Fails as told, after what it does before it fails. */
+  runWithFault(operation: DiskOperation, fault: OperationFault): never {
+    if (fault === "short write" && operation.type === "write") {
+      const bytes = operation.bytes.subarray(0, Math.floor(operation.bytes.length / 2));
+      this.run({ ...operation, bytes });
+    }
+    throw new StorageError(`${operation.type}: ${fault}`);
+  }
+
+  /** A sync fails, and what it should have written passes for clean from now on, as on Linux. Throws StorageError. */
+  failSync(name: string): never {
+    this.#file(name).dirty.clear();
+    throw new StorageError(`sync of ${name}: EIO`);
+  }
+
+  /** What a machine finds that lost its power now; this disk itself goes on. */
+  crashed(kind: CrashClass, prng: Prng): CrashDisk {
+    const survivor = new CrashDisk();
+    const names = new Map(this.#durableNames);
+    for (const change of surviving(this.#nameChanges, kind, prng)) apply(names, change);
+    for (const [name, file] of names) survivor.put(name, crashedBytes(file, kind, prng));
+    return survivor;
+  }
+
+  /** The same disk a second time. */
+  copy(): CrashDisk {
+    const copy = new CrashDisk();
+    for (const [name, { bytes }] of this.#names) copy.put(name, bytes.slice());
+    return copy;
+  }
+
+  /** Puts a durable file there. */
+  put(name: string, bytes: Uint8Array): void {
+    const file = fileOf(bytes, bytes.slice());
+    this.#names.set(name, file);
+    this.#durableNames.set(name, file);
+  }
+
+  delete(name: string): void {
+    this.#names.delete(name);
+    this.#durableNames.delete(name);
+  }
+
+  #file(name: string): File {
+    const file = this.#names.get(name);
+    if (file === undefined) throw new StorageError(`there is no ${name}`);
+    return file;
+  }
+
+  #rename(change: NameChange): void {
+    apply(this.#names, change);
+    this.#nameChanges.push(change);
+  }
+}
+
+function fileOf(bytes: Uint8Array, durable: Uint8Array): File {
+  return { bytes, durable, dirty: new Set() };
+}
+
+function write(file: File, { at, bytes }: DiskOperation & { type: "write" }): void {
+  const end = at + bytes.length;
+  if (end > file.bytes.length) {
+    const longer = new Uint8Array(end);
+    longer.set(file.bytes);
+    file.bytes = longer;
+  }
+  file.bytes.set(bytes, at);
+  markDirty(file, at, end);
+}
+
+function markDirty(file: File, from: number, to: number): void {
+  for (let at = from - (from % SECTOR_BYTES); at < to; at += SECTOR_BYTES) file.dirty.add(at);
+}
+
+/** Writes the dirty sectors. One whose sync failed is not dirty, so what was durable stays there. */
+function sync(file: File): void {
+  const { bytes, dirty } = file;
+  if (file.durable.length < bytes.length) {
+    const longer = new Uint8Array(bytes.length);
+    longer.set(file.durable);
+    file.durable = longer;
+  }
+  for (const at of dirty) file.durable.set(bytes.subarray(at, at + SECTOR_BYTES), at);
+  dirty.clear();
+}
+
+function apply(names: Map<string, File>, { gone, name, file }: NameChange): void {
+  if (gone !== undefined) names.delete(gone);
+  if (name !== undefined && file !== undefined) names.set(name, file);
+}
+
+function surviving<T>(all: readonly T[], kind: CrashClass, prng: Prng): readonly T[] {
+  if (kind === "nothing") return [];
+  if (kind === "everything") return all;
+  if (kind === "prefix") return all.slice(0, prng.integer({ from: 0, to: all.length }));
+  return all.filter(() => prng.chance(0.5));
+}
+
+function crashedBytes(file: File, kind: CrashClass, prng: Prng): Uint8Array {
+  if (file.dirty.size === 0) return file.durable.slice();
+  const dirty = [...file.dirty].sort((a, b) => a - b);
+  const kept = surviving(dirty, kind, prng);
+  const last = kept[kept.length - 1];
+  const reach = last === undefined ? 0 : Math.min(last + SECTOR_BYTES, file.bytes.length);
+  const result = new Uint8Array(Math.max(file.durable.length, reach));
+  result.set(file.durable);
+  for (const at of kept) result.set(file.bytes.subarray(at, Math.min(at + SECTOR_BYTES, result.length)), at);
+  if (kind !== "garbage") return result;
+  const lost = new Set(dirty);
+  for (const at of kept) lost.delete(at);
+  for (const at of lost) {
+    const end = Math.min(at + SECTOR_BYTES, result.length);
+    for (let place = at; place < end; place++) result[place] = prng.uint32() & 0xff;
+  }
+  return result;
+}

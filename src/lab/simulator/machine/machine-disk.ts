@@ -1,0 +1,143 @@
+// The disk of one machine over all its lives, with what the log wants done to it.
+import { Prng } from "../../../base/index.ts";
+import { type DiskOperation, StorageError, type Work } from "../../../db/wal/index.ts";
+import { CrashDisk } from "./crash-disk.ts";
+
+/** What a crash did to sectors and file names that no sync had confirmed. */
+export interface CrashDamage {
+  /** False: only the process has ended. */
+  readonly isPowerLost: boolean;
+  readonly lost: number;
+  /** Some of them survived, or garbage. */
+  readonly torn: number;
+  readonly kept: number;
+}
+
+/** How a process ends: `damage` seeds what becomes of un-synced writes; without it they are lost. */
+export interface CrashFate {
+  readonly damage: number | undefined;
+  /** The machine goes on and keeps them. */
+  readonly processOnly: boolean;
+}
+
+/** What survives a crash with damage. */
+const FATES = ["process only", "everything", "prefix", "subset", "garbage", "garbage"] as const;
+
+/**
+ * The log has at most one append and one piece of background work under way. Each takes two steps, so that a crash can come between them:
+ * `begin...` does everything up to the first sync, `finish...` the rest.
+ */
+export class MachineDisk {
+  #disk = new CrashDisk();
+  #append: UnfinishedWork | undefined;
+  #background: UnfinishedWork | undefined;
+
+  /** Its files, as a process reads them. */
+  get files(): CrashDisk {
+    return this.#disk;
+  }
+
+  /** Whether a crash now could lose an append. */
+  get isAppending(): boolean {
+    return this.#append !== undefined;
+  }
+
+  /** Does work to its end at once, as a process that starts waits for its repairs. */
+  run(work: Work): void {
+    for (const operation of work.operations) this.#disk.run(operation);
+    work.done();
+  }
+
+  beginAppend(work: Work): void {
+    this.#append = new UnfinishedWork(work, this.#disk);
+  }
+
+  /** Gives the work that is done now; none was under way: undefined. */
+  finishAppend(): Work | undefined {
+    const work = this.#append?.finish();
+    this.#append = undefined;
+    return work;
+  }
+
+  /** The first sync of the append fails: what it should have written passes for clean from now on (CrashDisk.failSync). */
+  failAppend(): void {
+    this.#append?.failSync();
+  }
+
+  beginBackground(work: Work): void {
+    this.#background = new UnfinishedWork(work, this.#disk);
+  }
+
+  /** As finishAppend. */
+  finishBackground(): Work | undefined {
+    const work = this.#background?.finish();
+    this.#background = undefined;
+    return work;
+  }
+
+  /** The process dies, and perhaps the machine loses its power. */
+  crash({ damage, processOnly }: CrashFate): CrashDamage {
+    const none = { isPowerLost: true, lost: 0, torn: 0, kept: 0 };
+    const underway = [this.#append, this.#background];
+    this.#append = undefined;
+    this.#background = undefined;
+    const prng = new Prng(damage ?? 0);
+    const fate = processOnly ? "process only" : damage === undefined ? "nothing" : prng.pick(FATES);
+    if (fate === "process only") return { ...none, isPowerLost: false };
+    if (damage !== undefined) for (const work of underway) work?.doSome(prng);
+    const { unsynced } = this.#disk;
+    this.#disk = this.#disk.crashed(fate, prng);
+    if (fate === "nothing") return { ...none, lost: unsynced };
+    return fate === "everything" ? { ...none, kept: unsynced } : { ...none, torn: unsynced };
+  }
+
+  /** The disk is lost. */
+  wipe(): void {
+    this.#disk = new CrashDisk();
+  }
+}
+
+/** Work of the log that has been done up to its first sync. */
+class UnfinishedWork {
+  readonly #work: Work;
+  readonly #disk: CrashDisk;
+  readonly #operations: Iterator<DiskOperation>;
+  #next: DiskOperation | undefined;
+
+  constructor(work: Work, disk: CrashDisk) {
+    this.#work = work;
+    this.#disk = disk;
+    this.#operations = work.operations[Symbol.iterator]();
+    this.#next = this.#take();
+    while (this.#next !== undefined && this.#next.type !== "sync" && this.#next.type !== "sync-directory") this.#step();
+  }
+
+  finish(): Work {
+    while (this.#next !== undefined) this.#step();
+    return this.#work;
+  }
+
+  /** Some more is done before the power goes. */
+  doSome(prng: Prng): void {
+    while (this.#next !== undefined && prng.chance(0.3)) this.#step();
+  }
+
+  failSync(): void {
+    if (this.#next?.type !== "sync") return;
+    try {
+      this.#disk.failSync(this.#next.name);
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+    }
+  }
+
+  #step(): void {
+    if (this.#next !== undefined) this.#disk.run(this.#next);
+    this.#next = this.#take();
+  }
+
+  #take(): DiskOperation | undefined {
+    const next = this.#operations.next();
+    return next.done === true ? undefined : next.value;
+  }
+}

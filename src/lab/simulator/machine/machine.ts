@@ -1,0 +1,267 @@
+// One computer of a run: a process that starts, stands still and dies, and a clock of its own. What the process is, its subclasses say.
+
+import type { PeerMessage } from "../../../db/replica/index.ts";
+import type { Recovered } from "../../../db/wal/index.ts";
+import type { LogIndex, Membership } from "../../../raft/index.ts";
+import type { Choices, Death } from "../choices.ts";
+import type { ClientRequest, ClientResponse } from "../clients/client-messages.ts";
+import type { CoverageCounter } from "../coverage.ts";
+import type { EventQueue } from "../event-queue.ts";
+import { HASH_START } from "../hash.ts";
+import type { Sessions } from "../invariants/client-rules.ts";
+import { LogImage } from "../invariants/log-image.ts";
+import type { RaftWatch } from "../invariants/raft-watch.ts";
+import type { NodeListener } from "../invariants/watched-node.ts";
+import type { Durable, Shown, WatchedReplica } from "../invariants/watched-replica.ts";
+import type { ClockSettings, Settings } from "../settings.ts";
+import type { CrashDamage, CrashFate } from "./machine-disk.ts";
+
+/** What a crash takes from any machine. */
+export interface Process extends Shown {
+  /** How far the state machine has come. */
+  appliedIndex: LogIndex;
+}
+
+/** The world around the machines. */
+export interface Surroundings {
+  readonly seed: string;
+  readonly settings: Settings;
+  readonly queue: EventQueue;
+  readonly choices: Choices;
+  readonly watch: RaftWatch;
+  readonly coverage: CoverageCounter;
+  readonly sessions: Sessions;
+  /** A state machine has applied an entry; `hash` is that of its state now. */
+  applied(machine: Machine, index: LogIndex, hash: number): void;
+  /** A message leaves a machine for another one. */
+  sent(from: Machine, message: PeerMessage): void;
+  respond(from: Machine, response: ClientResponse): void;
+  crashed(machine: Machine, why: string, damage: CrashDamage): void;
+  /** A client has learnt something at a machine, in words: only the trace tells it. */
+  learnt(machine: Machine, what: () => string): void;
+}
+
+/** Where a machine stands in its world. */
+export interface Place {
+  readonly id: string;
+  readonly number: number;
+  /** What its log begins from. */
+  readonly membership: Membership;
+}
+
+/** Who sent a message. */
+export interface Sender<From = Machine> {
+  readonly from: From;
+  /** Which of its processes, counted from 1. */
+  readonly life: number;
+}
+
+const TRUE_CLOCK: ClockSettings = { offsetMs: 0, speed: 1 };
+
+export abstract class Machine<Running extends Process = Process> implements WatchedReplica {
+  readonly id: string;
+  readonly number: number;
+  readonly durable: Durable;
+  running: Running | undefined;
+  previous: Running | undefined;
+  /** Its disk is lost: its id never comes back. */
+  retired = false;
+  /** It was retired by `wipe`. */
+  isDiskLost = false;
+  /** How many processes it has begun. */
+  lives = 0;
+  /** It stays down in the liveness phase. */
+  excluded = false;
+  protected readonly world: Surroundings;
+  protected readonly membership: Membership;
+  protected readonly tickMs: number;
+  /** What the node of the process tells. */
+  protected readonly nodeListener: NodeListener;
+  readonly #clock: ClockSettings;
+  /** When the next tick is planned, virtual ms. */
+  #tickAt = 0;
+  #pausedUntil = 0;
+  /** What came while it was paused, in order. */
+  #deferred: (() => void)[] = [];
+  #isCalm = false;
+
+  constructor(world: Surroundings, { id, number, membership }: Place) {
+    this.id = id;
+    this.number = number;
+    this.world = world;
+    this.membership = membership;
+    this.tickMs = world.settings.raft.tickMs ?? 1;
+    this.#clock = world.settings.clocks[id] ?? TRUE_CLOCK;
+    this.durable = { hardState: undefined, snapshot: undefined, log: new LogImage(membership), writing: [] };
+    const { watch } = world;
+    this.nodeListener = {
+      handled: (input) => this.running && watch.handled(this, this.running, input),
+      handedOut: (ready) => this.running && watch.handedOut(this, this.running, ready),
+      compacted: (index, log) => this.#compacted(index, log),
+    };
+  }
+
+  /** The machine's own monotonic clock, ms. */
+  get clock(): number {
+    return this.#clock.offsetMs + this.world.queue.now * this.#clock.speed;
+  }
+
+  /** Everything has healed, and the machine is quick. */
+  get isCalm(): boolean {
+    return this.#isCalm;
+  }
+
+  /** When the election timer fires unless it is reset, virtual ms; undefined while none runs. */
+  get electionDue(): number | undefined {
+    const ticks = this.#isPaused ? undefined : this.running?.node.electionRemainingTicks;
+    return ticks === undefined ? undefined : this.#tickAt + ((ticks - 1) * this.tickMs) / this.#clock.speed;
+  }
+
+  /** Whether there is such a machine yet. */
+  get isPresent(): boolean {
+    return true;
+  }
+
+  /** Whether a crash now could lose a write. */
+  abstract get isWriting(): boolean;
+
+  /** A message arrives. */
+  abstract receive(message: PeerMessage, by: Sender): void;
+
+  /** A client's request arrives. */
+  abstract serve(request: ClientRequest): void;
+
+  /** A new process begins with what is on the disk; it draws from `seed`. undefined: it refuses what it finds. */
+  protected abstract boot(seed: string): { readonly running: Running; readonly recovered: Recovered } | undefined;
+
+  /** The process is no more, and the machine has perhaps lost its power. */
+  protected abstract shutDown(fate: CrashFate): CrashDamage;
+
+  protected abstract loseDisk(): void;
+
+  protected abstract tick(running: Running): void;
+
+  /** Something has happened to the process: does what follows. */
+  protected abstract settle(running: Running): void;
+
+  /** When the next tick comes after one that was due at `due`. */
+  protected abstract nextTick(due: number): number;
+
+  /** Starts the process, if it does not run. */
+  start(): void {
+    if (this.running !== undefined || this.retired || this.excluded) return;
+    const booted = this.boot(`${this.world.seed}/node/${this.id}/${this.lives++}`);
+    if (booted === undefined) return;
+    const { running, recovered } = booted;
+    this.running = running;
+    this.world.watch.started(this, running, recovered);
+    this.#planTick(running, this.clock + this.tickMs);
+    this.settle(running);
+  }
+
+  /** The process dies; it starts again after `death.downMs`, unless everything has healed before. */
+  crash(why: string, death: Death): void {
+    if (this.running === undefined) return;
+    this.previous = this.running;
+    this.running = undefined;
+    this.#pausedUntil = 0;
+    this.#deferred = [];
+    const damage = this.shutDown({ damage: death.damage, processOnly: death.processOnly ?? false });
+    this.world.crashed(this, why, damage);
+    if (!this.#isCalm) this.world.queue.after(death.downMs, () => this.start());
+  }
+
+  /**
+   * The process dies and its disk with it: the id is never used again, for it has forgotten what it promised. `durable` remembers, for
+   * what it had acknowledged still counts.
+   */
+  wipe(): void {
+    this.retired = true;
+    this.isDiskLost = true;
+    this.crash("and loses its disk", { downMs: 0, damage: undefined });
+    this.loseDisk();
+  }
+
+  /** The process stands still without noticing; what comes meanwhile it gets when it goes on. */
+  pause(ms: number): void {
+    if (this.running === undefined) return;
+    const { queue } = this.world;
+    this.#pausedUntil = Math.max(this.#pausedUntil, queue.now + ms);
+    queue.at(this.#pausedUntil, () => this.#resume());
+  }
+
+  /** From now on the machine is quick. */
+  calm(): void {
+    this.#isCalm = true;
+    this.#pausedUntil = 0;
+    this.#resume();
+  }
+
+  /** Something happens to the process, if it runs; a paused one learns of it when it goes on. */
+  turn(event: (running: Running) => void): void {
+    const { running } = this;
+    if (running === undefined) return;
+    if (this.#isPaused) {
+      this.#deferred.push(() => this.turn(event));
+      return;
+    }
+    event(running);
+    this.settle(running);
+  }
+
+  /** Does something later unless the process has died by then; a paused process does it when it goes on. */
+  later(running: Running, delay: number, act: () => void): void {
+    if (delay <= 0 && !this.#isPaused) {
+      act();
+      return;
+    }
+    const attempt = () => {
+      if (this.running !== running) return;
+      if (this.#isPaused) this.#deferred.push(attempt);
+      else act();
+    };
+    this.world.queue.after(delay, attempt);
+  }
+
+  /** Notes what a new process has read from its disk. */
+  protected noteRecovered({ hardState, snapshot, entries }: Recovered): void {
+    const { watch } = this.world;
+    const log = new LogImage(this.membership);
+    const snapshotHash = snapshot === undefined ? HASH_START : watch.logHashAt(snapshot.lastIncludedIndex);
+    log.store({ snapshot, entries }, snapshotHash);
+    watch.recovered(this, log);
+    Object.assign(this.durable, { hardState, snapshot, log, writing: [] });
+  }
+
+  get #isPaused(): boolean {
+    return this.world.queue.now < this.#pausedUntil;
+  }
+
+  #resume(): void {
+    if (this.#isPaused) return;
+    const deferred = this.#deferred;
+    this.#deferred = [];
+    for (const act of deferred) act();
+  }
+
+  #planTick(running: Running, due: number): void {
+    const delay = (due - this.clock) / this.#clock.speed;
+    this.#tickAt = this.world.queue.now + delay;
+    this.later(running, delay, () => {
+      this.tick(running);
+      this.settle(running);
+      if (this.running === running) this.#planTick(running, this.nextTick(due));
+    });
+  }
+
+  #compacted(index: LogIndex, forgotten: { readonly forgotTo: LogIndex }): void {
+    const { log } = this.durable;
+    const term = log.termAt(index);
+    if (index <= log.baseIndex || term === undefined) return;
+    const membership = log.membershipAt(index);
+    const snapshot = { lastIncludedIndex: index, lastIncludedTerm: term, membership, state: new Uint8Array(0) };
+    this.durable.snapshot = snapshot;
+    log.compactTo(snapshot);
+    this.world.watch.compacted(this, snapshot, forgotten);
+  }
+}

@@ -1,0 +1,151 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { type Choices, DrawnChoices, ReplayedChoices } from "../choices.ts";
+import { CoverageCounter } from "../coverage.ts";
+import type { Decision } from "../decisions.ts";
+import { drawSettings } from "../draw-settings.ts";
+import { EventQueue } from "../event-queue.ts";
+import type { Settings } from "../settings.ts";
+import { Network, RELEASED_AFTER_MS, type Sent } from "./network.ts";
+
+const NAMES = ["n1", "n2", "c1"];
+const DELAY_MS = 10;
+
+const drawn = drawSettings("1");
+const SETTINGS: Settings = { ...drawn, network: { ...drawn.network, delayMs: DELAY_MS } };
+
+interface Arrival {
+  readonly text: string;
+  readonly at: number;
+}
+
+/** A network of two replicas and a client whose messages take 10 ms but for what the decisions say. */
+function networkOf(schedule: readonly Decision[] = []) {
+  return networkWith(new ReplayedChoices({ settings: SETTINGS, names: NAMES, schedule }));
+}
+
+function networkWith(choices: Choices) {
+  const queue = new EventQueue();
+  const delivered: Arrival[] = [];
+  const dropped: string[] = [];
+  const network = new Network<{ readonly type: string }>({
+    names: NAMES,
+    replicas: 2,
+    queue,
+    choices,
+    coverage: new CoverageCounter(),
+    observer: {
+      delivered: ({ type: text }) => delivered.push({ text, at: queue.now }),
+      dropped: ({ type: text }, _sent: Sent, reason) => dropped.push(`${text}: ${reason}`),
+    },
+  });
+  const run = (until: number) => {
+    while (queue.step(until));
+  };
+  return { network, run, delivered, dropped };
+}
+
+const [N1, N2, C1] = [0, 1, 2];
+
+test("a message about which nothing is decided arrives once, after the usual delay", () => {
+  const { network, run, delivered } = networkOf();
+  network.send({ type: "a" }, { from: N1, to: N2 });
+  run(100);
+  assert.deepEqual(delivered, [{ text: "a", at: DELAY_MS }]);
+});
+
+test("decisions count the messages of one link: the second is lost, the third comes twice", () => {
+  const { network, run, delivered, dropped } = networkOf([
+    { type: "message", link: "n1>n2", n: 2, arrivesAfter: [] },
+    { type: "message", link: "n1>n2", n: 3, arrivesAfter: [1, 30] },
+  ]);
+  network.send({ type: "other link" }, { from: N2, to: N1 });
+  for (const text of ["first", "second", "third"]) network.send({ type: text }, { from: N1, to: N2 });
+  run(100);
+  assert.deepEqual(delivered, [
+    { text: "third", at: 1 },
+    { text: "other link", at: DELAY_MS },
+    { text: "first", at: DELAY_MS },
+    { text: "third", at: 30 },
+  ]);
+  assert.deepEqual(dropped, ["second: loss"]);
+});
+
+test("nothing comes twice between clients and replicas", () => {
+  const { network, run, delivered } = networkOf([{ type: "message", link: "c1>n1", n: 1, arrivesAfter: [5, 7] }]);
+  network.send({ type: "request" }, { from: C1, to: N1 });
+  run(100);
+  assert.deepEqual(delivered, [{ text: "request", at: 5 }]);
+});
+
+test("a cut link carries nothing in its direction, what is on its way is lost, and the next cut replaces it", () => {
+  const { network, run, delivered, dropped } = networkOf();
+  network.send({ type: "on its way" }, { from: N1, to: N2 });
+  run(5);
+  network.partition(["n1>n2"]);
+  network.send({ type: "cut" }, { from: N1, to: N2 });
+  network.send({ type: "back" }, { from: N2, to: N1 });
+  run(20);
+  network.partition([]);
+  network.send({ type: "healed" }, { from: N1, to: N2 });
+  run(100);
+  assert.deepEqual(dropped, ["cut: partition", "on its way: partition"]);
+  assert.deepEqual(
+    delivered.map(({ text }) => text),
+    ["back", "healed"],
+  );
+});
+
+test("a clogged link brings everything when the clog ends", () => {
+  const { network, run, delivered } = networkOf();
+  network.clog("n1>n2", 50);
+  network.send({ type: "a" }, { from: N1, to: N2 });
+  run(100);
+  assert.deepEqual(delivered, [{ text: "a", at: 50 }]);
+});
+
+test("what was sent before the healing and comes too late is lost; what is sent later is not", () => {
+  const { network, run, delivered, dropped } = networkOf([
+    { type: "message", link: "n1>n2", n: 1, arrivesAfter: [500] },
+    { type: "message", link: "n1>n2", n: 2, arrivesAfter: [500] },
+  ]);
+  network.send({ type: "before" }, { from: N1, to: N2 });
+  network.heal([], 100);
+  network.send({ type: "after" }, { from: N1, to: N2 });
+  run(1000);
+  assert.deepEqual(dropped, ["before: loss"]);
+  assert.deepEqual(delivered, [{ text: "after", at: 500 }]);
+});
+
+function networkThatHolds() {
+  const quiet = { loss: 0, duplication: 0, jitter: 0, holding: 0, heldMaxMs: 500, heldType: "TimeoutNow" } as const;
+  const settings = { ...SETTINGS, network: { ...SETTINGS.network, ...quiet } };
+  const choices = new DrawnChoices({ settings, seed: "1", names: NAMES, record: undefined });
+  return networkWith(choices);
+}
+
+test("messages of the held type come as late as may be, or when they are let go", () => {
+  const { network, run, delivered } = networkThatHolds();
+  network.send({ type: "TimeoutNow" }, { from: N1, to: N2 });
+  network.send({ type: "AppendEntries" }, { from: N1, to: N2 });
+  run(600);
+  network.send({ type: "TimeoutNow" }, { from: N1, to: N2 });
+  run(700);
+  network.releaseHeld();
+  run(2000);
+  const [first, second, third] = delivered;
+  assert.deepEqual(
+    [first?.text, second, third?.text],
+    ["AppendEntries", { text: "TimeoutNow", at: 500 }, "TimeoutNow"],
+  );
+  assert.ok((third?.at ?? 0) < 700 + 2 * RELEASED_AFTER_MS, `let go at 700, and arrives at ${third?.at}`);
+});
+
+test("letting go delays nothing that would arrive sooner by itself", () => {
+  const { network, run, delivered } = networkThatHolds();
+  network.send({ type: "TimeoutNow" }, { from: N1, to: N2 });
+  run(500 - RELEASED_AFTER_MS / 2);
+  network.releaseHeld();
+  run(1000);
+  assert.deepEqual(delivered, [{ text: "TimeoutNow", at: 500 }]);
+});

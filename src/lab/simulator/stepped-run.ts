@@ -1,0 +1,55 @@
+// A scenario that runs in portions, as the playground needs it.
+import type { TraceEvent } from "../trace/index.ts";
+import type { Decision } from "./decisions.ts";
+import type { Scenario } from "./shrink/scenario.ts";
+import { createWorld, noteViolation, planActions } from "./simulate-seed.ts";
+import { Gauges, type Reading } from "./tracing/gauges.ts";
+import type { Violation } from "./violation.ts";
+import type { World } from "./world.ts";
+
+/** The safety phase of a scenario. Its events are those of `runScenario`, in whatever portions they are asked for. */
+export class SteppedRun {
+  readonly #world: World;
+  readonly #decisions: readonly Decision[];
+  readonly #gauges: Gauges | undefined;
+  #isStarted = false;
+  #violation: Violation | undefined;
+  #hasTolerated = false;
+
+  constructor(
+    { seed, settings, decisions }: Scenario,
+    trace: (event: TraceEvent) => void,
+    report?: (reading: Reading) => void,
+  ) {
+    this.#world = createWorld({ seed, settings, schedule: decisions, trace });
+    this.#decisions = decisions;
+    this.#gauges = report && new Gauges(this.#world, report);
+  }
+
+  /** The broken rule that ended the run. */
+  get violation(): Violation | undefined {
+    return this.#violation;
+  }
+
+  /** Lets virtual time pass until `ms` after the beginning. */
+  runTo(ms: number): void {
+    if (this.#violation !== undefined) return;
+    try {
+      if (!this.#isStarted) {
+        this.#isStarted = true;
+        this.#world.start();
+        planActions(this.#world, this.#decisions);
+      }
+      do this.#gauges?.read();
+      while (this.#world.queue.step(ms));
+    } catch (error) {
+      this.#violation = noteViolation(this.#world, error);
+    }
+  }
+
+  /** Takes a broken rule that an oracle reports instead of throwing it. The trace gets only the first: the others follow from it. */
+  tolerate(error: Error): void {
+    if (!this.#hasTolerated) noteViolation(this.#world, error);
+    this.#hasTolerated = true;
+  }
+}

@@ -1,0 +1,65 @@
+// Readings of the state that a trace leaves out: election timers, counted votes and stored values. Reading never changes a run.
+import type { LogIndex, Term } from "../../../raft/index.ts";
+import type { Machine } from "../machine/machine.ts";
+import { electionMs } from "../settings.ts";
+import type { StoreContents } from "../system.ts";
+import type { World } from "../world.ts";
+
+/** One replica, from `at` until its next reading. */
+export interface Reading {
+  readonly at: number;
+  readonly replica: string;
+  /** When the election timer fires unless it is reset, virtual ms. Undefined for a leader, a non-voter, and a process that is down or paused. */
+  readonly timerDue: number | undefined;
+  /** No election timeout is longer. */
+  readonly timeoutMaxMs: number;
+  /** The votes or pre-votes that it has counted in its current campaign. */
+  readonly votes: readonly string[];
+  /** Undefined while the process is down. */
+  readonly store: Pick<StoreContents, "values" | "keyCount"> | undefined;
+  /** The writes that it has applied since its previous reading, and that changed no key: a failed compare, for example. */
+  readonly ineffective: readonly { readonly index: LogIndex; readonly term: Term }[];
+  readonly isDiskLost: boolean;
+}
+
+/** The previous look at a machine. */
+interface Look {
+  readonly running: Machine["running"];
+  readonly contents: StoreContents | undefined;
+  /** The reading's other fields, for comparison. */
+  readonly summary: string;
+}
+
+export class Gauges {
+  readonly #world: World;
+  readonly #report: (reading: Reading) => void;
+  readonly #looks = new Map<Machine, Look>();
+
+  constructor(world: World, report: (reading: Reading) => void) {
+    this.#world = world;
+    this.#report = report;
+  }
+
+  /** Reports each replica that has changed. Call it between two events. */
+  read(): void {
+    for (const machine of this.#world.machines) this.#read(machine);
+  }
+
+  #read(machine: Machine): void {
+    const { system, journal, settings } = this.#world;
+    const { id: replica, running, isDiskLost } = machine;
+    const look = this.#looks.get(machine);
+    const before = look?.running === running ? look?.contents : undefined;
+    const isApplied = running !== undefined && running.appliedIndex !== before?.appliedIndex;
+    const contents = (isApplied ? system.contentsOf(machine, before) : undefined) ?? before;
+    const timerDue = machine.electionDue;
+    const votes = running?.node.votesGranted ?? [];
+    const summary = `${timerDue}/${votes}/${isDiskLost}`;
+    if (summary === look?.summary && contents === look.contents) return;
+    this.#looks.set(machine, { running, contents, summary });
+    const store = contents && { values: contents.values, keyCount: contents.keyCount };
+    const ineffective = contents === before ? [] : (contents?.ineffective ?? []);
+    const timeoutMaxMs = 2 * electionMs(settings);
+    this.#report({ at: journal.at, replica, timerDue, timeoutMaxMs, votes, store, ineffective, isDiskLost });
+  }
+}

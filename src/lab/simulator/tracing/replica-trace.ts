@@ -1,0 +1,186 @@
+// What happens in a replica of a simulated run, as events of the trace format.
+
+import type { Batch } from "../../../db/wal/index.ts";
+import type { Entry, HardState, Ready } from "../../../raft/index.ts";
+import type { LogChange, StateEvent, TraceEntry, TraceEvent, TraceMembership } from "../../trace/index.ts";
+import type { LogImage } from "../invariants/log-image.ts";
+import type { Durable, Input, Shown, WatchedReplica } from "../invariants/watched-replica.ts";
+import type { CrashDamage } from "../machine/machine-disk.ts";
+import type { System } from "../system.ts";
+
+/** What can read the log's commands. */
+type Commands = Pick<System, "commandText">;
+
+/** A replica starts; with what it found on its disk, if that is not the first time. */
+export function started(
+  at: number,
+  { id, running, durable, previous }: WatchedReplica,
+  commands: Commands,
+): TraceEvent[] {
+  if (running === undefined) return [];
+  const { node } = running;
+  const log = previous === undefined ? [] : changesOf(previous.handed, durable.log, commands);
+  const state: TraceEvent = {
+    type: "state",
+    at,
+    replica: id,
+    role: "follower",
+    term: node.term,
+    votedFor: node.votedFor ?? null,
+    commitIndex: node.commitIndex,
+    lastApplied: node.lastApplied,
+    membership: membershipOf(node.membership),
+    ...(log.length > 0 && { log }),
+    why: previous === undefined ? "starts for the first time" : "starts from its disk",
+  };
+  if (previous === undefined) return [state];
+  const found: TraceEvent = { type: "persist", at, replica: id, phase: "done", ...onDisk(durable), detail: "found" };
+  return [{ type: "restart", at, replica: id }, found, state];
+}
+
+/** A replica dies, and with it perhaps what it was writing. */
+export function crashed(
+  at: number,
+  { replica, why, damage }: { replica: WatchedReplica; why: string; damage: CrashDamage },
+): TraceEvent[] {
+  const { id, durable } = replica;
+  const kill: TraceEvent = { type: "kill", at, replica: id, detail: why };
+  if (why === "sync error") return [{ type: "persist", at, replica: id, phase: "failed", detail: why }, kill];
+  if (damage.lost + damage.torn === 0) return [kill];
+  return [kill, { type: "persist", at, replica: id, phase: "lost", ...onDisk(durable) }];
+}
+
+/** What an input has changed: a timer that went off, the state. */
+export function observed(
+  at: number,
+  { replica: { id: replica }, running, input }: { replica: WatchedReplica; running: Shown; input: Input },
+): TraceEvent[] {
+  const { node, seen } = running;
+  const changes: Omit<StateEvent, "type" | "at" | "replica"> = {
+    ...(node.role !== seen.role && { role: node.role }),
+    ...(node.leader !== seen.leader && { leader: node.leader ?? null }),
+    ...(node.term !== seen.term && { term: node.term }),
+    ...(node.votedFor !== seen.votedFor && { votedFor: node.votedFor ?? null }),
+    ...(node.commitIndex !== seen.commitIndex && { commitIndex: node.commitIndex }),
+    ...(node.lastApplied !== seen.lastApplied && { lastApplied: node.lastApplied }),
+    ...(node.membership !== seen.membership && { membership: membershipOf(node.membership) }),
+  };
+  const events: TraceEvent[] = [];
+  const timer = input.type === "tick" ? firedTimer(running) : undefined;
+  if (timer !== undefined) events.push({ type: "timer", at, replica, timer, action: "fire" });
+  if (Object.keys(changes).length > 0) {
+    const why = reasonOf(input, timer);
+    events.push({ type: "state", at, replica, ...changes, ...(why !== undefined && { why }) });
+  }
+  return events;
+}
+
+/** What follows from a Ready that is done needs no words. */
+function reasonOf(input: Input, timer: string | undefined): string | undefined {
+  if (timer !== undefined) return `${timer} timer`;
+  if (input.type === "advance") return undefined;
+  return input.type === "message" ? `${input.message.type} of ${input.message.from}` : input.type;
+}
+
+/** A tick that begins the election timeout anew has ended the one before; a leader that steps down by a tick has no quorum any more. */
+function firedTimer({ node, seen }: Shown): string | undefined {
+  if (seen.role === "leader") return node.role === "leader" ? undefined : "check quorum";
+  return node.electionElapsedTicks <= seen.electionElapsedTicks ? "election" : undefined;
+}
+
+/** The changes of the log that a Ready shows, and the write that it begins. */
+export function handedOut(
+  at: number,
+  { replica, running, ready }: { replica: WatchedReplica; running: Shown; ready: Ready },
+  commands: Commands,
+): TraceEvent[] {
+  const { snapshot, entries, hardState } = ready;
+  if (snapshot === undefined && entries.length === 0 && hardState === undefined) return [];
+  const log: LogChange[] = [];
+  if (snapshot !== undefined) {
+    // What stood beyond it is gone, too.
+    log.push({ kind: "truncate", from: snapshot.lastIncludedIndex + 1 });
+    log.push({ kind: "compact", to: snapshot.lastIncludedIndex, term: snapshot.lastIncludedTerm });
+  }
+  if (entries.length > 0) log.push({ kind: "append", entries: entries.map((entry) => entryOf(entry, commands)) });
+  const state: TraceEvent = { type: "state", at, replica: replica.id, log };
+  const persist: TraceEvent = {
+    type: "persist",
+    at,
+    replica: replica.id,
+    phase: "start",
+    ...vote(hardState),
+    ...(entries.length > 0 && { lastIndex: running.handed.lastIndex }),
+    ...(snapshot && { snapshotIndex: snapshot.lastIncludedIndex }),
+  };
+  return log.length > 0 ? [state, persist] : [persist];
+}
+
+export function persisted(
+  at: number,
+  { replica, batches }: { replica: WatchedReplica; batches: readonly Batch[] },
+): TraceEvent {
+  const hardState = batches.findLast((batch) => batch.hardState !== undefined)?.hardState;
+  const snapshot = batches.findLast((batch) => batch.snapshot !== undefined)?.snapshot;
+  return {
+    type: "persist",
+    at,
+    replica: replica.id,
+    phase: "done",
+    ...vote(hardState),
+    lastIndex: replica.durable.log.lastIndex,
+    ...(snapshot && { snapshotIndex: snapshot.lastIncludedIndex }),
+  };
+}
+
+function onDisk({ hardState, snapshot, log }: Durable): {
+  term?: number;
+  votedFor?: string | null;
+  lastIndex: number;
+  snapshotIndex?: number;
+} {
+  return {
+    ...vote(hardState),
+    lastIndex: log.lastIndex,
+    ...(snapshot && { snapshotIndex: snapshot.lastIncludedIndex }),
+  };
+}
+
+function vote(hardState: HardState | undefined): { term?: number; votedFor?: string | null } {
+  return hardState === undefined ? {} : { term: hardState.currentTerm, votedFor: hardState.votedFor ?? null };
+}
+
+/** How the log that was told becomes the one that was found: a crash may have taken its end, or a snapshot that was to replace it. */
+function changesOf(told: LogImage, found: LogImage, commands: Commands): LogChange[] {
+  const { baseIndex, lastIndex } = found;
+  const changes: LogChange[] = [];
+  const compact: LogChange = { kind: "compact", to: baseIndex, term: found.termAt(baseIndex) ?? 0 };
+  let agreed = Math.min(told.lastIndex, lastIndex);
+  while (agreed > baseIndex && told.hashAt(agreed) !== found.hashAt(agreed)) agreed--;
+  if (told.baseIndex > baseIndex) {
+    agreed = baseIndex;
+    changes.push({ kind: "truncate", from: Math.max(1, baseIndex) });
+  } else if (told.lastIndex > agreed) {
+    changes.push({ kind: "truncate", from: agreed + 1 });
+  }
+  if (baseIndex > 0) changes.push(compact);
+  if (lastIndex > agreed)
+    changes.push({ kind: "append", entries: found.entriesAfter(agreed).map((entry) => entryOf(entry, commands)) });
+  return changes;
+}
+
+function entryOf(entry: Entry, commands: Commands): TraceEntry {
+  const { index, term, type } = entry;
+  if (type === "no-op") return { index, term, kind: "noop" };
+  if (type === "membership") return { index, term, kind: "membership", text: JSON.stringify(entry.membership.voters) };
+  return { index, term, ...commands.commandText(entry.command) };
+}
+
+function membershipOf(membership: {
+  voters: readonly string[];
+  votersOutgoing: readonly string[];
+  learners: readonly string[];
+}): TraceMembership {
+  const { voters, votersOutgoing: outgoing, learners } = membership;
+  return { voters, ...(outgoing.length > 0 && { outgoing }), ...(learners.length > 0 && { learners }) };
+}

@@ -1,0 +1,362 @@
+// One run's world: machines, their network, clients, and the watch over them.
+
+import type { PeerMessage } from "../../db/replica/index.ts";
+import type { Batch } from "../../db/wal/index.ts";
+import {
+  type Entry,
+  type LogIndex,
+  type Membership,
+  membershipOf,
+  type Ready,
+  type Snapshot,
+} from "../../raft/index.ts";
+import type { TraceEvent } from "../trace/index.ts";
+import type { Choices, EndpointNames } from "./choices.ts";
+import { Client, type ClientPort, type Outcome, type Pending } from "./clients/client.ts";
+import type { ClientRequest, ClientResponse } from "./clients/client-messages.ts";
+import { History } from "./clients/history.ts";
+import { CoreSystem } from "./core/core-system.ts";
+import { CoverageCounter } from "./coverage.ts";
+import { DatabaseSystem } from "./database/database-system.ts";
+import { isBoundary } from "./decisions.ts";
+import { EventQueue } from "./event-queue.ts";
+import { Sessions } from "./invariants/client-rules.ts";
+import { committedMembership } from "./invariants/ghost.ts";
+import { committedPrefixIsEqual } from "./invariants/log-rules.ts";
+import { isOfRaft, RaftWatch, type RaftWatchListener } from "./invariants/raft-watch.ts";
+import type { Input, Shown, WatchedReplica } from "./invariants/watched-replica.ts";
+import type { Machine, Surroundings } from "./machine/machine.ts";
+import type { CrashDamage } from "./machine/machine-disk.ts";
+import { Bandwidth } from "./network/bandwidth.ts";
+import { Network, type NetworkObserver, type Sent } from "./network/network.ts";
+import { isQuorumOf } from "./quorums.ts";
+import type { Settings } from "./settings.ts";
+import type { EndingWorld, System } from "./system.ts";
+import { Journal } from "./tracing/journal.ts";
+import * as replicaTrace from "./tracing/replica-trace.ts";
+import * as trace from "./tracing/trace-events.ts";
+
+type Carried = PeerMessage | ClientRequest | ClientResponse;
+
+/** What is noted in the journal, by number. */
+export const NOTED = {
+  sent: 1,
+  delivered: 2,
+  dropped: 3,
+  changed: 4,
+  applied: 5,
+  returned: 6,
+  crashed: 7,
+  started: 8,
+  action: 9,
+};
+
+export interface WorldOptions {
+  readonly seed: string;
+  readonly settings: Settings;
+  readonly names: EndpointNames;
+  readonly makeChoices: () => Choices;
+  readonly trace: ((event: TraceEvent) => void) | undefined;
+}
+
+export class World implements Surroundings, RaftWatchListener, NetworkObserver<Carried>, ClientPort, EndingWorld {
+  readonly seed: string;
+  readonly settings: Settings;
+  readonly names: EndpointNames;
+  readonly queue = new EventQueue();
+  readonly coverage = new CoverageCounter();
+  readonly sessions = new Sessions();
+  readonly choices: Choices;
+  readonly journal: Journal;
+  readonly network: Network<Carried>;
+  /** Undefined: it is unlimited. */
+  readonly bandwidth: Bandwidth | undefined;
+  readonly watch: RaftWatch;
+  readonly system: System;
+  readonly machines: readonly Machine[];
+  readonly clients: readonly Client[];
+  readonly #history: History;
+  operations = 0;
+
+  constructor(options: WorldOptions) {
+    const { settings, seed, names } = options;
+    this.seed = seed;
+    this.settings = settings;
+    this.names = names;
+    this.choices = options.makeChoices();
+    this.journal = new Journal(options.trace, () => this.queue.now);
+    const { queue, choices, coverage, sessions } = this;
+    const membership = membershipOf(settings.voters);
+    this.network = new Network({ names, replicas: settings.nodes.length, queue, choices, coverage, observer: this });
+    const { bytesPerMs } = settings.network;
+    this.bandwidth = bytesPerMs === undefined ? undefined : new Bandwidth(queue, bytesPerMs);
+    this.watch = new RaftWatch({ nodes: settings.nodes, membership, coverage, listener: this });
+    this.#history = new History({ queue, coverage, sessions, ghost: this.watch.ghost });
+    this.clients = Array.from({ length: settings.clients.count }, (_, number) => {
+      return new Client(number, {
+        settings: settings.clients,
+        queue,
+        port: this,
+        repeatsWrites: settings.database === undefined,
+      });
+    });
+    this.journal.tell(() => trace.runEvent({ seed, settings, clients: this.clients.map(({ name }) => name) }));
+    const { database } = settings;
+    this.system = database === undefined ? new CoreSystem(this) : new DatabaseSystem(this, database);
+    this.machines = settings.nodes.map((id, number) => this.system.machineAt({ id, number, membership }));
+    this.watch.replicas = this.machines;
+  }
+
+  /** All machines start. */
+  start(): void {
+    for (const machine of this.machines) machine.start();
+    this.system.begin?.();
+  }
+
+  /** Lets `duration` virtual ms pass, or less if `done` holds before; returns whether it did. */
+  run(duration: number, done: () => boolean = never): boolean {
+    // Asked at once, not after the next event: a replay lacks those events that only drew something.
+    if (done()) return true;
+    const until = this.queue.now + duration;
+    while (this.queue.step(until)) {
+      if (done()) return true;
+    }
+    return done();
+  }
+
+  /** The machine that leads the highest term. */
+  get leader(): Machine | undefined {
+    let found: Machine | undefined;
+    for (const machine of this.machines) {
+      const node = machine.running?.node;
+      if (node?.role === "leader" && node.term > (found?.running?.node.term ?? -1)) found = machine;
+    }
+    return found;
+  }
+
+  machineOf(id: string): Machine | undefined {
+    return this.machines[this.settings.nodes.indexOf(id)];
+  }
+
+  clientOf(name: string): Client | undefined {
+    return this.clients[this.names.indexOf(name) - this.machines.length];
+  }
+
+  /** After the liveness phase: what the system has to end, and what it is held to then. */
+  end(): void {
+    this.system.end?.(this, this.#history);
+  }
+
+  bringEverybodyBack(): void {
+    this.network.partition([]);
+    for (const machine of this.machines) {
+      machine.excluded = false;
+      machine.start();
+    }
+  }
+
+  /** Ends all operations that are under way, and holds the clients' history against the model of a store. */
+  judgeHistory(): void {
+    for (const client of this.clients) client.abandon();
+    this.#history.judge();
+  }
+
+  get isTraced(): boolean {
+    return this.journal.isTraced;
+  }
+
+  // ---- NetworkObserver
+
+  delivered(message: Carried, sent: Sent): void {
+    const { from, to, id } = sent;
+    this.journal.note(NOTED.delivered, from, to, id);
+    if (message.type === "ClientResponse") {
+      this.#tellDelivered(message, sent);
+      this.clients[message.client]?.receive(message);
+      return;
+    }
+    const machine = this.machines[to];
+    if (machine?.running === undefined) {
+      if (this.isTraced)
+        this.journal.tell(() => trace.dropped(this.journal.at, { sent, message, names: this.names, reason: "dead" }));
+      return;
+    }
+    this.#tellDelivered(message, sent);
+    if (message.type === "ClientRequest") machine.serve(message);
+    else if (this.machines[from] !== undefined)
+      machine.receive(message, { from: this.machines[from], life: sent.life });
+  }
+
+  #tellDelivered(message: Carried, sent: Sent): void {
+    if (this.isTraced) this.journal.tell(() => trace.delivered(this.journal.at, { sent, message, names: this.names }));
+  }
+
+  dropped(message: Carried, sent: Sent, reason: "loss" | "partition"): void {
+    this.journal.note(NOTED.dropped, sent.from, sent.to, sent.id);
+    if (reason === "partition") this.coverage.note("messages lost in a partition");
+    if (this.isTraced)
+      this.journal.tell(() => trace.dropped(this.journal.at, { sent, message, names: this.names, reason }));
+  }
+
+  // ---- ClientPort
+
+  get replicaCount(): number {
+    return this.machines.length;
+  }
+
+  numberOf(id: string): number | undefined {
+    const number = this.settings.nodes.indexOf(id);
+    return number < 0 ? undefined : number;
+  }
+
+  send(request: ClientRequest, target: number): void {
+    if (request.attempt > 1) this.coverage.note("attempts repeated");
+    this.#transmit(request, { from: this.machines.length + request.client, to: target });
+  }
+
+  invoked(client: Client, pending: Pending): void {
+    this.#history.invoked(client, pending);
+    if (this.isTraced)
+      this.journal.tell(() =>
+        trace.invoked(this.journal.at, {
+          client: client.name,
+          operation: operationId(client, pending),
+          request: pending.request,
+        }),
+      );
+  }
+
+  returned(client: Client, pending: Pending, outcome: Outcome): void {
+    this.journal.note(NOTED.returned, client.number, pending.seq, outcome.type.length);
+    if (this.isTraced)
+      this.journal.tell(() =>
+        trace.returned(this.journal.at, { client: client.name, operation: operationId(client, pending), outcome }),
+      );
+    this.#history.returned(client, pending, outcome);
+  }
+
+  // ---- Surroundings
+
+  sent(machine: Machine, message: PeerMessage): void {
+    if (isOfRaft(message)) this.watch.sent(machine, message);
+    const to = this.watch.ghost.numbers.get(message.to);
+    if (to !== undefined) this.#transmit(message, { from: machine.number, to, life: machine.lives });
+  }
+
+  respond({ number }: Machine, response: ClientResponse): void {
+    this.#transmit(response, { from: number, to: this.machines.length + response.client });
+  }
+
+  applied({ number }: Machine, index: LogIndex, hash: number): void {
+    this.journal.note(NOTED.applied, number, index, hash);
+  }
+
+  crashed(machine: Machine, why: string, damage: CrashDamage): void {
+    const { lost, kept, torn } = damage;
+    if (isBoundary(why)) this.coverage.note(`crashes ${why}`);
+    else if (why === "any time") this.coverage.note("crashes at any time");
+    else if (why === "sync error") this.coverage.note("syncs failed");
+    if (lost > 0) this.coverage.note("un-synced writes lost", lost);
+    if (kept > 0) this.coverage.note("un-synced writes kept", kept);
+    if (torn > 0) this.coverage.note("un-synced writes torn", torn);
+    if (lost + kept + torn > 0) this.coverage.note("crashes while writing");
+    this.journal.note(NOTED.crashed, machine.number, why.length, 0);
+    if (this.isTraced) this.journal.tellAll(replicaTrace.crashed(this.journal.at, { replica: machine, why, damage }));
+  }
+
+  learnt({ id: replica }: Machine, what: () => string): void {
+    this.journal.tell(() => ({ type: "annotation", at: this.journal.at, text: what(), topic: "client", replica }));
+  }
+
+  #transmit(message: Carried, { from, to, life = 1 }: { from: number; to: number; life?: number }): void {
+    const sent: Sent = { from, to, life, id: this.network.newId() };
+    this.journal.note(NOTED.sent, from, to, message.type.length);
+    if (this.isTraced) this.journal.tell(() => trace.sent(this.journal.at, { sent, message, names: this.names }));
+    const isOfClient = message.type === "ClientRequest" || message.type === "ClientResponse";
+    if (this.bandwidth === undefined || isOfClient) this.network.send(message, sent);
+    else this.bandwidth.send(message, () => this.network.send(message, sent));
+  }
+
+  // ---- RaftWatchListener
+
+  leaderChanged(): void {
+    this.network.releaseHeld();
+  }
+
+  committed(entry: Entry): void {
+    this.system.committed(entry);
+  }
+
+  sweepIsDue(): void {
+    for (const machine of this.machines) committedPrefixIsEqual(this.watch.ghost, machine);
+    this.system.sweep();
+  }
+
+  started(replica: WatchedReplica): void {
+    this.journal.note(NOTED.started, replica.number, 0, 0);
+    if (this.isTraced) this.journal.tellAll(replicaTrace.started(this.journal.at, replica, this.system));
+  }
+
+  observed(replica: WatchedReplica, running: Shown, input: Input): void {
+    const { node } = running;
+    if (this.isTraced) this.journal.tellAll(replicaTrace.observed(this.journal.at, { replica, running, input }));
+    if (isChanged(running)) this.journal.note(NOTED.changed, replica.number, node.term, node.commitIndex);
+  }
+
+  handedOut(replica: WatchedReplica, running: Shown, ready: Ready): void {
+    if (!this.isTraced) return;
+    this.journal.tellAll(replicaTrace.handedOut(this.journal.at, { replica, running, ready }, this.system));
+  }
+
+  persisted(replica: WatchedReplica, batches: readonly Batch[]): void {
+    if (this.isTraced) this.journal.tell(() => replicaTrace.persisted(this.journal.at, { replica, batches }));
+  }
+
+  compacted(replica: WatchedReplica, { lastIncludedIndex: to, lastIncludedTerm: term }: Snapshot): void {
+    const log = [{ kind: "compact", to, term }] as const;
+    this.journal.tell(() => ({ type: "state", at: this.journal.at, replica: replica.id, log, why: "snapshot" }));
+  }
+}
+
+/** Every configuration that somebody who is not lost for good may use now, and the committed one. */
+function configurationsInUse({ machines, watch }: World): Membership[] {
+  const inUse = new Set([committedMembership(watch.ghost)]);
+  for (const { retired, running, durable } of machines) {
+    if (retired) continue;
+    inUse.add(durable.log.membershipAt(durable.log.lastIndex));
+    if (running !== undefined) inUse.add(running.node.membership);
+  }
+  return [...inUse];
+}
+
+/** Whether the others could go on if these machines were gone, however the changes of members end that are under way. */
+export function canDoWithout(world: World, gone: readonly string[]): boolean {
+  const { changing } = world.system;
+  const isThere = ({ id, retired }: Machine) => !retired && !gone.includes(id) && changing?.leaving.has(id) !== true;
+  const there = new Set(world.machines.filter(isThere).map(({ id }) => id));
+  const joining = gone.filter((id) => changing?.joining.has(id) === true);
+  return configurationsInUse(world).every((membership) => {
+    const awaited = changing === undefined ? [] : membership.learners.filter((id) => !there.has(id));
+    const voters = [...new Set([...membership.voters, ...awaited, ...joining])];
+    return isQuorumOf({ ...membership, voters }, there);
+  });
+}
+
+function isChanged({ node, seen }: Shown): boolean {
+  return (
+    node.role !== seen.role ||
+    node.term !== seen.term ||
+    node.votedFor !== seen.votedFor ||
+    node.commitIndex !== seen.commitIndex ||
+    node.membership !== seen.membership
+  );
+}
+
+function never(): boolean {
+  return false;
+}
+
+/** A number of its own for every operation of a run. */
+function operationId({ number }: Client, { seq }: Pending): number {
+  return seq * 64 + number;
+}

@@ -1,0 +1,46 @@
+// A trace as one HTML file that needs no other and asks for none: the viewer's script, and the trace as text inside it. The violation of a
+// recorded history is saved in the same way.
+import { escapeHtml } from "../../base/index.ts";
+
+export interface SavedPage {
+  /** What the file was called. */
+  readonly name: string;
+  /** What the content is: a trace, or a `ViolationPicture` of src/lab/checker as JSON. */
+  readonly kind: "trace" | "violation";
+  /** Gzipped, in Base64. */
+  readonly content: string;
+  /** The built viewer, trace.js of the site. */
+  readonly script: string;
+}
+
+/** The element that holds the content. The viewer reads it instead of a file. */
+export const SAVED_CONTENT_ID = "content";
+
+/** Its policy forbids every request, so that nothing in a trace can cause one. */
+const POLICY =
+  "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; font-src data:; img-src data:";
+
+export function savedPage({ name, kind, content, script }: SavedPage): string {
+  const title = escapeHtml(name);
+  return `<!doctype html>
+<html lang="en">
+  <head>
+    <meta charset="utf-8">
+    <meta http-equiv="Content-Security-Policy" content="${POLICY}">
+    <meta name="viewport" content="width=device-width, initial-scale=1">
+    <meta name="color-scheme" content="light dark">
+    <link rel="icon" href="data:,">
+    <title>${title}</title>
+    <script type="application/octet-stream" id="${SAVED_CONTENT_ID}" data-kind="${kind}" data-name="${title}">${content}</script>
+  </head>
+  <body>
+    <script>${withoutTags(script)}</script>
+  </body>
+</html>
+`;
+}
+
+/** Inside a script, these are in texts only, where a backslash changes nothing. */
+function withoutTags(script: string): string {
+  return script.replaceAll(/<(?=\/script|!--)/gi, "<\\");
+}

@@ -1,0 +1,228 @@
+// What both sides of an HTTP/2 connection do with their streams (RFC 9113), as a function of bytes: no socket, no clock. receiver.ts reads the
+// peer's frames, sender.ts makes ours.
+import { TransientMap, unreachable } from "../../base/index.ts";
+import { ConnectionError, DEFAULT_WINDOW_BYTES, ERROR, FRAME, SETTING, type Settings } from "./frames.ts";
+import type { Headers } from "./header-reader.ts";
+import { HeaderBlockError } from "./hpack/decoder.ts";
+import { type Received, type ReceivedData, type ReceivedWindowUpdate, Receiver } from "./receiver.ts";
+import { Sender } from "./sender.ts";
+import type { Stream } from "./stream.ts";
+
+export interface CommonOptions {
+  /** There is output, after there was none. */
+  readonly outputReady: () => void;
+  /** Bytes of names and values in the headers of one message. */
+  readonly headerListBytesMax?: number;
+  /** Bytes that the peer may send before a window update, on each stream and on the connection. */
+  readonly windowBytes?: number;
+}
+
+const WINDOW_BYTES = 1_048_576;
+const HEADER_LIST_BYTES_MAX = 65_536;
+/** Frames handled at once; the rest follows in later turns of the event loop. A call needs two or three. */
+const TURN_FRAMES = 512;
+const NO_BYTES = new Uint8Array(0);
+
+/** The shell passes on what the socket receives, and writes what `takeOutput` returns. */
+export abstract class Connection<S extends Stream> {
+  protected readonly sender: Sender;
+  protected readonly streams = new TransientMap<number, S>();
+  protected readonly windowBytes: number;
+  protected state: "open" | "going-away" | "closed" = "open";
+  readonly #receiver: Receiver;
+  readonly #headerListBytesMax: number;
+  /** Received, and not yet returned to the peer's window. */
+  #unacknowledged = 0;
+  #hasSettings = false;
+
+  constructor(options: CommonOptions, { peer, preface }: { peer: "client" | "server"; preface?: Uint8Array }) {
+    this.windowBytes = options.windowBytes ?? WINDOW_BYTES;
+    this.#headerListBytesMax = options.headerListBytesMax ?? HEADER_LIST_BYTES_MAX;
+    this.#receiver = new Receiver({ peer, headerListBytesMax: this.#headerListBytesMax });
+    this.sender = new Sender({
+      peer,
+      outputReady: options.outputReady,
+      ended: (stream) => this.streamEnded(stream as S),
+      ...(preface === undefined ? {} : { preface }),
+    });
+  }
+
+  /** Whether to close the socket when all output is written. */
+  get isClosed(): boolean {
+    return this.state === "closed" || (this.state === "going-away" && this.streams.size === 0);
+  }
+
+  /** Whether the peer's first settings have arrived. */
+  get hasSettings(): boolean {
+    return this.#hasSettings;
+  }
+
+  /** The stream whose headers have begun, and are not complete. Until then no other frame can arrive. */
+  get unfinishedHeaders(): number | undefined {
+    return this.#receiver.unfinishedHeaders;
+  }
+
+  /** Bytes of data that wait for the peer's window, or for their turn. */
+  get queuedBytes(): number {
+    return this.sender.queuedBytes;
+  }
+
+  /** Bytes of frames that can be written now. */
+  get outputBytes(): number {
+    return this.sender.outputBytes;
+  }
+
+  /**
+   * Handles bytes from the peer. False: they hold more frames than one turn of the event loop should handle; call `receive` again, without bytes,
+   * in a later one. An error in the protocol ends the connection with GOAWAY.
+   */
+  receive(bytes: Uint8Array = NO_BYTES): boolean {
+    if (this.state === "closed") return true;
+    try {
+      if (bytes.length > 0) this.#receiver.push(bytes);
+      for (let count = 0; count < TURN_FRAMES; count++) {
+        const received = this.#receiver.next();
+        if (received === undefined) return true;
+        this.#take(received);
+      }
+      return false;
+    } catch (error) {
+      if (error instanceof ConnectionError) this.#fail(error.code, error.message);
+      else if (error instanceof HeaderBlockError) this.#fail(ERROR.compression, error.message);
+      else throw error;
+      return true;
+    }
+  }
+
+  /** The next output, in order. If more follows, `outputReady` is called again. */
+  takeOutput(): readonly Uint8Array[] {
+    return this.sender.take();
+  }
+
+  /** The socket has written what was taken last, and holds none of it. */
+  outputWritten(): void {
+    this.sender.written();
+  }
+
+  /** The socket is closed. */
+  abstract lost(): void;
+
+  /** The last stream of the peer that was processed, for GOAWAY. */
+  protected abstract get lastPeerStream(): number;
+  /** Whether no stream has used this id yet. */
+  protected abstract isIdle(id: number): boolean;
+  protected abstract headersReceived(headers: Headers): void;
+  protected abstract dataReceived(stream: S, bytes: Uint8Array): void;
+  /** Data on a stream that has ended. */
+  protected abstract lateData(id: number): void;
+  /** The peer has ended its side of a stream. */
+  protected abstract remoteEnded(stream: S): void;
+  protected abstract streamReset(stream: S, code: number): void;
+  protected abstract streamEnded(stream: S): void;
+  protected abstract peerGoesAway(lastStream: number, code: number): void;
+  protected abstract setting(id: number, value: number): void;
+  /** The peer's first settings have arrived. */
+  protected introduced(): void {}
+  protected pingAcknowledged(): void {}
+
+  protected sendSettings(settings: Settings): void {
+    this.sender.settings([
+      ...settings,
+      [SETTING.initialWindowSize, this.windowBytes],
+      [SETTING.maxHeaderListSize, this.#headerListBytesMax],
+    ]);
+    if (this.windowBytes > DEFAULT_WINDOW_BYTES) this.sender.windowUpdate(0, this.windowBytes - DEFAULT_WINDOW_BYTES);
+  }
+
+  /** The peer broke the rules of one stream. The others continue. */
+  protected failStream(stream: S, code: number): void {
+    this.sender.reset(stream, code);
+    this.streamReset(stream, code);
+  }
+
+  #fail(code: number, reason: string): void {
+    this.sender.goAway(this.lastPeerStream, code, reason);
+    this.lost();
+  }
+
+  #take(received: Received): void {
+    switch (received.type) {
+      case "headers":
+        return this.headersReceived(received.headers);
+      case "data":
+        return this.#data(received);
+      case "reset":
+        return this.#reset(received.stream, received.code);
+      case "window-update":
+        return this.#windowUpdate(received);
+      case "settings":
+        return this.#settings(received.settings);
+      case "ping":
+        return this.sender.acknowledge(FRAME.ping, received.payload);
+      case "ping-acknowledgement":
+        return this.pingAcknowledged();
+      case "go-away":
+        return this.peerGoesAway(received.lastStream, received.code);
+      case "nothing":
+        return;
+      default:
+        return unreachable(received);
+    }
+  }
+
+  #data({ stream: id, bytes, length, endStream }: ReceivedData): void {
+    this.#refill(length);
+    const stream = this.streams.get(id);
+    if (stream === undefined) {
+      if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "data on a stream that is idle");
+      return this.lateData(id);
+    }
+    if (stream.remoteEnded) return this.failStream(stream, ERROR.streamClosed);
+    stream.receiveWindow -= length;
+    if (stream.receiveWindow < 0) return this.failStream(stream, ERROR.flowControl);
+    if (bytes.length > 0) this.dataReceived(stream, bytes);
+    if (endStream) this.remoteEnded(stream);
+    else stream.refill();
+  }
+
+  /** Returns the received bytes to the connection's window when half of it is used. */
+  #refill(received: number): void {
+    this.#unacknowledged += received;
+    if (this.#unacknowledged < this.windowBytes / 2) return;
+    this.sender.windowUpdate(0, this.#unacknowledged);
+    this.#unacknowledged = 0;
+  }
+
+  #reset(id: number, code: number): void {
+    const stream = this.streams.get(id);
+    if (stream !== undefined) {
+      stream.remoteEnded = true;
+      this.streamReset(stream, code);
+    } else if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "a reset of a stream that is idle");
+  }
+
+  #windowUpdate({ stream: id, increment }: ReceivedWindowUpdate): void {
+    if (id === 0) {
+      if (increment === 0) throw new ConnectionError(ERROR.protocol, "a window update of nothing");
+      return this.sender.widen(increment);
+    }
+    if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "a window of a stream that is idle");
+    const stream = this.streams.get(id);
+    if (stream === undefined) return;
+    if (increment === 0) this.failStream(stream, ERROR.protocol);
+    else if (!this.sender.widenStream(stream, increment)) this.failStream(stream, ERROR.flowControl);
+  }
+
+  #settings(settings: Settings): void {
+    for (const [id, value] of settings) {
+      if (id === SETTING.initialWindowSize) this.sender.setInitialWindow(value);
+      else if (id === SETTING.maxFrameSize) this.sender.setFrameBytesMax(value);
+      else if (id === SETTING.headerTableSize) this.sender.setHeaderTableBytesMax(value);
+      else this.setting(id, value);
+    }
+    this.sender.acknowledge(FRAME.settings, NO_BYTES);
+    if (this.#hasSettings) return;
+    this.#hasSettings = true;
+    this.introduced();
+  }
+}

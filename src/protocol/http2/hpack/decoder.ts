@@ -1,0 +1,150 @@
+// Reads header blocks (RFC 7541). The blocks of a connection share a table, so every one must be read, in order.
+import { isSameBytes } from "../../../base/index.ts";
+import { type ReceivedField, receivedField } from "../field-rules.ts";
+import { decodeHuffman } from "./huffman.ts";
+import { type HeaderField, STATIC_TABLE } from "./static-table.ts";
+
+const STATIC_FIELDS: readonly ReceivedField[] = STATIC_TABLE.map(({ name, value }) => receivedField(name, value));
+
+/** What the peer may make us remember, bytes; the value of SETTINGS_HEADER_TABLE_SIZE that holds when none is sent. */
+const TABLE_BYTES_MAX = 4096;
+/** What a field counts in the table beside its name and its value (§4.1). */
+const FIELD_OVERHEAD_BYTES = 32;
+
+/** Why a block cannot be read; the connection must end, since the tables may differ from now on. */
+export class HeaderBlockError extends Error {
+  override readonly name = "HeaderBlockError";
+}
+
+/** The decoder of one direction of one connection. */
+export class HeaderDecoder {
+  readonly #listBytesMax: number;
+  /** Newest first. */
+  #dynamic: ReceivedField[] = [];
+  #dynamicBytes = 0;
+  #tableBytesMax = TABLE_BYTES_MAX;
+  #bytes: Uint8Array = new Uint8Array(0);
+  #at = 0;
+  /** The last block, unless it changed the table. Clients that don't use the table send the same one for call after call. */
+  #last: { readonly block: Uint8Array; readonly fields: readonly ReceivedField[] } | undefined;
+  #isTableChanged = false;
+
+  constructor({ listBytesMax }: { readonly listBytesMax: number }) {
+    this.#listBytesMax = listBytesMax;
+  }
+
+  /**
+   * The fields of a block, in order; undefined if they have more than `listBytesMax` bytes. Such a block is read, too, since it changes the table.
+   * Throws HeaderBlockError.
+   */
+  decode(block: Uint8Array): readonly ReceivedField[] | undefined {
+    if (this.#last !== undefined && isSameBytes(this.#last.block, block)) return this.#last.fields;
+    this.#last = undefined;
+    this.#isTableChanged = false;
+    const fields = this.#fieldsOf(block);
+    if (fields !== undefined && !this.#isTableChanged) this.#last = { block: new Uint8Array(block), fields };
+    return fields;
+  }
+
+  #fieldsOf(block: Uint8Array): readonly ReceivedField[] | undefined {
+    this.#bytes = block;
+    this.#at = 0;
+    const fields: ReceivedField[] = [];
+    let listBytes = 0;
+    while (this.#at < block.length) {
+      const field = this.#representation(listBytes === 0);
+      if (field === undefined) continue;
+      listBytes += sizeOf(field);
+      if (listBytes <= this.#listBytesMax) fields.push(field);
+    }
+    return listBytes <= this.#listBytesMax ? fields : undefined;
+  }
+
+  /** One representation (§6); undefined when it only changed the size of the table. */
+  #representation(isFirst: boolean): ReceivedField | undefined {
+    const first = this.#bytes[this.#at] ?? 0;
+    if (first >= 0x80) return this.#field(this.#integer(7));
+    if (first >= 0x40) return this.#remember(this.#literal(6));
+    if (first < 0x20) return this.#literal(4);
+    if (!isFirst) throw new HeaderBlockError("the size of the table changes within a block");
+    this.#resize(this.#integer(5));
+    return undefined;
+  }
+
+  #literal(prefixBits: number): ReceivedField {
+    const index = this.#integer(prefixBits);
+    const name = index === 0 ? this.#text() : this.#field(index).name;
+    return receivedField(name, this.#text());
+  }
+
+  #field(index: number): ReceivedField {
+    const field = STATIC_FIELDS[index - 1] ?? this.#dynamic[index - STATIC_FIELDS.length - 1];
+    if (field === undefined) throw new HeaderBlockError(`there is no header field ${index}`);
+    return field;
+  }
+
+  #remember(field: ReceivedField): ReceivedField {
+    this.#dynamic.unshift(field);
+    this.#dynamicBytes += sizeOf(field);
+    this.#evict();
+    return field;
+  }
+
+  #resize(bytesMax: number): void {
+    if (bytesMax > TABLE_BYTES_MAX) throw new HeaderBlockError(`a table of ${bytesMax} bytes was not allowed`);
+    this.#tableBytesMax = bytesMax;
+    this.#evict();
+  }
+
+  #evict(): void {
+    this.#isTableChanged = true;
+    while (this.#dynamicBytes > this.#tableBytesMax) {
+      const oldest = this.#dynamic.pop();
+      if (oldest !== undefined) this.#dynamicBytes -= sizeOf(oldest);
+    }
+  }
+
+  /** §5.1: a number of which the first `prefixBits` bits are in the present byte. */
+  #integer(prefixBits: number): number {
+    const mask = (1 << prefixBits) - 1;
+    const prefix = this.#byte() & mask;
+    if (prefix < mask) return prefix;
+    let value = mask;
+    for (let shift = 0; shift <= 21; shift += 7) {
+      const byte = this.#byte();
+      value += (byte & 0x7f) << shift;
+      if (byte < 0x80) return value;
+    }
+    throw new HeaderBlockError("a number is too large");
+  }
+
+  /** §5.2. */
+  #text(): string {
+    const isHuffman = (this.#bytes[this.#at] ?? 0) >= 0x80;
+    const length = this.#integer(7);
+    const from = this.#at;
+    const to = from + length;
+    if (to > this.#bytes.length) throw new HeaderBlockError("a text reaches beyond its block");
+    this.#at = to;
+    const text = isHuffman ? decodeHuffman(this.#bytes, { from, to }) : latin1(this.#bytes, { from, to });
+    if (text === undefined) throw new HeaderBlockError("a text is not in the Huffman code");
+    return text;
+  }
+
+  #byte(): number {
+    const byte = this.#bytes[this.#at];
+    if (byte === undefined) throw new HeaderBlockError("the block ends within a field");
+    this.#at++;
+    return byte;
+  }
+}
+
+function sizeOf({ name, value }: HeaderField): number {
+  return name.length + value.length + FIELD_OVERHEAD_BYTES;
+}
+
+function latin1(bytes: Uint8Array, { from, to }: { from: number; to: number }): string {
+  let text = "";
+  for (let at = from; at < to; at++) text += String.fromCharCode(bytes[at] ?? 0);
+  return text;
+}

@@ -1,0 +1,143 @@
+// Reads the write-ahead log of an etcd member, and the newest of its snapshots: whose they are, the members, and what its store may lack.
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import path from "node:path";
+import { crc32c, MessageReader } from "../../base/index.ts";
+
+/** An entry of Raft's log. */
+export interface EtcdEntry {
+  readonly index: number;
+  readonly type: "request" | "membership";
+  readonly data: Uint8Array;
+}
+
+export interface EtcdLog {
+  readonly memberId: bigint;
+  /** In the order of the log. It can begin later than with the first entry. */
+  readonly entries: Iterable<EtcdEntry>;
+}
+
+/** The types of records. */
+const [METADATA, ENTRY, CHECKSUM] = [1, 2, 4];
+const SEGMENT = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
+
+/** Whether a file of this name belongs to etcd's log. Those of Keelson's log have one number in their names. */
+export function isOfEtcdLog(name: string): boolean {
+  return SEGMENT.test(name) || name === "0.tmp" || name === "1.tmp";
+}
+
+/** Undefined: there is no log. Reading the entries throws AssertionError if a record is damaged. */
+export function readEtcdLog(directory: string): EtcdLog | undefined {
+  const files = existsSync(directory) ? readdirSync(directory).filter((name) => SEGMENT.test(name)) : [];
+  const segments = files.sort().map((name) => path.join(directory, name));
+  for (const { type, data } of recordsOf(segments.slice(0, 1)))
+    if (type === METADATA) return { memberId: memberIn(data), entries: entriesOf(segments) };
+  return undefined;
+}
+
+function memberIn(metadata: Uint8Array): bigint {
+  const fields = new MessageReader(metadata);
+  for (let field = fields.next(); field !== 0; field = fields.next()) {
+    if (field === 1) return BigInt.asUintN(64, fields.int64());
+    fields.skip();
+  }
+  return 0n;
+}
+
+function* entriesOf(segments: readonly string[]): Generator<EtcdEntry, void, undefined> {
+  for (const { type, data } of recordsOf(segments)) if (type === ENTRY) yield entryIn(data);
+}
+
+function entryIn(record: Uint8Array): EtcdEntry {
+  const fields = new MessageReader(record);
+  let [index, kind, data] = [0, 0, new Uint8Array(0) as Uint8Array];
+  for (let field = fields.next(); field !== 0; field = fields.next()) {
+    if (field === 1) kind = fields.number();
+    else if (field === 3) index = fields.number();
+    else if (field === 4) data = fields.bytes();
+    else fields.skip();
+  }
+  return { index, type: kind === 0 ? "request" : "membership", data };
+}
+
+interface EtcdRecord {
+  readonly type: number;
+  readonly data: Uint8Array;
+}
+
+/** The whole records of all segments. A segment ends at the first byte that was never written, or at a record that was cut by a crash. */
+function* recordsOf(segments: readonly string[]): Generator<EtcdRecord, void, undefined> {
+  let checksum = 0;
+  for (const segment of segments) {
+    const bytes = readFileSync(segment);
+    for (let at = 0; at + 8 <= bytes.length; ) {
+      // The highest byte holds the number of bytes that fill the record up to a multiple of 8.
+      const length = bytes.readUIntLE(at, 6);
+      const padding = (bytes[at + 7] ?? 0) & 7;
+      const start = at + 8;
+      if (length === 0 || start + length > bytes.length) break;
+      const record = recordIn(bytes.subarray(start, start + length));
+      if (record.type === CHECKSUM) checksum = record.checksum;
+      else checksum = crc32c(record.data, { before: checksum });
+      if (checksum !== record.checksum) break;
+      yield record;
+      at = start + length + padding;
+    }
+  }
+}
+
+function recordIn(bytes: Uint8Array): EtcdRecord & { readonly checksum: number } {
+  const fields = new MessageReader(bytes);
+  let [type, checksum, data] = [0, 0, new Uint8Array(0) as Uint8Array];
+  for (let field = fields.next(); field !== 0; field = fields.next()) {
+    if (field === 1) type = fields.number();
+    else if (field === 2) checksum = fields.number();
+    else if (field === 3) data = fields.bytes();
+    else fields.skip();
+  }
+  return { type, checksum, data };
+}
+
+/** The members at an index of the log. */
+export interface EtcdMembership {
+  readonly index: number;
+  readonly members: readonly bigint[];
+}
+
+/** That of the newest snapshot in `directory`, undefined if there is none. */
+export function readEtcdMembership(directory: string): EtcdMembership | undefined {
+  const newest = readdirSync(directory)
+    .filter((name) => /^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/.test(name))
+    .sort()
+    .at(-1);
+  if (newest === undefined) return undefined;
+  const snapshot = fieldIn(readFileSync(path.join(directory, newest)), 2);
+  const metadata = new MessageReader(fieldIn(snapshot, 2));
+  let [index, members] = [0, [] as readonly bigint[]];
+  for (let field = metadata.next(); field !== 0; field = metadata.next()) {
+    if (field === 1) members = membersIn(metadata.bytes());
+    else if (field === 2) index = metadata.number();
+    else metadata.skip();
+  }
+  return { index, members };
+}
+
+/** Voters and learners, of both configurations while they change. */
+function membersIn(configuration: Uint8Array): readonly bigint[] {
+  const fields = new MessageReader(configuration);
+  const members = new Set<bigint>();
+  for (let field = fields.next(); field !== 0; field = fields.next()) {
+    if (field <= 4) members.add(BigInt.asUintN(64, fields.int64()));
+    else fields.skip();
+  }
+  return [...members];
+}
+
+/** A field that is a byte string; empty if it is missing. */
+function fieldIn(message: Uint8Array, number: number): Uint8Array {
+  const fields = new MessageReader(message);
+  for (let field = fields.next(); field !== 0; field = fields.next()) {
+    if (field === number) return fields.bytes();
+    fields.skip();
+  }
+  return new Uint8Array(0);
+}

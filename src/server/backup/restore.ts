@@ -1,0 +1,244 @@
+// Creates the data directory of a first member of a new cluster from a backup.
+import { createHash, randomBytes } from "node:crypto";
+import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, rmSync } from "node:fs";
+import path from "node:path";
+import { pino } from "pino";
+import { EngineDirectory, type LmdbEngine, NodeDisk } from "../../db/adapters/index.ts";
+import { restoreUsers } from "../../db/auth/index.ts";
+import { BoltError, BoltFile, finish, restoreBackup, type Store } from "../../db/mvcc/index.ts";
+import { beginRestoredLog, FIRST_ENGINE, openingStore, StoreTooLargeError } from "../../db/replica/index.ts";
+import { Wal } from "../../db/wal/index.ts";
+import {
+  askBy,
+  askOthers,
+  type DataLayout,
+  dataLayout,
+  firstIdentity,
+  isData,
+  lockData,
+  type MemberIdentity,
+  requireNeverStarted,
+  requireSelf,
+  requireUnused,
+  writeIdentity,
+} from "../bootstrap/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
+import type { ServerConfig } from "../config/server-config.ts";
+import { explainTooLarge, memoryBudget } from "../process/memory-limit.ts";
+import { startError } from "../storage/start-error.ts";
+import { Security } from "../tls/index.ts";
+
+/** A backup ends with the SHA-256 of everything before it. */
+const HASH_BYTES = 32;
+/** Files of etcd's storage engine consist of whole pages, so 32 more bytes are a hash (etcd uses the same rule). */
+const PAGE_BYTES_MIN = 512;
+const CHUNK_BYTES = 1 << 20;
+
+export interface Restored {
+  readonly identity: MemberIdentity;
+  readonly revision: number;
+  readonly keys: number;
+}
+
+export interface RestoreOptions {
+  /** Accepts a file without a hash, such as a copy of etcd's member/snap/db, or with a wrong one. */
+  readonly skipHashCheck?: boolean;
+  /**
+   * Raises the revision by this much, and compacts the history up to there. Clients that have seen later revisions than the backup's then receive
+   * "compacted", and read again.
+   */
+  readonly bumpRevision?: number;
+  readonly progress?: (doneBytes: number, totalBytes: number) => void;
+}
+
+/** An open file of etcd's storage engine. */
+export interface BackupFile {
+  readonly file: string;
+  readonly descriptor: number;
+  /** Without the hash at its end. */
+  readonly totalBytes: number;
+}
+
+interface HashedBackup extends BackupFile {
+  /** SHA-256 over `totalBytes`. */
+  readonly hash: Buffer;
+}
+
+/**
+ * Fills the data directory that `config` names, which must be new, from the backup in `file`, Keelson's or etcd's. Restore every first member of the
+ * new cluster from the same backup with the same options. Throws ServerConfigError if the directory is in use, or if the file is no backup, damaged
+ * or incomplete; the directory then has no member.
+ */
+export async function restoreSnapshot(
+  file: string,
+  config: ServerConfig,
+  options: RestoreOptions = {},
+): Promise<Restored> {
+  if (config.initialClusterState !== "new")
+    throw new ServerConfigError(
+      "a backup can only be restored into a new cluster: --initial-cluster-state must be new",
+    );
+  const backup = openBackup(file, options);
+  try {
+    return await restore(backup, config, options);
+  } catch (error) {
+    throw startError(error, config);
+  } finally {
+    closeSync(backup.descriptor);
+  }
+}
+
+async function restore(backup: HashedBackup, config: ServerConfig, options: RestoreOptions): Promise<Restored> {
+  const layout = dataLayout(config);
+  const lock = await lockData(layout);
+  try {
+    if (existsSync(layout.identity))
+      throw new ServerConfigError(`${config.dataDir} already has the data of a member; choose a new directory`);
+    requireUnused(config, layout);
+    await requireSelf(config);
+    const identity = { ...firstIdentity(config, originOf(backup, options)), logCreated: true };
+    await requireNoPast(identity, config);
+    try {
+      const { revision, keys } = await fillDirectory(layout, { identity, backup, options });
+      writeIdentity(layout.identity, identity); // last: without it the directory holds no member
+      return { identity, revision, keys };
+    } catch (error) {
+      for (const directory of [layout.store, layout.wal]) emptyDirectory(directory);
+      throw error;
+    }
+  } finally {
+    lock.release();
+  }
+}
+
+/** Throws ServerConfigError if a running member says that this one has been in its cluster. */
+async function requireNoPast(identity: MemberIdentity, config: ServerConfig): Promise<void> {
+  const security = await Security.open(config, pino({ enabled: false }));
+  try {
+    for (const remote of await askOthers(identity, askBy(security.peers))) requireNeverStarted(identity, remote);
+  } finally {
+    security.close();
+  }
+}
+
+/** Distinguishes the clusters of different backups. The same backup with another revision counts as a different one. */
+function originOf({ hash }: HashedBackup, { bumpRevision = 0 }: RestoreOptions): string {
+  if (bumpRevision === 0) return hash.toString("hex");
+  return createHash("sha256").update(hash).update(`bump-revision ${bumpRevision}`).digest("hex");
+}
+
+/** Creates the store, and then the log that refers to it. */
+export async function fillDirectory(
+  layout: DataLayout,
+  parts: { readonly identity: MemberIdentity; readonly backup: BackupFile; readonly options: RestoreOptions },
+): Promise<{ readonly revision: number; readonly keys: number }> {
+  const { identity, backup, options } = parts;
+  const failure = Promise.withResolvers<never>();
+  failure.promise.catch(() => undefined);
+  const engines = new EngineDirectory(layout.store, { identity, onFailure: failure.reject });
+  const disk = new NodeDisk(layout.wal);
+  try {
+    const store = await Promise.race([fillStore(engines.open(FIRST_ENGINE), backup, options), failure.promise]);
+    const { wal, repairs } = Wal.open(disk, { identity, nonce: randomBytes(4).readUInt32LE() });
+    const log = beginRestoredLog(store, wal, identity.firstMembers);
+    await engines.close(); // the log may speak only of a store that is durable
+    await disk.perform(repairs);
+    if (log !== undefined) await disk.perform(log);
+    return { revision: store.revision, keys: store.liveKeys };
+  } finally {
+    await engines.close();
+    await disk.close();
+  }
+}
+
+async function fillStore(
+  engine: LmdbEngine,
+  { file, descriptor, totalBytes }: BackupFile,
+  { progress = () => undefined, bumpRevision = 0 }: RestoreOptions,
+): Promise<Store> {
+  let doneBytes = 0;
+  const read = (at: number, length: number): Uint8Array => {
+    const bytes = readAt(descriptor, { at, length: Math.min(length, totalBytes - at) });
+    doneBytes = Math.min(doneBytes + bytes.length, totalBytes);
+    return bytes;
+  };
+  try {
+    for (const _ of restoreBackup(engine, read)) {
+      await engine.flushed(); // what is not written yet is in memory
+      progress(doneBytes, totalBytes);
+    }
+  } catch (error) {
+    throw error instanceof BoltError ? cannotRestore(file, error.message) : error;
+  }
+  const store = openStore(engine, file);
+  store.forgetCluster();
+  const content = new BoltFile(read);
+  restoreUsers(store, (bucket) => content.rows(bucket));
+  if (bumpRevision > 0) store.bumpRevision(bumpRevision);
+  return store;
+}
+
+function openStore(engine: LmdbEngine, file: string): Store {
+  try {
+    return finish(openingStore(engine, memoryBudget().capacityBytes));
+  } catch (error) {
+    if (error instanceof StoreTooLargeError) throw cannotRestore(file, explainTooLarge(error));
+    throw cannotRestore(file, error instanceof Error ? error.message : String(error));
+  }
+}
+
+/** Opens a backup, and compares it with the hash at its end. Throws ServerConfigError. */
+function openBackup(file: string, { skipHashCheck = false }: RestoreOptions): HashedBackup {
+  const descriptor = openFile(file);
+  try {
+    const { size } = fstatSync(descriptor);
+    const hasHash = size % PAGE_BYTES_MIN === HASH_BYTES;
+    const totalBytes = hasHash ? size - HASH_BYTES : size;
+    if (totalBytes === 0) throw cannotRestore(file, "it is empty");
+    const hash = hashOf(descriptor, totalBytes);
+    if (!skipHashCheck) {
+      if (!hasHash && size % PAGE_BYTES_MIN === 0)
+        throw cannotRestore(file, "it has no checksum; add --skip-hash-check if it is a copy of etcd's member/snap/db");
+      const isRight = hasHash && hash.equals(readAt(descriptor, { at: totalBytes, length: HASH_BYTES }));
+      if (!isRight)
+        throw cannotRestore(file, "its checksum is wrong; the file was changed or truncated after it was written");
+    }
+    return { file, descriptor, totalBytes, hash };
+  } catch (error) {
+    closeSync(descriptor);
+    throw error;
+  }
+}
+
+function hashOf(descriptor: number, totalBytes: number): Buffer {
+  const hash = createHash("sha256");
+  for (let at = 0; at < totalBytes; at += CHUNK_BYTES)
+    hash.update(readAt(descriptor, { at, length: Math.min(CHUNK_BYTES, totalBytes - at) }));
+  return hash.digest();
+}
+
+/** Fewer than `length` bytes at the end of the file. */
+function readAt(descriptor: number, { at, length }: { readonly at: number; readonly length: number }): Uint8Array {
+  if (length <= 0) return new Uint8Array(0);
+  const bytes = Buffer.allocUnsafe(length);
+  return bytes.subarray(0, readSync(descriptor, bytes, 0, length, at));
+}
+
+function openFile(file: string): number {
+  try {
+    return openSync(file, "r");
+  } catch (error) {
+    throw new ServerConfigError(`cannot read ${file}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
+
+/** The directory itself may be a mount point. */
+function emptyDirectory(directory: string): void {
+  if (!existsSync(directory)) return;
+  for (const name of readdirSync(directory).filter(isData))
+    rmSync(path.join(directory, name), { recursive: true, force: true });
+}
+
+function cannotRestore(file: string, fault: string): ServerConfigError {
+  return new ServerConfigError(`cannot restore ${file}: ${fault}`);
+}

@@ -1,0 +1,123 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { type FirstMember, verdictOn } from "./first-start.ts";
+import type { RemoteMember } from "./remote-cluster.ts";
+
+const CLUSTER = 7n;
+
+interface Process {
+  readonly id: bigint;
+  /** Of the first release: begins at once, and does not say whether it is blank. */
+  readonly isOld: boolean;
+  state: "off" | "waiting" | "begun" | "published";
+}
+
+function firstMember({ id }: Process): FirstMember {
+  return { id, name: `m${id}`, peerUrls: [`http://127.0.0.1:${id}`] };
+}
+
+/** What a member answers, given whom the cluster knows as published. */
+function answerOf({ id, isOld, state }: Process, cluster: readonly Process[]): RemoteMember | undefined {
+  // A member of the first release opens its peer port only when it has begun.
+  if (state === "off" || (isOld && state === "waiting")) return undefined;
+  const members = cluster.map((member) => {
+    const isKnown = state === "published" && member.state === "published";
+    const clientUrls = isKnown ? [`http://127.0.0.1:${member.id}`] : [];
+    return { id: member.id, name: "", peerUrls: [], clientUrls, isLearner: false };
+  });
+  const answer = { clusterId: CLUSTER, members };
+  return isOld ? answer : { ...answer, memberId: id, isBlank: state !== "published" };
+}
+
+function verdict(self: Process, cluster: readonly Process[]): ReturnType<typeof verdictOn> {
+  const others = cluster.filter((member) => member !== self);
+  const answers = new Map(others.map((member) => [member.id, answerOf(member, cluster)]));
+  return verdictOn(self.id, others.map(firstMember), { answers });
+}
+
+/** Lets every member ask until nothing changes; a majority that has begun elects a leader, and publishes. */
+function settle(cluster: readonly Process[]): void {
+  for (let changed = true; changed; ) {
+    changed = false;
+    for (const member of cluster) {
+      if (member.state !== "waiting" || !(member.isOld || verdict(member, cluster) === "begin")) continue;
+      member.state = "begun";
+      changed = true;
+    }
+    const running = cluster.filter(({ state }) => state === "begun" || state === "published");
+    if (running.length > cluster.length / 2) for (const member of running) member.state = "published";
+  }
+}
+
+function orders(ids: readonly number[]): readonly (readonly number[])[] {
+  if (ids.length === 0) return [[]];
+  return ids.flatMap((id) => orders(ids.filter((other) => other !== id)).map((rest) => [id, ...rest]));
+}
+
+test("a new cluster begins in any order of starts, with any of its members of the first release, as soon as a majority runs", () => {
+  for (const size of [1, 2, 3, 4, 5]) {
+    const everyone = Array.from({ length: size }, (_, at) => at);
+    for (let oldOnes = 0; oldOnes < 2 ** size; oldOnes++) {
+      for (const order of orders(everyone)) {
+        const cluster = everyone.map(
+          (at): Process => ({ id: BigInt(at + 1), isOld: (oldOnes & (1 << at)) !== 0, state: "off" }),
+        );
+        for (const [started, at] of order.entries()) {
+          const member = cluster[at];
+          assert.ok(member !== undefined);
+          member.state = "waiting";
+          settle(cluster);
+          if (started + 1 <= size / 2) continue;
+          const published = cluster.filter(({ state }) => state === "published").length;
+          assert.equal(published, started + 1, `old ${oldOnes.toString(2)}, order ${order.join()}, ${started + 1} run`);
+        }
+      }
+    }
+  }
+});
+
+test("a member that lost its past never begins while a member that knows of it answers, and waits while none does", () => {
+  for (const other of ["off", "published"] as const) {
+    for (const isOld of [false, true]) {
+      const wiped: Process = { id: 1n, isOld: false, state: "published" };
+      const cluster: Process[] = [wiped, { id: 2n, isOld, state: other }, { id: 3n, isOld, state: "off" }];
+      if (other === "published") assert.equal(verdict(wiped, cluster), "published");
+      else assert.deepEqual(verdict(wiped, cluster), { waitsFor: cluster.slice(1).map(firstMember) });
+    }
+  }
+});
+
+/** The verdict of member 1 of three, when member 2 answers this and member 3 nothing. */
+function verdictAfter(answer: Partial<RemoteMember>, { hasForeign = false } = {}): ReturnType<typeof verdictOn> {
+  const others = [2n, 3n].map((id) => ({ id, name: `m${id}`, peerUrls: [] }));
+  const whole = { clusterId: CLUSTER, memberId: 2n, isBlank: false, members: [], ...answer };
+  return verdictOn(1n, others, { answers: new Map([[2n, whole]]), hasForeign });
+}
+
+const member = (id: bigint, ...clientUrls: string[]) => ({ id, name: "", peerUrls: [], clientUrls, isLearner: false });
+
+test("only a member that has caught up can say that an id was never published, or was removed", () => {
+  assert.equal(verdictAfter({ members: [member(1n), member(2n, "http://b")] }), "begin");
+  assert.equal(verdictAfter({ members: [member(2n, "http://b")] }), "removed");
+  assert.notEqual(verdictAfter({ members: [member(1n), member(2n)] }), "begin");
+  assert.notEqual(verdictAfter({ members: [] }), "removed");
+});
+
+test("a member that replaced a first one, at its address, knows whose id has a past", () => {
+  assert.equal(verdictAfter({ memberId: 9n, members: [member(1n, "http://a"), member(9n, "http://b")] }), "published");
+  assert.equal(verdictAfter({ memberId: 9n, members: [member(1n), member(9n, "http://b")] }), "begin");
+  assert.equal(verdictAfter({ memberId: 9n, members: [member(9n, "http://b")] }), "removed");
+});
+
+test("an answer of the member itself, behind the address of another one, counts for nothing", () => {
+  assert.equal(verdictAfter({ isBlank: true }), "begin");
+  assert.notEqual(verdictAfter({ isBlank: true, memberId: 1n }), "begin");
+});
+
+test("beside a member of another cluster no new cluster begins, but an existing or a restored one is joined", () => {
+  const beside = (answer: Partial<RemoteMember>) => verdictAfter(answer, { hasForeign: true });
+  assert.deepEqual(beside({ isBlank: true }), { waitsFor: [{ id: 3n, name: "m3", peerUrls: [] }] });
+  assert.equal(beside({ isBlank: true, backup: "ab".repeat(32) }), "begin");
+  assert.equal(beside({ members: [member(1n), member(2n, "http://b")] }), "begin");
+  assert.equal(beside({ members: [member(1n, "http://a"), member(2n, "http://b")] }), "published");
+});

@@ -1,0 +1,43 @@
+// Certificates and keys in files.
+import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { CertificateError } from "../../platform/pki/index.ts";
+import type { Credentials } from "./credentials.ts";
+
+export interface CredentialFiles {
+  readonly certFile: string;
+  readonly keyFile: string;
+}
+
+/**
+ * Writes both files, the key readable for its owner only, and creates their directories. Throws CertificateError, and leaves everything as it was,
+ * if one of them exists: an authority's key that is overwritten is lost, with everything that it signed.
+ */
+export function writeCredentials({ cert, key }: Credentials, { certFile, keyFile }: CredentialFiles): void {
+  writeNew(keyFile, key, 0o600);
+  try {
+    writeNew(certFile, cert, 0o644);
+  } catch (error) {
+    rmSync(keyFile);
+    throw error;
+  }
+}
+
+/** Writes a file that everyone may read, at once: a reader sees the old text or the new one. */
+export function replaceFile(file: string, text: string): void {
+  const draft = `${file}.new`;
+  writeFileSync(draft, text, { mode: 0o644, flush: true });
+  renameSync(draft, file);
+}
+
+function writeNew(file: string, text: string, mode: number): void {
+  mkdirSync(path.dirname(file), { recursive: true });
+  try {
+    writeFileSync(file, text, { flag: "wx", mode, flush: true });
+  } catch (error) {
+    if (error instanceof Error && "code" in error && error.code === "EEXIST") {
+      throw new CertificateError(`${file} exists already`, { cause: error });
+    }
+    throw error;
+  }
+}

@@ -1,0 +1,57 @@
+// What certificates say, for people.
+import {
+  type Certificate,
+  CertificateError,
+  certificatesIn,
+  hostListOf,
+  isSelfSigned,
+  isUsableAs,
+  nameIn,
+  parseCertificate,
+} from "../../platform/pki/index.ts";
+
+export interface CertificateFacts {
+  /** The common name; without one, the whole subject. */
+  readonly name: string;
+  readonly issuer: string;
+  /** Its issuer is its own key, as an authority's is. */
+  readonly isSelfSigned: boolean;
+  /** Host names and IP addresses. */
+  readonly hosts: readonly string[];
+  /** Whose certificate it can be; a member's is for "servers and clients". */
+  readonly purpose: "an authority" | "servers and clients" | "servers" | "clients" | "other purposes";
+  readonly notBefore: Date;
+  readonly notAfter: Date;
+  /** In hexadecimal digits. Revocation lists have it. */
+  readonly serialNumber: string;
+}
+
+/** All certificates of a PEM text, in its order. Throws CertificateError if it has none, or a damaged one. */
+export function certificateFacts(pem: string): readonly CertificateFacts[] {
+  try {
+    return certificatesIn(pem).map(parseCertificate).map(factsOf);
+  } catch (error) {
+    throw error instanceof CertificateError ? new CertificateError(`it ${error.message}`, { cause: error }) : error;
+  }
+}
+
+function factsOf(certificate: Certificate): CertificateFacts {
+  const { x509 } = certificate;
+  return {
+    name: nameIn(x509.subject),
+    issuer: nameIn(x509.issuer),
+    isSelfSigned: isSelfSigned(certificate),
+    hosts: hostListOf(certificate),
+    purpose: purposeOf(certificate),
+    notBefore: x509.validFromDate,
+    notAfter: x509.validToDate,
+    serialNumber: x509.serialNumber,
+  };
+}
+
+function purposeOf(certificate: Certificate): CertificateFacts["purpose"] {
+  if (certificate.x509.ca) return "an authority";
+  const isForClients = isUsableAs(certificate, "client");
+  if (isUsableAs(certificate, "server")) return isForClients ? "servers and clients" : "servers";
+  return isForClients ? "clients" : "other purposes";
+}

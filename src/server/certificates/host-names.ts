@@ -1,0 +1,29 @@
+// The names and addresses for which a certificate holds.
+import { isIP } from "node:net";
+import { domainToASCII } from "node:url";
+import { CertificateError } from "../../platform/pki/index.ts";
+
+/** The host of each URL, once: names and IP addresses. */
+export function hostsOf(urls: readonly string[]): readonly string[] {
+  return [...new Set(urls.map((url) => new URL(url).hostname.replace(/^\[(.*)\]$/, "$1")))];
+}
+
+/** Whether a certificate can hold for `text`: a host name, also with a wildcard, or an IP address. */
+export function isHost(text: string): boolean {
+  return isIP(text) !== 0 || asciiName(text) !== undefined;
+}
+
+/** `host` as an entry of the extension subjectAltName. Throws CertificateError if it is neither a name nor an address. */
+export function alternativeName(host: string): { readonly type: "dns" | "ip"; readonly value: string } {
+  if (isIP(host) !== 0) return { type: "ip", value: host };
+  const value = asciiName(host);
+  if (value === undefined) throw new CertificateError(`"${host}" is not a host name or IP address`);
+  return { type: "dns", value };
+}
+
+/** Certificates hold names in ASCII only. A wildcard stands for the first label. */
+function asciiName(text: string): string | undefined {
+  const [, wildcard = "", name = ""] = /^(\*\.)?(.*)$/s.exec(text) ?? [];
+  const ascii = domainToASCII(name);
+  return /^[\w-]+(\.[\w-]+)*$/.test(ascii) ? wildcard + ascii : undefined;
+}

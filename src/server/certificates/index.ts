@@ -1,0 +1,16 @@
+// Creates certificates: an authority, what it signs for members and clients, certificates that sign themselves, and revocation lists.
+export { CertificateError } from "../../platform/pki/index.ts";
+export { type CredentialFiles, replaceFile, writeCredentials } from "./credential-files.ts";
+export type { Credentials } from "./credentials.ts";
+export { type CertificateFacts, certificateFacts } from "./facts.ts";
+export { hostsOf, isHost } from "./host-names.ts";
+export {
+  type AuthorityOptions,
+  type CertificateOptions,
+  createAuthority,
+  issueCertificate,
+  renewCertificate,
+  selfSigned,
+} from "./issue.ts";
+export { isIssuedBy, type RevocationOptions, revokeCertificates } from "./revoke.ts";
+export { loadTrustedPemWriter, type TrustedPemWriter } from "./trusted-pem.ts";

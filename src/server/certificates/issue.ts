@@ -1,0 +1,134 @@
+// The kinds of certificates, and what each of them allows.
+import type { Name } from "@peculiar/x509";
+import { CertificateError, certificatesIn, isSelfSigned, parseCertificate, pemOf } from "../../platform/pki/index.ts";
+import { type Credentials, newPrivateKey, parseCredentials } from "./credentials.ts";
+import { alternativeName } from "./host-names.ts";
+import { DAY_MS, type Issuer, publicKeyOf, type Statement, sign } from "./signature.ts";
+import { loadX509, type X509 } from "./x509.ts";
+
+export interface AuthorityOptions {
+  /** The common name; "Keelson CA". */
+  readonly name?: string | undefined;
+  /** How long the certificate is valid; 3650. */
+  readonly days?: number | undefined;
+}
+
+export interface CertificateOptions {
+  /** The common name. In the certificate of a client, the user as whom the client logs in. */
+  readonly name: string;
+  /**
+   * Host names and IP addresses at which a member is reached. A certificate with hosts is valid for servers and for clients, because a member
+   * is both; one without hosts is valid for clients only.
+   */
+  readonly hosts?: readonly string[] | undefined;
+  /** How long the certificate is valid; 365. */
+  readonly days?: number | undefined;
+}
+
+const AUTHORITY_DAYS = 3650;
+const CERTIFICATE_DAYS = 365;
+/** RFC 5280, ub-common-name. */
+const NAME_LENGTH_MAX = 64;
+
+/** A new authority. Whoever has its key can create certificates that the cluster accepts. */
+export async function createAuthority({
+  name = "Keelson CA",
+  days = AUTHORITY_DAYS,
+}: AuthorityOptions = {}): Promise<Credentials> {
+  const x509 = await loadX509();
+  const { keyCertSign, cRLSign } = x509.KeyUsageFlags;
+  return await certify(x509, {
+    subject: commonName(x509, name),
+    days,
+    extensions: [
+      new x509.BasicConstraintsExtension(true, 0, true), // 0: it signs no further authorities
+      new x509.KeyUsagesExtension(keyCertSign | cRLSign, true),
+    ],
+  });
+}
+
+/**
+ * A certificate with a new key, signed by `authority`. It expires with the authority at the latest. Throws CertificateError if the authority
+ * cannot sign, or if the name or a host is not valid.
+ */
+export async function issueCertificate(authority: Credentials, options: CertificateOptions): Promise<Credentials> {
+  const x509 = await loadX509();
+  return await certify(x509, claimsOf(x509, options), issuerOf(x509, authority));
+}
+
+/** A certificate that is its own authority: for members that only encrypt, because no one vouches for them. */
+export async function selfSigned(options: CertificateOptions): Promise<Credentials> {
+  const x509 = await loadX509();
+  return await certify(x509, claimsOf(x509, options));
+}
+
+/**
+ * The same certificate, valid from now on: for `days`, or else for as long as before. It keeps its key and its chain. So only one file is replaced, a server that
+ * reads the pair at any moment finds two that match, and what a renewed authority has signed remains valid. `authority` may be left out if the
+ * certificate is self-signed.
+ */
+export async function renewCertificate(
+  old: Credentials,
+  { authority, days }: { readonly authority?: Credentials | undefined; readonly days?: number | undefined } = {},
+): Promise<Credentials> {
+  const x509 = await loadX509();
+  const { certificate, privateKey } = parseCredentials(old);
+  const { subjectName: subject, extensions, notBefore, notAfter } = new x509.X509Certificate(certificate.raw);
+  const isOwnIssuer = isSelfSigned(parseCertificate(certificate));
+  if (!isOwnIssuer && authority === undefined) throw new CertificateError("its authority must sign it again");
+  const statement = {
+    subject,
+    privateKey,
+    days: days ?? Math.max(1, Math.floor((notAfter.getTime() - notBefore.getTime()) / DAY_MS)),
+    extensions: extensions.filter((one) => !(one instanceof x509.AuthorityKeyIdentifierExtension)),
+  };
+  const issuer = isOwnIssuer || authority === undefined ? undefined : issuerOf(x509, authority);
+  const [, ...chain] = certificatesIn(old.cert);
+  return { cert: [await sign(x509, statement, issuer), ...chain].join(""), key: old.key };
+}
+
+type Claims = Omit<Statement, "privateKey">;
+
+/** Creates a key, and its certificate. */
+async function certify(x509: X509, claims: Claims, issuer?: Issuer): Promise<Credentials> {
+  const privateKey = newPrivateKey();
+  const keyId = await x509.SubjectKeyIdentifierExtension.create(publicKeyOf(privateKey));
+  const statement = { ...claims, privateKey, extensions: [...claims.extensions, keyId] };
+  return { cert: await sign(x509, statement, issuer), key: pemOf(privateKey) };
+}
+
+function claimsOf(x509: X509, { name, hosts = [], days = CERTIFICATE_DAYS }: CertificateOptions): Claims {
+  const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
+  const isServer = hosts.length > 0;
+  return {
+    subject: commonName(x509, name),
+    days,
+    extensions: [
+      new x509.BasicConstraintsExtension(false, undefined, true),
+      new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+      new x509.ExtendedKeyUsageExtension(isServer ? [serverAuth, clientAuth] : [clientAuth]),
+      ...(isServer ? [new x509.SubjectAlternativeNameExtension(hosts.map(alternativeName))] : []),
+    ],
+  };
+}
+
+/** Throws CertificateError if `authority` can't sign. */
+export function issuerOf(x509: X509, authority: Credentials): Issuer {
+  const { certificate, privateKey } = parseCredentials(authority, "authority's ");
+  if (!certificate.ca) throw new CertificateError("the authority's certificate may not sign others");
+  const parsed = new x509.X509Certificate(certificate.raw);
+  if (parsed.notAfter.getTime() <= Date.now()) {
+    throw new CertificateError(
+      `the authority expired on ${parsed.notAfter.toISOString().slice(0, 10)}: renew it first`,
+    );
+  }
+  const keyId = parsed.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
+  return { name: parsed.subjectName, privateKey, keyId, notAfter: parsed.notAfter };
+}
+
+function commonName(x509: X509, name: string): Name {
+  if (name === "" || name.length > NAME_LENGTH_MAX) {
+    throw new CertificateError(`the name "${name}" has ${name.length} characters; allowed: 1 to ${NAME_LENGTH_MAX}`);
+  }
+  return new x509.Name([{ CN: [{ utf8String: name }] }]);
+}

@@ -1,0 +1,107 @@
+// Creates and extends the revocation list of an authority (RFC 5280, section 5).
+import type { Extension, X509Crl, X509CrlEntryParams } from "@peculiar/x509";
+import {
+  CertificateError,
+  certificatesIn,
+  isSelfSigned,
+  isSignedBy,
+  parseCertificate,
+  readPem,
+  serialOf,
+} from "../../platform/pki/index.ts";
+import type { Credentials } from "./credentials.ts";
+import { issuerOf } from "./issue.ts";
+import { type Issuer, signingKeyOf } from "./signature.ts";
+import { loadX509, type X509 } from "./x509.ts";
+
+export interface RevocationOptions {
+  /** Of certificates that the authority has signed, as hexadecimal digits. */
+  readonly serialNumbers: readonly string[];
+  /** The list so far, in PEM; undefined: there is none. */
+  readonly list?: string | undefined;
+}
+
+const DAMAGED = "it is no revocation list, or damaged";
+
+/** OID of the extension cRLNumber. */
+const CRL_NUMBER = "2.5.29.20";
+
+/**
+ * The authority's revocation list in PEM: the entries of `list`, and the new ones. It is valid for as long as the authority, because many programs
+ * accept no certificate at all once the list is outdated. Throws CertificateError if `list` can't be extended.
+ */
+export async function revokeCertificates(
+  authority: Credentials,
+  { serialNumbers, list }: RevocationOptions,
+): Promise<string> {
+  const x509 = await loadX509();
+  const issuer = issuerOf(x509, authority);
+  // An intermediate CA has its number from another CA, and may have given the same one to a certificate.
+  const own = parseCertificate(certificatesIn(authority.cert)[0]);
+  if (isSelfSigned(own) && serialNumbers.some((number) => serialOf(number) === own.serialNumber))
+    throw new CertificateError("an authority can't revoke itself; create another one, and replace its certificates");
+  const before = list === undefined ? undefined : await parseList(x509, list, authority);
+  const signingKey = signingKeyOf(issuer.privateKey);
+  const { rawData } = await x509.X509CrlGenerator.create({
+    issuer: issuer.name,
+    nextUpdate: issuer.notAfter,
+    entries: entriesOf(x509, before, serialNumbers),
+    extensions: extensionsOf(x509, issuer, before),
+    signingAlgorithm: { name: signingKey.algorithm.name, hash: "SHA-256" },
+    signingKey,
+  });
+  return `${x509.PemConverter.encode(rawData, "X509 CRL")}\n`;
+}
+
+/** Each certificate once, with the date of its first revocation. */
+function entriesOf(x509: X509, before: X509Crl | undefined, serialNumbers: readonly string[]): X509CrlEntryParams[] {
+  const now = new Date();
+  const added = serialNumbers.map((serialNumber) => ({ serialNumber, revocationDate: now, reason: undefined }));
+  const entries = new Map<bigint, X509CrlEntryParams>();
+  for (const { serialNumber, revocationDate, reason } of [...(before?.entries ?? []), ...added]) {
+    const serial = serialOf(serialNumber);
+    // Each has a reason: for an entry without one, the package writes an empty list of extensions, which the RFC forbids.
+    const entry = { serialNumber, revocationDate, reason: reason ?? x509.X509CrlReason.privilegeWithdrawn };
+    if (!entries.has(serial)) entries.set(serial, entry);
+  }
+  return [...entries.values()];
+}
+
+/** Whether `authority` has signed the first certificate in `pem`. */
+export function isIssuedBy(pem: string, { cert }: Credentials): boolean {
+  return isSignedBy(parseCertificate(certificatesIn(pem)[0]), parseCertificate(certificatesIn(cert)[0]));
+}
+
+async function parseList(x509: X509, pem: string, { cert }: Credentials): Promise<X509Crl> {
+  let lists: readonly X509Crl[];
+  try {
+    lists = readPem(pem).map(({ der }) => new x509.X509Crl(der));
+  } catch (error) {
+    throw new CertificateError(DAMAGED, { cause: error });
+  }
+  const [list] = lists;
+  if (list === undefined) throw new CertificateError(DAMAGED);
+  if (lists.length > 1)
+    throw new CertificateError(`it contains ${lists.length} lists, and only a single one can be extended`);
+  if (await list.verify({ publicKey: new x509.X509Certificate(certificatesIn(cert)[0].raw).publicKey })) return list;
+  throw new CertificateError("another authority signed it");
+}
+
+/** By them, readers recognize the key of the authority, and the newer one of two lists. */
+function extensionsOf(x509: X509, { keyId }: Issuer, before: X509Crl | undefined): Extension[] {
+  const number = before?.getExtension(CRL_NUMBER)?.value;
+  return [
+    new x509.Extension(CRL_NUMBER, false, encodeInteger(number === undefined ? 1n : decodeInteger(number) + 1n)),
+    ...(keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]),
+  ];
+}
+
+/** A positive INTEGER of at most 127 bytes in DER: its type, its length, and the number with a leading zero bit. */
+function encodeInteger(value: bigint): Buffer<ArrayBuffer> {
+  const length = Math.floor(value.toString(2).length / 8) + 1;
+  return Buffer.from([0x02, length, ...Buffer.from(value.toString(16).padStart(2 * length, "0"), "hex")]);
+}
+
+function decodeInteger(der: ArrayBuffer): bigint {
+  return BigInt(`0x${Buffer.from(der).toString("hex", 2)}`);
+}

@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { test } from "node:test";
+import { pathToFileURL } from "node:url";
+import { callerAt } from "./log-caller.ts";
+
+test("a log line names the source that wrote it, also from a bundle", (t) => {
+  const directory = mkdtempSync(path.join(tmpdir(), "keelson-log-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const bundle = path.join(directory, "a chunk.mjs");
+  writeFileSync(
+    bundle,
+    "import 1;\n// src/server/peers/peers.ts\nlog();\nlog();\n// src/server/tls/security.ts\nlog();\n",
+  );
+  const at = (line: number): string => callerAt(`    at Peers.warn (${pathToFileURL(bundle)}:${line}:7)`);
+  assert.deepEqual([3, 4, 6].map(at), ["peers.ts", "peers.ts", "security.ts"]);
+  assert.equal(at(1), "a%20chunk.mjs:1");
+  assert.equal(callerAt("    at file:///keelson/src/server/peers.ts:126:9"), "peers.ts:126");
+  assert.equal(callerAt("    at async Promise.all (file:///gone/chunk.mjs:5:9)"), "chunk.mjs:5");
+  assert.equal(callerAt(""), "unknown");
+});

@@ -1,0 +1,97 @@
+// The log of a member: JSON lines, or lines for people.
+import { type DestinationStream, type Logger, multistream, pino, type StreamEntry } from "pino";
+import { printable } from "../../base/index.ts";
+import type { AccessEvent } from "../../db/api/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
+import type { ServerConfig } from "../config/server-config.ts";
+import { callerAt } from "./log-caller.ts";
+import { type LogOutput, type OutputPlace, openOutput } from "./log-output.ts";
+
+export type { Logger } from "pino";
+
+/** The log, and what becomes of its lines. */
+export interface MemberLog {
+  readonly logger: Logger;
+  /** Tells of a call; undefined without --access-log. */
+  readonly accessed: ((event: AccessEvent) => void) | undefined;
+  /** Lines dropped since the start, because an output did not take them. */
+  droppedLines(): number;
+  /** Resolves when every line is written, or after a second if an output does not take them. */
+  written(): Promise<void>;
+  /** For the "exit" event: writes what is left. False: the disk of a log file hangs, and Node's exit would hang with it. */
+  writeLast(): boolean;
+}
+
+/** Opens the outputs of --log-outputs. Throws ServerConfigError. */
+export function openLog({
+  logLevel,
+  logOutputs,
+  logFormat,
+  accessLog = "",
+}: Pick<ServerConfig, "logLevel" | "logOutputs" | "logFormat"> & Partial<Pick<ServerConfig, "accessLog">>): MemberLog {
+  const level = logLevel === "panic" ? "fatal" : logLevel;
+  const open = (name: string, flag: string, fileMode: number): LogOutput => {
+    const recovered = (lines: number, writes: number): void =>
+      logger.warn(
+        { output: name, lines, ...(writes > 0 && { writes }) },
+        "dropped log lines: the output did not accept them",
+      );
+    try {
+      return openOutput(placeOf(name, fileMode), { recovered });
+    } catch (error) {
+      throw new ServerConfigError(
+        `--${flag}: cannot write to ${name}: ${error instanceof Error ? error.message : String(error)}`,
+      );
+    }
+  };
+  const logs = logOutputs.map((name) => open(name, "log-outputs", 0o666));
+  // It names users and keys, which are not for every user of the machine.
+  const accesses = accessLog === "" ? undefined : open(accessLog, "access-log", 0o600);
+  const outputs = accesses === undefined ? logs : [...logs, accesses];
+  const streams = logs.map(
+    (output): StreamEntry => ({ level, stream: logFormat === "json" ? asJson(output) : forPeople(output) }),
+  );
+  const formatters = { level: (label: string) => ({ level: label }) };
+  const timestamp = (): string => `,"ts":"${new Date().toISOString()}"`;
+  // Its stack begins with the message, this function, and two of pino.
+  const mixin = (): object => ({ caller: callerAt(new Error().stack?.split("\n")[4] ?? "") });
+  const logger = pino({ level, base: null, messageKey: "msg", timestamp, formatters, mixin }, multistream(streams));
+  return {
+    logger,
+    accessed: accesses && ((event) => writeAccess(accesses, event)),
+    droppedLines: () => outputs.reduce((sum, { droppedLines }) => sum + droppedLines, 0),
+    written: async () => void (await Promise.all(outputs.map((output) => output.written()))),
+    writeLast: () => outputs.map((output) => output.writeLast()).every(Boolean),
+  };
+}
+
+function writeAccess(output: LogOutput, { isWrite, ...event }: AccessEvent): void {
+  const line = printable(JSON.stringify({ ts: new Date().toISOString(), ...event }));
+  output.write(`${line}\n`, { hasPriority: isWrite });
+}
+
+function placeOf(output: string, mode: number): OutputPlace {
+  if (output === "stdout") return "stdout";
+  return output === "stderr" || output === "default" || output === "systemd/journal"
+    ? "stderr"
+    : { file: output, mode };
+}
+
+/** JSON itself leaves some controls unescaped, such as CSI (U+009B). */
+function asJson(stream: DestinationStream): DestinationStream {
+  return { write: (line: string) => stream.write(`${printable(line.trimEnd())}\n`) };
+}
+
+/** "12:00:00.000 INFO ready to serve client requests name=a". */
+function forPeople(stream: DestinationStream): DestinationStream {
+  return {
+    write(line: string) {
+      const { level, ts, msg, caller: _, ...rest }: Record<string, unknown> = JSON.parse(line);
+      const fields = Object.entries(rest).map(
+        ([name, value]) => `${name}=${typeof value === "string" ? value : JSON.stringify(value)}`,
+      );
+      const words = [String(ts).slice(11, 23), String(level).toUpperCase().padEnd(5), msg, ...fields];
+      stream.write(`${printable(words.join(" "))}\n`);
+    },
+  };
+}

@@ -1,0 +1,78 @@
+// Decides who may connect to the peer port. Ids decide, never addresses. This prevents accidents, not attacks: proof of identity needs TLS.
+//
+//   Members 1, 2, 3. While 3 is down, 4 joins and is elected. When 3 returns, its log doesn't contain 4, yet 3 must accept 4 as its leader
+//   (dissertation §4.1). So 3 asks the members that it knows for their lists, and accepts the members in them.
+//
+//   If 1 and 2 were replaced meanwhile, 3 knows no one to ask. Then it accepts any caller of its cluster: otherwise it could never rejoin.
+import type { Refusal } from "../../db/adapters/index.ts";
+import { type ClusterMember, memberIdOf } from "../../db/replica/index.ts";
+import type { AskPeers } from "../bootstrap/index.ts";
+
+/** Callers retry several times per second; their ids are looked up less often. */
+const ASK_AGAIN_MS = 1000;
+
+export interface KnownMembersOptions {
+  readonly clusterId: () => bigint;
+  /** This member. */
+  readonly memberId: bigint;
+  /** The members that this one knows, with their addresses. */
+  readonly members: () => readonly Pick<ClusterMember, "id" | "peerUrls">[];
+  readonly wasRemoved: (id: bigint) => boolean;
+  readonly ask: AskPeers;
+  /** `introduced` has changed. */
+  readonly onChange: () => void;
+}
+
+export class KnownMembers {
+  readonly #options: KnownMembersOptions;
+  #introduced: readonly ClusterMember[] = [];
+  #askedMs = Number.NEGATIVE_INFINITY;
+  #isAsking = false;
+  /** The last id that was looked up and is in no list. */
+  #stranger: string | undefined;
+
+  constructor(options: KnownMembersOptions) {
+    this.#options = options;
+  }
+
+  /** Members that aren't in this member's log yet, but in the lists of those that are. */
+  get introduced(): readonly ClusterMember[] {
+    const known = new Set(this.#options.members().map(({ id }) => id));
+    return this.#introduced.filter(({ id }) => !known.has(id) && !this.#options.wasRemoved(id));
+  }
+
+  /** Why a caller with this id is refused; undefined: it is a member. */
+  refusalOf(from: string): Refusal | undefined {
+    if (!/^[0-9a-f]{1,16}$/.test(from)) return { refusal: "that is no member id", reason: "other" };
+    const id = memberIdOf(from);
+    if (this.#options.wasRemoved(id))
+      return { refusal: `member ${from} was removed from the cluster`, reason: "removed" };
+    if ([...this.#options.members(), ...this.introduced].some((member) => member.id === id)) return undefined;
+    void this.#lookFor(from);
+    return from === this.#stranger
+      ? { refusal: `the cluster has no member ${from}`, reason: "other" }
+      : { refusal: `it does not know member ${from} yet`, reason: "passing" };
+  }
+
+  async #lookFor(from: string): Promise<void> {
+    if (this.#isAsking || performance.now() - this.#askedMs < ASK_AGAIN_MS) return;
+    this.#isAsking = true;
+    const answers = await this.#options.ask(this.#options.members().flatMap(({ peerUrls }) => peerUrls));
+    this.#isAsking = false;
+    this.#askedMs = performance.now();
+    const ofCluster = answers.filter(({ clusterId }) => clusterId === this.#options.clusterId());
+    const isAnswered = ofCluster.some(({ memberId }) => memberId !== this.#options.memberId);
+    const isAlone = this.#options.members().every(({ id }) => id === this.#options.memberId);
+    const callers = isAnswered || isAlone ? [] : [...this.#introduced, unlocated(memberIdOf(from))];
+    this.#introduced = [
+      ...new Map([...callers, ...ofCluster.flatMap(({ members }) => members)].map((each) => [each.id, each])).values(),
+    ];
+    this.#stranger = this.#introduced.some(({ id }) => id === memberIdOf(from)) ? undefined : from;
+    this.#options.onChange();
+  }
+}
+
+/** A caller without an address: it can be answered only on its own connection. */
+function unlocated(id: bigint): ClusterMember {
+  return { id, name: "", peerUrls: [], clientUrls: [], isLearner: false };
+}

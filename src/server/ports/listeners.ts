@@ -1,0 +1,171 @@
+// Opens the ports of a member, and reports why one can't be opened.
+import { createServer, type Server, type Socket } from "node:net";
+import { ServerConfigError } from "../config/config-error.ts";
+import type { FlagName } from "../config/flags.ts";
+import { type Endpoint, isSecure } from "../config/values.ts";
+import { openFilesMax } from "../process/open-files.ts";
+import type { SecureSockets } from "../tls/index.ts";
+import { removeLeftSocket } from "./left-socket.ts";
+
+const REASONS: Readonly<Record<string, string>> = {
+  EADDRINUSE: "the port is in use by another process",
+  EACCES: "permission denied",
+  EADDRNOTAVAIL: "this machine does not have that address",
+};
+
+const SOCKET_IN_USE = "the file exists, and is no socket, or one in use by another process";
+
+/** As etcd says it. */
+const noCertificate = (flag: FlagName): string =>
+  `client TLS key/cert (--cert-file, --key-file) must be provided for ${flag === "listen-metrics-urls" ? "metrics secure url" : "client url"}, or --auto-tls`;
+
+/** TCP keep-alive: a client that disappears is noticed a little later than this. */
+const KEEPALIVE_MS = 30_000;
+
+/** Descriptors reserved for files and peers: a member that can't open its next log file must stop. */
+const RESERVED_FILES = 150;
+const CONNECTIONS_MIN = 16;
+/** Below this share of the limit there is room again. */
+const ROOM_SHARE = 0.9;
+
+/** The number of client connections that this process's limit for open files allows. */
+function connectionsAllowed(): number {
+  return Math.max(CONNECTIONS_MIN, (openFilesMax() ?? Number.POSITIVE_INFINITY) - RESERVED_FILES);
+}
+
+/** A connection was closed because there are `connectionsMax`. `isFirst`: the first one since there was room. */
+export type RefusalReport = (refusal: { readonly isFirst: boolean; readonly connectionsMax: number }) => void;
+
+export interface ListenersOptions {
+  /** For https:// and unixs:// URLs. */
+  readonly tls?: SecureSockets;
+  /** What clients with TLS may speak, the preferred protocol first. */
+  readonly protocols?: readonly ("h2" | "http/1.1")[];
+  /** Connections beyond it are closed immediately. */
+  readonly connectionsMax?: number;
+}
+
+/** Open ports. Connections wait until `accept` is called. With TLS, they begin with the handshake. */
+export class Listeners {
+  readonly #servers: readonly Server[];
+  readonly #waiting: Socket[] = [];
+  readonly #sockets = new Set<Socket>();
+  readonly #connectionsMax: number;
+  #accept: ((socket: Socket) => void) | undefined;
+  #refused: RefusalReport | undefined;
+  /** A connection has been refused since there was room. */
+  #isFull = false;
+
+  private constructor(connectionsMax: number, servers: readonly Server[]) {
+    this.#servers = servers;
+    this.#connectionsMax = connectionsMax;
+  }
+
+  /** Opens all of `endpoints`, or none: throws ServerConfigError with the flag, the URL and the reason. */
+  static async open(
+    endpoints: readonly Endpoint[],
+    flag: FlagName,
+    { tls, protocols = ["h2", "http/1.1"], connectionsMax = connectionsAllowed() }: ListenersOptions = {},
+  ): Promise<Listeners> {
+    const servers: Server[] = [];
+    const listeners = new Listeners(connectionsMax, servers);
+    const ready = (socket: Socket): void => listeners.#ready(socket);
+    try {
+      for (const sharing of byAddress(endpoints)) {
+        const secure = sharing.find(isSecure);
+        const plain = sharing.every(isSecure) ? undefined : ready;
+        const begin = secure === undefined ? ready : tls?.acceptor({ secured: ready, protocols, plain });
+        if (begin === undefined)
+          throw new ServerConfigError(`cannot listen on ${secure?.url} (--${flag}): ${noCertificate(flag)}`);
+        const server = await open(sharing[0], flag);
+        servers.push(server.on("connection", (socket) => listeners.#connected(socket, begin)));
+      }
+      return listeners;
+    } catch (error) {
+      for (const server of servers) server.close();
+      throw error;
+    }
+  }
+
+  /** The port numbers, in the order of the endpoints; one for those that share it. */
+  get ports(): readonly number[] {
+    return this.#servers.map((server) => {
+      const address = server.address();
+      return typeof address === "object" && address !== null ? address.port : 0;
+    });
+  }
+
+  /** Passes every connection to `accept`, starting with those that wait. `refused` is called for those beyond the limit. */
+  accept(accept: (socket: Socket) => void, refused?: RefusalReport): void {
+    this.#accept = accept;
+    this.#refused = refused;
+    for (const socket of this.#waiting.splice(0)) accept(socket);
+  }
+
+  /** Accepts no new connections. */
+  stop(): void {
+    for (const server of this.#servers) server.close();
+  }
+
+  /** Closes all connections as well. */
+  close(): void {
+    this.stop();
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #connected(socket: Socket, begin: (socket: Socket) => void): void {
+    if (this.#sockets.size >= this.#connectionsMax) return this.#refuse(socket);
+    this.#sockets.add(socket);
+    socket.on("close", () => this.#closed(socket));
+    socket.on("error", () => socket.destroy()); // a peer that went away; whoever uses the socket hears "close"
+    begin(socket);
+  }
+
+  #ready(socket: Socket): void {
+    if (this.#accept === undefined) this.#waiting.push(socket);
+    else this.#accept(socket);
+  }
+
+  #refuse(socket: Socket): void {
+    socket.destroy();
+    this.#refused?.({ isFirst: !this.#isFull, connectionsMax: this.#connectionsMax });
+    this.#isFull = this.#refused !== undefined;
+  }
+
+  #closed(socket: Socket): void {
+    this.#sockets.delete(socket);
+    // Not immediately: clients that come and go around the limit would fill the log.
+    if (this.#sockets.size <= ROOM_SHARE * this.#connectionsMax) this.#isFull = false;
+  }
+}
+
+/** As in etcd, http:// and https:// URLs may share a port: the first byte of a connection tells what it is. */
+function byAddress(endpoints: readonly Endpoint[]): readonly (readonly [Endpoint, ...Endpoint[]])[] {
+  const groups = new Map<unknown, [Endpoint, ...Endpoint[]]>();
+  for (const endpoint of endpoints) {
+    const { host, port, socketFile } = endpoint;
+    const isAnyPort = port === 0 && socketFile === undefined;
+    const address = isAnyPort ? endpoint : (socketFile ?? `${host}:${port}`);
+    const group = groups.get(address);
+    if (group === undefined) groups.set(address, [endpoint]);
+    else group.push(endpoint);
+  }
+  return [...groups.values()];
+}
+
+async function open({ url, host, port, socketFile }: Endpoint, flag: FlagName): Promise<Server> {
+  if (socketFile !== undefined) await removeLeftSocket(socketFile);
+  const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE_MS });
+  return new Promise((resolve, reject) => {
+    // Once it listens, an error concerns only the connection that it couldn't accept, and is ignored.
+    server.on("error", (error: NodeJS.ErrnoException) => {
+      const isTaken = error.code === "EADDRINUSE" && socketFile !== undefined;
+      const why = isTaken ? SOCKET_IN_USE : (REASONS[error.code ?? ""] ?? error.message);
+      reject(new ServerConfigError(`cannot listen on ${url} (--${flag}): ${why}`));
+    });
+    // As in Go, localhost is 127.0.0.1: clients connect to that.
+    const address =
+      socketFile === undefined ? { host: host === "localhost" ? "127.0.0.1" : host, port } : { path: socketFile };
+    server.listen(address, () => resolve(server));
+  });
+}

@@ -1,0 +1,25 @@
+// The ports that clients use.
+import type { ClientPorts } from "../client-api.ts";
+import type { ServerConfig } from "../config/server-config.ts";
+import type { Security } from "../tls/index.ts";
+import { Listeners } from "./listeners.ts";
+
+/** They share the descriptors that are left for clients (listeners.ts). */
+const METRICS_CONNECTIONS_MAX = 32;
+
+/** Throws ServerConfigError if a port cannot be opened. */
+export async function openPorts(
+  config: ServerConfig,
+  { clients: tls }: Security,
+  parts: AsyncDisposableStack,
+): Promise<ClientPorts> {
+  const clients = await Listeners.open(config.listenClientUrls, "listen-client-urls", { tls });
+  parts.defer(() => clients.close());
+  const metrics = await Listeners.open(config.listenMetricsUrls, "listen-metrics-urls", {
+    tls,
+    protocols: ["http/1.1"],
+    connectionsMax: METRICS_CONNECTIONS_MAX,
+  });
+  parts.defer(() => metrics.close());
+  return { clients, metrics };
+}

@@ -1,0 +1,159 @@
+// Derives a member's limits from the memory that its process may use. Beyond that memory Node or the kernel ends the process, and does so
+// again at every start.
+//
+// Each limit of the process pays for the member's own memory first, and the rest is divided. In a container of 512 MiB:
+//
+//   128 MiB   program, caches, and V8's space for new objects
+//   192 MiB   the store: keys may fill 60 % of it (db/replica/writes/space.ts)
+//   192 MiB   what only the container counts: garbage until V8 collects it, the log, pending proposals, and the buffers of clients
+import { totalmem } from "node:os";
+import { getHeapStatistics } from "node:v8";
+import {
+  ADDRESS_PARTS,
+  mapBytes,
+  RESERVED_ADDRESS_BYTES,
+  STORE_BYTES_MAX,
+  softLimitBytes,
+} from "../../db/adapters/index.ts";
+import { STORE_SHARE, type StoreTooLargeError } from "../../db/replica/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
+import type { ServerConfig } from "../config/server-config.ts";
+
+const MIB = 1024 * 1024;
+/** The heap of a member without keys: program, caches, requests and answers. */
+const OWN_HEAP_BYTES = 64 * MIB;
+/** All its memory. */
+const OWN_BYTES = 128 * MIB;
+/** `ulimit -d` also counts what Node reserves for code and for the stacks of threads. */
+const RESERVED_DATA_BYTES = 832 * MIB;
+/** A member needs at least this much for its store, outside the heap's limit. */
+const STORE_BYTES_MIN = 32 * MIB;
+/** The maximum of `bufferBytes` and `writeBytes`. */
+const BUFFER_BYTES_MAX = 128 * MIB;
+/** A store's file may be this many times as large as its rows: pages are partly filled, and old ones stay for their readers. */
+const FILE_FACTOR = 3;
+/** V8 adds this share of the old space, for new objects, to a limit that it chose itself. */
+const YOUNG_SHARE = 3 / 64;
+/** New objects take three times the size of a semi-space. */
+const SEMI_SPACES = 3;
+
+/** What a process may use, in bytes; infinite without a limit. */
+export interface ProcessLimits {
+  /** V8's old space. */
+  readonly heap: number;
+  /** The container's limit, or the machine's memory. */
+  readonly memory: number;
+  readonly data: number;
+  readonly addressSpace: number;
+}
+
+/** The shares of a member, in bytes. */
+export interface MemoryBudget {
+  /** SpaceLimits.memoryBytesMax. */
+  readonly storeBytes: number;
+  /** ReplicaPast.capacityBytes. It is above `storeBytes`, so that a member opens a store that is too full to accept writes. */
+  readonly capacityBytes: number;
+  /** For the clients' buffers. */
+  readonly bufferBytes: number;
+  /** For each of the pending proposals, the log, and the rows that aren't durable. It is less, because a value is copied at each stage. */
+  readonly writeBytes: number;
+}
+
+/** A store of `storeBytes` needs `ownBytes + factor * storeBytes` of this limit. */
+interface Rule {
+  readonly limit: keyof ProcessLimits;
+  readonly name: string;
+  readonly ownBytes: number;
+  readonly factor: number;
+}
+
+const HEAP: Rule = {
+  limit: "heap",
+  name: "Node's heap (NODE_OPTIONS=--max-old-space-size)",
+  ownBytes: OWN_HEAP_BYTES,
+  factor: 1,
+};
+
+/** These limit the memory outside the heap, too. */
+const OF_PROCESS: readonly Rule[] = [
+  { limit: "memory", name: "the memory of the container or machine", ownBytes: OWN_BYTES, factor: 2 },
+  { limit: "data", name: "the data size (ulimit -d, LimitDATA)", ownBytes: RESERVED_DATA_BYTES + OWN_BYTES, factor: 2 },
+  {
+    limit: "addressSpace",
+    name: "the address space (ulimit -v, LimitAS)",
+    ownBytes: RESERVED_ADDRESS_BYTES + ADDRESS_PARTS * OWN_BYTES,
+    factor: ADDRESS_PARTS * 2,
+  },
+];
+
+export function memoryBudget(limits = processLimits()): MemoryBudget {
+  const storeBytesBy = ({ limit, ownBytes, factor }: Rule): number => (limits[limit] - ownBytes) / factor;
+  const rules = [HEAP, ...OF_PROCESS];
+  const bufferBytes = Math.max(STORE_BYTES_MIN, Math.min(...OF_PROCESS.map(storeBytesBy))) / 4;
+  return {
+    storeBytes: Math.floor(Math.max(MIB, Math.min(...rules.map(storeBytesBy)))),
+    // While it opens a store, a member needs about half of its own memory, and makes little garbage.
+    capacityBytes: Math.min(...rules.map(({ limit, ownBytes }) => limits[limit] - ownBytes / 2)),
+    bufferBytes: Math.floor(Math.min(BUFFER_BYTES_MAX, bufferBytes)),
+    writeBytes: Math.floor(Math.min(BUFFER_BYTES_MAX, bufferBytes / 2)),
+  };
+}
+
+/**
+ * The configuration with a quota that fits into the store's memory map, and a warning if it had to be lowered. Throws ServerConfigError if
+ * the process may use too little memory for a member.
+ */
+export function fitToLimits(
+  config: ServerConfig,
+  limits = processLimits(),
+): { readonly config: ServerConfig; readonly warnings: readonly string[] } {
+  const steps = [...stepsFor(0, [HEAP], limits), ...stepsFor(STORE_BYTES_MIN, OF_PROCESS, limits)];
+  if (steps.length > 0) throw new ServerConfigError(`too little memory for a member; raise ${steps.join(", and ")}`);
+  const fileBytesMax = mapBytes(limits.addressSpace);
+  const quotaBytes = Math.floor(fileBytesMax / FILE_FACTOR);
+  if (fileBytesMax === STORE_BYTES_MAX || config.quotaBytes <= quotaBytes) return { config, warnings: [] };
+  const neededBytes =
+    RESERVED_ADDRESS_BYTES + ADDRESS_PARTS * Math.min(STORE_BYTES_MAX, FILE_FACTOR * config.quotaBytes);
+  const warning = `--quota-backend-bytes is lowered to ${quotaBytes}, because the address space (ulimit -v, LimitAS) is limited; the configured quota needs ${Math.ceil(neededBytes / MIB)} MiB`;
+  return { config: { ...config, quotaBytes }, warnings: [warning] };
+}
+
+/** Adds the limits under which a member opens that store and accepts writes. */
+export function explainTooLarge({ message, memoryBytes }: StoreTooLargeError, limits = processLimits()): string {
+  const steps = stepsFor(memoryBytes / STORE_SHARE, [HEAP, ...OF_PROCESS], limits);
+  return `${message}; raise ${steps.join(", and ")}`;
+}
+
+/** The limits that are too low for a store of this size, each with the value that it needs. */
+function stepsFor(storeBytes: number, rules: readonly Rule[], limits: ProcessLimits): readonly string[] {
+  return rules.flatMap(({ limit, name, ownBytes, factor }) => {
+    const neededBytes = ownBytes + factor * storeBytes;
+    if (limits[limit] >= neededBytes) return [];
+    return `${name} from ${Math.floor(limits[limit] / MIB)} to at least ${Math.ceil(neededBytes / MIB)} MiB`;
+  });
+}
+
+function processLimits(): ProcessLimits {
+  const [data, addressSpace] = [softLimitBytes("data size"), softLimitBytes("address space")];
+  // Node reports the lowest of these two and the container's limit; 0 if there is none.
+  const constrained = process.constrainedMemory();
+  const isOfContainer = constrained > 0 && constrained < Math.min(data, addressSpace);
+  const memory = isOfContainer ? Math.min(totalmem(), constrained) : totalmem();
+  return { heap: oldSpaceBytes(), memory, data, addressSpace };
+}
+
+/** The old space, for objects that stay alive. Node reports only its sum with the space for new ones. */
+function oldSpaceBytes(): number {
+  const { heap_size_limit: bothBytes } = getHeapStatistics();
+  const semiBytes = givenBytes("semi");
+  return (
+    givenBytes("old") ?? (semiBytes === undefined ? bothBytes / (1 + YOUNG_SHARE) : bothBytes - SEMI_SPACES * semiBytes)
+  );
+}
+
+/** --max-old-space-size or --max-semi-space-size, if Node was started with it. */
+function givenBytes(space: "old" | "semi"): number | undefined {
+  const options = [process.env["NODE_OPTIONS"] ?? "", ...process.execArgv].join(" ");
+  const given = [...options.matchAll(new RegExp(`--max[-_]${space}[-_]space[-_]size[= ](\\d+)`, "g"))].at(-1)?.[1];
+  return given === undefined ? undefined : Number(given) * MIB;
+}

@@ -1,0 +1,72 @@
+// The package as a user gets it: packed, and installed into an empty project.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+
+export const root = path.resolve(import.meta.dirname, "../..");
+const binaries = path.join(root, "node_modules", ".bin");
+/** With a space in its path, as many home directories on Windows and macOS have. */
+export const workshop = mkdtempSync(path.join(tmpdir(), "keelson package-"));
+export const project = path.join(workshop, "project");
+/** A symbolic link, which npm makes. */
+export const program = path.join(project, "node_modules", ".bin", "keelson");
+
+interface PackageJson {
+  readonly version: string;
+  readonly exports: Readonly<Record<string, unknown>>;
+}
+
+export const packageJson = JSON.parse(readFileSync(path.join(root, "package.json"), "utf8")) as PackageJson;
+
+/** "keelson", "keelson/raft", …: the entries that hold code. */
+export const entries = Object.keys(packageJson.exports)
+  .filter((entry) => !entry.endsWith(".json"))
+  .map((entry) => path.posix.join("keelson", entry));
+
+/** A user's shell, not a script of this package: nothing of the npm that runs the tests, but the same Node. */
+export const env = {
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(
+      ([name]) => !/^(npm_(package|lifecycle)_|INIT_CWD$|NODE_COMPILE_CACHE$)/.test(name),
+    ),
+  ),
+  PATH: `${binaries}${path.delimiter}${process.env["PATH"]}`,
+  XDG_CACHE_HOME: path.join(workshop, "cache"),
+};
+
+/** Runs a program and gives what it printed to stdout; throws, with all of its output, when it fails. */
+export function run(file: string, words: readonly string[], directory: string): string {
+  try {
+    return execFileSync(file, words, { cwd: directory, env, encoding: "utf8", stdio: "pipe" });
+  } catch (error) {
+    const { stdout = "", stderr = "" } = error as { stdout?: string; stderr?: string };
+    throw new Error(`${file} ${words.join(" ")} failed:\n${stdout}${stderr}`);
+  }
+}
+
+/** The names that `entry` exports at run time, imported as an installed package. */
+export function exportedNames(entry: string): string[] {
+  const script = `import(${JSON.stringify(entry)}).then((m) => console.log(JSON.stringify(Object.keys(m))))`;
+  return JSON.parse(run("node", ["-e", script], project)) as string[];
+}
+
+/**
+ * Installs the package into `project` until the process exits, and returns the path of its tarball. Packing rewrites dist/ in the clone,
+ * so only one test file of each tier may call this.
+ */
+export function installPackage(): string {
+  process.once("exit", () => rmSync(workshop, { recursive: true, force: true }));
+  run("npm", ["pack", "--pack-destination", workshop], root);
+  const packed = readdirSync(workshop).filter((file) => file.endsWith(".tgz"));
+  assert.equal(packed.length, 1);
+  const tarball = path.join(workshop, String(packed[0]));
+  mkdirSync(project);
+  writeFileSync(
+    path.join(project, "package.json"),
+    JSON.stringify({ name: "consumer", private: true, type: "module" }),
+  );
+  run("npm", ["install", "--no-audit", "--no-fund", "--prefer-offline", tarball], project);
+  return tarball;
+}

@@ -1,0 +1,57 @@
+// The difference between two values, on a line or two.
+import type { JSX } from "preact";
+import { useMemo } from "preact/hooks";
+import type { Bytes } from "../bytes.ts";
+import { type Change, changesBetween } from "./difference.ts";
+import { Escaped } from "./value.tsx";
+
+interface ChangesProps {
+  /** Undefined: the key did not exist. */
+  readonly before: Bytes | undefined;
+  readonly after: Bytes;
+  /** The words for equal values. */
+  readonly same: string;
+}
+
+export function Changes({ before, after, same }: ChangesProps): JSX.Element {
+  const changes = useMemo(() => changesBetween(before, after), [before, after]);
+  if (changes.length === 0) return <span class="quiet">{same}</span>;
+  return (
+    <>
+      {changes.map((change) => (
+        <ChangeText key={change.field} change={change} isFirst={before === undefined} />
+      ))}
+    </>
+  );
+}
+
+function ChangeText({
+  change: { field, before, after },
+  isFirst,
+}: {
+  readonly change: Change;
+  readonly isFirst: boolean;
+}): JSX.Element {
+  const words = (...parts: readonly (Bytes | undefined)[]) => (
+    <Escaped bytes={parts.filter(Boolean).join(" ") || "empty"} />
+  );
+  if (isFirst || (before === undefined && after === undefined)) return <span>{words(field, after)}</span>;
+  if (before === undefined)
+    return (
+      <span>
+        + <ins>{words(field, after)}</ins>
+      </span>
+    );
+  if (after === undefined)
+    return (
+      <span>
+        − <del>{words(field, before)}</del>
+      </span>
+    );
+  return (
+    <span>
+      {field !== "" && words(`${field} `)}
+      <del>{words(before)}</del> → <ins>{words(after)}</ins>
+    </span>
+  );
+}

@@ -1,0 +1,63 @@
+// A short summary of how two values differ.
+import { type Bytes, bytesOf } from "../bytes.ts";
+import { beginningOf, boundaryAt } from "./escapes.ts";
+import { fieldsOf } from "./json.ts";
+
+/** A part of a difference: what was there, and what is there now. An ellipsis stands for what is left out. */
+export interface Change {
+  /** The field of a JSON value; empty: the value itself. */
+  readonly field: Bytes;
+  readonly before?: Bytes;
+  readonly after?: Bytes;
+}
+
+const SHOWN_MAX = 24;
+const CONTEXT = 4;
+const CHANGES_MAX = 6;
+const ELLIPSIS = bytesOf("…");
+
+/** The differences between two values; `before` is undefined for the first one. Empty only if all bytes are equal. */
+export function changesBetween(before: Bytes | undefined, after: Bytes): readonly Change[] {
+  if (before === after) return [];
+  const [old, fresh] = [before === undefined ? new Map() : fieldsOf(before), fieldsOf(after)];
+  const ofFields = old === undefined || fresh === undefined ? [] : changesOfFields(old, fresh);
+  return ofFields.length > 0 ? ofFields : [changeOf("", before, after)];
+}
+
+function changesOfFields(before: ReadonlyMap<Bytes, Bytes>, after: ReadonlyMap<Bytes, Bytes>): readonly Change[] {
+  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
+    (name) => before.get(name) !== after.get(name),
+  );
+  const listed = changed.length <= CHANGES_MAX ? changed : changed.slice(0, CHANGES_MAX - 1);
+  const changes = listed.map((name) => changeOf(shortened(name), before.get(name), after.get(name)));
+  return listed === changed ? changes : [...changes, { field: `and ${changed.length - listed.length} more fields` }];
+}
+
+function changeOf(field: Bytes, before: Bytes | undefined, after: Bytes | undefined): Change {
+  if (before !== undefined && after !== undefined) return { field, ...middleOf(before, after) };
+  return {
+    field,
+    ...(before !== undefined && { before: shortened(before) }),
+    ...(after !== undefined && { after: shortened(after) }),
+  };
+}
+
+/** Of long values only where they differ, with a few bytes around it. */
+function middleOf(before: Bytes, after: Bytes): { readonly before: Bytes; readonly after: Bytes } {
+  if (before.length <= SHOWN_MAX && after.length <= SHOWN_MAX) return { before, after };
+  const shorter = Math.min(before.length, after.length);
+  let start = 0;
+  while (start < shorter && before[start] === after[start]) start++;
+  let end = 0;
+  while (end < shorter - start && before.at(-1 - end) === after.at(-1 - end)) end++;
+  const cut = (bytes: Bytes): Bytes => {
+    const from = boundaryAt(bytes, Math.max(0, start - CONTEXT));
+    const length = Math.min(SHOWN_MAX, bytes.length - end + CONTEXT - from);
+    return (from > 0 ? ELLIPSIS : "") + beginningOf(bytes.slice(from), length);
+  };
+  return { before: cut(before), after: cut(after) };
+}
+
+function shortened(bytes: Bytes): Bytes {
+  return beginningOf(bytes, SHOWN_MAX * 1.5);
+}

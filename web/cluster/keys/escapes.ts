@@ -1,0 +1,72 @@
+// A notation for any bytes that hides none of them: `bin/tenant/\x00\x01`. Visible UTF-8 stays as it is.
+import { arrayOf, type Bytes, bytesOf } from "../bytes.ts";
+
+/** A run of visible text, or the escapes for a run of other bytes. */
+export interface Piece {
+  readonly text: string;
+  readonly isEscape: boolean;
+}
+
+/** "lines": line feeds and tabs are layout, and stay. */
+export type Layout = "line" | "lines";
+
+/** Well-formed sequences (Unicode, table 3-7), or else one byte. */
+const CHARACTER =
+  /([ -~]+|[\xc2-\xdf][\x80-\xbf]|(?:\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf])[\x80-\xbf])|./gs;
+/** Controls, format characters such as the byte order mark, and all spaces but U+0020. */
+const INVISIBLE = /(?! )[\p{Cc}\p{Cf}\p{Z}]/u;
+const SHORT_ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
+const ESCAPED_BYTES: Readonly<Record<string, Bytes>> = { n: "\n", r: "\r", t: "\t", "\\": "\\" };
+
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+export function piecesOf(bytes: Bytes, layout: Layout): readonly Piece[] {
+  const pieces: { text: string; readonly isEscape: boolean }[] = [];
+  for (const [found, wellFormed] of bytes.matchAll(CHARACTER)) {
+    const text = found < "\x80" ? found : decoder.decode(arrayOf(found));
+    const isLayout = layout === "lines" && (found === "\n" || found === "\t");
+    const isEscape = !isLayout && (wellFormed === undefined || INVISIBLE.test(text));
+    const written = isEscape ? Array.from(found, escapeOf).join("") : text;
+    const last = pieces.at(-1);
+    if (last?.isEscape === isEscape) last.text += written;
+    else pieces.push({ text: written, isEscape });
+  }
+  return pieces;
+}
+
+/** Backslashes are doubled, so that `unescaped` returns the same bytes. */
+export function escaped(bytes: Bytes, layout: Layout): string {
+  return piecesOf(bytes, layout)
+    .map(({ text, isEscape }) => (isEscape ? text : text.replaceAll("\\", "\\\\")))
+    .join("");
+}
+
+/** A backslash that begins no escape stands for itself. */
+export function unescaped(text: string): Bytes {
+  return bytesOf(text).replace(
+    /\\(?:x([0-9a-fA-F]{2})|([nrt\\]))/g,
+    (_, hex: string | undefined, letter: string) =>
+      ESCAPED_BYTES[letter] ?? String.fromCharCode(Number.parseInt(hex ?? "", 16)),
+  );
+}
+
+/** A key as the page shows and accepts it. Different keys have different names, also if they differ in a space at an end. */
+export function nameOf(key: Bytes): string {
+  return escaped(key, "line").replace(/^ | $/g, "\\x20");
+}
+
+/** The nearest position at or before `at` that is not inside a character. */
+export function boundaryAt(bytes: Bytes, at: number): number {
+  for (let start = at; start >= Math.max(0, at - 3); start--)
+    if ((bytes.charCodeAt(start) & 0xc0) !== 0x80) return start;
+  return at;
+}
+
+/** At most `length` bytes from the beginning, and an ellipsis if there are more. */
+export function beginningOf(bytes: Bytes, length: number): Bytes {
+  return bytes.length <= length ? bytes : bytes.slice(0, boundaryAt(bytes, length)) + bytesOf("…");
+}
+
+function escapeOf(byte: Bytes): string {
+  return SHORT_ESCAPES[byte] ?? `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
+}

@@ -1,0 +1,252 @@
+// One key: its value, and everything that has happened to it.
+import type { JSX } from "preact";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { type Bytes, hexOf, textOf } from "../bytes.ts";
+import { useButtonList, useKeptFocus } from "../focus.ts";
+import { CallError, type MemberCalls } from "../member-calls.ts";
+import { count, counted, size } from "../numbers.ts";
+import { wordsOf } from "../refusals.ts";
+import { Changes } from "./changes.tsx";
+import { boundaryAt, nameOf } from "./escapes.ts";
+import { indentedJson } from "./json.ts";
+import { Delete, Edit } from "./key-acts.tsx";
+import { followKey, type KeyHistory, type Version } from "./key-history.ts";
+import { Escaped } from "./value.tsx";
+
+const TEXT_SHOWN_MAX = 50_000;
+const BYTES_SHOWN_MAX = 4096;
+const LISTED_MAX = 100;
+/** After a failed watch. */
+const RETRY_MS = 2000;
+
+interface HistoryProps {
+  readonly calls: MemberCalls;
+  readonly selected: Bytes;
+  readonly select: (key: Bytes | undefined) => void;
+  readonly isWritable: boolean;
+}
+
+/** Follows the key as long as it is shown. */
+function useHistory(calls: MemberCalls, key: Bytes) {
+  const [history, setHistory] = useState<KeyHistory>();
+  const [problem, setProblem] = useState("");
+  useEffect(() => {
+    const end = new AbortController();
+    let timer = 0;
+    const follow = async (): Promise<void> => {
+      try {
+        const changed = (next: KeyHistory): void => {
+          setHistory(next);
+          setProblem("");
+        };
+        await followKey(calls, key, { signal: end.signal, changed });
+      } catch (error) {
+        if (end.signal.aborted) return;
+        setProblem(error instanceof CallError ? wordsOf(error.message) : "the connection was lost");
+      }
+      if (!end.signal.aborted) timer = window.setTimeout(follow, RETRY_MS);
+    };
+    void follow();
+    return () => {
+      clearTimeout(timer);
+      end.abort();
+    };
+  }, [key]);
+  return { history, problem };
+}
+
+export function History({ calls, selected, select, isWritable }: HistoryProps): JSX.Element {
+  const { history, problem } = useHistory(calls, selected);
+  /** The revision that is shown; undefined: always the newest. */
+  const [chosen, choose] = useState<number>();
+  const [chosenForm, setForm] = useState<string>();
+  const [act, setAct] = useState<"edit" | "delete">();
+  const panel = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    // On a narrow screen it stands below the keys.
+    if (matchMedia("(max-width: 1100px)").matches) panel.current?.scrollIntoView({ block: "start" });
+  }, []);
+  const versions = history?.versions ?? [];
+  const shown = versions.find(({ revision }) => revision === chosen) ?? versions.at(-1);
+  const newest = versions.at(-1);
+  const show = (version: Version | undefined): void => choose(version === newest ? undefined : version?.revision);
+  const value = shown?.kv?.value;
+  const forms = useMemo(() => formsOf(value ?? ""), [value]);
+  const form = forms.find((one) => one === chosenForm) ?? forms[0] ?? "Text";
+  const name = useMemo(() => nameOf(selected), [selected]);
+  useKeptFocus(panel, () => panel.current?.querySelector<HTMLElement>(".buttons button"));
+  const close = (): void => setAct(undefined);
+  return (
+    <div class="history" ref={panel}>
+      <div class="line">
+        {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a long name scrolls */}
+        <h2 tabIndex={0}>
+          <code>{name}</code>
+        </h2>
+        {value !== undefined && (
+          <select aria-label="Show as" value={form} onChange={({ currentTarget }) => setForm(currentTarget.value)}>
+            {forms.map((one) => (
+              <option key={one}>{one}</option>
+            ))}
+          </select>
+        )}
+        <button type="button" class="plain close" aria-label="Close" onClick={() => select(undefined)}>
+          ✕
+        </button>
+      </div>
+      {problem !== "" && <p class="quiet">{history === undefined ? problem : `This may be out of date: ${problem}`}</p>}
+      {history !== undefined && newest === undefined && <p class="value-shown quiet">This key doesn't exist.</p>}
+      {versions.length > 1 && <Slider versions={versions} shown={shown} show={show} />}
+      {shown !== undefined && <ShownValue value={value} form={form} />}
+      {isWritable && newest !== undefined && (shown === newest || value !== undefined) && (
+        <div class="buttons">
+          <button type="button" class="button" onClick={() => setAct("edit")}>
+            {shown !== newest ? "Restore this value" : value === undefined ? "Create again" : "Edit"}
+          </button>
+          {newest.kv !== undefined && shown === newest && (
+            <button type="button" class="button" onClick={() => setAct("delete")}>
+              Delete
+            </button>
+          )}
+        </div>
+      )}
+      <Versions history={history} shown={shown} show={show} />
+      {act === "edit" && (
+        <Edit
+          calls={calls}
+          name={selected}
+          current={newest?.kv}
+          from={value ?? ""}
+          close={close}
+          saved={() => choose(undefined)}
+        />
+      )}
+      {act === "delete" && <Delete calls={calls} name={selected} current={newest?.kv} close={close} />}
+    </div>
+  );
+}
+
+type Form = "JSON" | "Text" | "Bytes";
+
+/** The forms in which a value can be shown, the default first. */
+function formsOf(value: Bytes): readonly Form[] {
+  if (textOf(value) === undefined) return ["Bytes", "Text"];
+  return indentedJson(value) === undefined ? ["Text", "Bytes"] : ["JSON", "Text", "Bytes"];
+}
+
+function ShownValue({ value, form }: { readonly value: Bytes | undefined; readonly form: Form }): JSX.Element {
+  const whole = useMemo(() => (value && form === "JSON" ? indentedJson(value) : value), [value, form]);
+  if (value === undefined || whole === undefined) return <p class="value-shown quiet">deleted</p>;
+  if (value === "") return <p class="value-shown quiet">empty</p>;
+  const shown = whole.slice(0, form === "Bytes" ? BYTES_SHOWN_MAX : boundaryAt(whole, TEXT_SHOWN_MAX));
+  return (
+    <>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls */}
+      <pre class="value-shown" tabIndex={0}>
+        {form === "Bytes" ? hexOf(shown) : <Escaped bytes={shown} layout="lines" />}
+      </pre>
+      {shown.length < whole.length && <p class="quiet">The value has {size(value.length)}; this is its beginning.</p>}
+    </>
+  );
+}
+
+/** A line of revisions, with a mark for each version. */
+function Slider({
+  versions,
+  shown,
+  show,
+}: {
+  readonly versions: readonly Version[];
+  readonly shown: Version | undefined;
+  readonly show: (version: Version | undefined) => void;
+}): JSX.Element {
+  const line = useRef<HTMLDivElement>(null);
+  const [first, last] = [versions[0]?.revision ?? 0, versions.at(-1)?.revision ?? 1];
+  const partOf = ({ revision }: Version): number => (revision - first) / Math.max(1, last - first);
+  const place = shown === undefined ? -1 : versions.indexOf(shown);
+  const drag = (event: PointerEvent): void => {
+    const box = line.current?.getBoundingClientRect();
+    if (box === undefined || event.buttons === 0) return;
+    const part = (event.clientX - box.left) / box.width;
+    const distance = (version: Version): number => Math.abs(partOf(version) - part);
+    show(versions.reduce((nearest, version) => (distance(version) < distance(nearest) ? version : nearest)));
+  };
+  const pressed = (event: KeyboardEvent): void => {
+    const to = {
+      ArrowLeft: place - 1,
+      ArrowDown: place - 1,
+      ArrowRight: place + 1,
+      ArrowUp: place + 1,
+      Home: 0,
+      End: versions.length - 1,
+    }[event.key];
+    if (to === undefined) return;
+    event.preventDefault();
+    show(versions[Math.min(versions.length - 1, Math.max(0, to))]);
+  };
+  return (
+    <div
+      class="slider"
+      role="slider"
+      tabIndex={0}
+      aria-label="Revision"
+      aria-valuemin={0}
+      aria-valuemax={versions.length - 1}
+      aria-valuenow={place}
+      aria-valuetext={`revision ${count(shown?.revision ?? 0)}, version ${place + 1} of ${versions.length}`}
+      onKeyDown={pressed}
+      onPointerDown={(event) => {
+        event.currentTarget.setPointerCapture(event.pointerId);
+        drag(event);
+      }}
+      onPointerMove={drag}
+    >
+      <div class="track" ref={line}>
+        {versions.map((version) => (
+          <i key={version.revision} style={{ left: `${partOf(version) * 100}%` }} />
+        ))}
+        {shown !== undefined && <b style={{ left: `${partOf(shown) * 100}%` }} />}
+      </div>
+    </div>
+  );
+}
+
+function Versions({
+  history,
+  shown,
+  show,
+}: {
+  readonly history: KeyHistory | undefined;
+  readonly shown: Version | undefined;
+  readonly show: (version: Version) => void;
+}): JSX.Element | null {
+  const list = useButtonList<HTMLOListElement>();
+  if (history === undefined) return null;
+  const { versions, isCompacted, dropped } = history;
+  const listed = versions.slice(-LISTED_MAX);
+  const hidden = versions.length - listed.length + dropped;
+  return (
+    <ol class="versions" {...list}>
+      {listed
+        .map((version, place) => ({ version, before: versions[versions.length - listed.length + place - 1] }))
+        .reverse()
+        .map(({ version, before }) => (
+          <li key={version.revision} data-selected={version === shown || undefined}>
+            <button type="button" onClick={() => show(version)} aria-current={version === shown || undefined}>
+              <span>{version.kv === undefined ? "" : `v${version.kv.version}`}</span>
+              <span class="quiet">{count(version.revision)}</span>
+              <span class="changes">
+                {version.kv === undefined ? (
+                  "deleted"
+                ) : (
+                  <Changes before={before?.kv?.value} after={version.kv.value} same="the same value again" />
+                )}
+              </span>
+            </button>
+          </li>
+        ))}
+      {hidden > 0 && <li class="quiet earlier">{counted(hidden, "earlier version")} not listed</li>}
+      {isCompacted && hidden === 0 && <li class="quiet earlier">Earlier versions are compacted.</li>}
+    </ol>
+  );
+}

@@ -1,0 +1,65 @@
+// JSON as it was written. JSON.parse would round numbers, drop duplicate names and reorder numeric ones, so these functions work on tokens.
+import { type Bytes, textOf } from "../bytes.ts";
+
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^ \t\r\n{}[\],:]+/g;
+/** Indentation grows with the square of the depth. */
+const DEPTH_MAX = 32;
+
+/** An object or array with one member per line. Only white space between tokens changes. Undefined: it is neither, or too deep. */
+export function indentedJson(value: Bytes): Bytes | undefined {
+  const tokens = tokensOf(value);
+  if (tokens === undefined) return undefined;
+  let [written, depth, previous] = ["", 0, ""];
+  for (const token of tokens) {
+    if (closes(token)) depth--;
+    if (opens(previous) !== closes(token) || previous === ",") written += `\n${"  ".repeat(depth)}`;
+    written += token === ":" ? ": " : token;
+    if (opens(token) && ++depth > DEPTH_MAX) return undefined;
+    previous = token;
+  }
+  return written;
+}
+
+/** The leaves of an object by their dotted paths. Arrays are leaves. Undefined: it is no object, is too deep, or has a path twice. */
+export function fieldsOf(value: Bytes): ReadonlyMap<Bytes, Bytes> | undefined {
+  const tokens = tokensOf(value);
+  if (tokens?.[0] !== "{") return undefined;
+  const fields = new Map<Bytes, Bytes>();
+  const path: Bytes[] = [];
+  for (let at = 1; at < tokens.length; at++) {
+    const token = tokens[at] ?? "";
+    if (token === "}") path.pop();
+    if (token === "}" || token === ",") continue;
+    const [name, start] = [token.slice(1, -1), at + 2];
+    if (tokens[start] === "{" && tokens[start + 1] !== "}") {
+      if (path.push(name) > DEPTH_MAX) return undefined;
+      at = start;
+      continue;
+    }
+    const field = [...path, name].join(".");
+    if (fields.has(field)) return undefined;
+    at = lastOfValue(tokens, start);
+    fields.set(field, tokens.slice(start, at + 1).join(""));
+  }
+  return fields;
+}
+
+function tokensOf(value: Bytes): readonly Bytes[] | undefined {
+  if (!/^\s*[[{]/.test(value)) return undefined;
+  try {
+    JSON.parse(textOf(value) ?? "");
+  } catch {
+    return undefined;
+  }
+  return value.match(TOKEN) ?? undefined;
+}
+
+function lastOfValue(tokens: readonly Bytes[], start: number): number {
+  for (let [at, depth] = [start, 0]; ; at++) {
+    depth += Number(opens(tokens[at])) - Number(closes(tokens[at]));
+    if (depth === 0) return at;
+  }
+}
+
+const opens = (token: Bytes | undefined): boolean => token === "{" || token === "[";
+const closes = (token: Bytes | undefined): boolean => token === "}" || token === "]";

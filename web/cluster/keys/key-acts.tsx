@@ -1,0 +1,80 @@
+// The dialogs that change or delete a key.
+import type { JSX } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import type { Bytes } from "../bytes.ts";
+import { Dialog } from "../dialog.tsx";
+import type { KeyValue, MemberCalls } from "../member-calls.ts";
+import { count } from "../numbers.ts";
+import { Changes } from "./changes.tsx";
+import { bytesOfDraft, draftOf, type Notation } from "./draft.ts";
+import { beginningOf, nameOf } from "./escapes.ts";
+import { writeKey } from "./writes.ts";
+
+const TITLE_BYTES_MAX = 80;
+
+const NOTES: Readonly<Record<Notation, string>> = {
+  plain: "",
+  crlf: "Its lines end with CRLF. New lines will, too.",
+  escaped: "Invisible bytes are written as \\r or \\xNN, and a backslash as \\\\.",
+};
+
+interface ActProps {
+  readonly calls: MemberCalls;
+  readonly name: Bytes;
+  /** Undefined: the key doesn't exist. */
+  readonly current: KeyValue | undefined;
+  readonly close: () => void;
+}
+
+/** `from`: the value that the editor begins with. */
+export function Edit(props: ActProps & { readonly from: Bytes; readonly saved: () => void }): JSX.Element {
+  const { calls, name, current, from, close, saved } = props;
+  // What the user has seen: a concurrent change must not be lost.
+  const [seen] = useState(current);
+  const [draft, setDraft] = useState(() => draftOf(from));
+  const value = useMemo(() => bytesOfDraft(draft), [draft]);
+  const run = async (): Promise<void> => {
+    await writeKey(calls, { key: name, value, seenRevision: seen?.modRevision ?? 0 });
+    saved();
+  };
+  return (
+    <Dialog title={`Save ${titleOf(name)}`} close={close} act={{ label: "Save", run }}>
+      <label>
+        Value
+        <textarea
+          class="code"
+          rows={10}
+          value={draft.text}
+          onInput={({ currentTarget }) => setDraft({ ...draft, text: currentTarget.value })}
+          spellcheck={false}
+          autofocus
+        />
+      </label>
+      {draft.notation !== "plain" && <p class="quiet">{NOTES[draft.notation]}</p>}
+      <p class="changes">
+        <Changes before={seen?.value} after={value} same="no change" />
+      </p>
+      <p class="quiet">
+        {seen === undefined
+          ? "The key is created without a lease, and only if it still doesn't exist."
+          : `It is saved only if the key has not changed since revision ${count(seen.modRevision)}.`}
+        {seen !== undefined && seen.lease !== "0" && " The key keeps its lease."}
+      </p>
+    </Dialog>
+  );
+}
+
+export function Delete({ calls, name, current, close }: ActProps): JSX.Element {
+  const [seen] = useState(current);
+  const run = (): Promise<void> =>
+    writeKey(calls, { key: name, value: undefined, seenRevision: seen?.modRevision ?? 0 });
+  return (
+    <Dialog title={`Delete ${titleOf(name)}?`} close={close} act={{ label: "Delete", run }}>
+      <p>Its history stays here until it is compacted, so the value can be put back.</p>
+    </Dialog>
+  );
+}
+
+function titleOf(key: Bytes): string {
+  return nameOf(beginningOf(key, TITLE_BYTES_MAX));
+}

@@ -1,0 +1,64 @@
+// All versions of a key that the cluster still knows, and those that come: one watch from the beginning of the history.
+import { type Bytes, toBase64 } from "../bytes.ts";
+import {
+  CallError,
+  type KeyValue,
+  keyValueOf,
+  type MemberCalls,
+  resultsOf,
+  type WatchResult,
+} from "../member-calls.ts";
+
+export interface Version {
+  /** The revision that made it. */
+  readonly revision: number;
+  /** Undefined: the key was deleted. */
+  readonly kv: KeyValue | undefined;
+}
+
+export interface KeyHistory {
+  /** Oldest first. */
+  readonly versions: readonly Version[];
+  /** Earlier versions existed, and are compacted away. */
+  readonly isCompacted: boolean;
+  /** Versions that this page has dropped, because there are too many. */
+  readonly dropped: number;
+}
+
+const VERSIONS_MAX = 500;
+
+/** Calls `changed` with the history, and again after each change, until `signal` aborts. Rejects with CallError. */
+export async function followKey(
+  calls: MemberCalls,
+  key: Bytes,
+  { signal, changed }: { readonly signal: AbortSignal; readonly changed: (history: KeyHistory) => void },
+): Promise<void> {
+  let versions: readonly Version[] = [];
+  let dropped = 0;
+  // The watch replays the past in portions. Until it has reached this revision, its newest version is not the key's value.
+  const current = (await calls.range({ from: key, keysOnly: true })).kvs[0]?.modRevision ?? 0;
+  for (let from = 1; !signal.aborted; ) {
+    const question = { create_request: { key: toBase64(key), start_revision: from } };
+    let compacted = 0;
+    for await (const result of resultsOf<WatchResult>(await calls.open("watch", question, signal))) {
+      compacted = Number(result.compact_revision ?? 0);
+      if (compacted > 0) break;
+      if (result.canceled) throw new CallError(403, result.cancel_reason ?? "the member has ended the watch");
+      const fresh = (result.events ?? []).map(({ type, kv = {} }): Version => {
+        const read = keyValueOf(kv);
+        return { revision: read.modRevision, kv: type === "DELETE" ? undefined : read };
+      });
+      versions = [...versions, ...fresh];
+      dropped += Math.max(0, versions.length - VERSIONS_MAX);
+      versions = versions.slice(-VERSIONS_MAX);
+      if ((versions.at(-1)?.revision ?? 0) < current && from <= current) continue;
+      const first = versions.find(({ kv }) => kv !== undefined)?.kv;
+      changed({ versions, dropped, isCompacted: dropped === 0 && first !== undefined && first.version > 1 });
+    }
+    if (compacted === 0) return;
+    from = compacted + 1;
+    // What the key was when the history begins; its own revision may be older.
+    const { kvs } = await calls.range({ from: key, revision: compacted });
+    versions = kvs.map((kv) => ({ revision: kv.modRevision, kv }));
+  }
+}

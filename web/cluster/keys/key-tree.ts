@@ -1,0 +1,112 @@
+// Keys as a tree, read a hundred rows at a time: a group of a million keys costs no more than a count.
+import { type Bytes, endOf } from "../bytes.ts";
+import { CallError, type KeyValue } from "../member-calls.ts";
+import type { KeyReader } from "./rights.ts";
+
+/** Rows that are read at once. */
+export const ROWS = 100;
+const SLASH = "/";
+
+export type Row =
+  | { readonly type: "group"; readonly prefix: Bytes; readonly count: number }
+  /** Without a value if the values here are too large to list. */
+  | { readonly type: "key"; readonly key: Bytes; readonly kv: KeyValue | undefined };
+
+/** The rows below a prefix, as far as they have been read. */
+export interface Level {
+  readonly rows: readonly Row[];
+  /** All keys below the prefix. */
+  readonly count: number;
+  readonly revision: number;
+  /** Where the next rows begin; undefined: these are all. */
+  readonly next: Bytes | undefined;
+  /** How many keys follow. */
+  readonly remaining: number;
+}
+
+/** Reads at least `rows` rows below a prefix, or all. Few keys are listed whole, many by their next part up to a slash. */
+export async function readLevel(calls: KeyReader, prefix: Bytes, rows: number = ROWS): Promise<Level> {
+  const first = await calls.range({ from: prefix, to: endOf(prefix), limit: ROWS, keysOnly: true });
+  const { count, revision } = first;
+  if (prefix !== "" && count <= ROWS) {
+    const keys = await withValues(calls, first.kvs);
+    return { rows: keys, count, revision, next: undefined, remaining: 0 };
+  }
+  const found: Row[] = [];
+  let [batch, next, remaining]: [typeof first, Bytes | undefined, number] = [first, prefix, count];
+  for (;;) {
+    const grouped = await groupsOf(calls, batch, prefix);
+    found.push(...grouped.rows);
+    remaining -= grouped.passed;
+    next = remaining > 0 ? grouped.next : undefined;
+    if (next === undefined || found.length >= rows) break;
+    batch = await calls.range({ from: next, to: endOf(prefix), limit: ROWS, keysOnly: true });
+    if (batch.kvs.length === 0) {
+      next = undefined;
+      break;
+    }
+  }
+  return { rows: found, count, revision, next, remaining: next === undefined ? 0 : remaining };
+}
+
+interface Grouped {
+  readonly rows: readonly Row[];
+  /** The keys that these rows stand for. */
+  readonly passed: number;
+  readonly next: Bytes;
+}
+
+/** The rows for consecutive keys. The last group may go on beyond them: then it is counted, and passed over. */
+async function groupsOf(
+  calls: KeyReader,
+  { kvs }: { readonly kvs: readonly KeyValue[] },
+  prefix: Bytes,
+): Promise<Grouped> {
+  const groups: { prefix: Bytes; kvs: KeyValue[] }[] = [];
+  for (const kv of kvs) {
+    const slash = kv.key.indexOf(SLASH, prefix.length);
+    const group = slash < 0 || slash === kv.key.length - 1 ? kv.key : kv.key.slice(0, slash + 1);
+    const last = groups.at(-1);
+    if (last?.prefix === group) last.kvs.push(kv);
+    else groups.push({ prefix: group, kvs: [kv] });
+  }
+  const last = groups.at(-1);
+  const lastKey = kvs.at(-1)?.key ?? "";
+  const isOpen = last !== undefined && last.prefix !== lastKey && kvs.length === ROWS;
+  const lastCount = isOpen
+    ? (await calls.range({ from: last.prefix, to: endOf(last.prefix), countOnly: true })).count
+    : 0;
+  const single = groups.filter((group) => group.kvs.length === 1 && !(group === last && lastCount > 1));
+  const keys = new Map(
+    (
+      await withValues(
+        calls,
+        single.flatMap((group) => group.kvs),
+      )
+    ).map((row) => [row.key, row]),
+  );
+  const rows = groups.map((group): Row => {
+    const only = keys.get(group.kvs[0]?.key ?? "");
+    const count = group === last && isOpen ? lastCount : group.kvs.length;
+    return only ?? { type: "group", prefix: group.prefix, count };
+  });
+  const passed = kvs.length + (isOpen ? lastCount - (last?.kvs.length ?? 0) : 0);
+  return { rows, passed, next: isOpen ? endOf(last?.prefix ?? "") : `${lastKey}\0` };
+}
+
+/** Reads the values of keys in order. Between them there may be others, so keys are read in runs. */
+async function withValues(calls: KeyReader, kvs: readonly KeyValue[]): Promise<(Row & { type: "key" })[]> {
+  const [first, last] = [kvs[0], kvs.at(-1)];
+  if (first === undefined || last === undefined) return [];
+  const values = new Map<Bytes, KeyValue>();
+  try {
+    const range = await calls.range({ from: first.key, to: `${last.key}\0`, limit: kvs.length });
+    for (const kv of range.kvs) values.set(kv.key, kv);
+    const missing = kvs.filter(({ key }) => !values.has(key)).slice(0, ROWS);
+    for (const { kvs: found } of await Promise.all(missing.map(({ key }) => calls.range({ from: key }))))
+      for (const kv of found) values.set(kv.key, kv);
+  } catch (error) {
+    if (!(error instanceof CallError) || error.status !== 413) throw error;
+  }
+  return kvs.map(({ key }) => ({ type: "key", key, kv: values.get(key) }));
+}

@@ -1,0 +1,381 @@
+// The keys as a tree, with a search for prefixes.
+import type { JSX } from "preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Rights } from "../../../src/server/ui/status.ts";
+import type { Bytes } from "../bytes.ts";
+import { useButtonList } from "../focus.ts";
+import { type Leases, timeLeft } from "../leases.ts";
+import { CallError, type MemberCalls } from "../member-calls.ts";
+import { count, counted } from "../numbers.ts";
+import { wordsOf } from "../refusals.ts";
+import { beginningOf, nameOf, unescaped } from "./escapes.ts";
+import { type Level, ROWS, type Row, readLevel } from "./key-tree.ts";
+import { NewKey } from "./new-key.tsx";
+import { type KeyReader, mayReadPrefix, permittedKeys } from "./rights.ts";
+import { KeyName, Value } from "./value.tsx";
+
+/** A busy cluster has a new revision each millisecond. */
+const REFRESH_MS = 2000;
+
+interface KeysProps {
+  readonly calls: MemberCalls;
+  /** Keys are read again when it has grown. */
+  readonly revision: number;
+  readonly rights: Rights;
+  readonly mayCreate: boolean;
+  readonly selected: Bytes | undefined;
+  readonly select: (key: Bytes | undefined) => void;
+  /** Undefined: not known. */
+  readonly leases: Leases | undefined;
+  /** Receives the leases of the listed keys. */
+  readonly timed: { current: readonly string[] };
+  readonly now: number;
+  /** A prefix, with escapes. */
+  readonly search: string;
+  readonly setSearch: (search: string) => void;
+}
+
+/** The levels that are open, by their prefixes. */
+type Levels = ReadonlyMap<Bytes, Level | CallError>;
+
+/** Reads the open levels, and again when there is a new revision. */
+function useLevels(calls: KeyReader, root: Bytes, revision: number) {
+  const [levels, setLevels] = useState<Levels>(new Map());
+  /** How many rows of each open level are wanted. */
+  const wanted = useRef(new Map<Bytes, number>());
+  const state = useRef({ readAt: Number.NEGATIVE_INFINITY, readRevision: -1, timer: 0, isOpened: false });
+  /** Reads are numbered, because a slow one can end after a later one. `shown` has the number of each level's rows. */
+  const reads = useRef({ begun: 0, shown: new Map<Bytes, number>() }).current;
+  const read = async (prefix: Bytes): Promise<void> => {
+    const number = ++reads.begun;
+    const level = await readLevel(calls, prefix, wanted.current.get(prefix)).catch((error: unknown) => {
+      if (error instanceof CallError) return error;
+      throw error;
+    });
+    if (!wanted.current.has(prefix) || number < (reads.shown.get(prefix) ?? 0)) return;
+    reads.shown.set(prefix, number);
+    setLevels((before) => new Map(before).set(prefix, level));
+  };
+  const open = (prefix: Bytes, rows = ROWS): void => {
+    wanted.current.set(prefix, rows);
+    void read(prefix);
+  };
+  const close = (prefix: Bytes): void => {
+    wanted.current.delete(prefix);
+    setLevels((before) => new Map([...before].filter(([known]) => known !== prefix)));
+  };
+  useEffect(() => {
+    wanted.current = new Map([[root, ROWS]]);
+    const timer = setTimeout(
+      () => {
+        setLevels((before) => new Map([...before].filter(([prefix]) => prefix === root)));
+        void read(root);
+      },
+      root === "" ? 0 : 120,
+    );
+    return () => clearTimeout(timer);
+  }, [root]);
+  // The first look shows more than a list of groups.
+  const top = levels.get("");
+  useEffect(() => {
+    if (state.current.isOpened || top === undefined || top instanceof CallError) return;
+    state.current.isOpened = true;
+    for (const prefix of firstOpened(top)) open(prefix);
+  }, [top]);
+  useEffect(() => {
+    const now = state.current;
+    if (revision === now.readRevision) return;
+    const refresh = async (): Promise<void> => {
+      now.readAt = performance.now();
+      now.readRevision = revision;
+      for (const prefix of [...wanted.current.keys()]) await read(prefix);
+    };
+    clearTimeout(now.timer);
+    now.timer = window.setTimeout(refresh, Math.max(0, now.readAt + REFRESH_MS - performance.now()));
+  }, [revision]);
+  return { levels, open, close };
+}
+
+const FIRST_ROWS_MAX = 20;
+
+/** The groups to open at first: as large as they fit on a screen. */
+function firstOpened({ rows }: Level): readonly Bytes[] {
+  let room = FIRST_ROWS_MAX - rows.length;
+  const groups = rows.filter((row) => row.type === "group").toSorted((a, b) => b.count - a.count);
+  const opened = groups.filter(({ count: keys }) => {
+    const fits = keys <= room;
+    if (fits) room -= keys;
+    return fits;
+  });
+  return opened.map(({ prefix }) => prefix);
+}
+
+export function Keys(props: KeysProps): JSX.Element {
+  const { calls, rights, revision, mayCreate, selected, select, leases, timed, now, search, setSearch } = props;
+  const [isCreating, setCreating] = useState(false);
+  const root = unescaped(search);
+  const { levels, open, close } = useLevels(permittedKeys(calls, rights), root, revision);
+  const field = useRef<HTMLInputElement>(null);
+  useSlash(field);
+  const list = useButtonList<HTMLTableSectionElement>(() => field.current?.focus());
+  const enterList = (event: KeyboardEvent): void => {
+    if (event.key !== "ArrowDown") return;
+    event.preventDefault();
+    list.ref.current?.querySelector("button")?.focus();
+  };
+  const top = levels.get(root);
+  const isEmpty = top !== undefined && !(top instanceof CallError) && top.rows.length === 0;
+  const isWhole = mayReadPrefix(rights, root);
+  const listedLeases = new Set<string>();
+  const leftOf = (id = "0"): string => {
+    if (id === "0") return "";
+    const lease = BigInt(id).toString(16);
+    listedLeases.add(lease);
+    return timeLeft(leases, lease, now) ?? "yes";
+  };
+  const show = (prefix: Bytes, depth: number): readonly JSX.Element[] => {
+    const level = levels.get(prefix);
+    if (level === undefined) return [<Note key={`${prefix}…`} depth={depth} text="Reading" />];
+    if (level instanceof CallError) return [<Note key={`${prefix}!`} depth={depth} text={wordsOf(level.message)} />];
+    const rows = level.rows.flatMap((row): JSX.Element[] => {
+      if (row.type === "key")
+        return [
+          <KeyRow
+            left={leftOf(row.kv?.lease)}
+            key={row.key}
+            row={row}
+            below={prefix}
+            depth={depth}
+            isSelected={row.key === selected}
+            select={select}
+          />,
+        ];
+      const isOpen = levels.has(row.prefix);
+      const toggle = (): void => (isOpen ? close(row.prefix) : open(row.prefix));
+      return [
+        <GroupRow key={`${row.prefix}/`} row={row} below={prefix} depth={depth} isOpen={isOpen} toggle={toggle} />,
+        ...(isOpen ? show(row.prefix, depth + 1) : []),
+      ];
+    });
+    if (level.next === undefined) return rows;
+    const more = (): void => open(prefix, level.rows.length + ROWS);
+    return [...rows, <MoreRow key={`${prefix}+`} depth={depth} remaining={level.remaining} more={more} />];
+  };
+  const rows = top === undefined ? [] : show(root, 0);
+  timed.current = [...listedLeases];
+  return (
+    <div class="keys">
+      <div class="search">
+        <svg width="13" height="13" viewBox="0 0 13 13" aria-hidden="true">
+          <path
+            d="M9 9l3.2 3.2M5.3 9.6a4.3 4.3 0 1 1 0-8.6 4.3 4.3 0 0 1 0 8.6z"
+            fill="none"
+            stroke="currentColor"
+            stroke-width="1.5"
+          />
+        </svg>
+        <input
+          ref={field}
+          type="search"
+          placeholder="Key or prefix"
+          aria-label="Key or prefix"
+          spellcheck={false}
+          autocapitalize="none"
+          value={search}
+          onInput={({ currentTarget }) => setSearch(currentTarget.value)}
+          onKeyDown={enterList}
+        />
+        <span class="quiet">
+          {top !== undefined &&
+            !(top instanceof CallError) &&
+            (isWhole
+              ? `${counted(top.count, "key")} at revision ${count(top.revision)}`
+              : `${counted(top.count, "key")} that you may read`)}
+        </span>
+        {mayCreate && (
+          <button type="button" class="plain" onClick={() => setCreating(true)}>
+            New key
+          </button>
+        )}
+      </div>
+      {isCreating && (
+        <NewKey calls={calls} rights={rights} prefix={search} close={() => setCreating(false)} select={select} />
+      )}
+      {isEmpty && <Empty prefix={root} isWhole={isWhole} />}
+      {!isEmpty && (
+        <div class="scroll">
+          <table onKeyDown={toggleGroup}>
+            <thead>
+              <tr>
+                <th scope="col">Key</th>
+                <th scope="col">Value</th>
+                <th scope="col" class="number">
+                  Revision
+                </th>
+                <th scope="col" class="number lease">
+                  Lease
+                </th>
+              </tr>
+            </thead>
+            <tbody {...list}>{rows}</tbody>
+          </table>
+        </div>
+      )}
+    </div>
+  );
+}
+
+function Empty({ prefix, isWhole }: { readonly prefix: Bytes; readonly isWhole: boolean }): JSX.Element {
+  if (prefix === "" && !isWhole)
+    return (
+      <div class="empty">
+        <p>There is no key that you may read.</p>
+      </div>
+    );
+  if (prefix !== "")
+    return (
+      <div class="empty">
+        <p>
+          No key {!isWhole && "that you may read "}begins with <code>{nameOf(beginningOf(prefix, 200))}</code>.
+        </p>
+      </div>
+    );
+  return (
+    <div class="empty">
+      <h2>There are no keys yet</h2>
+      <p>Write the first one in a terminal:</p>
+      <pre>{`keelson --endpoints ${location.host} put greeting hello`}</pre>
+      <p class="quiet">
+        etcdctl does the same. In a clone of Keelson, the program is <code>bin/keelson</code>.
+      </p>
+    </div>
+  );
+}
+
+interface RowPlace {
+  /** The prefix that the rows above have already said. */
+  readonly below: Bytes;
+  readonly depth: number;
+}
+
+const indent = (depth: number) => ({ paddingLeft: `${depth * 1.375}rem` });
+
+/** What follows the group's prefix; the whole key if nothing does. */
+function restOf(key: Bytes, { below, depth }: RowPlace): Bytes {
+  return (depth > 0 && key.slice(below.length)) || key;
+}
+
+function GroupRow({
+  row,
+  below,
+  depth,
+  isOpen,
+  toggle,
+}: RowPlace & {
+  readonly row: Row & { type: "group" };
+  readonly isOpen: boolean;
+  readonly toggle: () => void;
+}): JSX.Element {
+  return (
+    <tr class="group">
+      <td>
+        <button type="button" class="row" aria-expanded={isOpen} style={indent(depth)} onClick={toggle}>
+          <span class="twist" aria-hidden="true" />
+          <KeyName bytes={restOf(row.prefix, { below, depth })} />
+        </button>
+      </td>
+      <td class="quiet" colSpan={3}>
+        {counted(row.count, "key")}
+      </td>
+    </tr>
+  );
+}
+
+function KeyRow({
+  row: { key, kv },
+  below,
+  depth,
+  left,
+  isSelected,
+  select,
+}: RowPlace & {
+  readonly row: Row & { type: "key" };
+  /** How long its lease lasts, if it has one. */
+  readonly left: string;
+  readonly isSelected: boolean;
+  readonly select: (key: Bytes) => void;
+}): JSX.Element {
+  return (
+    <tr class="key" data-selected={isSelected || undefined} onClick={() => select(key)}>
+      <td>
+        <button
+          type="button"
+          class="row"
+          aria-current={isSelected || undefined}
+          style={indent(depth)}
+          title={nameOf(beginningOf(key, 1000))}
+        >
+          <KeyName bytes={restOf(key, { below, depth })} />
+        </button>
+      </td>
+      <td class="value">
+        {kv === undefined ? <span class="quiet">not read: select it to see it</span> : <Value bytes={kv.value} />}
+      </td>
+      <td class="number quiet">{kv === undefined ? "" : count(kv.modRevision)}</td>
+      <td class="number lease quiet">{left}</td>
+    </tr>
+  );
+}
+
+function MoreRow({
+  depth,
+  remaining,
+  more,
+}: {
+  readonly depth: number;
+  readonly remaining: number;
+  readonly more: () => void;
+}): JSX.Element {
+  return (
+    <tr>
+      <td colSpan={4}>
+        <button type="button" class="row more" style={indent(depth)} onClick={more}>
+          Show more: {counted(remaining, "key")} left
+        </button>
+      </td>
+    </tr>
+  );
+}
+
+function Note({ depth, text }: { readonly depth: number; readonly text: string }): JSX.Element {
+  return (
+    <tr>
+      <td colSpan={4} class="quiet">
+        <span style={indent(depth)}>{text}</span>
+      </td>
+    </tr>
+  );
+}
+
+/** The right and left arrow keys open and close a group. */
+function toggleGroup(event: KeyboardEvent): void {
+  const button = event.target as HTMLButtonElement;
+  const opposite = { ArrowRight: "false", ArrowLeft: "true" }[event.key];
+  if (button.getAttribute("aria-expanded") !== opposite) return;
+  event.preventDefault();
+  button.click();
+}
+
+/** The slash goes to the search, as everywhere in these pages. */
+function useSlash(field: { readonly current: HTMLInputElement | null }): void {
+  useLayoutEffect(() => {
+    const pressed = (event: KeyboardEvent): void => {
+      if (event.key !== "/" || (event.target instanceof Element && event.target.matches("input, textarea, select")))
+        return;
+      event.preventDefault();
+      field.current?.focus();
+    };
+    addEventListener("keydown", pressed);
+    return () => removeEventListener("keydown", pressed);
+  }, []);
+}

@@ -1,0 +1,132 @@
+// The changes of all keys with a prefix, as they come.
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { type Bytes, endOf, toBase64 } from "../bytes.ts";
+import { useButtonList } from "../focus.ts";
+import {
+  CallError,
+  type KeyValue,
+  keyValueOf,
+  type MemberCalls,
+  resultsOf,
+  type WatchResult,
+} from "../member-calls.ts";
+import { count } from "../numbers.ts";
+import { wordsOf } from "../refusals.ts";
+import { beginningOf, nameOf } from "./escapes.ts";
+import { KeyName, Value } from "./value.tsx";
+
+const SHOWN_MAX = 60;
+/** A busy cluster changes more often than anyone can read. */
+const SHOW_EVERY_MS = 250;
+
+interface LiveProps {
+  readonly calls: MemberCalls;
+  readonly prefix: Bytes;
+  /** The user may read every key with the prefix. */
+  readonly mayWatch: boolean;
+  readonly select: (key: Bytes) => void;
+}
+
+interface Happened {
+  readonly kv: KeyValue;
+  readonly isDeleted: boolean;
+}
+
+export function Live({ calls, prefix, mayWatch, select }: LiveProps): JSX.Element {
+  const [isWanted, setOn] = useState(false);
+  const isOn = isWanted && mayWatch;
+  const list = useButtonList<HTMLOListElement>();
+  const { events, total, problem } = useChanges(calls, isOn ? prefix : undefined);
+  const where = prefix === "" ? "all keys" : nameOf(beginningOf(prefix, 28));
+  return (
+    <div class="history">
+      <div class="line">
+        <h2>{isOn ? "Changes as they come" : "No key is selected"}</h2>
+        {isOn && (
+          <span class="quiet">{total > events.length ? `last ${events.length} of ${count(total)}` : count(total)}</span>
+        )}
+      </div>
+      {!isOn && (
+        <p class="quiet">
+          Select a key to see its value, and how it became what it is.{" "}
+          {mayWatch ? "Or watch what clients write." : "To watch changes, search for a prefix that you may read."}
+        </p>
+      )}
+      {mayWatch && (
+        <div class="buttons">
+          <button type="button" class="button" aria-pressed={isOn} onClick={() => setOn(!isOn)}>
+            {isOn ? "Stop" : `Watch ${where}`}
+          </button>
+        </div>
+      )}
+      {problem !== "" && <p class="quiet">{problem}</p>}
+      {isOn && total === 0 && problem === "" && <p class="quiet">Nothing has changed yet.</p>}
+      <ol class="events" {...list}>
+        {events.map(({ kv, isDeleted }) => (
+          <li key={`${kv.modRevision} ${kv.key}`}>
+            <button type="button" onClick={() => select(kv.key)}>
+              <span class="line">
+                <code>
+                  <KeyName bytes={kv.key} />
+                </code>
+                <span class="quiet">{count(kv.modRevision)}</span>
+              </span>
+              <span class="event-value">
+                {isDeleted ? <span class="quiet">deleted</span> : <Value bytes={kv.value} />}
+              </span>
+            </button>
+          </li>
+        ))}
+      </ol>
+    </div>
+  );
+}
+
+/** The last changes, newest first, while there is a prefix. */
+function useChanges(calls: MemberCalls, prefix: Bytes | undefined) {
+  const [seen, setSeen] = useState<{ events: readonly Happened[]; total: number }>({ events: [], total: 0 });
+  const [problem, setProblem] = useState("");
+  useEffect(() => {
+    setSeen({ events: [], total: 0 });
+    setProblem("");
+    if (prefix === undefined) return undefined;
+    const end = new AbortController();
+    let fresh: Happened[] = [];
+    let arrived = 0;
+    const show = (): void => {
+      if (fresh.length === 0) return;
+      const [events, more] = [fresh.reverse(), arrived];
+      [fresh, arrived] = [[], 0];
+      setSeen((before) => ({ events: [...events, ...before.events].slice(0, SHOWN_MAX), total: before.total + more }));
+    };
+    const timer = setInterval(show, SHOW_EVERY_MS);
+    const watch = async (): Promise<void> => {
+      const range = { key: toBase64(prefix === "" ? "\0" : prefix), range_end: toBase64(endOf(prefix)) };
+      for await (const result of resultsOf<WatchResult>(
+        await calls.open("watch", { create_request: range }, end.signal),
+      )) {
+        if (result.canceled) throw new CallError(403, result.cancel_reason ?? "the member has ended the watch");
+        const events = result.events ?? [];
+        arrived += events.length;
+        fresh = [
+          ...fresh,
+          ...events.map(({ type, kv = {} }) => ({ kv: keyValueOf(kv), isDeleted: type === "DELETE" })),
+        ];
+        fresh = fresh.slice(-SHOWN_MAX);
+      }
+      throw new CallError(0, "the member has closed the connection");
+    };
+    watch().catch((error: unknown) => {
+      if (!end.signal.aborted)
+        setProblem(
+          `The watch has ended: ${error instanceof CallError ? wordsOf(error.message) : "the connection was lost"}`,
+        );
+    });
+    return () => {
+      clearInterval(timer);
+      end.abort();
+    };
+  }, [prefix]);
+  return { ...seen, problem };
+}

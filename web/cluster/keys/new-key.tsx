@@ -1,0 +1,64 @@
+// Creates a key, if there is none of that name.
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { Rights } from "../../../src/server/ui/status.ts";
+import { type Bytes, bytesOf } from "../bytes.ts";
+import { Dialog } from "../dialog.tsx";
+import type { MemberCalls } from "../member-calls.ts";
+import { unescaped } from "./escapes.ts";
+import { mayChange } from "./rights.ts";
+import { Escaped } from "./value.tsx";
+import { writeKey } from "./writes.ts";
+
+export interface NewKeyProps {
+  readonly calls: MemberCalls;
+  readonly rights: Rights;
+  readonly prefix: string;
+  readonly close: () => void;
+  readonly select: (key: Bytes) => void;
+}
+
+export function NewKey({ calls, rights, prefix, close, select }: NewKeyProps): JSX.Element {
+  const [name, setName] = useState(prefix);
+  const [value, setValue] = useState("");
+  const key = unescaped(name);
+  const isPermitted = mayChange(rights, key);
+  const run = async (): Promise<void> => {
+    await writeKey(calls, { key, value: bytesOf(value), seenRevision: 0 });
+    select(key);
+  };
+  return (
+    <Dialog title="Create a key" close={close} act={{ label: "Create", run, isDisabled: key === "" || !isPermitted }}>
+      <label>
+        Key
+        <input
+          class="code"
+          value={name}
+          onInput={({ currentTarget }) => setName(currentTarget.value)}
+          spellcheck={false}
+          autofocus
+        />
+      </label>
+      {key !== bytesOf(name) && (
+        <p class="quiet">
+          With its escapes, the key is{" "}
+          <code>
+            <Escaped bytes={key} />
+          </code>
+          . For a backslash, type two.
+        </p>
+      )}
+      {key !== "" && !isPermitted && <p class="quiet">Your user may not create this key.</p>}
+      <label>
+        Value
+        <textarea
+          class="code"
+          rows={5}
+          value={value}
+          onInput={({ currentTarget }) => setValue(currentTarget.value)}
+          spellcheck={false}
+        />
+      </label>
+    </Dialog>
+  );
+}

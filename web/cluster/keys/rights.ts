@@ -1,0 +1,58 @@
+// The permissions of the signed-in user, applied to keys. The member enforces them; the page uses them to offer only what will work.
+import type { KeySpan, Rights } from "../../../src/server/ui/status.ts";
+import { type Bytes, endOf } from "../bytes.ts";
+import type { KeyValue, MemberCalls, RangeAnswer, RangeQuestion } from "../member-calls.ts";
+
+export type KeyReader = Pick<MemberCalls, "range">;
+
+/** In a span, the end of all keys. A request has "\0" for it. */
+const END_OF_KEYS = "\uffff";
+
+/** A change compares the key's revision first, so it needs both permissions. */
+export function mayChange({ isRoot, read, write }: Rights, key: Bytes): boolean {
+  const span = { from: key, end: `${key}\0` };
+  return isRoot || (covers(read, span) && covers(write, span));
+}
+
+export function mayChangeSomeKey({ isRoot, read, write }: Rights): boolean {
+  return isRoot || write.some((span) => overlapsOf(read, span).length > 0);
+}
+
+export function mayReadPrefix({ isRoot, read }: Rights, prefix: Bytes): boolean {
+  return isRoot || covers(read, spanOf(prefix, endOf(prefix)));
+}
+
+/** Reads the permitted parts of each range. The member refuses a whole range if one possible key in it is forbidden. */
+export function permittedKeys(calls: KeyReader, { isRoot, read }: Rights): KeyReader {
+  if (isRoot) return calls;
+  const range = async (question: RangeQuestion): Promise<RangeAnswer> => {
+    if (question.to === undefined) return calls.range(question);
+    const { limit = Number.POSITIVE_INFINITY } = question;
+    const whole = { kvs: [] as KeyValue[], count: 0, revision: 0 };
+    for (const { from, end } of overlapsOf(read, spanOf(question.from, question.to))) {
+      const isFull = whole.kvs.length >= limit;
+      const to = end === END_OF_KEYS ? "\0" : end;
+      const part = await calls.range({ ...question, from, to, ...(isFull && { countOnly: true }) });
+      whole.kvs = [...whole.kvs, ...part.kvs].slice(0, limit);
+      whole.count += part.count;
+      whole.revision = part.revision;
+    }
+    return whole;
+  };
+  return { range };
+}
+
+/** No key is empty, so "\0" is the first one. */
+function spanOf(from: Bytes, to: Bytes): KeySpan {
+  return { from: from === "" ? "\0" : from, end: to === "\0" ? END_OF_KEYS : to };
+}
+
+function covers(spans: readonly KeySpan[], { from, end }: KeySpan): boolean {
+  return spans.some((span) => span.from <= from && end <= span.end);
+}
+
+function overlapsOf(spans: readonly KeySpan[], { from, end }: KeySpan): readonly KeySpan[] {
+  return spans
+    .map((span) => ({ from: span.from > from ? span.from : from, end: span.end < end ? span.end : end }))
+    .filter((span) => span.from < span.end);
+}

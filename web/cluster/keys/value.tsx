@@ -1,0 +1,52 @@
+// Keys and values on the page. No byte is dropped or replaced: invisible ones are shown as marked escapes.
+import type { JSX } from "preact";
+import { useMemo } from "preact/hooks";
+import { type Bytes, hexOf, textOf } from "../bytes.ts";
+import { counted } from "../numbers.ts";
+import { beginningOf, type Layout, nameOf, piecesOf } from "./escapes.ts";
+
+const LINE_BYTES_MAX = 400;
+/** A longer name may not fit its column. It is then cut in the middle, because keys often differ only at their end. */
+const WHOLE_NAME_MAX = 24;
+const TAIL = 10;
+
+export function Escaped({ bytes, layout = "line" }: { readonly bytes: Bytes; readonly layout?: Layout }): JSX.Element {
+  return useMemo(
+    () => (
+      <>{piecesOf(bytes, layout).map(({ text, isEscape }) => (isEscape ? <span class="escape">{text}</span> : text))}</>
+    ),
+    [bytes, layout],
+  );
+}
+
+/** A value on one line: text as it is, everything else as bytes. */
+export function Value({ bytes }: { readonly bytes: Bytes }): JSX.Element {
+  if (bytes === "") return <span class="quiet">empty</span>;
+  const shown = beginningOf(bytes, LINE_BYTES_MAX);
+  if (textOf(shown) !== undefined) return <Escaped bytes={shown} />;
+  return (
+    <>
+      <span class="quiet">{counted(bytes.length, "byte")}</span> {hexOf(bytes, 8)}
+    </>
+  );
+}
+
+/** A key on one line. */
+export function KeyName({ bytes }: { readonly bytes: Bytes }): JSX.Element {
+  const name = useMemo(() => nameOf(bytes), [bytes]);
+  if (name.length <= WHOLE_NAME_MAX) return <>{name}</>;
+  const tail = Array.from(name.slice(-2 * TAIL))
+    .slice(-TAIL)
+    .join("");
+  return (
+    <>
+      <span class="for-readers">{name}</span>
+      <span
+        class="long-name"
+        aria-hidden="true"
+        data-head={name.slice(0, -tail.length).slice(0, LINE_BYTES_MAX)}
+        data-tail={tail}
+      />
+    </>
+  );
+}

@@ -1,0 +1,69 @@
+// The charts' canvas, and the moment at which their values are read.
+import type { JSX } from "preact";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { onThemeChange, readPalette } from "../../shared/term-colour.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { counted, short } from "../numbers.ts";
+import { type Bins, binsOf, type ChartView, heightOf, momentAt, paintCharts } from "./charts.ts";
+
+export function Charts({ state, now }: { readonly state: ClusterState; readonly now: number }): JSX.Element {
+  const canvas = useRef<HTMLCanvasElement>(null);
+  const [palette, setPalette] = useState(readPalette);
+  const [width, setWidth] = useState(0);
+  /** How long ago, so that the cursor stays with what it points to. */
+  const [cursor, setCursor] = useState<number>();
+  useEffect(() => onThemeChange(() => setPalette(readPalette())), []);
+  useEffect(() => {
+    const element = canvas.current?.parentElement;
+    if (!element) return;
+    const observer = new ResizeObserver(() => setWidth(element.clientWidth));
+    observer.observe(element);
+    return () => observer.disconnect();
+  }, []);
+  const rem = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
+  const height = heightOf(state.members.filter(({ name }) => name !== "").length) * rem;
+  const { bins, windowMs } = useMemo(() => binsOf(state, now), [now]);
+  const view: ChartView = { state, bins, windowMs, now, width, height, rem, cursor };
+  useLayoutEffect(() => {
+    const context = canvas.current?.getContext("2d");
+    if (!context || width === 0) return;
+    const ratio = window.devicePixelRatio;
+    context.canvas.width = Math.round(width * ratio);
+    context.canvas.height = Math.round(height * ratio);
+    context.setTransform(ratio, 0, 0, ratio, 0, 0);
+    paintCharts(context, palette, view);
+  });
+  const move = (by: number): void => {
+    const moved = (cursor ?? now) + by;
+    setCursor(Math.min(now, Math.max(now - windowMs, moved)));
+  };
+  const pressed = (event: KeyboardEvent): void => {
+    if (event.key === "ArrowLeft") move(event.shiftKey ? -30_000 : -2500);
+    else if (event.key === "ArrowRight") move(event.shiftKey ? 30_000 : 2500);
+    else if (event.key === "Escape") setCursor(undefined);
+    else return;
+    event.preventDefault();
+  };
+  return (
+    <div class="charts">
+      <canvas
+        ref={canvas}
+        style={{ width: `${width}px`, height: `${height}px` }}
+        role="img"
+        tabIndex={0}
+        aria-label={spoken({ bins, windowMs }, cursor ?? now, now)}
+        onPointerMove={(event) => setCursor(Math.min(now, Math.max(now - windowMs, momentAt(view, event.offsetX))))}
+        onPointerLeave={() => setCursor(undefined)}
+        onBlur={() => setCursor(undefined)}
+        onKeyDown={pressed}
+      />
+    </div>
+  );
+}
+
+function spoken({ bins, windowMs }: Bins, at: number, now: number): string {
+  const place = Math.min(bins.length - 2, Math.floor(((at - now + windowMs) / windowMs) * bins.length));
+  const { reads = 0, writes = 0, p50, p99 } = bins[place] ?? {};
+  const times = p50 === undefined || p99 === undefined ? "" : `, p50 ${short(p50)} ms, p99 ${short(p99)} ms`;
+  return `The last ${counted(windowMs / 60_000, "minute")}. ${counted(Math.round(reads), "read")} and ${counted(Math.round(writes), "write")} per second${times}. The arrow keys move through time.`;
+}

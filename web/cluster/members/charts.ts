@@ -1,0 +1,387 @@
+// Leadership, requests and latency on one time axis.
+import { Recording } from "../../../src/lab/explain/index.ts";
+import type { Palette } from "../../shared/term-colour.ts";
+import { paintLanes } from "../../shared/timeline/lanes.ts";
+import { font, hatch } from "../../shared/timeline/shapes.ts";
+import { msAt, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
+import { type ClusterState, type Span, WINDOW_MS } from "../cluster-state.ts";
+import { ago, count, counted, duration, short } from "../numbers.ts";
+import { lanesOf, type Pause, pausesOf } from "./lanes.ts";
+
+/** How much time is shown, and in how many parts: a young cluster would only fill the edge of five minutes. */
+const WINDOWS = [
+  { windowMs: 60_000, parts: 60 },
+  { windowMs: 120_000, parts: 60 },
+  { windowMs: WINDOW_MS, parts: 120 },
+] as const;
+/** The newest second is not complete on all members yet. */
+const SETTLED_MS = 1500;
+
+/** A part of the window; undefined where nothing is known, or nobody asked. */
+export interface Bin {
+  readonly reads: number | undefined;
+  readonly writes: number | undefined;
+  readonly p50: number | undefined;
+  readonly p99: number | undefined;
+}
+
+export interface Bins {
+  readonly windowMs: number;
+  /** Of equal length, oldest first. */
+  readonly bins: readonly Bin[];
+}
+
+/** What all members together were asked, by time. */
+export function binsOf(state: ClusterState, now: number): Bins {
+  const starts = state.members.flatMap(({ id }) => state.runsOf(id)[0]?.standings[0]?.at ?? []);
+  const ageMs = now - Math.min(now, ...starts);
+  const { windowMs, parts } = WINDOWS.find((one) => ageMs <= one.windowMs) ?? WINDOWS[2];
+  const binMs = windowMs / parts;
+  const begin = now - windowMs;
+  const reads = new Float64Array(parts);
+  const writes = new Float64Array(parts);
+  const known = new Uint8Array(parts);
+  const latencies = Array.from({ length: parts }, () => new Map<number, number>());
+  for (const { id } of state.members) {
+    for (const { seconds } of state.runsOf(id)) {
+      for (const [place, second] of seconds.entries()) {
+        const from = seconds[place - 1]?.at ?? second.at - 1000;
+        const length = second.at - from;
+        // A second may lie in two parts.
+        for (let bin = Math.max(0, Math.floor((from - begin) / binMs)); bin < parts; bin++) {
+          const start = begin + bin * binMs;
+          const share = (Math.min(second.at, start + binMs) - Math.max(from, start)) / length;
+          if (share <= 0) break;
+          known[bin] = 1;
+          reads[bin] = (reads[bin] ?? 0) + second.reads * share;
+          writes[bin] = (writes[bin] ?? 0) + second.writes * share;
+        }
+        const bin = Math.min(parts - 1, Math.floor((second.at - begin) / binMs));
+        for (const [ms, times] of second.latencies) latencies[bin]?.set(ms, (latencies[bin]?.get(ms) ?? 0) + times);
+      }
+    }
+  }
+  const bins = Array.from({ length: parts }, (_, bin): Bin => {
+    const isKnown = known[bin] === 1;
+    const perSecond = (sums: Float64Array) => (isKnown ? ((sums[bin] ?? 0) * 1000) / binMs : undefined);
+    const sorted = [...(latencies[bin] ?? [])].sort(([a], [b]) => a - b);
+    return {
+      reads: perSecond(reads),
+      writes: perSecond(writes),
+      p50: quantile(sorted, 0.5),
+      p99: quantile(sorted, 0.99),
+    };
+  });
+  return { windowMs, bins };
+}
+
+function quantile(sorted: readonly (readonly [ms: number, count: number])[], part: number): number | undefined {
+  const all = sorted.reduce((sum, [, times]) => sum + times, 0);
+  let passed = 0;
+  return sorted.find(([, times]) => {
+    passed += times;
+    return passed >= all * part;
+  })?.[0];
+}
+
+export interface ChartView extends Bins {
+  readonly state: ClusterState;
+  readonly now: number;
+  /** In px. */
+  readonly width: number;
+  readonly height: number;
+  /** What a rem is: text grows with it. */
+  readonly rem: number;
+  /** A moment to read the values at. */
+  readonly cursor: number | undefined;
+}
+
+/** In px: the columns of names and of current values beside the time. */
+function columns({ width, rem }: Pick<ChartView, "width" | "rem">) {
+  const left = rem * 4;
+  return { left, width: Math.max(50, width - left - rem * 5) };
+}
+
+export function momentAt(view: ChartView, x: number): number {
+  return msAt({ from: view.now - view.windowMs, to: view.now, ...columns(view) }, x);
+}
+
+/** Heights in rem, of a lane, a chart and the axis. */
+const LANE = 0.95;
+const CHART = 3.1;
+const GAP = 0.9;
+
+export function heightOf(members: number): number {
+  return members * LANE + 2 * (CHART + GAP) + 1.9;
+}
+
+export function paintCharts(context: CanvasRenderingContext2D, palette: Palette, view: ChartView): void {
+  const { state, bins, windowMs, now, rem, cursor } = view;
+  const size = rem * 0.75;
+  const scale: TimeScale = { from: now - windowMs, to: now, ...columns(view) };
+  const binMs = windowMs / bins.length;
+  const right = scale.left + scale.width;
+  const lanes = lanesOf(state, now);
+  const pauses = pausesOf(state, now).filter(({ from, to }) => to - from >= 100 && to > scale.from);
+  const chartsTop = lanes.size * LANE * rem;
+  const bottoms = [chartsTop + (GAP + CHART) * rem, chartsTop + 2 * (GAP + CHART) * rem] as const;
+  context.clearRect(0, 0, view.width, view.height);
+  context.textBaseline = "middle";
+
+  paintMembers(context, palette, { ...view, lanes, scale });
+  const taken: Taken[] = [];
+  // The last one first: where there is no room for all words, its own matter most.
+  for (const pause of pauses.toReversed())
+    taken.push(...paintPause(context, palette, { pause, scale, top: chartsTop, bottom: bottoms[1], size, now, taken }));
+  const write = (
+    text: string,
+    x: number,
+    y: number,
+    options: { colour?: string; align?: CanvasTextAlign } = {},
+  ): void => {
+    context.font = font({ size });
+    context.fillStyle = options.colour ?? palette.ink3;
+    context.textAlign = options.align ?? "left";
+    context.fillText(text, x, y);
+  };
+  const rates = [
+    { values: bins.map(({ reads }) => reads), name: "read", colour: palette.ink3 },
+    { values: bins.map(({ writes }) => writes), name: "write", colour: palette.ink },
+  ];
+  const times = [
+    { values: bins.map(({ p99 }) => p99), name: "p99", colour: palette.ink3 },
+    { values: bins.map(({ p50 }) => p50), name: "p50", colour: palette.ink },
+  ];
+  const at = cursor ?? now - SETTLED_MS;
+  const place = Math.max(
+    0,
+    Math.min(bins.length - 1, Math.floor((at - scale.from) / binMs - (cursor === undefined ? 0.5 : 0))),
+  );
+  for (const [chart, { title, unit, series, isLog }] of [
+    { title: "Requests", unit: "per s", series: rates, isLog: false },
+    { title: "Latency", unit: "ms, log", series: times, isLog: true },
+  ].entries()) {
+    const bottom = bottoms[chart] ?? 0;
+    const height = (CHART - 0.4) * rem;
+    write(title, scale.left - rem * 0.75, bottom - height + size * 0.4, { align: "right" });
+    write(unit, scale.left - rem * 0.75, bottom - height + size * 1.65, { align: "right" });
+    context.fillStyle = palette.line2;
+    context.fillRect(scale.left, Math.round(bottom), scale.width, 1);
+    const peak = Math.max(isLog ? 10 : 1, ...series.flatMap(({ values }) => values.map((value) => value ?? 0)));
+    const yOf = (value: number) => {
+      const part = isLog ? Math.log10(Math.max(1, value * 2)) / Math.log10(peak * 2) : value / peak;
+      return bottom - 1 - part * height;
+    };
+    const ends = series.map(({ values, name, colour }) => {
+      paintLine(context, { values, scale, yOf, colour, width: colour === palette.ink ? 1.8 : 1.2 });
+      return { name, colour, value: values[place] };
+    });
+    const y = bottom - size * 1.9;
+    for (const [line, { name, colour, value }] of ends.entries()) {
+      if (value === undefined) continue;
+      const text = isLog ? `${name} ${short(value)}` : counted(Math.round(value), name);
+      write(text, right + rem * 0.5, y + line * size * 1.5, {
+        colour: colour === palette.ink ? palette.ink : palette.ink3,
+      });
+    }
+    paintPeak(context, { series, yOf, scale, isLog, size, write, peak, taken: chart === 0 ? taken : [] });
+  }
+  const axis = bottoms[1] + rem * 1.1;
+  for (const [ms, text] of marksOf(windowMs, { isNarrow: scale.width < 300 })) {
+    const x = xAt(scale, now - ms);
+    if (cursor === undefined || Math.abs(x - xAt(scale, cursor)) > rem * 4)
+      write(text, x, axis, { align: ms === windowMs ? "left" : ms === 0 ? "right" : "center" });
+  }
+  if (cursor !== undefined) {
+    const x = Math.round(xAt(scale, cursor));
+    context.fillStyle = palette.ink;
+    context.fillRect(x, 0, 1, bottoms[1]);
+    write(ago(now - cursor), Math.min(right - rem * 2, Math.max(scale.left + rem * 2, x)), axis, {
+      colour: palette.ink,
+      align: "center",
+    });
+  }
+}
+
+/** What stands below the axis, and how long ago. */
+function marksOf(
+  windowMs: number,
+  { isNarrow }: { readonly isNarrow: boolean },
+): readonly [ms: number, text: string][] {
+  const minutes = windowMs / 60_000;
+  const between = Array.from({ length: minutes - 1 }, (_, place): [number, string] => {
+    return [(place + 1) * 60_000, String(place + 1)];
+  });
+  const inner: [number, string][] = minutes === 1 ? [[30_000, "30 s"]] : isNarrow ? between.slice(1, 2) : between;
+  return [[windowMs, `${minutes} min ago`], ...inner, [0, "now"]];
+}
+
+type Lanes = ReadonlyMap<string, readonly Span[]>;
+
+/** A recording of what the members were, for the painter of the trace viewer. */
+function recordingOf(state: ClusterState, { lanes, scale }: { lanes: Lanes; scale: TimeScale }): Recording {
+  const recording = new Recording();
+  recording.add({
+    type: "run",
+    at: 0,
+    format: "keelson-trace",
+    version: 1,
+    producer: "",
+    name: "",
+    seed: "",
+    replicas: [],
+    clients: [],
+  });
+  const spans = [...lanes].flatMap(([replica, all]) => all.map((span) => ({ replica, ...span })));
+  const starts = spans.map((span) => ({ ...span, at: Math.max(0, span.from - scale.from) }));
+  const dead = new Set<string>();
+  for (const { replica, at, role, term, to } of starts.sort((a, b) => a.at - b.at)) {
+    if (to <= scale.from) continue;
+    if (role === "dead") {
+      recording.add({ type: "kill", at, replica });
+      dead.add(replica);
+      continue;
+    }
+    if (dead.delete(replica)) recording.add({ type: "restart", at, replica });
+    recording.add({ type: "state", at, replica, role, term });
+  }
+  recording.add({
+    type: "annotation",
+    at: scale.to - scale.from,
+    text: `as seen by ${state.nameOf(state.answer?.self)}`,
+  });
+  return recording;
+}
+
+function paintMembers(
+  context: CanvasRenderingContext2D,
+  palette: Palette,
+  { state, lanes, scale, rem }: ChartView & { readonly lanes: Lanes; readonly scale: TimeScale },
+): void {
+  const recording = recordingOf(state, { lanes, scale });
+  const laneHeight = LANE * rem;
+  const layout = {
+    scale: { ...scale, from: 0, to: scale.to - scale.from },
+    top: 0,
+    laneHeight,
+    members: [...lanes.keys()],
+  };
+  paintLanes(context, palette, recording, { ...layout, barHeight: 0.65 * rem, lineWidth: 0.16 * rem });
+  context.font = font({ size: rem * 0.75 });
+  context.fillStyle = palette.ink2;
+  context.textAlign = "right";
+  context.textBaseline = "middle";
+  for (const [place, id] of [...lanes.keys()].entries())
+    context.fillText(
+      fitted(context, state.nameOf(id), rem * 3.2),
+      scale.left - rem * 0.75,
+      laneHeight * (place + 0.5) + 0.5,
+    );
+}
+
+function fitted(context: CanvasRenderingContext2D, text: string, width: number): string {
+  let shown = text;
+  while (shown.length > 1 && context.measureText(shown).width > width) shown = `${shown.slice(0, -2)}…`;
+  return shown;
+}
+
+/** Where words stand, in px. */
+interface Taken {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Returns where its words are. */
+function paintPause(
+  context: CanvasRenderingContext2D,
+  palette: Palette,
+  {
+    pause,
+    scale,
+    top,
+    bottom,
+    size,
+    now,
+    taken,
+  }: {
+    readonly pause: Pause;
+    readonly scale: TimeScale;
+    readonly top: number;
+    readonly bottom: number;
+    readonly size: number;
+    readonly now: number;
+    readonly taken: readonly Taken[];
+  },
+): readonly Taken[] {
+  const x = Math.max(scale.left, xAt(scale, pause.from));
+  const width = Math.max(3, xAt(scale, pause.to) - x);
+  hatch(context, { x, y: 0, width, height: bottom }, { colour: palette.hatch, lineWidth: 2.4, apart: 5 });
+  if (pause.to < now && pause.to - pause.from < 1000) return [];
+  context.font = font({ size });
+  context.fillStyle = palette.ink2;
+  const text = `no leader for ${duration(pause.to - pause.from)}`;
+  const length = context.measureText(text).width;
+  const right = scale.left + scale.width;
+  const from = x + width + length + 8 < right ? x + width + 6 : length + 8 < width ? x + 6 : x - length - 6;
+  if (taken.some((words) => from < words.to && from + length > words.from)) return [];
+  context.textAlign = "left";
+  context.fillText(text, from, top + size * 0.8);
+  return [{ from: from - 6, to: from + length + 6 }];
+}
+
+function paintLine(
+  context: CanvasRenderingContext2D,
+  line: {
+    readonly values: readonly (number | undefined)[];
+    readonly scale: TimeScale;
+    readonly yOf: (value: number) => number;
+    readonly colour: string;
+    readonly width: number;
+  },
+): void {
+  const { values, scale, yOf, colour, width } = line;
+  context.strokeStyle = colour;
+  context.lineWidth = width;
+  context.lineJoin = "round";
+  context.beginPath();
+  let isOpen = false;
+  for (const [bin, value] of values.entries()) {
+    const x = xAt(scale, scale.from + ((bin + 0.5) / values.length) * (scale.to - scale.from));
+    if (value === undefined) isOpen = false;
+    else if (isOpen) context.lineTo(x, yOf(value));
+    else {
+      context.moveTo(x, yOf(value));
+      if (values[bin + 1] === undefined) context.lineTo(x + 1.5, yOf(value));
+      isOpen = true;
+    }
+  }
+  context.stroke();
+}
+
+/** The peak is the only number inside a chart. */
+function paintPeak(
+  context: CanvasRenderingContext2D,
+  chart: {
+    readonly series: readonly { readonly values: readonly (number | undefined)[] }[];
+    readonly yOf: (value: number) => number;
+    readonly scale: TimeScale;
+    readonly isLog: boolean;
+    readonly size: number;
+    readonly peak: number;
+    readonly taken: readonly Taken[];
+    readonly write: (text: string, x: number, y: number, options?: { align?: CanvasTextAlign }) => void;
+  },
+): void {
+  const { series, yOf, scale, isLog, size, peak, write, taken } = chart;
+  const values = series.map((one) => one.values).find((all) => all.includes(peak)) ?? [];
+  const bin = values.indexOf(peak);
+  // At the end the current value says it already.
+  if (bin < 0 || bin > values.length * 0.9) return;
+  const text = isLog ? duration(peak) : count(Math.round(peak));
+  context.font = font({ size });
+  const half = context.measureText(text).width / 2;
+  const at = scale.from + ((bin + 0.5) / values.length) * (scale.to - scale.from);
+  const x = Math.max(scale.left + half, xAt(scale, at));
+  if (taken.some(({ from, to }) => x + half > from && x - half < to)) return;
+  write(text, x, yOf(peak) - size * 0.75, { align: "center" });
+}

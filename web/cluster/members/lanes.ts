@@ -1,0 +1,112 @@
+// Who led when. What a member can't tell itself, because it was restarted or is down, the others have seen.
+import type { Standing } from "../../../src/server/ui/status.ts";
+import type { ClusterState, Span } from "../cluster-state.ts";
+
+const FINDING_MS = 3000;
+
+/** The spans of each member up to now, in order of time, by the member's id. Before the first one nothing is known. */
+export function lanesOf(state: ClusterState, now: number): ReadonlyMap<string, readonly Span[]> {
+  // A member without a name was added, and has never started.
+  const started = state.members.filter(({ name }) => name !== "");
+  return new Map(started.map(({ id, isUp }) => [id, laneOf(state, { id, isUp, now })]));
+}
+
+function laneOf(state: ClusterState, { id, isUp, now }: { id: string; isUp: boolean; now: number }): readonly Span[] {
+  const runs = state.runsOf(id);
+  const spans: Span[] = [];
+  let reached = Number.NEGATIVE_INFINITY;
+  for (const run of runs) {
+    const begin = run.standings[0]?.at ?? run.heardAt;
+    const isLast = run === runs.at(-1);
+    const end = isLast && isUp ? now : run.heardAt;
+    // A member that begins in term 0 is new: it wasn't down before.
+    const isNew = run.standings[0]?.term === 0;
+    const before = isNew ? [] : seenByOthers(state, id, { from: reached, to: begin });
+    spans.push(...before, ...spansOf(run.standings, end));
+    reached = end;
+  }
+  if (!isUp) {
+    const seen = runs.length === 0 ? seenByOthers(state, id, { from: reached, to: now }) : [];
+    const deadFrom = runs.length === 0 ? (seen.findLast(({ role }) => role === "dead")?.from ?? now) : reached;
+    spans.push(...seen.filter(({ from }) => from < deadFrom));
+    spans.push({ from: deadFrom, to: now, role: "dead", term: seen.at(-1)?.term ?? spans.at(-1)?.term ?? 0 });
+  }
+  return spans.filter(({ from, to }) => to > from);
+}
+
+function spansOf(standings: readonly Standing[], end: number): Span[] {
+  return standings.map(({ at, role, term }, place) => ({ from: at, to: standings[place + 1]?.at ?? end, role, term }));
+}
+
+/** A member in a time of which it has no memory, as the member sees it that remembers the most. */
+function seenByOthers(state: ClusterState, id: string, { from, to }: { from: number; to: number }): Span[] {
+  const others = state.members
+    .filter((member) => member.id !== id)
+    .flatMap((member) => state.runsOf(member.id).slice(-1));
+  const [witness] = others.toSorted((a, b) => (a.standings[0]?.at ?? a.heardAt) - (b.standings[0]?.at ?? b.heardAt));
+  if (witness === undefined) return [];
+  const ends = [...witness.standings, ...witness.links].map(({ at }) => at).filter((at) => at > from && at < to);
+  const startedAt = witness.standings[0]?.at ?? to;
+  const begin = Math.max(from, startedAt);
+  const moments = [...new Set([begin, ...ends.filter((at) => at > begin)])].sort((a, b) => a - b);
+  return moments.flatMap((at, place): Span[] => {
+    const end = moments[place + 1] ?? to;
+    const standing = witness.standings.findLast((one) => one.at <= at);
+    if (standing === undefined || end <= at) return [];
+    const link = witness.links.findLast((one) => one.member === id && one.at <= at);
+    // Before the first note it was the other way round; but a member that starts takes a moment to find the others.
+    const next = witness.links.find((one) => one.member === id && one.at > at);
+    const isConnected =
+      link?.isConnected ?? (next === undefined || !next.isConnected || next.at - startedAt < FINDING_MS);
+    const role = !isConnected ? "dead" : standing.leader === id ? "leader" : "follower";
+    return [{ from: at, to: end, role, term: standing.term }];
+  });
+}
+
+/** A time without a leader. */
+export interface Pause {
+  readonly from: number;
+  readonly to: number;
+  /** Who led before and after; undefined: nobody yet. */
+  readonly before: string | undefined;
+  readonly after: string | undefined;
+  /** The term that ended it. */
+  readonly term: number | undefined;
+}
+
+/** When members led that are no longer in the cluster, as the others know it. */
+function removedLeaders(state: ClusterState, lanes: ReadonlyMap<string, unknown>): readonly (Span & { id: string })[] {
+  const runs = [...lanes.keys()].flatMap((id) => state.runsOf(id));
+  return runs.flatMap(({ standings, heardAt }) =>
+    standings.flatMap(({ at, leader, term }, place) =>
+      leader === undefined || lanes.has(leader)
+        ? []
+        : [{ id: leader, from: at, to: standings[place + 1]?.at ?? heardAt, role: "leader" as const, term }],
+    ),
+  );
+}
+
+/** The changes of leadership, each with the time between the leaders, which may be none. */
+export function pausesOf(state: ClusterState, now: number): readonly Pause[] {
+  const lanes = lanesOf(state, now);
+  const ofMembers = [...lanes].flatMap(([id, spans]) =>
+    spans.filter(({ role }) => role === "leader").map((span) => ({ id, ...span })),
+  );
+  const leads = [...ofMembers, ...removedLeaders(state, lanes)].sort((a, b) => a.from - b.from || a.term - b.term);
+  const pauses: Pause[] = [];
+  let last: (typeof leads)[number] | undefined;
+  for (const lead of leads) {
+    if (last !== undefined && (lead.id !== last.id || lead.term !== last.term))
+      pauses.push({
+        from: Math.min(last.to, lead.from),
+        to: lead.from,
+        before: last.id,
+        after: lead.id,
+        term: lead.term,
+      });
+    last = last === undefined || lead.to >= last.to || lead.term > last.term ? lead : last;
+  }
+  if (last !== undefined && last.to < now)
+    pauses.push({ from: last.to, to: now, before: last.id, after: undefined, term: undefined });
+  return pauses;
+}

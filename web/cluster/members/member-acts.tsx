@@ -1,0 +1,73 @@
+// What can be done with a member. Each act says first what the cluster will survive afterwards.
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { ClusterState, MemberState } from "../cluster-state.ts";
+import { Dialog } from "../dialog.tsx";
+import { leaderIn, toleranceOf } from "../headline.ts";
+import type { MemberCalls } from "../member-calls.ts";
+import { counted, inWords } from "../numbers.ts";
+
+interface MemberActsProps {
+  readonly calls: MemberCalls;
+  readonly state: ClusterState;
+  readonly member: MemberState;
+  readonly close: () => void;
+}
+
+type Act = "lead" | "promote" | "remove";
+
+export function MemberActs({ calls, state, member, close }: MemberActsProps): JSX.Element {
+  const { members } = state;
+  const [chosen, choose] = useState<Act>();
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const leader = leaderIn(members);
+  const id = BigInt(`0x${member.id}`).toString();
+  const name = member.name || "the new member";
+  const mayLead = member.isUp && !member.isLearner && member.id !== leader?.id;
+  const acts: Readonly<Record<Act, { readonly label: string; readonly run: () => Promise<void> }>> = {
+    lead: { label: `Let ${name} lead`, run: () => calls.moveLeader(id) },
+    promote: { label: `Give ${name} a vote`, run: () => calls.call("cluster/member/promote", { ID: id }) },
+    remove: { label: `Remove ${name}`, run: () => calls.call("cluster/member/remove", { ID: id }) },
+  };
+  const option = (act: Act, text: string): JSX.Element => (
+    <label class="option">
+      <input type="radio" name="act" checked={chosen === act} onChange={() => choose(act)} />
+      <span>{text}</span>
+    </label>
+  );
+  const act = chosen === undefined ? undefined : acts[chosen];
+  return (
+    <Dialog
+      title={member.name === "" ? "Change the new member" : `Change ${name}`}
+      close={close}
+      act={{ label: act?.label ?? "Choose", run: act?.run ?? (async () => undefined), isDisabled: act === undefined }}
+    >
+      <div class="options">
+        {mayLead && option("lead", "Hand leadership over to it. Writes wait for a moment.")}
+        {member.isLearner && option("promote", "Give it a vote. It must have caught up.")}
+        {members.length > 1 && option("remove", "Remove it from the cluster. It can't come back with its data.")}
+      </div>
+      {chosen === "promote" && <Tolerance before={voters.length} after={voters.length + 1} />}
+      {chosen === "remove" && !member.isLearner && <Tolerance before={voters.length} after={voters.length - 1} />}
+    </Dialog>
+  );
+}
+
+/** What the quorum tolerates before and after. */
+export function Tolerance({ before, after }: { readonly before: number; readonly after: number }): JSX.Element {
+  const row = (when: string, voters: number): JSX.Element => (
+    <tr>
+      <th scope="row">{when}</th>
+      <td>{counted(voters, "vote")}</td>
+      <td>{toleranceOf(voters) === 0 ? "none may fail" : `${inWords(toleranceOf(voters))} may fail`}</td>
+    </tr>
+  );
+  return (
+    <table class="tolerance">
+      <tbody>
+        {row("Now", before)}
+        {row("Then", after)}
+      </tbody>
+    </table>
+  );
+}

@@ -1,0 +1,151 @@
+// A row for each member: what it is, and how its log, disk and database are.
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { MemberLabel } from "../../shared/member-label.tsx";
+import type { ClusterState, MemberState } from "../cluster-state.ts";
+import { lagOf, leaderIn } from "../headline.ts";
+import type { MemberCalls } from "../member-calls.ts";
+import { ago, count, short, size } from "../numbers.ts";
+import { MemberActs } from "./member-acts.tsx";
+
+const SPARK_SECONDS = 60;
+const DOWN = "dead" as const;
+
+interface MembersProps {
+  readonly calls: MemberCalls;
+  readonly state: ClusterState;
+  readonly now: number;
+  readonly mayChange: boolean;
+}
+
+export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Element {
+  const { members } = state;
+  const [acting, setActing] = useState<string>();
+  const leader = leaderIn(members);
+  const chosen = members.find(({ id }) => id === acting);
+  return (
+    <div class="members">
+      <table>
+        <thead>
+          <tr>
+            <th scope="col">Member</th>
+            <th scope="col">Log</th>
+            <th scope="col">Disk sync</th>
+            <th scope="col">Database</th>
+            <th scope="col" class="address">
+              <span class="for-readers">Address</span>
+            </th>
+          </tr>
+        </thead>
+        <tbody>
+          {members.map((member) => (
+            <tr key={member.id}>
+              <th scope="row">
+                {mayChange ? (
+                  <button
+                    type="button"
+                    class="act"
+                    title={`Change ${member.name || "the new member"}`}
+                    onClick={() => setActing(member.id)}
+                  >
+                    <Label member={member} />
+                  </button>
+                ) : (
+                  <Label member={member} />
+                )}
+              </th>
+              {member.isUp && member.figures !== undefined ? (
+                <Figures member={member} leader={leader} state={state} />
+              ) : (
+                <td colSpan={4} class="silent">
+                  {silenceOf(member, now)}
+                </td>
+              )}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {chosen !== undefined && (
+        <MemberActs calls={calls} state={state} member={chosen} close={() => setActing(undefined)} />
+      )}
+    </div>
+  );
+}
+
+function Label({ member: { name, isUp, figures, isLearner } }: { readonly member: MemberState }): JSX.Element {
+  if (name === "")
+    return (
+      <div class="member" data-colour="0">
+        <div>
+          <div class="name">new member</div>
+          <div class="part">not started</div>
+        </div>
+      </div>
+    );
+  if (!isUp)
+    return (
+      <div class="no-answer">
+        <MemberLabel name={name} role={DOWN} term={undefined} />
+      </div>
+    );
+  const role = isLearner ? "learner" : figures?.standing.role;
+  return <MemberLabel name={name} role={role} term={figures?.standing.term} />;
+}
+
+function Figures({
+  member: { id, figures, clientUrls },
+  leader,
+  state,
+}: {
+  readonly member: MemberState;
+  readonly leader: MemberState | undefined;
+  readonly state: ClusterState;
+}): JSX.Element {
+  const lag = lagOf(figures, leader);
+  const progress = lag > 50 ? `${count(lag)} behind` : "up to date";
+  const syncs = (state.runsOf(id).at(-1)?.seconds ?? []).slice(-SPARK_SECONDS).map(({ syncMs }) => syncMs);
+  const last = syncs.findLast((ms) => ms !== undefined);
+  return (
+    <>
+      <td>
+        {count(figures?.appliedIndex ?? 0)}
+        <div class="quiet">{leader === undefined ? "no leader" : leader.figures && progress}</div>
+      </td>
+      <td>
+        <div class="sync">
+          <Spark values={syncs} />
+          <span>{last === undefined ? <span class="quiet">idle</span> : `${short(last)} ms`}</span>
+        </div>
+      </td>
+      <td>{size(figures?.databaseBytes ?? 0)}</td>
+      <td class="address quiet">{addressIn(clientUrls)}</td>
+    </>
+  );
+}
+
+function addressIn(urls: readonly string[]): string {
+  return (urls[0] ?? "").replace(/^https?:\/\//, "");
+}
+
+function silenceOf({ name, isUp, heardAt, clientUrls, peerUrls }: MemberState, now: number): string {
+  if (isUp) return "It is up. Its version tells nothing more.";
+  const place = addressIn(clientUrls) || addressIn(peerUrls);
+  if (name === "") return `It was added, and has not started yet. The others expect it at ${place}.`;
+  const seen = heardAt === undefined ? `It should be at ${place}.` : `Last seen ${ago(now - heardAt)} at ${place}.`;
+  return `${seen} It catches up by itself when it returns.`;
+}
+
+/** The last minute. Without a write, nothing is synced. */
+function Spark({ values }: { readonly values: readonly (number | undefined)[] }): JSX.Element {
+  const peak = Math.max(5, ...values.map((value = 0) => value));
+  const first = SPARK_SECONDS - values.length;
+  const points = values.map((value = 0, place) => {
+    const x = ((first + place) / (SPARK_SECONDS - 1)) * 68;
+    return `${x.toFixed(1)},${(21 - (value / peak) * 20).toFixed(1)}`;
+  });
+  return (
+    <svg class="spark" width="68" height="22" viewBox="0 0 68 22" aria-hidden="true">
+      <polyline points={points.join(" ")} />
+    </svg>
+  );
+}

@@ -1,0 +1,149 @@
+// "Break it": plants a famous bug, plays a run in which it does harm, and switches to the same run without it.
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { Playground } from "../playground.ts";
+import { type Demonstration, demonstrationOf, demonstrations, endOf, type Step, stepsOf } from "./demonstrations.ts";
+import { plantedBugs } from "./planted-bugs.ts";
+
+interface PanelProps {
+  readonly playground: Playground;
+  readonly close: () => void;
+}
+
+export function BreakPanel({ playground, close }: PanelProps): JSX.Element {
+  const { plan } = playground;
+  const scripted = demonstrationOf(plan);
+  const [chosen, choose] = useState(scripted?.bug ?? plan.bug);
+  const shown = demonstrations.find(({ bug, plan: own }) => {
+    return bug === chosen && (plan.bug === bug || plan.opened === own.opened || scripted?.bug === bug);
+  });
+  if (shown !== undefined) {
+    return <Run {...{ playground, close, shown }} isScripted={scripted === shown} back={() => choose(undefined)} />;
+  }
+  return (
+    <section class="break" aria-label="Break it">
+      <h2>Break it</h2>
+      <p class="quiet">Plant a famous bug in the Raft core, and watch the harm that it does.</p>
+      <div class="answers">
+        {demonstrations.map((each) => (
+          <button
+            key={each.bug}
+            type="button"
+            class="button"
+            onClick={() => {
+              choose(each.bug);
+              play(playground, each, { hasBug: true });
+            }}
+          >
+            {bugOf(each)?.title}
+            <span class="quiet consequence">ends in {each.harm}</span>
+          </button>
+        ))}
+      </div>
+      <button type="button" class="button plain" onClick={close}>
+        Close
+      </button>
+    </section>
+  );
+}
+
+/** `isScripted`: the visitor has changed nothing, so the steps still tell the truth. */
+function Run({
+  playground,
+  close,
+  shown,
+  isScripted,
+  back,
+}: PanelProps & {
+  readonly shown: Demonstration;
+  readonly isScripted: boolean;
+  readonly back: () => void;
+}): JSX.Element {
+  const { bug, ...sound } = playground.plan;
+  const hasBug = bug !== undefined;
+  const switchTo = (isOn: boolean) => {
+    // At the end of one run, the other one is shown at its end, too.
+    const isAtEnd = isScripted && playground.at >= endOf(shown, hasBug);
+    playground.isPlaying = false;
+    playground.open(isOn ? { ...sound, bug: shown.bug } : sound, isAtEnd ? endOf(shown, isOn) : playground.at);
+  };
+  return (
+    <section class="break" aria-label="Break it">
+      <h2>
+        {bugOf(shown)?.title} <span class="quiet">{bugOf(shown)?.rule}</span>
+      </h2>
+      <div class="switch">
+        {[true, false].map((isOn) => (
+          <button
+            key={`${isOn}`}
+            type="button"
+            class="button"
+            aria-pressed={isOn === hasBug}
+            onClick={() => switchTo(isOn)}
+          >
+            {isOn ? "With the bug" : "Without it"}
+          </button>
+        ))}
+      </div>
+      {isScripted ? (
+        <Steps playground={playground} steps={stepsOf(shown, hasBug)} />
+      ) : (
+        <p class="quiet">This is not the prepared run. The switch keeps its faults and requests.</p>
+      )}
+      <div class="choices">
+        <button type="button" class="button" onClick={() => play(playground, shown, { hasBug })}>
+          {isScripted ? "Replay" : "Prepared run"}
+        </button>
+        <button type="button" class="button" onClick={back}>
+          Another bug
+        </button>
+        <button type="button" class="button plain" onClick={close}>
+          Close
+        </button>
+      </div>
+    </section>
+  );
+}
+
+function Steps({
+  playground,
+  steps,
+}: {
+  readonly playground: Playground;
+  readonly steps: readonly Step[];
+}): JSX.Element {
+  const current = steps.findLastIndex(([at]) => at <= playground.at);
+  const goTo = (at: number) => {
+    playground.isPlaying = false;
+    playground.goTo(at);
+  };
+  return (
+    <ol class="happenings steps">
+      {steps.map(([at, text], place) => (
+        <li
+          key={at}
+          data-time={place === current ? "now" : place > current ? "later" : "before"}
+          aria-current={place === current || undefined}
+        >
+          <button type="button" class="happening" onClick={() => goTo(at)}>
+            <span class="at">{place + 1}</span>
+            <span>{text}</span>
+          </button>
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+/** From the start to the last step; with reduced motion, the last step at once. */
+function play(playground: Playground, shown: Demonstration, { hasBug }: { readonly hasBug: boolean }): void {
+  const isStill = matchMedia("(prefers-reduced-motion: reduce)").matches;
+  const end = endOf(shown, hasBug);
+  playground.isPlaying = false;
+  playground.open(hasBug ? { ...shown.plan, bug: shown.bug } : shown.plan, isStill ? end : 0);
+  if (!isStill) playground.show(end);
+}
+
+function bugOf({ bug }: Demonstration): (typeof plantedBugs)[number] | undefined {
+  return plantedBugs.find(({ name }) => name === bug);
+}

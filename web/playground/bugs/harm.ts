@@ -1,0 +1,133 @@
+// Harm that a user of the cluster would notice, found in the trace alone: two leaders in a term, a lost write, a stale read.
+import {
+  code,
+  type Operation,
+  type Phrase,
+  type Recording,
+  requestText,
+  say,
+  valueText,
+} from "../../../src/lab/explain/index.ts";
+import { RunState } from "../../../src/lab/trace/index.ts";
+import { listOf } from "../acts.ts";
+import { memberAsked } from "../stage/requests.ts";
+
+export type Harm = {
+  /** The first event that shows it. */
+  readonly event: number;
+  /** "Lost write". */
+  readonly name: string;
+  readonly title: Phrase;
+  readonly detail: Phrase;
+} & (
+  | {
+      readonly kind: "two-leaders";
+      readonly term: number;
+      readonly leaders: readonly string[];
+      /** Those that voted for both. */
+      readonly voters: readonly string[];
+    }
+  /** `member` committed another entry at `index`. */
+  | { readonly kind: "lost-write"; readonly operation: Operation; readonly member: string; readonly index: number }
+  | { readonly kind: "stale-read"; readonly operation: Operation; readonly member: string | undefined }
+);
+
+/** In order of time. */
+export function harmsOf(recording: Recording): readonly Harm[] {
+  return [...twoLeaders(recording), ...lostWrites(recording), ...staleReads(recording)].toSorted(
+    (one, other) => one.event - other.event,
+  );
+}
+
+function twoLeaders(recording: Recording): readonly Harm[] {
+  const firstLeaders = new Map<number, string>();
+  return recording.turns.all.flatMap(({ event, replica, before, after: { role, term } }): Harm[] => {
+    if (role !== "leader" || before.role !== "candidate" || term === undefined) return [];
+    const first = firstLeaders.get(term);
+    if (first === undefined) firstLeaders.set(term, replica);
+    if (first === undefined || first === replica) return [];
+    const leaders = [first, replica];
+    const [ofFirst = [], ofSecond = []] = leaders.map((leader) => votersFor(recording, { leader, term, event }));
+    const voters = ofFirst.filter((voter) => ofSecond.includes(voter));
+    const title = say`${first} and ${replica} both won term ${term}`;
+    const detail = say`${first} has the votes of ${listOf(ofFirst)}; ${replica} has those of ${listOf(ofSecond)}.`;
+    return [{ kind: "two-leaders", name: "Two leaders", event, title, detail, term, leaders, voters }];
+  });
+}
+
+/** The candidate itself, and the members that had sent it their vote by an event. */
+function votersFor(
+  recording: Recording,
+  { leader, term, event }: { readonly leader: string; readonly term: number; readonly event: number },
+): readonly string[] {
+  const voters = new Set([leader]);
+  for (let number = 1; number < event; number++) {
+    const sent = recording.event(number);
+    if (sent.type !== "send" || sent.message !== "RequestVoteResponse") continue;
+    if (sent.to === leader && sent.term === term && sent.summary === "granted") voters.add(sent.from);
+  }
+  return recording.replicas.filter((replica) => voters.has(replica));
+}
+
+/** An acknowledged write is lost when a member commits another entry at its index. One that is in the log twice is not judged. */
+function lostWrites(recording: Recording): readonly Harm[] {
+  const { entries, operations } = recording;
+  const repeated = new Set(entries.repeated.map(({ entry }) => entry.operation));
+  const acknowledged = new Map<Operation, number>();
+  const state = new RunState();
+  const harms: Harm[] = [];
+  for (let event = 1; event <= recording.eventCount; event++) {
+    const happened = recording.event(event);
+    state.apply(happened);
+    if (happened.type === "client-return" && happened.outcome === "ok" && !repeated.has(happened.operation)) {
+      const [operation, origin] = [operations.of(happened.operation), entries.ofOperation(happened.operation)];
+      if (operation !== undefined && origin !== undefined) acknowledged.set(operation, origin.entry.index);
+    }
+    if (happened.type !== "state" || happened.commitIndex === undefined) continue;
+    const { replica: member, commitIndex } = happened;
+    if (state.roleOf(member) !== "leader") continue;
+    for (const [operation, index] of acknowledged) {
+      const entry = index <= commitIndex ? state.replica(member)?.log?.entryAt(index) : undefined;
+      if (entry === undefined || entry.operation === operation.invoked.operation) continue;
+      acknowledged.delete(operation);
+      const title = say`${code(writeText(operation))} was acknowledged, and is gone`;
+      const detail = say`${operation.invoked.client} was told that it is written. It was entry ${index}, and ${member} has committed another entry there.`;
+      harms.push({ kind: "lost-write", name: "Lost write", event, title, detail, operation, member, index });
+    }
+  }
+  return harms;
+}
+
+/** A read is stale when a put was acknowledged before it began, and the value read is older than that put. */
+function staleReads(recording: Recording): readonly Harm[] {
+  const byKey = Map.groupBy(recording.operations.all, ({ invoked }) => invoked.key);
+  // With other operations, the origin of a value is not certain.
+  const plain = [...byKey.values()].filter((all) => all.every(({ invoked }) => /^(put|get)$/.test(invoked.name)));
+  return plain.flatMap((all) => {
+    const puts = all.filter(({ invoked }) => invoked.name === "put");
+    return all.flatMap((operation): Harm[] => {
+      const { invoked, returned, returnedEvent: event } = operation;
+      if (invoked.name !== "get" || returned?.outcome !== "ok" || event === undefined) return [];
+      const sources = puts.filter((put) => put.invoked.value === returned.value && put.event < event);
+      const newer = puts.findLast(
+        (put) => precedes(put, operation) && sources.every((source) => precedes(source, put)),
+      );
+      if (newer === undefined) return [];
+      const member = memberAsked(recording, operation, event);
+      const title = say`${invoked.client} read ${code(valueText(returned.value))} after ${code(writeText(newer))} was acknowledged`;
+      const ms = Math.round(invoked.at - (newer.returned?.at ?? 0));
+      const detail = say`${newer.invoked.client} had its answer ${ms} ms before ${invoked.client} asked.`;
+      return [{ kind: "stale-read", name: "Stale read", event, title, detail, operation, member }];
+    });
+  });
+}
+
+/** Whether one operation was acknowledged before the other began. */
+function precedes({ returned, returnedEvent = Number.POSITIVE_INFINITY }: Operation, other: Operation): boolean {
+  return returned?.outcome === "ok" && returnedEvent < other.event;
+}
+
+/** "k0=fig". */
+export function writeText({ invoked }: Operation): string {
+  return requestText(invoked).replace(/^put /, "");
+}

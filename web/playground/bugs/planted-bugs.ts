@@ -1,0 +1,110 @@
+// Famous mistakes, to be switched on in the page. What ships has no such switches: scripts/build-site.ts puts them into the worker's bundle,
+// and fails when a text isn't found.
+
+/** A change of the source that does nothing until its bug is switched on. */
+interface Switch {
+  /** From the root of the project. */
+  readonly file: string;
+  /** Stands there exactly once. */
+  readonly find: string;
+  readonly replace: string;
+}
+
+interface PlantedBug {
+  readonly name: string;
+  /** For the page: what the members do wrong. */
+  readonly title: string;
+  /** Where it is forbidden. */
+  readonly rule: string;
+  readonly switches: readonly Switch[];
+}
+
+/** How the patched source asks for the bug that is switched on. */
+const isOn = (name: string) => `(globalThis.plantedBug === "${name}")`;
+
+/** A node that makes a mistake doesn't assert its opposite either: the simulator has to notice. */
+const oneVoteAsserted = {
+  file: "src/raft/invariants.ts",
+  find: 'assert(before.votedFor === undefined || voting.votedFor === before.votedFor, "one vote a term (§5.2)");',
+  replace: `assert(globalThis.plantedBug || before.votedFor === undefined || voting.votedFor === before.votedFor, "one vote a term (§5.2)");`,
+};
+
+/** With a bug switched on, the oracles report a broken rule instead of throwing it, so that the run goes on to the harm. */
+const toleratedRules: readonly Switch[] = [
+  {
+    file: "src/lab/simulator/invariants/ghost.ts",
+    find: 'throw new RuleBroken("ghost", rule, detail);',
+    replace: `const error = new RuleBroken("ghost", rule, detail); if (globalThis.plantedBug) return globalThis.tolerate(error); throw error;`,
+  },
+  {
+    file: "src/lab/simulator/core/state-machine-rules.ts",
+    find: "else if (entry.stateHash !== stateHash) {",
+    replace: "else if (!globalThis.plantedBug && entry.stateHash !== stateHash) {",
+  },
+  {
+    // A node warns of a second leader in its term, and goes on.
+    file: "src/lab/simulator/core/core-replica.ts",
+    find: "throw new AssertionError(line);",
+    replace: "if (!globalThis.plantedBug) throw new AssertionError(line);",
+  },
+];
+
+/** Switches a bug on, or all of them off. Has an effect only on modules that were loaded with `switches`. */
+export function switchOn(bug: string | undefined, tolerate?: (error: Error) => void): void {
+  Object.assign(globalThis, { plantedBug: bug, tolerate });
+}
+
+export const plantedBugs: readonly PlantedBug[] = [
+  {
+    name: "two-votes",
+    title: "Vote twice in a term",
+    rule: "Raft §5.2",
+    switches: [
+      {
+        file: "src/raft/handlers/election-messages.ts",
+        find: "const free = voting.votedFor === undefined || voting.votedFor === message.from;",
+        replace: `const free = (${isOn("two-votes")} && node.role === "follower") || voting.votedFor === undefined || voting.votedFor === message.from;`,
+      },
+      oneVoteAsserted,
+    ],
+  },
+  {
+    name: "older-terms",
+    title: "Commit an entry of an older term by counting",
+    rule: "Raft §5.4.2",
+    switches: [
+      {
+        file: "src/raft/commit.ts",
+        find: "if (log.termAt(quorumMatch) !== voting.currentTerm) return false;",
+        replace: `if (!${isOn("older-terms")} && log.termAt(quorumMatch) !== voting.currentTerm) return false;`,
+      },
+    ],
+  },
+  {
+    name: "forgotten-vote",
+    title: "Forget the vote in a restart",
+    rule: "Raft §5.2, Figure 2",
+    switches: [
+      {
+        file: "src/raft/raft.ts",
+        find: "\n      votedFor: hardState?.votedFor,",
+        replace: `\n      votedFor: ${isOn("forgotten-vote")} ? undefined : hardState?.votedFor,`,
+      },
+    ],
+  },
+  {
+    name: "lonely-reads",
+    title: "Read without asking a majority",
+    rule: "Raft §8",
+    switches: [
+      {
+        file: "src/raft/read-index.ts",
+        find: "const confirmed = hasLease(raft)",
+        replace: `const confirmed = ${isOn("lonely-reads")} || hasLease(raft)`,
+      },
+    ],
+  },
+];
+
+/** Every change of the source. */
+export const switches: readonly Switch[] = [...toleratedRules, ...plantedBugs.flatMap((bug) => bug.switches)];

@@ -1,0 +1,59 @@
+// Below the members: the latest requests of the clients, and their answers.
+import type { JSX } from "preact";
+import { useMemo } from "preact/hooks";
+import type { Recording } from "../../../src/lab/explain/index.ts";
+import type { Harm } from "../bugs/harm.ts";
+import { lockRemarksAt, type Request } from "./requests.ts";
+
+/** More would not fit; the oldest give way. */
+const SHOWN_MAX = 3;
+
+export function Clients({
+  recording,
+  event,
+  requests,
+  harms,
+}: {
+  readonly recording: Recording;
+  readonly event: number;
+  readonly requests: readonly Request[];
+  readonly harms: readonly Harm[];
+}): JSX.Element {
+  const remarks = useMemo(() => lockRemarksAt(recording, event).slice(-SHOWN_MAX), [recording, event]);
+  const harmTo = ({ operation }: Request) => harms.find((harm) => "operation" in harm && harm.operation === operation);
+  return (
+    <section class="clients" aria-label="Clients">
+      <span class="quiet">Clients</span>
+      <ul>
+        {remarks.toReversed().map((remark) => (
+          <li key={remark}>{remark}</li>
+        ))}
+        {requests
+          .slice(-SHOWN_MAX)
+          .toReversed()
+          .map((request) => (
+            <Client key={request.operation.invoked.client} request={request} harm={harmTo(request)} />
+          ))}
+      </ul>
+      {requests.length + remarks.length === 0 && <span class="quiet">no request yet</span>}
+    </section>
+  );
+}
+
+function Client({ request, harm }: { readonly request: Request; readonly harm: Harm | undefined }): JSX.Element {
+  const { operation, text, member, answer } = request;
+  return (
+    <li data-is-waiting={answer === undefined || undefined} data-is-harm={harm !== undefined || undefined}>
+      <span>
+        <strong>{operation.invoked.client}</strong>
+        {member !== undefined && ` → ${member}`}
+      </span>{" "}
+      <code>{text}</code>{" "}
+      <span class="answer">
+        {harm !== undefined && "✕ "}
+        {answer ?? "waiting"}
+        {harm?.kind === "lost-write" && ", then lost"}
+      </span>
+    </li>
+  );
+}

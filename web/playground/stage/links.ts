@@ -1,0 +1,54 @@
+// The links between members as arcs: where they run, and what they carry.
+import type { PartitionView } from "../../../src/lab/trace/index.ts";
+
+/** An arc between two rows, from the right edge to the left and back. */
+export interface Arc {
+  readonly x: number;
+  readonly fromY: number;
+  readonly toY: number;
+  /** How far its control points are from the edge. */
+  readonly depth: number;
+}
+
+/** `rows` are numbers of rows; the arc between the outermost ones takes all of `width`. */
+export function arcBetween(
+  rows: readonly [number, number],
+  { width, rowHeight, count }: { readonly width: number; readonly rowHeight: number; readonly count: number },
+): Arc {
+  const distance = Math.abs(rows[0] - rows[1]);
+  const nearest = width * 0.3;
+  const reach = count <= 2 ? nearest : nearest + ((width * 0.92 - nearest) * (distance - 1)) / (count - 2);
+  const y = (row: number) => (row + 0.5) * rowHeight;
+  return { x: width, fromY: y(rows[0]), toY: y(rows[1]), depth: reach / 0.75 };
+}
+
+export function pathOf({ x, fromY, toY, depth }: Arc): string {
+  return `M${x} ${fromY}C${x - depth} ${fromY} ${x - depth} ${toY} ${x} ${toY}`;
+}
+
+/** The point after a share of the way, 0 to 1. */
+export function pointOn({ x, fromY, toY, depth }: Arc, share: number): { readonly x: number; readonly y: number } {
+  const rest = 1 - share;
+  const bend = 3 * rest * share;
+  const ends = (share ** 2 * 3 - 2 * share ** 3) * (toY - fromY);
+  return { x: x - depth * bend, y: fromY + ends };
+}
+
+/** Whether the network carries nothing from one member to another. */
+export function isCut(partition: PartitionView | undefined, from: string, to: string): boolean {
+  if (partition === undefined || from === to) return false;
+  const { groups, oneWay = [] } = partition;
+  const side = groups.find((group) => group.includes(from));
+  return (side !== undefined && !side.includes(to)) || oneWay.some((link) => link.from === from && link.to === to);
+}
+
+/** The members that can't exchange messages with a majority of the voters. */
+export function cutOffFrom(
+  partition: PartitionView | undefined,
+  { members, voters }: { readonly members: readonly string[]; readonly voters: readonly string[] },
+): ReadonlySet<string> {
+  if (partition === undefined) return new Set();
+  const isOnSide = (one: string, other: string) => !isCut(partition, one, other) && !isCut(partition, other, one);
+  const reached = (member: string) => voters.filter((voter) => isOnSide(member, voter)).length;
+  return new Set(members.filter((member) => reached(member) * 2 <= voters.length));
+}

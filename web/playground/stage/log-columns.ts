@@ -1,0 +1,66 @@
+// The columns of the logs: the newest entries in full, older ones folded into slivers, and none for housekeeping. Indexes stay the true ones.
+import type { Headline, PhrasePart } from "../../../src/lab/explain/index.ts";
+import type { ReplicaView, TraceEntry } from "../../../src/lab/trace/index.ts";
+import { textOfEntry } from "../../shared/log-entry.ts";
+
+/** A column of the logs: one entry, or several that are folded. */
+export interface LogColumn {
+  readonly from: number;
+  readonly to: number;
+  readonly isFolded: boolean;
+  /** In px. */
+  readonly width: number;
+}
+
+/** Entries narrower than this can't be read. Long texts get more room, up to a limit. */
+const ENTRY_WIDTH = 66;
+const ENTRY_WIDTH_MAX = 118;
+const ENTRY_WIDTH_NARROW = 64;
+const CHARACTER_WIDTH = 7.3;
+const EDGES = 14;
+const FOLD_WIDTH = 30;
+const GAP = 5;
+
+/** What the database writes for itself: members make themselves known, and agree on a version. */
+export function isHousekeeping({ kind, text = "" }: Pick<TraceEntry, "kind" | "text">): boolean {
+  return kind === undefined && /^(member-publish|cluster-version|bootstrap|lease-checkpoint)/.test(text);
+}
+
+/** A headline that says something about such an entry, in words that mean something to a visitor. */
+export function withoutHousekeeping({ title, detail }: Headline): Headline {
+  const isOwn = (part: PhrasePart) => typeof part === "object" && "code" in part && isHousekeeping({ text: part.code });
+  const shown = title.map((part) => (isOwn(part) ? "an entry of the database itself" : part));
+  return detail === undefined || detail.some(isOwn) ? { title: shown } : { title: shown, detail };
+}
+
+/** The columns that fit into `width` px, from old to new. */
+export function columnsFor(
+  views: readonly ReplicaView[],
+  { width, isNarrow }: { readonly width: number; readonly isNarrow: boolean },
+): readonly LogColumn[] {
+  const widths = new Map<number, number>();
+  for (const entry of views.flatMap(({ log }) => log?.entries ?? [])) {
+    if (isHousekeeping(entry)) continue;
+    const needed = Math.ceil(textOfEntry(entry).length * CHARACTER_WIDTH + EDGES);
+    const fitting = Math.min(ENTRY_WIDTH_MAX, Math.max(widths.get(entry.index) ?? ENTRY_WIDTH, needed));
+    widths.set(entry.index, isNarrow ? ENTRY_WIDTH_NARROW : fitting);
+  }
+  const newestFirst = [...widths].toSorted(([one], [other]) => other - one);
+  const [from = 0] = newestFirst.at(-1) ?? [];
+  const columns: LogColumn[] = [];
+  let room = width;
+  for (const [index, entryWidth] of newestFirst) {
+    if (room < entryWidth + (index === from ? 0 : GAP + FOLD_WIDTH)) {
+      columns.push({ from, to: index, isFolded: true, width: FOLD_WIDTH });
+      break;
+    }
+    columns.push({ from: index, to: index, isFolded: false, width: entryWidth });
+    room -= entryWidth + GAP;
+  }
+  return columns.reverse();
+}
+
+/** "2–8", "9". */
+export function numbersOf({ from, to }: LogColumn): string {
+  return from === to ? `${from}` : `${from}–${to}`;
+}

@@ -1,0 +1,155 @@
+// What the stage needs to know of the moment that is shown.
+import type { Recording } from "../../../src/lab/explain/index.ts";
+import type { ReplicaView, RunView, SendEvent, TraceEntry, TraceRole } from "../../../src/lab/trace/index.ts";
+import { textOfEntry } from "../../shared/log-entry.ts";
+import { cutOffFrom } from "./links.ts";
+import { isHousekeeping } from "./log-columns.ts";
+import { Readings } from "./readings.ts";
+
+export interface Moment {
+  /** The last event that has happened; 0: none is known. */
+  readonly event: number;
+  readonly at: number;
+  /** As the trace has it, but without the logs on lost disks. */
+  readonly view: RunView;
+  readonly readings: Readings;
+  /** The members of the cluster, past and present, in their order; no spare machines. */
+  readonly members: readonly string[];
+  readonly voters: readonly string[];
+  /** Of several leaders the one of the highest term. */
+  readonly leader: string | undefined;
+  readonly cutOff: ReadonlySet<string>;
+}
+
+const NOTHING: RunView = { replicas: {}, underway: [], operations: [] };
+
+export function momentAt(recording: Recording, at: number, readings = new Readings()): Moment {
+  const event = recording.eventCount === 0 ? 0 : recording.eventAt(at);
+  const view = event === 0 ? NOTHING : withoutLostDisks(recording.stateAfter(event), readings, at);
+  const members = recording.replicas.filter((id) => {
+    const { role, status, term = 0, membership } = view.replicas[id] ?? {};
+    if (role === undefined && status !== "dead") return false;
+    // A spare machine has never heard of a term.
+    return term > 0 || membership?.voters.includes(id) === true || recording.memberships.has(id, at);
+  });
+  const leaders = members.filter((id) => isLeading(view.replicas[id]));
+  const leader = leaders.toSorted((one, other) => termOf(view, other) - termOf(view, one))[0];
+  const told = view.replicas[leader ?? members[0] ?? ""]?.membership;
+  const voters = told?.voters ?? members;
+  const cutOff = cutOffFrom(view.partition, { members, voters });
+  return { event, at, view, readings, members, voters, leader, cutOff };
+}
+
+function withoutLostDisks(view: RunView, readings: Readings, at: number): RunView {
+  const replicas = Object.entries(view.replicas).map(([id, replica]) => {
+    const { log, durable, ...rest } = replica;
+    return [id, readings.of(id, at)?.isDiskLost === true ? rest : replica] as const;
+  });
+  return { ...view, replicas: Object.fromEntries(replicas) };
+}
+
+/** What a member looks like from outside: a crash or a pause hides its part. */
+export function roleOf(view: ReplicaView | undefined): TraceRole | undefined {
+  if (view === undefined) return undefined;
+  return view.status === "up" ? view.role : view.status;
+}
+
+export function isUp({ view }: Moment, member: string): boolean {
+  return view.replicas[member]?.status === "up";
+}
+
+/** Who asks for votes; before those that only ask whether they would get them. */
+export function candidateOf(moment: Moment): string | undefined {
+  const withRole = (role: TraceRole) => moment.members.find((member) => roleOf(moment.view.replicas[member]) === role);
+  return withRole("candidate") ?? withRole("pre-candidate");
+}
+
+function isLeading(view: ReplicaView | undefined): boolean {
+  return roleOf(view) === "leader";
+}
+
+function termOf(view: RunView, member: string): number {
+  return view.replicas[member]?.term ?? 0;
+}
+
+/** A message on its way, or one that was just lost. */
+export interface Chip {
+  readonly id: number;
+  readonly from: string;
+  readonly to: string;
+  /** How far it is, 0 to 1. */
+  readonly share: number;
+  readonly term: number | undefined;
+  readonly text: string | undefined;
+  /** "entry": in a box; "vote": in a pill; "dot" and "quiet": a dot. */
+  readonly form: "entry" | "vote" | "dot" | "quiet";
+  readonly isLost: boolean;
+}
+
+/** A cross stays this long where a message was lost, virtual ms. */
+const CROSS_MS = 25;
+/** Where a message ends that never leaves its sender. */
+const LOST_SHARE = 0.28;
+
+/** The messages between members that are on their way, and those that were lost just now. */
+export function chipsAt(recording: Recording, { at, event, view, members }: Moment): readonly Chip[] {
+  const { messages } = recording;
+  const chips: Chip[] = [];
+  for (const { id, from, to } of view.underway) {
+    const row = messages.rowOf(id);
+    if (row === undefined || !members.includes(from) || !members.includes(to)) continue;
+    const [sentAt = 0, endedAt = 0] = [messages.sentAt.values[row], messages.endedAt.values[row]];
+    // Its end isn't simulated yet: as long as a message usually takes.
+    const end = Number.isFinite(endedAt) ? endedAt : sentAt + 20;
+    const share = end <= sentAt ? 0 : Math.min(1, (at - sentAt) / (end - sentAt));
+    chips.push({ ...chipOf(recording, row, view), id, from, to, share, isLost: false });
+  }
+  for (let number = event; number >= 1; number--) {
+    const dropped = recording.event(number);
+    if (dropped.at < at - CROSS_MS) break;
+    if (dropped.type !== "drop" || !members.includes(dropped.from) || !members.includes(dropped.to)) continue;
+    const row = messages.rowOf(dropped.id);
+    if (row === undefined || messages.isQuiet.values[row] === 1) continue;
+    const { id, from, to } = dropped;
+    const share = dropped.reason === "dead" ? 0.93 : LOST_SHARE;
+    chips.push({ ...chipOf(recording, row, view), id, from, to, share, isLost: true });
+  }
+  return chips;
+}
+
+function chipOf(recording: Recording, row: number, view: RunView): Pick<Chip, "term" | "text" | "form"> {
+  const { messages } = recording;
+  const sent = recording.event(messages.sent.values[row] ?? 1);
+  if (sent.type !== "send") return { term: undefined, text: undefined, form: "dot" };
+  const { term, message, summary } = sent;
+  if (messages.isQuiet.values[row] === 1) return { term, text: undefined, form: "quiet" };
+  switch (message) {
+    case "RequestVote":
+      return { term, text: "vote?", form: "vote" };
+    case "PreVote":
+      return { term, text: "would you?", form: "vote" };
+    case "RequestVoteResponse":
+    case "PreVoteResponse":
+      return { term, text: summary === "granted" ? "yes" : "no", form: "vote" };
+    case "TimeoutNow":
+      return { term, text: "take over", form: "vote" };
+    default: {
+      const entries = entriesIn(sent, view).filter((entry) => !isHousekeeping(entry));
+      const [first] = entries;
+      if (first === undefined) return { term, text: undefined, form: "dot" };
+      return {
+        term: first.term,
+        text: entries.length === 1 ? textOfEntry(first) : `${entries.length} entries`,
+        form: "entry",
+      };
+    }
+  }
+}
+
+/** The entries that a message carries, as its sender's log has them. */
+function entriesIn(sent: SendEvent, view: RunView): readonly TraceEntry[] {
+  const [, from, to] = /entries (\d+)\.\.(\d+)/.exec(sent.summary ?? "") ?? [];
+  const entries = view.replicas[sent.from]?.log?.entries ?? [];
+  if (from === undefined || to === undefined) return [];
+  return entries.filter(({ index }) => index >= Number(from) && index <= Number(to));
+}

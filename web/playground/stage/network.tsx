@@ -1,0 +1,196 @@
+// The links between the members, and what travels on them.
+import type { JSX } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { termColour } from "../../shared/term-colour.ts";
+import type { Selection } from "../suggestions.ts";
+import { type Arc, arcBetween, isCut, pathOf, pointOn } from "./links.ts";
+import { type Chip, isUp, type Moment, roleOf } from "./moment.ts";
+
+export interface NetworkProps {
+  readonly moment: Moment;
+  readonly chips: readonly Chip[];
+  readonly selection: Selection | undefined;
+  readonly select: (selection: Selection | undefined) => void;
+  /** `isNext`: the same stroke has cut another link before. */
+  readonly cutLink: (link: { readonly from: string; readonly to: string; readonly isNext: boolean }) => void;
+  readonly width: number;
+  readonly rowHeight: number;
+  readonly isNarrow: boolean;
+}
+
+export function Network(props: NetworkProps): JSX.Element {
+  const { moment, chips, selection, width, rowHeight, isNarrow } = props;
+  const drawing = usePointer(props);
+  const { members, view } = moment;
+  const leads = (member: string) => roleOf(view.replicas[member]) === "leader";
+  const edge = width - 12;
+  const arcOf = (from: string, to: string): Arc =>
+    arcBetween([members.indexOf(from), members.indexOf(to)], { width: edge, rowHeight, count: members.length });
+  const height = rowHeight * members.length;
+  return (
+    <svg
+      ref={drawing}
+      class="network"
+      width={width}
+      height={height}
+      viewBox={`0 0 ${width} ${height}`}
+      aria-hidden="true"
+    >
+      {members.flatMap((from, at) =>
+        members
+          .slice(at + 1)
+          .map((to) => <Link key={`${from}-${to}`} {...{ moment, selection, from, to }} arc={arcOf(from, to)} />),
+      )}
+      {chips.map((chip) => (
+        <Trail key={chip.id} chip={chip} arc={arcOf(chip.from, chip.to)} />
+      ))}
+      {members.map((member, at) => (
+        <circle
+          key={member}
+          class="port"
+          cx={edge}
+          cy={(at + 0.5) * rowHeight}
+          r={leads(member) ? 4.5 : 4}
+          data-colour={termColour(view.replicas[member]?.term)}
+          data-is-leader={leads(member) || undefined}
+        />
+      ))}
+      {chips.map((chip) => (
+        <ChipMark key={chip.id} {...{ chip, isNarrow }} arc={arcOf(chip.from, chip.to)} />
+      ))}
+    </svg>
+  );
+}
+
+/** A click selects a link or a message; a link that is dragged across is cut. By keyboard the members' own acts do the same. */
+function usePointer(props: NetworkProps): { current: SVGSVGElement | null } {
+  const drawing = useRef<SVGSVGElement>(null);
+  const latest = useRef(props);
+  latest.current = props;
+  useLayoutEffect(() => {
+    const { current } = drawing;
+    const linkOf = (target: EventTarget | null) => {
+      const { from, to } = target instanceof SVGElement ? target.dataset : {};
+      return from === undefined || to === undefined ? undefined : { from, to };
+    };
+    const click = ({ target }: Event) => {
+      const { selection, select } = latest.current;
+      const id = target instanceof Element ? target.closest("[data-message]")?.getAttribute("data-message") : undefined;
+      const link = linkOf(target);
+      if (id != null) select({ kind: "message", id: Number(id) });
+      else if (link !== undefined) {
+        const isSelected = selection?.kind === "link" && selection.from === link.from && selection.to === link.to;
+        select(isSelected ? undefined : { kind: "link", ...link });
+      }
+    };
+    let isNext = false;
+    const press = () => {
+      isNext = false;
+    };
+    const drag = ({ target, buttons }: PointerEvent) => {
+      const link = linkOf(target);
+      const { partition } = latest.current.moment.view;
+      const works =
+        link !== undefined && !(isCut(partition, link.from, link.to) && isCut(partition, link.to, link.from));
+      if (buttons !== 1 || !works) return;
+      latest.current.cutLink({ ...link, isNext });
+      isNext = true;
+    };
+    addEventListener("pointerdown", press);
+    current?.addEventListener("click", click);
+    current?.addEventListener("pointerover", drag);
+    return () => {
+      removeEventListener("pointerdown", press);
+      current?.removeEventListener("click", click);
+      current?.removeEventListener("pointerover", drag);
+    };
+  }, []);
+  return drawing;
+}
+
+function Link({
+  moment,
+  selection,
+  from,
+  to,
+  arc,
+}: Pick<NetworkProps, "moment" | "selection"> & {
+  readonly from: string;
+  readonly to: string;
+  readonly arc: Arc;
+}): JSX.Element {
+  const { partition } = moment.view;
+  const [there, back] = [!isCut(partition, from, to), !isCut(partition, to, from)];
+  const works = there && back && isUp(moment, from) && isUp(moment, to);
+  const isSelected = selection?.kind === "link" && selection.from === from && selection.to === to;
+  const path = pathOf(arc);
+  return (
+    <g class="link" data-works={works || undefined} data-is-selected={isSelected || undefined}>
+      <path class="line" d={path} />
+      {there !== back && <Arrowhead arc={arc} share={there ? 0.62 : 0.38} isBack={back} />}
+      <path class="grip" d={path} data-from={from} data-to={to}>
+        <title>{`${from} – ${to}`}</title>
+      </path>
+    </g>
+  );
+}
+
+/** In the direction that still works. */
+function Arrowhead({
+  arc,
+  share,
+  isBack,
+}: {
+  readonly arc: Arc;
+  readonly share: number;
+  readonly isBack: boolean;
+}): JSX.Element {
+  const [tip, tail] = [pointOn(arc, share), pointOn(arc, share + (isBack ? 0.03 : -0.03))];
+  const angle = (Math.atan2(tip.y - tail.y, tip.x - tail.x) * 180) / Math.PI;
+  return <path class="arrowhead" d="M0 0L-9 -4.5V4.5z" transform={`translate(${tip.x} ${tip.y}) rotate(${angle})`} />;
+}
+
+/** The way that a message has behind it. */
+function Trail({ chip, arc }: { readonly chip: Chip; readonly arc: Arc }): JSX.Element | null {
+  if (chip.form === "quiet") return null;
+  const steps = 16;
+  const points = Array.from({ length: steps + 1 }, (_, at) => pointOn(arc, (chip.share * at) / steps));
+  const path = points.map(({ x, y }, at) => `${at === 0 ? "M" : "L"}${x.toFixed(1)} ${y.toFixed(1)}`).join("");
+  return <path class="trail" data-colour={termColour(chip.term)} data-is-lost={chip.isLost || undefined} d={path} />;
+}
+
+function ChipMark({
+  chip,
+  arc,
+  isNarrow,
+}: {
+  readonly chip: Chip;
+  readonly arc: Arc;
+  readonly isNarrow: boolean;
+}): JSX.Element {
+  const { x, y } = pointOn(arc, chip.share);
+  const { text, form } = chip;
+  const at = {
+    transform: `translate(${x.toFixed(1)} ${y.toFixed(1)})`,
+    "data-colour": termColour(chip.term),
+    "data-message": chip.id,
+  };
+  if (chip.isLost) return <path class="lost" d="M-5 -5L5 5M5 -5L-5 5" {...at} />;
+  if (form === "quiet") return <circle class="heartbeat" r="2.2" {...at} />;
+  if (text === undefined) return <circle class="dot" r="4.5" {...at} />;
+  if (isNarrow)
+    return <rect class={`chip ${form}`} x="-7" y="-7" width="14" height="14" rx={form === "vote" ? 7 : 3} {...at} />;
+  const shown = text.length > 11 ? `${text.slice(0, 10)}…` : text;
+  const width = form === "entry" ? shown.length * 7.3 + 14 : shown.length * 6.6 + 18;
+  return (
+    <g
+      class={`chip ${form}`}
+      {...at}
+      // It leaves the members' names free, and stays inside of the stage.
+      transform={`translate(${Math.max(width / 2 - 4, Math.min(x, arc.x - width / 2 - 8)).toFixed(1)} ${y.toFixed(1)})`}
+    >
+      <rect x={-width / 2} y="-11.5" width={width} height="23" rx={form === "vote" ? 11.5 : 4} />
+      <text y="4">{shown}</text>
+    </g>
+  );
+}

@@ -1,0 +1,80 @@
+// The words beside a member's log: harm, a lost disk, votes, or the copies of the newest entry.
+import type { ReplicaView, TraceEntry } from "../../../src/lab/trace/index.ts";
+import { standingOf } from "../../shared/log-entry.ts";
+import { type Harm, writeText } from "../bugs/harm.ts";
+import { isHousekeeping } from "./log-columns.ts";
+import { type Moment, roleOf } from "./moment.ts";
+
+export interface Remark {
+  readonly text: string;
+  /** Drawn as dots, in the colour of `term`. */
+  readonly tally?: { readonly count: number; readonly needed: number; readonly term: number | undefined };
+  readonly isHarm?: boolean;
+}
+
+/** The most important thing to say about a member, if there is any. `hidesVerdicts`: see StageProps. */
+export function remarkOn(
+  member: string,
+  moment: Moment,
+  { harms, hidesVerdicts }: { readonly harms: readonly Harm[]; readonly hidesVerdicts: boolean },
+): Remark | undefined {
+  const { view, leader, readings, at } = moment;
+  const replica = view.replicas[member];
+  if (replica === undefined) return undefined;
+  const [harm] = harms.flatMap((each) => harmText(each, member, moment) ?? []);
+  if (harm !== undefined) return { text: `✕ ${harm}`, isHarm: true };
+  const reading = readings.of(member, at);
+  if (reading?.isDiskLost === true) return { text: "disk lost" };
+  const role = roleOf(replica);
+  if (role === "candidate" || role === "pre-candidate") {
+    const [count, noun] = [reading?.votes.length ?? 0, role === "candidate" ? "vote" : "pre-vote"];
+    if (hidesVerdicts) return { text: `${count} ${noun}${count === 1 ? "" : "s"}` };
+    return tallyOf(moment, { count, noun: `${noun}s`, term: replica.term });
+  }
+  const last = replica.log?.entries.at(-1);
+  const standing = last && standingOf(last, replica, view.replicas[leader ?? ""]);
+  if (last !== undefined && standing?.isCommitted === false && !hidesVerdicts) {
+    if (standing.isConflicting) return { text: "not committed" };
+    if (role === "leader" && !isHousekeeping(last))
+      return tallyOf(moment, { count: copiesOf(last, moment), noun: "copies", term: last.term });
+  }
+  return voteOf(member, replica);
+}
+
+/** A vote matters until the member knows the leader of its term. */
+function voteOf(member: string, replica: ReplicaView): Remark | undefined {
+  const { votedFor, leader } = replica;
+  const isOpen = roleOf(replica) === "follower" && leader == null && votedFor != null && votedFor !== member;
+  return isOpen ? { text: `voted for ${votedFor}` } : undefined;
+}
+
+function tallyOf(
+  { voters }: Moment,
+  { count, noun, term }: { readonly count: number; readonly noun: string; readonly term: number | undefined },
+): Remark {
+  const needed = Math.floor(voters.length / 2) + 1;
+  return { text: `${Math.min(count, needed)} of ${needed} ${noun}`, tally: { count, needed, term } };
+}
+
+/** The voters that have an entry on their disks. */
+function copiesOf({ index, term, text }: TraceEntry, { voters, view }: Moment): number {
+  return voters.filter((voter) => {
+    const { log, durable } = view.replicas[voter] ?? {};
+    const entry = log?.entries.find((each) => each.index === index);
+    // Two leaders of one term give the same index and term to different entries.
+    return entry?.term === term && entry.text === text && (durable?.lastIndex ?? 0) >= index;
+  }).length;
+}
+
+function harmText(harm: Harm, member: string, { view }: Moment): string | undefined {
+  switch (harm.kind) {
+    case "two-leaders":
+      if (view.replicas[member]?.term !== harm.term) return undefined;
+      if (harm.leaders.includes(member)) return `won term ${harm.term}`;
+      return harm.voters.includes(member) ? "voted twice" : undefined;
+    case "lost-write":
+      return member === harm.member ? `${writeText(harm.operation)} is gone` : undefined;
+    case "stale-read":
+      return member === harm.member ? "stale answer" : undefined;
+  }
+}

@@ -1,0 +1,58 @@
+// The clients at one moment: the latest request of each, the member that it went to, and the answer.
+import { type Operation, type Recording, requestText, valueText } from "../../../src/lab/explain/index.ts";
+import type { ClientReturnEvent } from "../../../src/lab/trace/index.ts";
+
+export interface Request {
+  readonly operation: Operation;
+  /** "put k0=fig". */
+  readonly text: string;
+  /** The member that answered, or was asked last. */
+  readonly member: string | undefined;
+  /** "written", "fig", "outcome unknown"; undefined while the client waits. */
+  readonly answer: string | undefined;
+}
+
+/** The latest request of each client after an event, oldest first. */
+export function requestsAt(recording: Recording, event: number): readonly Request[] {
+  const begun = recording.operations.all.filter((operation) => operation.event <= event);
+  const latest = new Map(begun.map((operation) => [operation.invoked.client, operation]));
+  return [...latest.values()]
+    .toSorted((one, other) => one.event - other.event)
+    .map((operation) => {
+      const { invoked, returned, returnedEvent = Number.POSITIVE_INFINITY } = operation;
+      const answer = returned !== undefined && returnedEvent <= event ? answerOf(invoked.name, returned) : undefined;
+      return { operation, text: requestText(invoked), member: memberAsked(recording, operation, event), answer };
+    });
+}
+
+/** The member whose answer ended an operation; otherwise the one that its client has asked last, as of an event. */
+export function memberAsked(recording: Recording, operation: Operation, event: number): string | undefined {
+  const { invoked, returned, returnedEvent = Number.POSITIVE_INFINITY } = operation;
+  const isAnswered = returnedEvent <= event && returned?.outcome === "ok";
+  for (let number = Math.min(event, returnedEvent); number > operation.event; number--) {
+    const message = recording.event(number);
+    if (isAnswered && message.type === "deliver" && message.to === invoked.client) return message.from;
+    if (message.type === "send" && message.from === invoked.client) return message.to;
+  }
+  return undefined;
+}
+
+/** What the holders of leases have learnt last about their locks, oldest first: "lease 2 gets job at revision 4". */
+export function lockRemarksAt(recording: Recording, event: number): readonly string[] {
+  const latest = new Map<string, string>();
+  for (let number = 1; number <= event; number++) {
+    const remark = recording.event(number);
+    if (remark.type !== "annotation" || remark.topic !== "client") continue;
+    const [holder] = /^lease \d+/.exec(remark.text) ?? [];
+    if (holder === undefined) continue;
+    latest.delete(holder);
+    latest.set(holder, remark.text);
+  }
+  return [...latest.values()];
+}
+
+function answerOf(name: string, { outcome, value }: ClientReturnEvent): string {
+  if (outcome !== "ok") return outcome === "fail" ? "refused" : "outcome unknown";
+  if (name === "get") return `read ${valueText(value)}`;
+  return value === "refused" ? "no effect" : "written";
+}

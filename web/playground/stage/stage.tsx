@@ -1,0 +1,255 @@
+// The cluster at one moment: a row for each member, with its links, its role and timer, its log and its stored values.
+import type { JSX } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Reading } from "../../../src/lab/simulator/index.ts";
+import type { TraceEntry } from "../../../src/lab/trace/index.ts";
+import { standingOf } from "../../shared/log-entry.ts";
+import { Entry } from "../../shared/log-row.tsx";
+import { MemberLabel } from "../../shared/member-label.tsx";
+import { termColour } from "../../shared/term-colour.ts";
+import type { Harm } from "../bugs/harm.ts";
+import type { Selection } from "../suggestions.ts";
+import { columnsFor, isHousekeeping, type LogColumn, numbersOf } from "./log-columns.ts";
+import { type Chip, type Moment, roleOf } from "./moment.ts";
+import { Network, type NetworkProps } from "./network.tsx";
+import { type Remark, remarkOn } from "./remarks.ts";
+import type { Request } from "./requests.ts";
+
+export interface StageProps {
+  readonly moment: Moment;
+  readonly chips: readonly Chip[];
+  readonly requests: readonly Request[];
+  /** The harm that has been done by this moment. */
+  readonly harms: readonly Harm[];
+  /** A lesson asks a question: nothing says how many votes or copies are needed, or which entries will be replaced. */
+  readonly hidesVerdicts: boolean;
+  readonly selection: Selection | undefined;
+  readonly select: (selection: Selection | undefined) => void;
+  readonly cutLink: NetworkProps["cutLink"];
+}
+
+/** Rows are no higher than this, and there is always room for seven. */
+const ROW_MAX = 99;
+const ROW_MIN = 40;
+/** Behind the newest entry: "1 of 3 copies". */
+const REMARK_WIDTH = 108;
+const STORE_WIDTH = 112;
+const VALUE_HEIGHT = 16;
+
+export function Stage(props: StageProps): JSX.Element {
+  const { moment, chips, selection, select, cutLink } = props;
+  const { members, view } = moment;
+  const [stage, size] = useSize();
+  const isNarrow = size.width < 560;
+  const [network, member] = isNarrow ? [54, 108] : size.width < 1000 ? [156, 178] : [216, 186];
+  const rowHeight = Math.max(ROW_MIN, Math.min(ROW_MAX, Math.floor((size.height - 20) / Math.max(1, members.length))));
+  const views = members.flatMap((id) => view.replicas[id] ?? []);
+  const columns = columnsFor(views, {
+    width: size.width - network - member - (isNarrow ? 0 : REMARK_WIDTH + STORE_WIDTH),
+    isNarrow,
+  });
+  const valuesMax = isNarrow ? 2 : Math.floor((rowHeight - 4) / VALUE_HEIGHT);
+  return (
+    <section
+      class="stage"
+      aria-label="The members"
+      ref={stage}
+      data-is-narrow={isNarrow || undefined}
+      style={{
+        "--network": `${network}px`,
+        "--member": `${member}px`,
+        "--store": `${STORE_WIDTH}px`,
+        "--row": `${rowHeight}px`,
+      }}
+    >
+      <div class="heads" aria-hidden="true">
+        <span>Network</span>
+        <span>{isNarrow ? "Member" : "Member, election timer"}</span>
+        <span class="log-head">Log</span>
+        <Columns columns={columns}>{(column) => <span class="number">{numbersOf(column)}</span>}</Columns>
+        <span class="store-head">Stored values</span>
+      </div>
+      <ul class="rows">
+        {members.map((id) => (
+          <Row key={id} {...props} {...{ id, columns, isNarrow, valuesMax }} />
+        ))}
+      </ul>
+      <Network {...{ moment, chips, selection, select, cutLink, rowHeight }} width={network} isNarrow={isNarrow} />
+    </section>
+  );
+}
+
+interface RowProps extends StageProps {
+  readonly id: string;
+  readonly columns: readonly LogColumn[];
+  readonly isNarrow: boolean;
+  /** So many lines fit into the row. */
+  readonly valuesMax: number;
+}
+
+function Row(props: RowProps): JSX.Element {
+  const { id, moment, requests, selection, select, isNarrow, valuesMax } = props;
+  const { view, cutOff, readings, at } = moment;
+  const replica = view.replicas[id];
+  const reading = readings.of(id, at);
+  const remark = remarkOn(id, moment, props);
+  const isSelected = selection?.kind === "member" && selection.member === id;
+  const waiting = requests.filter(({ member, answer }) => member === id && answer === undefined);
+  return (
+    <li
+      class={cutOff.has(id) ? "row hatched" : "row"}
+      data-row={id}
+      data-status={replica?.status}
+      data-is-harm={remark?.isHarm}
+    >
+      <button
+        type="button"
+        class="member-button"
+        aria-pressed={isSelected}
+        data-member={id}
+        onClick={() => select(isSelected ? undefined : { kind: "member", member: id })}
+      >
+        <MemberLabel name={id} role={roleOf(replica)} term={replica?.term} isShort={isNarrow} />
+        {reading?.timerDue !== undefined && <Timer ms={reading.timerDue - at} longestMs={reading.timeoutMaxMs} />}
+        {waiting.length > 0 && (
+          <span class="callers" aria-hidden="true">
+            {waiting.map(({ operation }) => operation.invoked.client).join(" ")}
+          </span>
+        )}
+        {cutOff.has(id) && <span class="for-readers">, cut off from the majority</span>}
+      </button>
+      <div class="holdings">
+        <Log {...props} />
+        {remark !== undefined && <RemarkText {...remark} />}
+        <Store store={reading?.store} linesMax={valuesMax} />
+      </div>
+    </li>
+  );
+}
+
+/** All bars have one scale, so the shortest one runs out first. */
+function Timer({ ms, longestMs }: { readonly ms: number; readonly longestMs: number }): JSX.Element {
+  const left = Math.max(0, ms);
+  return (
+    <span class="timer" aria-hidden="true">
+      <span class="left">{Math.ceil(left)} ms</span>
+      <span class="bar">
+        <i style={{ width: `${Math.min(100, (100 * left) / longestMs)}%` }} />
+      </span>
+    </span>
+  );
+}
+
+/** One cell for each column, in the same place in every row. */
+function Columns({
+  columns,
+  children,
+}: {
+  readonly columns: readonly LogColumn[];
+  readonly children: (column: LogColumn) => JSX.Element | null;
+}): JSX.Element {
+  return (
+    <div class="log">
+      {columns.map((column) => (
+        <div key={column.to} class="cell" style={{ width: `${column.width}px` }}>
+          {children(column)}
+        </div>
+      ))}
+    </div>
+  );
+}
+
+function Log({ id, columns, moment, harms, hidesVerdicts, select }: RowProps): JSX.Element {
+  const { view, leader = "", readings, at } = moment;
+  const replica = view.replicas[id];
+  const leading = hidesVerdicts ? undefined : view.replicas[leader];
+  const isLost = ({ operation }: TraceEntry) =>
+    harms.some((harm) => harm.kind === "lost-write" && harm.operation.invoked.operation === operation);
+  return (
+    <Columns columns={columns}>
+      {(column) => {
+        const within = replica?.log?.entries.filter(({ index }) => index >= column.from && index <= column.to) ?? [];
+        const [entry] = within;
+        if (replica === undefined || entry === undefined) return null;
+        if (column.isFolded) return <Slivers terms={within.map(({ term }) => term)} />;
+        const isIneffective = readings.isIneffective(entry, at);
+        return (
+          <button
+            type="button"
+            class="entry-button"
+            tabIndex={-1}
+            data-is-ineffective={isIneffective || undefined}
+            data-is-harm={isLost(entry) || undefined}
+            onClick={() => select({ kind: "entry", member: id, index: entry.index })}
+          >
+            <Entry
+              entry={isHousekeeping(entry) ? { ...entry, text: "internal" } : entry}
+              standing={standingOf(entry, replica, leading)}
+            />
+            {isIneffective && <span class="effect">no effect</span>}
+          </button>
+        );
+      }}
+    </Columns>
+  );
+}
+
+/** Up to four thin bars for entries that are folded. */
+function Slivers({ terms }: { readonly terms: readonly number[] }): JSX.Element {
+  const shown = terms.length <= 4 ? terms : [0, 1, 2, 3].map((at) => terms[Math.floor((at * (terms.length - 1)) / 3)]);
+  return (
+    <span class="slivers" title={terms.length === 1 ? "1 entry" : `${terms.length} entries`}>
+      {shown.map((term, at) => (
+        <i key={at} data-colour={termColour(term)} />
+      ))}
+    </span>
+  );
+}
+
+function RemarkText({ text, tally }: Remark): JSX.Element {
+  return (
+    <span class="remark">
+      {tally !== undefined && (
+        <span class="tally" aria-hidden="true" data-colour={termColour(tally.term)}>
+          {Array.from({ length: tally.needed }, (_, at) => (
+            <i key={at} data-is-there={at < tally.count || undefined} />
+          ))}
+        </span>
+      )}
+      {text}
+    </span>
+  );
+}
+
+/** A member that is down has no store to read. */
+function Store({ store, linesMax }: { readonly store: Reading["store"]; readonly linesMax: number }): JSX.Element {
+  const { values = [], keyCount = 0 } = store ?? {};
+  const shown = values.slice(0, keyCount > linesMax ? linesMax - 1 : linesMax);
+  return (
+    <div class="store">
+      {store !== undefined && <span class="for-readers">Stored values: </span>}
+      {shown.map(([key, value]) => (
+        <code key={key} title={`${key}=${value}`}>
+          {key}={value}
+        </code>
+      ))}
+      {keyCount > shown.length && <span class="quiet">{keyCount - shown.length} more</span>}
+      {store?.keyCount === 0 && <span class="quiet none">none</span>}
+    </div>
+  );
+}
+
+function useSize(): [{ current: HTMLElement | null }, { readonly width: number; readonly height: number }] {
+  const element = useRef<HTMLElement>(null);
+  const [size, setSize] = useState({ width: 1000, height: 500 });
+  useLayoutEffect(() => {
+    const { current } = element;
+    if (current === null) return undefined;
+    const measure = () => setSize({ width: current.clientWidth, height: current.clientHeight });
+    measure();
+    const observer = new ResizeObserver(measure);
+    observer.observe(current);
+    return () => observer.disconnect();
+  }, []);
+  return [element, size];
+}

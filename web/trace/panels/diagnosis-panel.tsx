@@ -1,0 +1,170 @@
+// The diagnosis beside the drawing. Each level has its own section: proven steps, probes, and a guess in a dashed frame.
+import type { JSX } from "preact";
+import type { Cause, LegalOrder, Phrase, Recording, Story, StoryStep } from "../../../src/lab/explain/index.ts";
+import { Words } from "../../shared/words.tsx";
+import { probeLine, secondsOf } from "../event-line.ts";
+import { probingOf } from "../probes.ts";
+import { sentence } from "../sentence.ts";
+
+export interface DiagnosisPanelProps {
+  readonly recording: Recording;
+  /** Of a course run, the most important first. A simulated run has none, and only its story. */
+  readonly causes: readonly Cause[];
+  readonly told: Story | undefined;
+  readonly goTo: (event: number) => void;
+}
+
+export function DiagnosisPanel({ recording, causes, told, goTo }: DiagnosisPanelProps): JSX.Element {
+  const [cause, ...others] = causes;
+  const steps = cause?.steps ?? told?.steps ?? [];
+  const advice = cause === undefined ? told?.toChange : cause.advice && { ...cause.advice, text: [cause.advice.text] };
+  return (
+    <div class="explanations">
+      {steps.length > 0 && (
+        <section>
+          <h2>What the trace proves</h2>
+          <Steps {...{ steps, goTo }} />
+        </section>
+      )}
+      {cause?.guess !== undefined ? (
+        <section class="guess">
+          <h2>
+            <span class="guess-mark">Guess</span> {sentence(cause.guess.mistake)}
+          </h2>
+          <p class="quiet">{sentence(cause.guess.evidence)}</p>
+          {advice !== undefined && <Advice heading="If so, change this" {...advice} />}
+          <p class="quiet">To check: {cause.guess.check}.</p>
+        </section>
+      ) : (
+        advice !== undefined && (
+          <section>
+            <Advice heading="What to change" {...advice} />
+          </section>
+        )
+      )}
+      {cause !== undefined && <Candidates cause={cause} />}
+      <Probes recording={recording} />
+      {others.length > 0 && (
+        <section>
+          <h2>Also in this run</h2>
+          {others.map((other) => (
+            <details key={other.text}>
+              <summary>{other.title}</summary>
+              <p class="lines">{other.text}</p>
+              <Steps steps={other.steps} goTo={goTo} />
+            </details>
+          ))}
+        </section>
+      )}
+      {told?.toSeeMore !== undefined && (
+        <section>
+          <details>
+            <summary>See the replicas’ own state, too</summary>
+            <p class="quiet">
+              <Words phrase={told.toSeeMore.text} />
+            </p>
+            <pre>{told.toSeeMore.program}</pre>
+          </details>
+        </section>
+      )}
+    </div>
+  );
+}
+
+function Steps({
+  steps,
+  goTo,
+}: {
+  readonly steps: readonly StoryStep[];
+  readonly goTo: (event: number) => void;
+}): JSX.Element {
+  return (
+    <ol class="steps">
+      {steps.map(({ event, at, text, isBroken, rule }, place) => (
+        <li key={place} data-broken={isBroken || undefined}>
+          <button type="button" title={`Show ${secondsOf(at)}`} onClick={() => goTo(event)}>
+            <Words phrase={text} />
+            {rule !== undefined && <span class="quiet"> {rule}</span>}
+          </button>
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+function Advice({
+  heading,
+  text,
+  rule,
+}: {
+  readonly heading: string;
+  readonly text: Phrase;
+  readonly rule?: string;
+}): JSX.Element {
+  return (
+    <p class="advice">
+      <strong>{heading}:</strong> <Words phrase={text} /> {rule !== undefined && <span class="quiet">{rule}</span>}
+    </p>
+  );
+}
+
+function Candidates({ cause: { certainty, candidates } }: { readonly cause: Cause }): JSX.Element | null {
+  if (certainty !== "unknown" && candidates.length === 0) return null;
+  return (
+    <section class="guess">
+      <h2>{certainty === "unknown" ? "Too little evidence to name the mistake" : "Other candidates"}</h2>
+      {candidates.map(({ kind, mistake, check }) => (
+        <p key={kind} class="candidate">
+          {sentence(mistake)} <span class="quiet">To check: {check}.</span>
+        </p>
+      ))}
+    </section>
+  );
+}
+
+function Probes({ recording }: { readonly recording: Recording }): JSX.Element | null {
+  const probes = probingOf(recording)?.probes;
+  if (probes === undefined) return null;
+  return (
+    <section>
+      <details open={probes.length <= 2}>
+        <summary>
+          <strong>
+            {probes.length} {probes.length === 1 ? "probe" : "probes"} after the run
+          </strong>
+        </summary>
+        <p class="quiet">Keys were read again on a healed network. That does not change the verdict.</p>
+        {probes.map((probe) => (
+          <p key={probe.key}>
+            <Words phrase={probeLine(probe)} />
+          </p>
+        ))}
+      </details>
+    </section>
+  );
+}
+
+/** The operations in the only order that is legal, and the one that fits nowhere in it. */
+export function OrderStrip({ order }: { readonly order: LegalOrder }): JSX.Element {
+  const { operations, misfit, reason } = order;
+  return (
+    <div class="order">
+      <span class="quiet">Legal order</span>
+      <p>
+        {operations.map(({ operation, text }) => (
+          <span key={operation}>
+            <span class="step">
+              <Words phrase={text} />
+            </span>{" "}
+            →{" "}
+          </span>
+        ))}
+        <span class="step misfit">
+          <span aria-hidden="true">✕ </span>
+          <Words phrase={misfit.text} />
+        </span>{" "}
+        <Words phrase={reason} />
+      </p>
+    </div>
+  );
+}

@@ -1,0 +1,61 @@
+// What changed at the cursor, and why things are so.
+import type { JSX } from "preact";
+import { changesAt, type Explanation, type Phrase, type Recording } from "../../../src/lab/explain/index.ts";
+import { Causes } from "../../shared/causes.tsx";
+import { Words } from "../../shared/words.tsx";
+import { rowAt } from "../event-line.ts";
+import { MessagePanel } from "./message-panel.tsx";
+
+export interface ExplanationsProps {
+  readonly recording: Recording;
+  readonly event: number;
+  /** The event itself, in words; undefined before one was chosen. */
+  readonly line: Phrase | undefined;
+  /** Undefined where the trace doesn't tell. */
+  readonly answer: Explanation | undefined;
+  /** The user asked: where the trace doesn't tell, the page says so. */
+  readonly isAsked: boolean;
+  readonly goTo: (event: number) => void;
+}
+
+const CHANGES_MAX = 5;
+
+export function Explanations({ recording, event, line, answer, isAsked, goTo }: ExplanationsProps): JSX.Element {
+  const changes = event < 1 ? [] : changesAt(recording, event);
+  const at = event < 1 ? 0 : recording.event(event).at;
+  const row = line === undefined ? undefined : rowAt(recording, event);
+  return (
+    <div class="explanations">
+      {line !== undefined && (
+        <section class={row !== undefined && changes.length === 0 ? "for-readers" : undefined}>
+          <h2>What changed at {(at / 1000).toFixed(3)} s</h2>
+          <p aria-live="polite" class={changes.length > 0 ? "for-readers" : undefined}>
+            <Words phrase={line} />
+          </p>
+          {changes.slice(0, CHANGES_MAX).map((change, place) => (
+            <p key={place}>
+              <Words phrase={change} />
+            </p>
+          ))}
+        </section>
+      )}
+      {row !== undefined && <MessagePanel {...{ recording, row }} />}
+      {answer !== undefined ? (
+        <section>
+          <h2>
+            <Words phrase={answer.question} />
+          </h2>
+          <Causes steps={answer.steps} withTimes goTo={goTo} />
+        </section>
+      ) : (
+        isAsked &&
+        row === undefined && (
+          <section>
+            <h2>Why?</h2>
+            <p>The trace shows no cause up to this moment.</p>
+          </section>
+        )
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,139 @@
+// The sentence above a run, with its verdict and what failed it.
+import type { JSX } from "preact";
+import { type Diagnosis, type Headline, headline, type Recording, type Story } from "../../../src/lab/explain/index.ts";
+import { Words } from "../../shared/words.tsx";
+import { electionsOf } from "../moment.ts";
+import type { Progress } from "../read/read-trace.ts";
+import { sentence } from "../sentence.ts";
+import type { Reading } from "../use-reading.ts";
+import { besideBadge, VerdictBadge } from "../verdict-badge.tsx";
+
+export interface HeadlineBarProps {
+  /** The file's name. */
+  readonly name: string;
+  readonly reading: Reading;
+  /** Undefined while the trace is read. */
+  readonly diagnosis: Diagnosis | undefined;
+  readonly told: Story | undefined;
+  readonly moment: Moment;
+  readonly runs: JSX.Element | undefined;
+  /** Undefined: there is no cause, or it is on screen. */
+  readonly showCause: (() => void) | undefined;
+}
+
+/** What the sentence is about: the cause of a failure, the run as a whole, or the time right after an event. */
+export type Moment =
+  | { readonly kind: "cause" }
+  | { readonly kind: "whole" }
+  | { readonly kind: "event"; readonly event: number; readonly isChosen: boolean };
+
+/** Characters of a damaged line that are shown. */
+const LINE_MAX = 2000;
+
+export function HeadlineBar({
+  name,
+  reading,
+  diagnosis,
+  told,
+  moment,
+  runs,
+  showCause,
+}: HeadlineBarProps): JSX.Element {
+  const { recording, progress, stop } = reading;
+  const { title, detail } =
+    (moment.kind === "cause" && causeTitle(diagnosis, told)) || titleOf({ name, reading, moment });
+  return (
+    <div class="headline">
+      <div>
+        {diagnosis !== undefined && (
+          <p class="failures">
+            <VerdictBadge verdict={diagnosis.verdict} /> {factsOf(diagnosis, told)}{" "}
+            {showCause !== undefined && (
+              <button type="button" class="link" onClick={showCause}>
+                Show the cause
+              </button>
+            )}
+          </p>
+        )}
+        <h1>
+          <Words phrase={title} />
+        </h1>
+        {detail !== undefined && (
+          <p class="second">
+            <Words phrase={detail} />
+          </p>
+        )}
+        {progress.damage?.text !== undefined && (
+          <details>
+            <summary>Show line {progress.damage.line.toLocaleString("en")}</summary>
+            <pre>{progress.damage.text.slice(0, LINE_MAX)}</pre>
+          </details>
+        )}
+      </div>
+      <div class="verdict">
+        {progress.state === "reading" && (
+          <button type="button" class="button" onClick={stop}>
+            Stop here
+          </button>
+        )}
+        {runs}
+        {progressOf(recording, progress).map((text) => (
+          <p key={text}>{text}</p>
+        ))}
+      </div>
+    </div>
+  );
+}
+
+function titleOf({
+  name,
+  reading: { recording, progress, eventCount },
+  moment,
+}: Pick<HeadlineBarProps, "name" | "reading" | "moment">): Headline {
+  const isChosen = moment.kind === "event" && moment.isChosen;
+  if (!isChosen && progress.state === "reading") {
+    const seconds = (recording.endMs / 1000).toFixed(1);
+    return { title: [`Reading ${name}`], detail: [`${seconds} s so far. You can look at the first part already.`] };
+  }
+  if (!isChosen && progress.damage !== undefined) {
+    const { line, reason } = progress.damage;
+    const rest = eventCount > 0 ? " Everything before that line is shown." : "";
+    const detail = [`${sentence(reason)}${rest}`];
+    return { title: [`${name} is damaged at line ${line.toLocaleString("en")}`], detail };
+  }
+  return moment.kind === "event" ? headline(recording, moment.event) : wholeTitle(recording);
+}
+
+/** The first level of the diagnosis. */
+function factsOf({ verdict, failures, causes }: Diagnosis, told: Story | undefined): string {
+  if (verdict === "not recorded") return "The trace does not record whether the run passed.";
+  if (verdict === "passed") return causes.length === 0 ? "" : "The run passed all checks. Its trace also has findings.";
+  return causes.length === 0 && told !== undefined ? told.badge : failures.map(besideBadge).join(" ");
+}
+
+function causeTitle(diagnosis: Diagnosis | undefined, told: Story | undefined): Headline | undefined {
+  const [cause] = diagnosis?.causes ?? [];
+  return cause === undefined ? told : { title: [cause.title], detail: [cause.proof] };
+}
+
+function wholeTitle(recording: Recording): Headline {
+  const won = electionsOf(recording).size;
+  return {
+    title: [`${won} ${won === 1 ? "election" : "elections"} won in ${Math.round(recording.endMs / 1000)} s`],
+    detail: ["Bars show how much each member sends; the dark part was lost. Zoom in to see single messages."],
+  };
+}
+
+function progressOf(recording: Recording, { state, damage, part }: Progress): readonly string[] {
+  const operations = countOf(recording.operations.all.length);
+  if (state === "reading") return [part === undefined ? "Reading" : `${Math.round(part * 100)} % read`, operations];
+  if (damage !== undefined) return [`Damaged at line ${damage.line.toLocaleString("en")}`, operations];
+  if (state === "stopped") return ["Reading was stopped", operations];
+  const isInferred = recording.replicas.some((replica) => recording.isInferred(replica));
+  return isInferred ? [operations, "Roles inferred from messages"] : [operations];
+}
+
+/** "1 operation", "27,526 operations". */
+export function countOf(operations: number): string {
+  return `${operations.toLocaleString("en")} ${operations === 1 ? "operation" : "operations"}`;
+}

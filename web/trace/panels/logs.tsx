@@ -1,0 +1,148 @@
+// The members' logs at the cursor, side by side: the same entry of all logs is in one column, so that differences can be seen.
+import type { CSSProperties, JSX } from "preact";
+import type { Recording } from "../../../src/lab/explain/index.ts";
+import type { ReplicaView, RunView, TraceEntry, TraceNodeId } from "../../../src/lab/trace/index.ts";
+import { standingOf } from "../../shared/log-entry.ts";
+import { Entry } from "../../shared/log-row.tsx";
+import { termColour } from "../../shared/term-colour.ts";
+
+export interface LogsProps {
+  readonly recording: Recording;
+  readonly members: readonly TraceNodeId[];
+  readonly view: RunView;
+  readonly onPick: (replica: TraceNodeId, index: number) => void;
+}
+
+const SLIVERS = 4;
+/** As many as leave room for the text of an entry; one less where older entries are folded beside them. */
+const COLUMNS_MAX = 4;
+
+/** Whether any member has told its log. */
+export function hasLogs({ replicas }: RunView): boolean {
+  return Object.values(replicas).some(({ log }) => log !== undefined);
+}
+
+export function Logs({ recording, members: replicas, view, onPick }: LogsProps): JSX.Element {
+  const last = Math.max(0, ...replicas.map((replica) => lastIndexOf(view.replicas[replica])));
+  const columns = last > COLUMNS_MAX ? COLUMNS_MAX - 1 : COLUMNS_MAX;
+  const first = Math.max(1, last - columns + 1);
+  const indexes = Array.from({ length: Math.min(columns, last) }, (_, place) => first + place);
+  const leader = leaderOf(view);
+  const slots = { "--columns": columns, "--slivers": first > 1 ? "34px" : "0px" } as CSSProperties;
+  return (
+    <div class="logs" style={slots}>
+      <div class="log indexes" aria-hidden="true">
+        <b />
+        <span>{first > 2 ? `1–${first - 1}` : first === 2 ? "1" : ""}</span>
+        {indexes.map((index) => (
+          <span key={index}>{index}</span>
+        ))}
+      </div>
+      {replicas.map((replica) => (
+        <LogOf
+          key={replica}
+          {...{ recording, replica, indexes, last, onPick }}
+          view={view.replicas[replica]}
+          leader={leader}
+        />
+      ))}
+    </div>
+  );
+}
+
+function LogOf({
+  recording,
+  replica,
+  view,
+  leader,
+  indexes,
+  last,
+  onPick,
+}: {
+  readonly recording: Recording;
+  readonly replica: TraceNodeId;
+  readonly view: ReplicaView | undefined;
+  readonly leader: ReplicaView | undefined;
+  readonly indexes: readonly number[];
+  readonly last: number;
+  readonly onPick: LogsProps["onPick"];
+}): JSX.Element {
+  const end = lastIndexOf(view);
+  const [first = 1] = indexes;
+  const label = `Log of ${replica}`;
+  if (view?.log === undefined) {
+    return (
+      <section class="log" aria-label={label}>
+        <b>{replica}</b>
+        <span class="remark">{view?.commitIndex === undefined ? "log unknown" : "empty"}</span>
+      </section>
+    );
+  }
+  if (end < first) {
+    return (
+      <section class="log" aria-label={label} data-status={view.status}>
+        <b>{replica}</b>
+        <span class="remark">{end === 0 ? "empty" : `ends at ${end}: ${last - end} entries behind`}</span>
+      </section>
+    );
+  }
+  return (
+    <section class="log" aria-label={label} data-status={view.status}>
+      <b>{replica}</b>
+      <Slivers {...{ recording, view, before: first }} />
+      {indexes.map((index) => {
+        if (index > end) return <span key={index} />;
+        const entry = entryAt(recording, view, index);
+        if (entry === undefined) {
+          return (
+            <span key={index} class="entry in-snapshot" data-colour={0}>
+              snapshot
+            </span>
+          );
+        }
+        return (
+          <button type="button" key={index} class="plain" onClick={() => onPick(replica, index)}>
+            <Entry entry={entry} standing={standingOf(entry, view, leader)} />
+          </button>
+        );
+      })}
+    </section>
+  );
+}
+
+/** The entries before the first column, as thin as they are old. */
+function Slivers({
+  recording,
+  view,
+  before,
+}: {
+  readonly recording: Recording;
+  readonly view: ReplicaView;
+  readonly before: number;
+}): JSX.Element {
+  const indexes = Array.from({ length: Math.min(SLIVERS, before - 1) }, (_, place) => before - 1 - place).reverse();
+  return (
+    <span class="slivers" aria-hidden="true">
+      {indexes.map((index) => (
+        <i key={index} data-colour={termColour(entryAt(recording, view, index)?.term)} />
+      ))}
+    </span>
+  );
+}
+
+/** An entry of a log; of one that a snapshot has replaced, what the run knows of it. */
+function entryAt(recording: Recording, { log }: ReplicaView, index: number): TraceEntry | undefined {
+  if (log !== undefined && index > log.snapshotIndex) return log.entries[index - log.snapshotIndex - 1];
+  const commit = recording.entries.commitOf(index);
+  return commit && recording.entries.origin(commit)?.entry;
+}
+
+function lastIndexOf(view: ReplicaView | undefined): number {
+  return view?.log === undefined ? 0 : view.log.snapshotIndex + view.log.entries.length;
+}
+
+/** Of several leaders, the one of the highest term. */
+function leaderOf({ replicas }: RunView): ReplicaView | undefined {
+  const leaders = Object.values(replicas).filter(({ role, status }) => role === "leader" && status === "up");
+  return leaders.toSorted((one, other) => (other.term ?? 0) - (one.term ?? 0))[0];
+}

@@ -1,0 +1,66 @@
+// One message in full: its route, its fate, and every field that the trace has of it.
+import type { JSX } from "preact";
+import { FATE, type Recording } from "../../../src/lab/explain/index.ts";
+import type { JsonValue, SendEvent } from "../../../src/lab/trace/index.ts";
+import { lossOf, secondsOf, sendOf } from "../event-line.ts";
+
+export interface MessagePanelProps {
+  readonly recording: Recording;
+  /** A row of `recording.messages`. */
+  readonly row: number;
+}
+
+export function MessagePanel({ recording, row }: MessagePanelProps): JSX.Element | null {
+  const send = sendOf(recording, row);
+  if (send === undefined) return null;
+  return (
+    <section class="message">
+      <h2>
+        <code>{send.message}</code> from {send.from} to {send.to}
+      </h2>
+      <p class="quiet">
+        Sent at {secondsOf(send.at)}; {fateOf(recording, row)}.
+      </p>
+      <dl>
+        {fieldsOf(send).map(([name, value]) => (
+          <div key={name}>
+            <dt>{name}</dt>
+            <dd>
+              <Value value={value} />
+            </dd>
+          </div>
+        ))}
+      </dl>
+    </section>
+  );
+}
+
+/** Longer lists and objects are folded. */
+const INLINE_MAX = 30;
+
+function Value({ value }: { readonly value: JsonValue }): JSX.Element {
+  const text = JSON.stringify(value);
+  if (typeof value !== "object" || value === null || text.length <= INLINE_MAX) return <>{text}</>;
+  const size = Object.keys(value).length;
+  return (
+    <details>
+      <summary>{`${size} ${Array.isArray(value) ? "item" : "field"}${size === 1 ? "" : "s"}`}</summary>
+      <pre>{JSON.stringify(value, undefined, 1)}</pre>
+    </details>
+  );
+}
+
+/** Those of the body; without a body, what the producer has noted about the message. */
+function fieldsOf({ body, term, summary, bytes }: SendEvent): readonly (readonly [string, JsonValue])[] {
+  const hasFields = typeof body === "object" && body !== null && !Array.isArray(body);
+  return Object.entries<JsonValue | undefined>(hasFields ? { ...body } : { term, summary, bytes, body }).flatMap(
+    ([name, value]) => (value === undefined ? [] : [[name, value] as const]),
+  );
+}
+
+function fateOf(recording: Recording, row: number): string {
+  const { fate, ended } = recording.messages;
+  if (fate.values[row] === FATE.underway) return "still in flight at the end of the trace";
+  const end = recording.event(ended.values[row] ?? 1);
+  return end.type === "drop" ? lossOf(end) : `delivered at ${secondsOf(end.at)}`;
+}

@@ -1,0 +1,108 @@
+// Finds and counts the messages of a part of a run quickly: they are almost in order of time, and there may be a million.
+import { FATE, type Recording } from "../../../src/lab/explain/index.ts";
+import type { TimeRange } from "../../shared/timeline/time-scale.ts";
+import { countBefore } from "./sorted-times.ts";
+
+const ROWS_PER_GROUP = 256;
+
+/** Sorted times of the messages between members that no page folds. */
+export interface MessageTimes {
+  /** When each member sent its messages, by its place in the recording; and when it sent those that were lost. */
+  readonly sent: readonly Float64Array[];
+  readonly lost: readonly Float64Array[];
+  /** When messages of any member ended. One that is under way ends where it begins. */
+  readonly ended: Float64Array;
+}
+
+export class MessageIndex {
+  readonly #recording: Recording;
+  /** When the first row of each group was sent, and its last one ended. */
+  #earliest = new Float64Array(0);
+  #latest = new Float64Array(0);
+  #times: MessageTimes | undefined;
+  #timesFound: Uint8Array | undefined;
+  #eventCount = -1;
+  #members = 0;
+
+  constructor(recording: Recording) {
+    this.#recording = recording;
+  }
+
+  /** The rows of `recording.messages` that overlap a range; with a search, only those whose sending or end it has `found`. */
+  rowsIn({ from, to }: TimeRange, found?: Uint8Array): readonly number[] {
+    this.#update();
+    const { messages } = this.#recording;
+    const rows: number[] = [];
+    for (let group = 0; group < this.#earliest.length; group++) {
+      if ((this.#earliest[group] ?? 0) > to || (this.#latest[group] ?? 0) < from) continue;
+      const end = Math.min(messages.count, (group + 1) * ROWS_PER_GROUP);
+      for (let row = group * ROWS_PER_GROUP; row < end; row++) {
+        const sentAt = messages.sentAt.values[row] ?? 0;
+        if (sentAt < to && this.#endOf(row) >= from && this.#isShown(row, found)) rows.push(row);
+      }
+    }
+    return rows;
+  }
+
+  /** How many messages overlap a range. */
+  count({ from, to }: TimeRange, found?: Uint8Array): number {
+    const { sent, ended } = this.timesOf(found);
+    return sent.reduce((sum, times) => sum + countBefore(times, to), 0) - countBefore(ended, from);
+  }
+
+  /** The times of all messages, or of those that a search has found. */
+  timesOf(found?: Uint8Array): MessageTimes {
+    this.#update();
+    if (this.#times === undefined || this.#timesFound !== found) {
+      this.#times = this.#sortedTimes(found);
+      this.#timesFound = found;
+    }
+    return this.#times;
+  }
+
+  #sortedTimes(found: Uint8Array | undefined): MessageTimes {
+    const { messages, replicas } = this.#recording;
+    const [sent, lost]: [number[][], number[][]] = [replicas.map(() => []), replicas.map(() => [])];
+    const ended: number[] = [];
+    for (let row = 0; row < messages.count; row++) {
+      if (!this.#isShown(row, found)) continue;
+      const [sender = 0, sentAt = 0] = [messages.from.values[row], messages.sentAt.values[row]];
+      sent[sender]?.push(sentAt);
+      if (messages.fate.values[row] === FATE.lost) lost[sender]?.push(sentAt);
+      ended.push(this.#endOf(row));
+    }
+    const sorted = (times: readonly number[]): Float64Array => Float64Array.from(times).sort();
+    return { sent: sent.map(sorted), lost: lost.map(sorted), ended: sorted(ended) };
+  }
+
+  #endOf(row: number): number {
+    const { fate, sentAt, endedAt } = this.#recording.messages;
+    return (fate.values[row] === FATE.underway ? sentAt.values[row] : endedAt.values[row]) ?? 0;
+  }
+
+  /** Whether a message is one between members that no page folds; with a search, whether that has found it, too. */
+  #isShown(row: number, found: Uint8Array | undefined): boolean {
+    const { messages } = this.#recording;
+    if (messages.isQuiet.values[row] === 1) return false;
+    if (Math.max(messages.from.values[row] ?? 0, messages.to.values[row] ?? 0) >= this.#members) return false;
+    return (
+      found === undefined || found[messages.sent.values[row] ?? 0] === 1 || found[messages.ended.values[row] ?? 0] === 1
+    );
+  }
+
+  #update(): void {
+    if (this.#eventCount === this.#recording.eventCount) return;
+    this.#eventCount = this.#recording.eventCount;
+    this.#times = undefined;
+    this.#members = this.#recording.replicas.length;
+    const { count, sentAt } = this.#recording.messages;
+    const groups = Math.ceil(count / ROWS_PER_GROUP);
+    this.#earliest = new Float64Array(groups).fill(Number.POSITIVE_INFINITY);
+    this.#latest = new Float64Array(groups);
+    for (let row = 0; row < count; row++) {
+      const group = Math.floor(row / ROWS_PER_GROUP);
+      this.#earliest[group] = Math.min(this.#earliest[group] ?? 0, sentAt.values[row] ?? 0);
+      this.#latest[group] = Math.max(this.#latest[group] ?? 0, this.#endOf(row));
+    }
+  }
+}

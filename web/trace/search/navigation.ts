@@ -1,0 +1,73 @@
+// Ways through a run: to the next event, election, commit or violation, and to a range of time that suits a moment.
+import type { Recording } from "../../../src/lab/explain/index.ts";
+import type { TraceNodeId } from "../../../src/lab/trace/index.ts";
+import type { TimeRange } from "../../shared/timeline/time-scale.ts";
+import { isAbout, isStep } from "../event-line.ts";
+import { electionsOf } from "../moment.ts";
+import type { MessageIndex } from "./message-index.ts";
+
+export type Goal = "event" | "election" | "commit" | "violation";
+
+export interface Walk {
+  readonly goal: Goal;
+  readonly direction: 1 | -1;
+  /** Only events of this member. */
+  readonly member?: TraceNodeId | undefined;
+  /** Only events that a search has found: 1 at their numbers. */
+  readonly found?: Uint8Array | undefined;
+}
+
+/** The next event of a kind after `from`, or the one before it; undefined where there is none. */
+export function nextEvent(recording: Recording, from: number, walk: Walk): number | undefined {
+  const { goal, direction, member, found } = walk;
+  const elections = goal === "election" ? electionsOf(recording) : undefined;
+  const passes = (event: number): boolean => {
+    switch (goal) {
+      case "event":
+        if (found !== undefined && found[event] !== 1) return false;
+        if (member !== undefined && !isAbout(recording.event(event), member)) return false;
+        return isStep(recording, event) || found !== undefined;
+      case "election":
+        return elections?.has(event) === true;
+      case "commit":
+        return recording.entries.committedBy(event).length > 0;
+      case "violation":
+        return recording.event(event).type === "violation";
+    }
+  };
+  for (let event = from + direction; event >= 1 && event <= recording.eventCount; event += direction) {
+    if (passes(event)) return event;
+  }
+  return undefined;
+}
+
+/** As many messages as fit beside each other as labelled arrows. */
+const MESSAGES_CLOSE = 24;
+
+/** The time around a moment in which single messages can be seen. */
+export function closeUp(recording: Recording, index: MessageIndex, ms: number): TimeRange {
+  let half = 8;
+  const limit = Math.max(half, recording.endMs);
+  for (; half < limit; half *= 1.5) {
+    if (index.count({ from: ms - half * 1.2, to: ms + half * 0.8 }) >= MESSAGES_CLOSE) break;
+  }
+  return { from: ms - half * 1.2, to: ms + half * 0.8 };
+}
+
+/** A range inside the run, and not so narrow that numbers lose their precision. */
+export function within(whole: TimeRange, { from, to }: TimeRange): TimeRange {
+  const all = whole.to - whole.from;
+  const span = Math.min(Math.max(to - from, 0.05), all * 1.02);
+  const middle = (from + to) / 2;
+  const low = Math.min(Math.max(middle - span / 2, whole.from - all * 0.01), whole.to + all * 0.01 - span);
+  return { from: low, to: low + span };
+}
+
+/** The range, moved as little as needed so that a moment is well inside. */
+export function including({ from, to }: TimeRange, ms: number): TimeRange {
+  const span = to - from;
+  const margin = span * 0.08;
+  if (ms >= from + margin && ms <= to - margin) return { from, to };
+  const low = ms < from + margin ? ms - span * 0.25 : ms - span * 0.75;
+  return { from: low, to: low + span };
+}

@@ -1,0 +1,53 @@
+// The times of all operations as columns: a long run has many thousands, and every frame asks which of them can be seen.
+import type { Operation, Recording } from "../../../src/lab/explain/index.ts";
+import type { TimeRange } from "../../shared/timeline/time-scale.ts";
+import { countBefore } from "./sorted-times.ts";
+
+/** A place in each column for each of `recording.operations.all`, in the order in which they began. */
+export interface OperationTimes {
+  readonly invokedAt: Float64Array;
+  /** Infinity where nobody ever answered. */
+  readonly returnedAt: Float64Array;
+  /** 1 where the outcome is known. */
+  readonly isKnown: Uint8Array;
+}
+
+export class OperationIndex {
+  readonly #recording: Recording;
+  #times: OperationTimes = { invokedAt: new Float64Array(), returnedAt: new Float64Array(), isKnown: new Uint8Array() };
+  #sortedReturns = new Float64Array();
+  #eventCount = -1;
+
+  constructor(recording: Recording) {
+    this.#recording = recording;
+  }
+
+  get times(): OperationTimes {
+    if (this.#eventCount !== this.#recording.eventCount) {
+      this.#eventCount = this.#recording.eventCount;
+      const { all } = this.#recording.operations;
+      this.#times = {
+        invokedAt: Float64Array.from(all, ({ invoked }) => invoked.at),
+        returnedAt: Float64Array.from(all, ({ returned }) => returned?.at ?? Number.POSITIVE_INFINITY),
+        isKnown: Uint8Array.from(all, ({ returned }) =>
+          returned === undefined || returned.outcome === "unknown" ? 0 : 1,
+        ),
+      };
+      this.#sortedReturns = this.#times.returnedAt.toSorted();
+    }
+    return this.#times;
+  }
+
+  /** How many operations overlap a range. */
+  count({ from, to }: TimeRange): number {
+    return countBefore(this.times.invokedAt, to) - countBefore(this.#sortedReturns, from);
+  }
+
+  /** The operations that overlap a range. */
+  operationsIn({ from, to }: TimeRange): readonly Operation[] {
+    const { invokedAt, returnedAt } = this.times;
+    return this.#recording.operations.all
+      .slice(0, countBefore(invokedAt, to))
+      .filter((_, place) => (returnedAt[place] ?? 0) >= from);
+  }
+}

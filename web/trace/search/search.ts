@@ -1,0 +1,79 @@
+// Finds the events that a few words are about: members, types, terms, keys, or any text.
+import type { Recording } from "../../../src/lab/explain/index.ts";
+import type { TraceEvent } from "../../../src/lab/trace/index.ts";
+import { isAbout } from "../event-line.ts";
+
+export interface Found {
+  /** By event number: 1 where it matches. */
+  readonly events: Uint8Array;
+  readonly count: number;
+}
+
+const PORTION = 20_000;
+
+/** Looks through a run in portions. Every word must match: a member's whole name, `term:6` or `t6`, or a part of the event's text. */
+export async function search(recording: Recording, query: string, signal: AbortSignal): Promise<Found | undefined> {
+  const tests = testsOf(recording, query);
+  if (tests.length === 0) return undefined;
+  const events = new Uint8Array(recording.eventCount + 1);
+  let count = 0;
+  for (let number = 1; number < events.length; number++) {
+    const event = recording.event(number);
+    const sent = sentWith(recording, event);
+    if (tests.every((test) => test(event) || (sent !== undefined && test(sent)))) {
+      events[number] = 1;
+      count++;
+    }
+    if (number % PORTION !== 0) continue;
+    await new Promise((resolve) => setTimeout(resolve));
+    if (signal.aborted) return undefined;
+  }
+  return { events, count };
+}
+
+type Test = (event: TraceEvent) => boolean;
+
+function testsOf(recording: Recording, query: string): readonly Test[] {
+  const names = new Set([...(recording.run?.clients ?? []), ...recording.replicas]);
+  const words = query
+    .trim()
+    .replaceAll(/\bterm[ :=]+(?=\d)/gi, "t")
+    .split(/\s+/);
+  return words
+    .filter((word) => word !== "")
+    .map((word): Test => {
+      if (names.has(word)) return (event) => isAbout(event, word);
+      const term = /^t(\d+)$/i.exec(word)?.[1];
+      if (term !== undefined) return (event) => termOf(recording, event) === Number(term);
+      const part = word.toLowerCase();
+      return (event) => textIn(event).toLowerCase().includes(part);
+    });
+}
+
+/** A message's arrival or loss is found by what was sent. */
+function sentWith(recording: Recording, end: TraceEvent): TraceEvent | undefined {
+  if (end.type !== "deliver" && end.type !== "drop") return undefined;
+  const row = recording.messages.rowOf(end.id);
+  return row === undefined ? undefined : recording.event(recording.messages.sent.values[row] ?? 1);
+}
+
+function termOf(recording: Recording, event: TraceEvent): number | undefined {
+  if ("term" in event && event.term !== undefined) return event.term;
+  const replica = event.type === "send" ? event.from : "replica" in event ? event.replica : undefined;
+  return replica === undefined || !recording.replicas.includes(replica)
+    ? undefined
+    : recording.lane(replica).at(event.at)?.term;
+}
+
+/** What an event says, without its numbers. */
+function textIn(event: TraceEvent): string {
+  const words: unknown[] = [event.type];
+  for (const [name, value] of Object.entries(event)) {
+    if (typeof value === "string" && name !== "type") words.push(value);
+  }
+  if (event.type === "state") {
+    for (const change of event.log ?? [])
+      if (change.kind === "append") for (const { text, key } of change.entries) words.push(text, key);
+  }
+  return words.join(" ");
+}
