@@ -3,8 +3,8 @@
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
+
 // @ts-expect-error: the bundler is plain JavaScript
-import { plainFields } from "../scripts/bundle/plain-fields.mjs";
 
 const root = path.dirname(import.meta.dirname);
 const outfile = path.join(root, "node_modules", ".cache", "simulator-rows.mjs");
@@ -15,6 +15,5 @@ await build({
   format: "esm",
   platform: "node",
   packages: "external",
-  plugins: [plainFields(path.join(root, "src/"))],
 });
 await import(pathToFileURL(outfile).href);

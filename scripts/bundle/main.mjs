@@ -9,7 +9,6 @@ import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { jsonDescriptors, withoutImportsOfNode } from "./faster-start.mjs";
-import { plainFields } from "./plain-fields.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -43,7 +42,6 @@ async function bundlePrograms(directory) {
       worker: "src/cli/lab/simulate/worker.ts",
     },
     outdir: directory,
-    plugins: [...OPTIONS.plugins, plainFields(path.join(root, "src/"))],
     // Below node_modules no package.json says that these are modules.
     outExtension: { ".js": ".mjs" },
     // They have native code.

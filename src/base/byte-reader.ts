@@ -7,45 +7,45 @@ const NO_BYTES = new Uint8Array(0);
 
 /** After the first fault every value is zero or empty; `wrong` says what the fault was. */
 export class ByteReader {
-  readonly #lengths: Lengths;
-  readonly #bytes: Uint8Array;
+  private readonly lengths: Lengths;
+  private readonly input: Uint8Array;
   /** Made when it is needed: that takes as long as reading a put. */
-  #view: DataView | undefined;
-  #at = 0;
-  #wrong: string | undefined;
+  private view: DataView | undefined;
+  private at = 0;
+  private _wrong: string | undefined;
 
   constructor(bytes: Uint8Array, lengths: Lengths = "varint") {
-    this.#lengths = lengths;
-    this.#bytes = bytes;
+    this.lengths = lengths;
+    this.input = bytes;
   }
 
   get wrong(): string | undefined {
-    return this.#wrong;
+    return this._wrong;
   }
 
   /** Bytes that were not read yet; none after a fault. */
   get left(): number {
-    return this.#bytes.length - this.#at;
+    return this.input.length - this.at;
   }
 
   /** Everything was read, without a fault. */
   get isWhole(): boolean {
-    return this.#wrong === undefined && this.left === 0;
+    return this._wrong === undefined && this.left === 0;
   }
 
   /** What was read makes no sense. */
   fail(wrong: string): 0 {
-    this.#wrong ??= wrong;
-    this.#at = this.#bytes.length;
+    this._wrong ??= wrong;
+    this.at = this.input.length;
     return 0;
   }
 
   skip(length: number): void {
-    this.#take(length);
+    this.take(length);
   }
 
   uint8(): number {
-    return this.#take(1) ? (this.#bytes[this.#at - 1] ?? 0) : 0;
+    return this.take(1) ? (this.input[this.at - 1] ?? 0) : 0;
   }
 
   boolean(): boolean {
@@ -59,22 +59,22 @@ export class ByteReader {
     for (let scale = 1; scale < 2 ** 56; scale *= 128) {
       const byte = this.uint8();
       value += (byte & 127) * scale;
-      if (byte < 128) return this.#safe(value);
+      if (byte < 128) return this.safe(value);
     }
     return this.fail("a varint is too long");
   }
 
   uint32(): number {
-    return this.#take(4) ? this.#numbers.getUint32(this.#at - 4, true) : 0;
+    return this.take(4) ? this.numbers.getUint32(this.at - 4, true) : 0;
   }
 
   /** An integer from 0 to 2^53 - 1. */
   uint64(): number {
-    return this.#take(8) ? this.#safe(uint64(this.#numbers, this.#at - 8)) : 0;
+    return this.take(8) ? this.safe(uint64(this.numbers, this.at - 8)) : 0;
   }
 
   int64(): bigint {
-    return this.#take(8) ? this.#numbers.getBigInt64(this.#at - 8, true) : 0n;
+    return this.take(8) ? this.numbers.getBigInt64(this.at - 8, true) : 0n;
   }
 
   uint64AsBigInt(): bigint {
@@ -83,7 +83,7 @@ export class ByteReader {
 
   /** Any number, also NaN and the infinite ones. */
   float64(): number {
-    return this.#take(8) ? this.#numbers.getFloat64(this.#at - 8, true) : 0;
+    return this.take(8) ? this.numbers.getFloat64(this.at - 8, true) : 0;
   }
 
   /** A float64 that is finite. */
@@ -94,15 +94,15 @@ export class ByteReader {
 
   /** A float64 that is an integer from 0 to 2^53 - 1. */
   integer(): number {
-    const value = this.#safe(this.float64());
+    const value = this.safe(this.float64());
     // As a float it would take an object of its own in each entry and message, and be slow as an index.
     return value < 2 ** 31 ? value | 0 : value;
   }
 
   /** A view of the record, not a copy. */
   bytes(): Uint8Array {
-    const length = this.#count();
-    return this.#take(length) ? this.#bytes.subarray(this.#at - length, this.#at) : NO_BYTES;
+    const length = this.count();
+    return this.take(length) ? this.input.subarray(this.at - length, this.at) : NO_BYTES;
   }
 
   text(): string {
@@ -121,29 +121,29 @@ export class ByteReader {
 
   /** The elements of a list. A count that is too large is a fault where the bytes end, so it allocates nothing. */
   list<Element>(element: (index: number) => Element): Element[] {
-    const count = this.#count();
+    const count = this.count();
     const elements: Element[] = [];
-    while (elements.length < count && this.#wrong === undefined) elements.push(element(elements.length));
+    while (elements.length < count && this._wrong === undefined) elements.push(element(elements.length));
     return elements;
   }
 
-  get #numbers(): DataView {
-    this.#view ??= viewOf(this.#bytes);
-    return this.#view;
+  private get numbers(): DataView {
+    this.view ??= viewOf(this.input);
+    return this.view;
   }
 
-  #count(): number {
-    return this.#lengths === "varint" ? this.varint() : this.uint32();
+  private count(): number {
+    return this.lengths === "varint" ? this.varint() : this.uint32();
   }
 
-  #take(length: number): boolean {
-    this.#at += length;
-    if (this.#at <= this.#bytes.length) return true;
+  private take(length: number): boolean {
+    this.at += length;
+    if (this.at <= this.input.length) return true;
     this.fail("it ends too early");
     return false;
   }
 
-  #safe(value: number): number {
+  private safe(value: number): number {
     return Number.isSafeInteger(value) && value >= 0 ? value : this.fail("an integer is negative, broken or too large");
   }
 }

@@ -13,30 +13,30 @@ const SHARED_BYTES_MIN = 8 * 1024;
 
 /** What was written is taken with `finish` or `take`; the next record then begins behind it. */
 export class ByteWriter {
-  readonly #lengths: Lengths;
-  #block: Uint8Array;
-  #view: DataView;
+  private readonly lengths: Lengths;
+  private block: Uint8Array;
+  private view: DataView;
   /** What was written and not taken: #pieces, then the bytes of #block between #from and #at. */
-  #pieces: Uint8Array[] = [];
-  #piecesBytes = 0;
-  #from = 0;
-  #at = 0;
+  private pieces: Uint8Array[] = [];
+  private piecesBytes = 0;
+  private from = 0;
+  private at = 0;
 
   /** `blockBytes`: enough for a usual record, which is then written without copying. */
   constructor(blockBytes: number, lengths: Lengths = "varint") {
-    this.#lengths = lengths;
-    this.#block = new Uint8Array(blockBytes);
-    this.#view = viewOf(this.#block);
+    this.lengths = lengths;
+    this.block = new Uint8Array(blockBytes);
+    this.view = viewOf(this.block);
   }
 
   /** Bytes since the last `take`. */
   get length(): number {
-    return this.#piecesBytes + this.#at - this.#from;
+    return this.piecesBytes + this.at - this.from;
   }
 
   uint8(value: number): void {
-    this.#reserve(1);
-    this.#block[this.#at++] = value;
+    this.reserve(1);
+    this.block[this.at++] = value;
   }
 
   boolean(value: boolean): void {
@@ -46,59 +46,59 @@ export class ByteWriter {
   /** From 0 to 2^53 - 1; small ones take one byte. */
   varint(value: number): void {
     assert(value >= 0, "a varint is not negative");
-    this.#reserve(8);
+    this.reserve(8);
     let rest = value;
-    for (; rest >= 128; rest = Math.floor(rest / 128)) this.#block[this.#at++] = (rest % 128) | 128;
-    this.#block[this.#at++] = rest;
+    for (; rest >= 128; rest = Math.floor(rest / 128)) this.block[this.at++] = (rest % 128) | 128;
+    this.block[this.at++] = rest;
   }
 
   uint32(value: number): void {
-    this.#reserve(4);
-    this.#view.setUint32(this.#at, value, true);
-    this.#at += 4;
+    this.reserve(4);
+    this.view.setUint32(this.at, value, true);
+    this.at += 4;
   }
 
   /** An integer from 0 to 2^53 - 1 in 8 bytes. */
   uint64(value: number): void {
-    this.#reserve(8);
-    setUint64(this.#view, this.#at, value);
-    this.#at += 8;
+    this.reserve(8);
+    setUint64(this.view, this.at, value);
+    this.at += 8;
   }
 
   /** 64 bits of a signed or unsigned integer. */
   int64(value: bigint): void {
-    this.#reserve(8);
-    this.#view.setBigUint64(this.#at, BigInt.asUintN(64, value), true);
-    this.#at += 8;
+    this.reserve(8);
+    this.view.setBigUint64(this.at, BigInt.asUintN(64, value), true);
+    this.at += 8;
   }
 
   /** Any number, exactly. */
   float64(value: number): void {
-    this.#reserve(8);
-    this.#view.setFloat64(this.#at, value, true);
-    this.#at += 8;
+    this.reserve(8);
+    this.view.setFloat64(this.at, value, true);
+    this.at += 8;
   }
 
   /** The length of a list, whose elements follow. */
   count(value: number): void {
-    if (this.#lengths === "varint") this.varint(value);
+    if (this.lengths === "varint") this.varint(value);
     else this.uint32(value);
   }
 
   bytes(value: Uint8Array): void {
     this.count(value.length);
-    this.#reserve(value.length);
-    this.#block.set(value, this.#at);
-    this.#at += value.length;
+    this.reserve(value.length);
+    this.block.set(value, this.at);
+    this.at += value.length;
   }
 
   /** Writes the same as `bytes`, but doesn't copy a long value: it must not change until the record has been sent. */
   sharedBytes(value: Uint8Array): void {
     if (value.length < SHARED_BYTES_MIN) return this.bytes(value);
     this.count(value.length);
-    this.#endPiece();
-    this.#pieces.push(value);
-    this.#piecesBytes += value.length;
+    this.endPiece();
+    this.pieces.push(value);
+    this.piecesBytes += value.length;
   }
 
   text(value: string): void {
@@ -107,55 +107,55 @@ export class ByteWriter {
 
   /** Leaves out `length` bytes and returns them, to be filled in before the record is sent. */
   skip(length: number): Uint8Array {
-    this.#reserve(length);
-    this.#at += length;
-    return this.#block.subarray(this.#at - length, this.#at);
+    this.reserve(length);
+    this.at += length;
+    return this.block.subarray(this.at - length, this.at);
   }
 
   /** What was written behind the first `position` bytes, in pieces. */
   *since(position: number): Generator<Uint8Array, void, undefined> {
     let end = 0;
-    for (const piece of this.#pieces) {
+    for (const piece of this.pieces) {
       end += piece.length;
       if (end > position) yield piece.subarray(Math.max(0, piece.length - (end - position)));
     }
-    if (this.#at > this.#from) yield this.#block.subarray(Math.max(this.#from, this.#from + position - end), this.#at);
+    if (this.at > this.from) yield this.block.subarray(Math.max(this.from, this.from + position - end), this.at);
   }
 
   /** What was written, in pieces to be sent in this order. */
   take(): readonly Uint8Array[] {
-    this.#endPiece();
-    const pieces = this.#pieces;
-    this.#pieces = [];
-    this.#piecesBytes = 0;
+    this.endPiece();
+    const pieces = this.pieces;
+    this.pieces = [];
+    this.piecesBytes = 0;
     return pieces;
   }
 
   /** What was written, in one piece. */
   finish(): Uint8Array {
-    if (this.#pieces.length > 0) return concatBytes(this.take());
-    const record = this.#block.subarray(this.#from, this.#at);
-    this.#from = this.#at;
+    if (this.pieces.length > 0) return concatBytes(this.take());
+    const record = this.block.subarray(this.from, this.at);
+    this.from = this.at;
     return record;
   }
 
-  #endPiece(): void {
-    if (this.#at > this.#from) {
-      this.#pieces.push(this.#block.subarray(this.#from, this.#at));
-      this.#piecesBytes += this.#at - this.#from;
+  private endPiece(): void {
+    if (this.at > this.from) {
+      this.pieces.push(this.block.subarray(this.from, this.at));
+      this.piecesBytes += this.at - this.from;
     }
-    this.#from = this.#at;
+    this.from = this.at;
   }
 
-  #reserve(length: number): void {
-    if (this.#at + length > this.#block.length) this.#beginBlock(length);
+  private reserve(length: number): void {
+    if (this.at + length > this.block.length) this.beginBlock(length);
   }
 
-  #beginBlock(bytesMin: number): void {
-    this.#endPiece();
-    this.#block = new Uint8Array(bytesMin + Math.min(2 * this.#block.length, BLOCK_BYTES_MAX));
-    this.#view = viewOf(this.#block);
-    this.#from = 0;
-    this.#at = 0;
+  private beginBlock(bytesMin: number): void {
+    this.endPiece();
+    this.block = new Uint8Array(bytesMin + Math.min(2 * this.block.length, BLOCK_BYTES_MAX));
+    this.view = viewOf(this.block);
+    this.from = 0;
+    this.at = 0;
   }
 }

@@ -2,29 +2,29 @@
 
 /** A binary heap: adding an item and removing the first take logarithmic time. Items of equal priority leave in no particular order. */
 export class Heap<Item extends object> {
-  readonly #isBefore: (one: Item, other: Item) => boolean;
+  private readonly isBefore: (one: Item, other: Item) => boolean;
   /** Invariant: no item is before its parent at (place - 1) >> 1. */
-  readonly #items: Item[] = [];
+  private readonly items: Item[] = [];
 
   constructor(isBefore: (one: Item, other: Item) => boolean) {
-    this.#isBefore = isBefore;
+    this.isBefore = isBefore;
   }
 
   get size(): number {
-    return this.#items.length;
+    return this.items.length;
   }
 
   get first(): Item | undefined {
-    return this.#items[0];
+    return this.items[0];
   }
 
   push(item: Item): void {
-    const items = this.#items;
+    const items = this.items;
     let place = items.push(item) - 1;
     while (place > 0) {
       const parent = (place - 1) >> 1;
       const above = items[parent];
-      if (above === undefined || !this.#isBefore(item, above)) break;
+      if (above === undefined || !this.isBefore(item, above)) break;
       items[place] = above;
       place = parent;
     }
@@ -34,25 +34,25 @@ export class Heap<Item extends object> {
   /** Removes and returns the first item. */
   pop(): Item | undefined {
     const { first } = this;
-    const last = this.#items.pop();
-    if (last !== undefined && this.#items.length > 0) this.#siftDown(last);
+    const last = this.items.pop();
+    if (last !== undefined && this.items.length > 0) this.siftDown(last);
     return first;
   }
 
   /** Replaces the root with `item`, and moves that down to its place. */
-  #siftDown(item: Item): void {
-    const items = this.#items;
+  private siftDown(item: Item): void {
+    const items = this.items;
     let place = 0;
     for (;;) {
       let child = 2 * place + 1;
       let below = items[child];
       if (below === undefined) break;
       const right = items[child + 1];
-      if (right !== undefined && this.#isBefore(right, below)) {
+      if (right !== undefined && this.isBefore(right, below)) {
         below = right;
         child++;
       }
-      if (!this.#isBefore(below, item)) break;
+      if (!this.isBefore(below, item)) break;
       items[place] = below;
       place = child;
     }

@@ -5,27 +5,27 @@
  * Not for cryptography.
  */
 export class Prng {
-  #a: number;
-  #b: number;
-  #c: number;
-  #counter = 1;
+  private a: number;
+  private b: number;
+  private c: number;
+  private counter = 1;
 
   /** `seed` is a number or a text; texts make independent streams, for example `${seed}/link/0000/0001`. */
   constructor(seed: number | string) {
     const text = String(seed);
-    this.#a = fnv1a(text, 0x811c9dc5);
-    this.#b = fnv1a(text, 0x9e3779b9);
-    this.#c = fnv1a(text, 0x85ebca6b);
+    this.a = fnv1a(text, 0x811c9dc5);
+    this.b = fnv1a(text, 0x9e3779b9);
+    this.c = fnv1a(text, 0x85ebca6b);
     for (let round = 0; round < 12; round++) this.uint32();
   }
 
   /** An integer in 0 .. 2^32 - 1. */
   uint32(): number {
-    const result = (this.#a + this.#b + this.#counter) | 0;
-    this.#counter = (this.#counter + 1) | 0;
-    this.#a = this.#b ^ (this.#b >>> 9);
-    this.#b = (this.#c + (this.#c << 3)) | 0;
-    this.#c = (((this.#c << 21) | (this.#c >>> 11)) + result) | 0;
+    const result = (this.a + this.b + this.counter) | 0;
+    this.counter = (this.counter + 1) | 0;
+    this.a = this.b ^ (this.b >>> 9);
+    this.b = (this.c + (this.c << 3)) | 0;
+    this.c = (((this.c << 21) | (this.c >>> 11)) + result) | 0;
     return result >>> 0;
   }
 

@@ -15,12 +15,12 @@ function varintLength(value: number): number {
 
 /** Lengths and writing of the fields of one message. A field that is zero or empty is left out, as proto3 does. */
 export class MessageWriter {
-  readonly #bytes: Uint8Array;
-  #at = 0;
+  private readonly output: Uint8Array;
+  private at = 0;
 
   /** Writes into `bytes`, which have room for the message. */
   constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
+    this.output = bytes;
   }
 
   /** Bytes that `value` (an integer from 0 to 2^53 - 1) takes as a varint. */
@@ -48,8 +48,8 @@ export class MessageWriter {
 
   number(field: number, value: number): void {
     if (value === 0) return;
-    this.#varint((field << 3) | VARINT);
-    this.#varint(value);
+    this.varint((field << 3) | VARINT);
+    this.varint(value);
   }
 
   int64(field: number, value: bigint): void {
@@ -58,15 +58,15 @@ export class MessageWriter {
 
   /** Also a zero, for a field whose presence says something. */
   explicitInt64(field: number, value: bigint): void {
-    this.#varint((field << 3) | VARINT);
-    if (value >= 0n && value < TWO_TO_28_BIG) return this.#varint(Number(value));
+    this.varint((field << 3) | VARINT);
+    if (value >= 0n && value < TWO_TO_28_BIG) return this.varint(Number(value));
     let rest = BigInt.asUintN(64, value);
     // Four groups of seven bits at a time: arithmetic on bigints is what costs.
     for (; rest >= TWO_TO_28_BIG; rest >>= 28n) {
       const low = Number(rest & MASK_28);
-      for (let shift = 0; shift < 28; shift += 7) this.#byte(((low >>> shift) & 127) | 128);
+      for (let shift = 0; shift < 28; shift += 7) this.byte(((low >>> shift) & 127) | 128);
     }
-    this.#varint(Number(rest));
+    this.varint(Number(rest));
   }
 
   bytes(field: number, value: Uint8Array): void {
@@ -75,68 +75,68 @@ export class MessageWriter {
 
   /** Also an empty string or message. */
   explicitBytes(field: number, value: Uint8Array): void {
-    this.#varint((field << 3) | BYTES);
-    this.#varint(value.length);
-    this.#bytes.set(value, this.#at);
-    this.#at += value.length;
+    this.varint((field << 3) | BYTES);
+    this.varint(value.length);
+    this.output.set(value, this.at);
+    this.at += value.length;
   }
 
   /** The head of a message of `length` bytes within this one, whose fields follow. */
   message(field: number, length: number): void {
-    this.#varint((field << 3) | BYTES);
-    this.#varint(length);
+    this.varint((field << 3) | BYTES);
+    this.varint(length);
   }
 
   /** Fields that were written before. */
   fields(encoded: Uint8Array): void {
-    this.#bytes.set(encoded, this.#at);
-    this.#at += encoded.length;
+    this.output.set(encoded, this.at);
+    this.at += encoded.length;
   }
 
   /** The message; its length must be what was announced. */
   finish(): Uint8Array {
-    assert(this.#at === this.#bytes.length, "a message is as long as its fields");
-    return this.#bytes;
+    assert(this.at === this.output.length, "a message is as long as its fields");
+    return this.output;
   }
 
   /** What was written, if that may be less than there was room for. */
   written(): Uint8Array {
-    assert(this.#at <= this.#bytes.length, "a message has room");
-    return this.#bytes.subarray(0, this.#at);
+    assert(this.at <= this.output.length, "a message has room");
+    return this.output.subarray(0, this.at);
   }
 
-  #byte(value: number): void {
-    this.#bytes[this.#at++] = value;
+  private byte(value: number): void {
+    this.output[this.at++] = value;
   }
 
-  #varint(value: number): void {
+  private varint(value: number): void {
     let rest = value;
-    for (; rest >= 128; rest = Math.floor(rest / 128)) this.#byte((rest % 128) | 128);
-    this.#byte(rest);
+    for (; rest >= 128; rest = Math.floor(rest / 128)) this.byte((rest % 128) | 128);
+    this.byte(rest);
   }
 }
 
 /** Reads the fields of a message one after the other. Throws AssertionError for what is no message: in a store that is a broken invariant. */
 export class MessageReader {
-  readonly #bytes: Uint8Array;
-  #at = 0;
-  #wireType = VARINT;
+  private readonly input: Uint8Array;
+  private at = 0;
+  private wireType = VARINT;
 
   constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
+    this.input = bytes;
   }
 
   /** Bytes that were read. */
   get position(): number {
-    return this.#at;
+    return this.at;
   }
 
   /** The number of the next field, 0 at the end. Its value must be read (or skipped) before the next call. */
   next(): number {
-    if (this.#at >= this.#bytes.length) return 0;
+    if (this.at >= this.input.length) return 0;
     const tag = this.number();
-    this.#wireType = tag & 7;
-    assert(this.#wireType === VARINT || this.#wireType === BYTES, "records hold varints and byte strings");
+    this.wireType = tag & 7;
+    assert(this.wireType === VARINT || this.wireType === BYTES, "records hold varints and byte strings");
     return tag >>> 3;
   }
 
@@ -145,7 +145,7 @@ export class MessageReader {
     let value = 0;
     let scale = 1;
     for (;;) {
-      const byte = this.#byte();
+      const byte = this.byte();
       value += (byte & 127) * scale;
       if (byte < 128) return value;
       scale *= 128;
@@ -156,7 +156,7 @@ export class MessageReader {
   int64(): bigint {
     let value = 0n;
     for (let shift = 0n; ; shift += 7n) {
-      const byte = this.#byte();
+      const byte = this.byte();
       value |= BigInt(byte & 127) << shift;
       if (byte < 128) return BigInt.asIntN(64, value);
       assert(shift < 63n, "a varint has at most ten bytes");
@@ -166,19 +166,19 @@ export class MessageReader {
   /** A view of the record, not a copy. */
   bytes(): Uint8Array {
     const length = this.number();
-    assert(this.#at + length <= this.#bytes.length, "a byte string ends within its record");
-    const value = this.#bytes.subarray(this.#at, this.#at + length);
-    this.#at += length;
+    assert(this.at + length <= this.input.length, "a byte string ends within its record");
+    const value = this.input.subarray(this.at, this.at + length);
+    this.at += length;
     return value;
   }
 
   skip(): void {
-    if (this.#wireType === BYTES) this.bytes();
+    if (this.wireType === BYTES) this.bytes();
     else this.int64();
   }
 
-  #byte(): number {
-    const byte = this.#bytes[this.#at++];
+  private byte(): number {
+    const byte = this.input[this.at++];
     assert(byte !== undefined, "a record ends with a whole field");
     return byte;
   }

@@ -4,18 +4,18 @@ const BLOCK_BYTES = 32 * 1024;
 
 /** A block is freed with the last array in it, so a slab suits arrays that are dropped at about the same time. */
 export class Slab {
-  #block = new ArrayBuffer(0);
-  #at = 0;
+  private block = new ArrayBuffer(0);
+  private at = 0;
 
   /** `length` zero bytes that were never handed out before. */
   allocate(length: number): Uint8Array {
     if (length > BLOCK_BYTES / 8) return new Uint8Array(length);
-    if (this.#at + length > this.#block.byteLength) {
-      this.#block = new ArrayBuffer(BLOCK_BYTES);
-      this.#at = 0;
+    if (this.at + length > this.block.byteLength) {
+      this.block = new ArrayBuffer(BLOCK_BYTES);
+      this.at = 0;
     }
-    this.#at += length;
-    return new Uint8Array(this.#block, this.#at - length, length);
+    this.at += length;
+    return new Uint8Array(this.block, this.at - length, length);
   }
 }
 

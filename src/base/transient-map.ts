@@ -12,39 +12,39 @@ interface Cell<Value> {
 
 /** Like Map, in the order of insertion. It may be changed while it is iterated. */
 export class TransientMap<Key, Value extends object> {
-  readonly #cells = new Map<Key, Cell<Value>>();
+  private readonly cells = new Map<Key, Cell<Value>>();
 
   get size(): number {
-    return this.#cells.size;
+    return this.cells.size;
   }
 
   has(key: Key): boolean {
-    return this.#cells.has(key);
+    return this.cells.has(key);
   }
 
   get(key: Key): Value | undefined {
-    return this.#cells.get(key)?.value;
+    return this.cells.get(key)?.value;
   }
 
   set(key: Key, value: Value): void {
-    this.#cells.set(key, { value });
+    this.cells.set(key, { value });
   }
 
   /** Returns the value that it had. */
   delete(key: Key): Value | undefined {
-    const cell = this.#cells.get(key);
+    const cell = this.cells.get(key);
     if (cell === undefined) return undefined;
     const { value } = cell;
     cell.value = undefined;
-    this.#cells.delete(key);
+    this.cells.delete(key);
     return value;
   }
 
   keys(): Iterable<Key> {
-    return this.#cells.keys();
+    return this.cells.keys();
   }
 
   *values(): Generator<Value, void, undefined> {
-    for (const { value } of this.#cells.values()) if (value !== undefined) yield value;
+    for (const { value } of this.cells.values()) if (value !== undefined) yield value;
   }
 }

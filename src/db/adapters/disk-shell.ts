@@ -23,16 +23,16 @@ export interface DiskEvents {
 
 /** At most one piece of work per lane is in flight: the log returns the next one only when the last one is done. */
 export class DiskShell {
-  readonly #disk: NodeDisk;
-  readonly #events: DiskEvents;
-  readonly #pace: Pick<AppendPace, "mayBlock" | "ended">;
-  #hasFailed = false;
-  readonly #underWay = new Set<Promise<void>>();
+  private readonly disk: NodeDisk;
+  private readonly events: DiskEvents;
+  private readonly pace: Pick<AppendPace, "mayBlock" | "ended">;
+  private hasFailed = false;
+  private readonly underWay = new Set<Promise<void>>();
 
   constructor(disk: NodeDisk, events: DiskEvents, pace: Pick<AppendPace, "mayBlock" | "ended"> = new AppendPace()) {
-    this.#pace = pace;
-    this.#disk = disk;
-    this.#events = events;
+    this.pace = pace;
+    this.disk = disk;
+    this.events = events;
   }
 
   /** Starts the work of Effects, and returns immediately. */
@@ -45,13 +45,13 @@ export class DiskShell {
   }): void {
     if (append !== undefined) {
       const began = performance.now();
-      this.#begin(append, () => {
+      this.begin(append, () => {
         const ms = performance.now() - began;
-        this.#pace.ended(ms, loopTime());
-        this.#events.appended(ms);
+        this.pace.ended(ms, loopTime());
+        this.events.appended(ms);
       });
     }
-    if (background !== undefined) this.#begin(background, this.#events.backgroundDone);
+    if (background !== undefined) this.begin(background, this.events.backgroundDone);
   }
 
   /**
@@ -59,47 +59,47 @@ export class DiskShell {
    * nothing was done. Throws StorageError, as final as `failed`.
    */
   appendNow({ operations }: Operations): number | undefined {
-    const write = this.#hasFailed ? undefined : this.#disk.durableWriteOf(operations);
-    if (write === undefined || !this.#pace.mayBlock(write.bytes.length, loopTime())) return undefined;
+    const write = this.hasFailed ? undefined : this.disk.durableWriteOf(operations);
+    if (write === undefined || !this.pace.mayBlock(write.bytes.length, loopTime())) return undefined;
     const began = performance.now();
     try {
-      this.#disk.writeNow(write);
+      this.disk.writeNow(write);
     } catch (error) {
-      this.#hasFailed = true;
+      this.hasFailed = true;
       throw error;
     }
     const ms = performance.now() - began;
-    this.#pace.ended(ms, loopTime());
+    this.pace.ended(ms, loopTime());
     return ms;
   }
 
   /** Whether work is in flight. */
   get isWorking(): boolean {
-    return this.#underWay.size > 0;
+    return this.underWay.size > 0;
   }
 
   /** Resolves when no work is in flight, including work that is started meanwhile. */
   async idle(): Promise<void> {
-    while (this.#underWay.size > 0) await Promise.all(this.#underWay);
+    while (this.underWay.size > 0) await Promise.all(this.underWay);
   }
 
-  #begin({ operations }: Operations, done: () => void): void {
-    if (this.#hasFailed) return;
-    const lane = this.#run(operations, done).finally(() => this.#underWay.delete(lane));
-    this.#underWay.add(lane);
+  private begin({ operations }: Operations, done: () => void): void {
+    if (this.hasFailed) return;
+    const lane = this.run(operations, done).finally(() => this.underWay.delete(lane));
+    this.underWay.add(lane);
   }
 
-  async #run(operations: Iterable<DiskOperation>, done: () => void): Promise<void> {
+  private async run(operations: Iterable<DiskOperation>, done: () => void): Promise<void> {
     try {
-      await this.#disk.runAll(operations);
+      await this.disk.runAll(operations);
     } catch (error) {
-      if (this.#hasFailed) return;
-      this.#hasFailed = true;
-      this.#events.failed(error instanceof StorageError ? error : new StorageError(String(error), { cause: error }));
+      if (this.hasFailed) return;
+      this.hasFailed = true;
+      this.events.failed(error instanceof StorageError ? error : new StorageError(String(error), { cause: error }));
       return;
     }
     // The other lane may have failed meanwhile.
-    if (!this.#hasFailed) done();
+    if (!this.hasFailed) done();
   }
 }
 

@@ -14,76 +14,76 @@ const NAME = /^[a-z0-9-]{1,40}$/;
 const REMOVED = ".removed";
 
 export class EngineDirectory implements Engines {
-  readonly #directory: string;
-  readonly #options: LmdbEngineOptions;
-  readonly #open = new Map<string, LmdbEngine>();
+  private readonly directory: string;
+  private readonly options: LmdbEngineOptions;
+  private readonly openEngines = new Map<string, LmdbEngine>();
   /** Removed engines that are still being closed. */
-  readonly #closing = new Set<Promise<void>>();
+  private readonly closing = new Set<Promise<void>>();
 
   /** Throws IncompatibleError if the directory belongs to another member or a newer version, CorruptionError, StorageError. */
   constructor(directory: string, { identity, ...options }: LmdbEngineOptions & { readonly identity: Identity }) {
-    this.#directory = path.resolve(directory);
-    this.#options = options;
-    attempt(`open the store in ${this.#directory}`, () => {
-      if (options.isReadOnly === true) return requireOwner(this.#directory, identity);
-      makeDirectory(this.#directory);
-      claimDirectory(this.#directory, identity, readdirSync(this.#directory));
-      for (const name of readdirSync(this.#directory)) if (name.endsWith(REMOVED)) this.#delete(name);
+    this.directory = path.resolve(directory);
+    this.options = options;
+    attempt(`open the store in ${this.directory}`, () => {
+      if (options.isReadOnly === true) return requireOwner(this.directory, identity);
+      makeDirectory(this.directory);
+      claimDirectory(this.directory, identity, readdirSync(this.directory));
+      for (const name of readdirSync(this.directory)) if (name.endsWith(REMOVED)) this.delete(name);
     });
   }
 
   list(): readonly string[] {
-    const names = attempt(`list ${this.#directory}`, () => readdirSync(this.#directory));
+    const names = attempt(`list ${this.directory}`, () => readdirSync(this.directory));
     return names.filter((name) => !isVersionFile(name) && NAME.test(name));
   }
 
   open(name: string): LmdbEngine {
     assert(NAME.test(name), "an engine's name has lower-case letters, digits and -");
-    assert(!this.#open.has(name), "an engine is opened once at a time");
-    const engine = new LmdbEngine(path.join(this.#directory, name), this.#options);
-    this.#open.set(name, engine);
+    assert(!this.openEngines.has(name), "an engine is opened once at a time");
+    const engine = new LmdbEngine(path.join(this.directory, name), this.options);
+    this.openEngines.set(name, engine);
     return engine;
   }
 
   remove(name: string): void {
-    const engine = this.#open.get(name);
-    this.#open.delete(name);
-    if (this.#options.isReadOnly === true) return;
+    const engine = this.openEngines.get(name);
+    this.openEngines.delete(name);
+    if (this.options.isReadOnly === true) return;
     const removed = `${name}${REMOVED}`;
     attempt(`remove the store ${name}`, () => {
-      renameSync(path.join(this.#directory, name), path.join(this.#directory, removed));
-      syncNow(this.#directory);
-      this.#delete(removed);
+      renameSync(path.join(this.directory, name), path.join(this.directory, removed));
+      syncNow(this.directory);
+      this.delete(removed);
     });
     if (engine === undefined) return;
-    const closing = engine.abandon().finally(() => this.#closing.delete(closing));
-    this.#closing.add(closing);
+    const closing = engine.abandon().finally(() => this.closing.delete(closing));
+    this.closing.add(closing);
   }
 
   /** Of all open engines together. */
   sizes(): EngineSizes {
-    const all = [...this.#open.values()].map((engine) => engine.sizes());
+    const all = [...this.openEngines.values()].map((engine) => engine.sizes());
     const sum = (of: keyof EngineSizes): number => all.reduce((total, sizes) => total + sizes[of], 0);
     return { bytesOnDisk: sum("bytesOnDisk"), bytesInUse: sum("bytesInUse") };
   }
 
   /** Returns the unused space of all open engines to the file system. If that fails, rejects with StorageError, and the engines continue as they are. */
   async defragment(): Promise<void> {
-    for (const [name, engine] of [...this.#open]) {
+    for (const [name, engine] of [...this.openEngines]) {
       await engine.flushed();
-      if (this.#open.get(name) === engine) await engine.defragment(); // else the leader's store has taken its place
+      if (this.openEngines.get(name) === engine) await engine.defragment(); // else the leader's store has taken its place
     }
   }
 
   /** Closes all engines when everything committed is durable. */
   async close(): Promise<void> {
-    const engines = [...this.#open.values()];
-    this.#open.clear();
-    await Promise.all([...engines.map((engine) => engine.close()), ...this.#closing]);
+    const engines = [...this.openEngines.values()];
+    this.openEngines.clear();
+    await Promise.all([...engines.map((engine) => engine.close()), ...this.closing]);
   }
 
-  #delete(name: string): void {
-    rmSync(path.join(this.#directory, name), { recursive: true, force: true });
+  private delete(name: string): void {
+    rmSync(path.join(this.directory, name), { recursive: true, force: true });
   }
 }
 

@@ -31,44 +31,44 @@ export interface LmdbEngineOptions {
  * flushed at a time, and commits made meanwhile go into the next one.
  */
 export class LmdbEngine implements Engine {
-  readonly #directory: string;
-  readonly #onFailure: (error: StorageError) => void;
-  readonly #viewMsMax: number;
-  readonly #isReadOnly: boolean;
-  readonly #onCommit: (seconds: number) => void;
-  #generation: number;
-  #file: LmdbFile;
+  private readonly directory: string;
+  private readonly onFailure: (error: StorageError) => void;
+  private readonly viewMsMax: number;
+  private readonly isReadOnly: boolean;
+  private readonly onCommit: (seconds: number) => void;
+  private generation: number;
+  private file: LmdbFile;
   /** Commits that may not be visible in the file yet, oldest first. */
-  #pending: readonly PendingRows[] = [];
-  #commits = 0;
-  #flushedCommits = 0;
-  #isWriting = false;
-  #defragmenting: Promise<void> | undefined;
-  #failure: StorageError | undefined;
-  #waiting: (() => void)[] = [];
-  readonly #views = new Set<LmdbView>();
-  #closed = false;
+  private pending: readonly PendingRows[] = [];
+  private _commits = 0;
+  private _flushedCommits = 0;
+  private isWriting = false;
+  private defragmenting: Promise<void> | undefined;
+  private failure: StorageError | undefined;
+  private waiting: (() => void)[] = [];
+  private readonly views = new Set<LmdbView>();
+  private closed = false;
 
   /** Opens the engine in `directory`, or creates it. Throws StorageError. */
   constructor(
     directory: string,
     { onFailure, viewMsMax = DEFAULT_VIEW_MS_MAX, isReadOnly = false, onCommit = () => undefined }: LmdbEngineOptions,
   ) {
-    this.#isReadOnly = isReadOnly;
-    this.#onCommit = onCommit;
-    this.#directory = directory;
-    this.#viewMsMax = viewMsMax;
-    this.#onFailure = (error) => {
-      if (this.#failure !== undefined) return;
-      this.#failure = error;
+    this.isReadOnly = isReadOnly;
+    this.onCommit = onCommit;
+    this.directory = directory;
+    this.viewMsMax = viewMsMax;
+    this.onFailure = (error) => {
+      if (this.failure !== undefined) return;
+      this.failure = error;
       onFailure(error);
     };
     try {
       if (!isReadOnly) makeDirectory(directory);
-      this.#generation = newestGeneration(directory);
-      this.#file = new LmdbFile(fileOf(directory, this.#generation), this.#onFailure);
+      this.generation = newestGeneration(directory);
+      this.file = new LmdbFile(fileOf(directory, this.generation), this.onFailure);
       if (isReadOnly) return;
-      removeOthers(directory, this.#generation);
+      removeOthers(directory, this.generation);
       syncNow(directory);
     } catch (error) {
       throw storageError(`open the store in ${directory}`, error);
@@ -76,47 +76,47 @@ export class LmdbEngine implements Engine {
   }
 
   get commits(): number {
-    return this.#commits;
+    return this._commits;
   }
 
   get flushedCommits(): number {
-    return this.#flushedCommits;
+    return this._flushedCommits;
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
-    return getFrom({ file: this.#file, pending: this.#pending }, table, key);
+    return getFrom({ file: this.file, pending: this.pending }, table, key);
   }
 
   range(table: Table, bounds: Bounds): Iterable<Row> {
-    return rangeFrom({ file: this.#file, pending: this.#pending }, table, bounds);
+    return rangeFrom({ file: this.file, pending: this.pending }, table, bounds);
   }
 
   commit(writes: readonly Write[]): void {
-    assert(!this.#closed, "nothing is committed to a closed engine");
-    if (this.#failure !== undefined) throw this.#failure;
-    this.#commits++;
-    this.#pending = [...this.#pending, new PendingRows(writes)];
-    this.#writeNext();
+    assert(!this.closed, "nothing is committed to a closed engine");
+    if (this.failure !== undefined) throw this.failure;
+    this._commits++;
+    this.pending = [...this.pending, new PendingRows(writes)];
+    this.writeNext();
   }
 
   view(): EngineView {
-    const file = this.#file;
+    const file = this.file;
     const transaction = file.read();
-    const view = new LmdbView({ file, pending: this.#pending, transaction }, this.#viewMsMax, () => {
-      this.#views.delete(view);
+    const view = new LmdbView({ file, pending: this.pending, transaction }, this.viewMsMax, () => {
+      this.views.delete(view);
     });
-    this.#views.add(view);
+    this.views.add(view);
     return view;
   }
 
   /** Resolves when every commit so far is durable, or the engine is abandoned. Never resolves if one fails. */
   async flushed(): Promise<void> {
-    const commits = this.#commits;
-    while (this.#flushedCommits < commits && !this.#closed) await this.#nextFlush();
+    const commits = this._commits;
+    while (this._flushedCommits < commits && !this.closed) await this.nextFlush();
   }
 
   sizes(): EngineSizes {
-    return this.#file.sizes();
+    return this.file.sizes();
   }
 
   /**
@@ -124,81 +124,81 @@ export class LmdbEngine implements Engine {
    * the copy can't be made; the engine then continues with the old file.
    */
   async defragment(): Promise<void> {
-    this.#defragmenting ??= this.#defragment().finally(() => {
-      this.#defragmenting = undefined;
-      this.#writeNext();
+    this.defragmenting ??= this.replaceWithCopy().finally(() => {
+      this.defragmenting = undefined;
+      this.writeNext();
     });
-    return this.#defragmenting;
+    return this.defragmenting;
   }
 
   /** Waits until everything is durable, and closes the files. Open views end. */
   async close(): Promise<void> {
-    await this.#defragmenting?.catch(() => undefined);
-    if (!this.#isReadOnly) await this.flushed();
-    this.#closed = true;
-    for (const view of this.#views) view.close();
-    await this.#file.close();
+    await this.defragmenting?.catch(() => undefined);
+    if (!this.isReadOnly) await this.flushed();
+    this.closed = true;
+    for (const view of this.views) view.close();
+    await this.file.close();
   }
 
   /** For an engine whose files were deleted: closes them when the current write is done and all views are closed. */
   async abandon(): Promise<void> {
-    this.#closed = true;
-    this.#pending = [];
-    await this.#defragmenting?.catch(() => undefined);
-    while (this.#isWriting) await this.#nextFlush();
-    await Promise.all([...this.#views].map((view) => view.closed));
-    await this.#file.close();
+    this.closed = true;
+    this.pending = [];
+    await this.defragmenting?.catch(() => undefined);
+    while (this.isWriting) await this.nextFlush();
+    await Promise.all([...this.views].map((view) => view.closed));
+    await this.file.close();
   }
 
-  #writeNext(): void {
+  private writeNext(): void {
     if (
-      this.#isReadOnly ||
-      this.#isWriting ||
-      this.#defragmenting !== undefined ||
-      this.#pending.length === 0 ||
-      this.#failure !== undefined
+      this.isReadOnly ||
+      this.isWriting ||
+      this.defragmenting !== undefined ||
+      this.pending.length === 0 ||
+      this.failure !== undefined
     )
       return;
     let [rows, taken] = [0, 0];
-    while (taken < this.#pending.length && rows < TRANSACTION_ROWS_MAX)
-      rows += this.#pending[taken++]?.writes.length ?? 0;
-    this.#isWriting = true;
-    void this.#write(this.#pending.slice(0, taken));
+    while (taken < this.pending.length && rows < TRANSACTION_ROWS_MAX)
+      rows += this.pending[taken++]?.writes.length ?? 0;
+    this.isWriting = true;
+    void this.write(this.pending.slice(0, taken));
   }
 
-  async #write(group: readonly PendingRows[]): Promise<void> {
+  private async write(group: readonly PendingRows[]): Promise<void> {
     if (group.some(({ writes }) => writes.length > 0)) {
       const began = performance.now();
-      const { visible, flushed } = this.#file.write(group.map(({ writes }) => writes));
+      const { visible, flushed } = this.file.write(group.map(({ writes }) => writes));
       await visible;
-      this.#pending = this.#pending.slice(group.length);
+      this.pending = this.pending.slice(group.length);
       await flushed;
-      this.#onCommit((performance.now() - began) / 1000);
-    } else this.#pending = this.#pending.slice(group.length);
-    this.#flushedCommits += group.length;
-    this.#isWriting = false;
-    const waiting = this.#waiting;
-    this.#waiting = [];
+      this.onCommit((performance.now() - began) / 1000);
+    } else this.pending = this.pending.slice(group.length);
+    this._flushedCommits += group.length;
+    this.isWriting = false;
+    const waiting = this.waiting;
+    this.waiting = [];
     for (const resume of waiting) resume();
-    this.#writeNext();
+    this.writeNext();
   }
 
-  #nextFlush(): Promise<void> {
+  private nextFlush(): Promise<void> {
     return new Promise((resolve) => {
-      this.#waiting.push(resolve);
+      this.waiting.push(resolve);
     });
   }
 
-  async #defragment(): Promise<void> {
-    while (this.#isWriting) await this.#nextFlush();
-    const old = this.#file;
-    this.#file = await this.#copy(old);
-    this.#generation++;
-    await this.#retire(old);
+  private async replaceWithCopy(): Promise<void> {
+    while (this.isWriting) await this.nextFlush();
+    const old = this.file;
+    this.file = await this.copy(old);
+    this.generation++;
+    await this.retire(old);
   }
 
-  async #copy(from: LmdbFile): Promise<LmdbFile> {
-    const to = fileOf(this.#directory, this.#generation + 1);
+  private async copy(from: LmdbFile): Promise<LmdbFile> {
+    const to = fileOf(this.directory, this.generation + 1);
     const aside = `${to}.new`;
     try {
       rmSync(aside, { force: true });
@@ -206,17 +206,17 @@ export class LmdbEngine implements Engine {
       rmSync(`${aside}-lock`, { force: true });
       await sync(aside);
       await rename(aside, to);
-      await sync(this.#directory);
+      await sync(this.directory);
     } catch (error) {
       rmSync(aside, { force: true });
       throw storageError(`defragment ${from.path}`, error);
     }
-    return new LmdbFile(to, this.#onFailure);
+    return new LmdbFile(to, this.onFailure);
   }
 
   /** Open views continue with the old file, which is deleted when the last one is closed. */
-  async #retire(old: LmdbFile): Promise<void> {
-    const readers = [...this.#views].filter((view) => view.isOf(old));
+  private async retire(old: LmdbFile): Promise<void> {
+    const readers = [...this.views].filter((view) => view.isOf(old));
     const remove = async (): Promise<void> => {
       await old.close();
       rmSync(old.path, { force: true });

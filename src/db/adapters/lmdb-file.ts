@@ -49,9 +49,9 @@ export interface EngineSizes {
 
 export class LmdbFile {
   readonly path: string;
-  readonly #root: RootDatabase<Uint8Array, Uint8Array>;
-  readonly #tables: Tables;
-  readonly #copies = new RowCopies();
+  private readonly root: RootDatabase<Uint8Array, Uint8Array>;
+  private readonly tables: Tables;
+  private readonly copies = new RowCopies();
 
   /** Opens the file, or makes it. `onFailure` is called when a transaction could not be written or flushed. Throws StorageError. */
   constructor(path: string, onFailure: (error: StorageError) => void) {
@@ -60,15 +60,15 @@ export class LmdbFile {
       batchStartThreshold: Number.MAX_SAFE_INTEGER,
     };
     const codec: DatabaseOptions & Readonly<Record<"encoder" | "keyEncoder", object>> = {
-      encoder: this.#copies.values,
-      keyEncoder: this.#copies.keys,
+      encoder: this.copies.values,
+      keyEncoder: this.copies.keys,
     };
     try {
       requireLmdb(path);
       const mapSize = mapBytes();
       requireAddressSpace(Math.max(mapSize, statSync(path, { throwIfNoEntry: false })?.size ?? 0));
       // overlappingSync, the default: a transaction is visible before it is durable, and lmdb goes back to a durable one after a crash.
-      this.#root = open({
+      this.root = open({
         path,
         ...codec,
         // lmdb's thread begins when it has been given everything: else both threads would wait for each other again and again.
@@ -78,11 +78,11 @@ export class LmdbFile {
         noSubdir: true,
         separateFlushed: true,
       });
-      requireWhole(path, this.#root);
-      this.#tables = {
-        key: this.#root.openDB("key", codec),
-        lease: this.#root.openDB("lease", codec),
-        meta: this.#root.openDB("meta", codec),
+      requireWhole(path, this.root);
+      this.tables = {
+        key: this.root.openDB("key", codec),
+        lease: this.root.openDB("lease", codec),
+        meta: this.root.openDB("meta", codec),
       };
     } catch (error) {
       if (error instanceof CorruptionError) throw error;
@@ -90,24 +90,24 @@ export class LmdbFile {
         cause: error,
       });
     }
-    listenToFailures(this.#root, (status) => onFailure(new StorageError(describeFailure(path, status))));
+    listenToFailures(this.root, (status) => onFailure(new StorageError(describeFailure(path, status))));
   }
 
   get(table: Table, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
-    const { [table]: rows } = this.#tables;
+    const { [table]: rows } = this.tables;
     return transaction === undefined ? rows.get(key) : rows.get(key, { transaction });
   }
 
   /** Without a transaction, each piece is read from the newest visible state. */
   *range(table: Table, { from, to }: Bounds, transaction?: ReadTransaction): Generator<Row, void, undefined> {
-    const rows = this.#tables[table];
+    const rows = this.tables[table];
     const fixed = { ...(to !== undefined && { end: to }), ...(transaction !== undefined && { transaction }) };
     let [start, exclusiveStart] = [from === undefined || from.length === 0 ? LOWEST_KEY : from, false];
     for (let limit = FIRST_PIECE_ROWS; ; limit = Math.min(limit * 4, PIECE_ROWS_MAX)) {
       const options = { ...fixed, start, exclusiveStart, limit };
       const piece: Row[] = [];
       let bytes = 0;
-      this.#copies.together(() => {
+      this.copies.together(() => {
         for (const { key, value } of rows.getRange(options)) {
           piece.push([key, value]);
           bytes += value.length;
@@ -126,8 +126,8 @@ export class LmdbFile {
    * the event loop for 4 ms. `transactionSync` blocks it for 17 to 34 ms, and for a sync, even when told not to sync.
    */
   write(commits: readonly (readonly Write[])[]): Written {
-    const tables = this.#tables;
-    const visible = this.#root.batch(() => {
+    const tables = this.tables;
+    const visible = this.root.batch(() => {
       for (const writes of commits) {
         for (const { table, key, value } of writes) {
           if (value === undefined) tables[table].remove(key);
@@ -141,12 +141,12 @@ export class LmdbFile {
 
   /** Holds the present state until `done` is called on it. */
   read(): ReadTransaction {
-    return this.#root.useReadTransaction();
+    return this.root.useReadTransaction();
   }
 
   sizes(): EngineSizes {
-    const { pageSize, lastPageNumber, root, free } = numbersOf(this.#root.getStats());
-    const tables = TABLES.map((table) => numbersOf(this.#tables[table].getStats()));
+    const { pageSize, lastPageNumber, root, free } = numbersOf(this.root.getStats());
+    const tables = TABLES.map((table) => numbersOf(this.tables[table].getStats()));
     const metaPages = 2;
     const pages = [root, free, ...tables].reduce<number>((sum, stats) => sum + pagesOf(stats), metaPages);
     const page = Number(pageSize);
@@ -154,7 +154,7 @@ export class LmdbFile {
   }
 
   async close(): Promise<void> {
-    await this.#root.close();
+    await this.root.close();
   }
 }
 

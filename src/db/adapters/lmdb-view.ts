@@ -29,58 +29,57 @@ export function rangeFrom({ file, pending, transaction }: Source, table: Table, 
 
 /** A fixed state of an engine. Ends by itself when it was not read for a time: then reads throw StorageError. */
 export class LmdbView implements EngineView {
-  #source: Required<Source> | undefined;
-  readonly #timer: NodeJS.Timeout;
-  #wasRead = false;
-  readonly #left: () => void;
+  private source: Required<Source> | undefined;
+  private readonly timer: NodeJS.Timeout;
+  private wasRead = false;
+  private readonly left: () => void;
   readonly closed: Promise<void>;
-  #resolveClosed: () => void = () => undefined;
+  private resolveClosed: () => void = () => undefined;
 
   constructor(source: Required<Source>, msMax: number, left: () => void) {
-    this.#source = source;
-    this.#left = left;
-    this.#timer = setTimeout(() => this.#closeUnlessRead(), msMax).unref();
+    this.source = source;
+    this.left = left;
+    this.timer = setTimeout(() => this.closeUnlessRead(), msMax).unref();
     this.closed = new Promise((resolve) => {
-      this.#resolveClosed = resolve;
+      this.resolveClosed = resolve;
     });
   }
 
   isOf(file: LmdbFile): boolean {
-    return this.#source?.file === file;
+    return this.source?.file === file;
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
-    return getFrom(this.#open(), table, key);
+    return getFrom(this.open(), table, key);
   }
 
   *range(table: Table, bounds: Bounds): Generator<Row, void, undefined> {
-    for (const row of rangeFrom(this.#open(), table, bounds)) {
+    for (const row of rangeFrom(this.open(), table, bounds)) {
       yield row;
-      this.#open();
+      this.open();
     }
   }
 
   close(): void {
-    if (this.#source === undefined) return;
-    clearTimeout(this.#timer);
-    this.#source.transaction.done();
-    this.#source = undefined;
-    this.#left();
-    this.#resolveClosed();
+    if (this.source === undefined) return;
+    clearTimeout(this.timer);
+    this.source.transaction.done();
+    this.source = undefined;
+    this.left();
+    this.resolveClosed();
   }
 
   /** A store may take hours to reach a follower. */
-  #closeUnlessRead(): void {
-    if (!this.#wasRead) return this.close();
-    this.#wasRead = false;
-    this.#timer.refresh();
+  private closeUnlessRead(): void {
+    if (!this.wasRead) return this.close();
+    this.wasRead = false;
+    this.timer.refresh();
   }
 
   /** Throws StorageError when the view was closed, by its user or because it was open for too long. */
-  #open(): Required<Source> {
-    if (this.#source === undefined)
-      throw new StorageError("this view of the store is closed, or was open for too long");
-    this.#wasRead = true;
-    return this.#source;
+  private open(): Required<Source> {
+    if (this.source === undefined) throw new StorageError("this view of the store is closed, or was open for too long");
+    this.wasRead = true;
+    return this.source;
   }
 }

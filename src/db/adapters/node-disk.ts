@@ -36,33 +36,33 @@ type Write = DiskOperation & { readonly type: "write" };
 
 /** Every failure is a StorageError, which names the operation and the file. */
 export class NodeDisk implements DiskReader {
-  readonly #directory: string;
-  readonly #files = new Map<string, OpenFile>();
+  private readonly directory: string;
+  private readonly files = new Map<string, OpenFile>();
   /** Files with bytes that need a sync to become durable. */
-  readonly #unsynced = new Set<string>();
+  private readonly unsynced = new Set<string>();
 
   /** Creates the directory, and those above it, if they don't exist, and syncs them. */
   constructor(directory: string) {
-    this.#directory = path.resolve(directory);
-    attempt("create", this.#directory, () => makeDirectory(this.#directory));
+    this.directory = path.resolve(directory);
+    attempt("create", this.directory, () => makeDirectory(this.directory));
   }
 
   list(): readonly string[] {
-    return attempt("list", this.#directory, () => readdirSync(this.#directory));
+    return attempt("list", this.directory, () => readdirSync(this.directory));
   }
 
   read(name: string): Uint8Array | undefined {
-    const file = this.#path(name);
+    const file = this.path(name);
     return attempt("read", file, () => (existsSync(file) ? readWhole(file) : undefined));
   }
 
   /** Performs one operation. */
   async run(operation: DiskOperation): Promise<void> {
     try {
-      await this.#run(operation);
+      await this.runOperation(operation);
     } catch (error) {
       const name = "name" in operation ? operation.name : "from" in operation ? operation.from : "";
-      throw storageError(operation.type, this.#path(name), error);
+      throw storageError(operation.type, this.path(name), error);
     }
   }
 
@@ -82,13 +82,13 @@ export class NodeDisk implements DiskReader {
     if (!Array.isArray(operations) || operations.length !== 2) return undefined;
     const [write, sync]: readonly DiskOperation[] = operations;
     if (write?.type !== "write" || sync?.type !== "sync" || sync.name !== write.name) return undefined;
-    return this.#files.get(write.name)?.isDurable && !this.#unsynced.has(write.name) ? write : undefined;
+    return this.files.get(write.name)?.isDurable && !this.unsynced.has(write.name) ? write : undefined;
   }
 
   /** Performs the write that `durableWriteOf` returned, and blocks until it is durable. */
   writeNow({ name, at, bytes }: Write): void {
     try {
-      const descriptor = this.#files.get(name)?.handle.fd;
+      const descriptor = this.files.get(name)?.handle.fd;
       if (descriptor === undefined) throw new Error("it is not open");
       for (let done = 0; done < bytes.length; ) {
         const written = writeSync(descriptor, bytes, done, bytes.length - done, at + done);
@@ -96,93 +96,93 @@ export class NodeDisk implements DiskReader {
         done += written;
       }
     } catch (error) {
-      throw storageError("write", this.#path(name), error);
+      throw storageError("write", this.path(name), error);
     }
   }
 
   async close(): Promise<void> {
-    const files = [...this.#files.values()];
-    this.#files.clear();
+    const files = [...this.files.values()];
+    this.files.clear();
     for (const { handle } of files) await handle.close();
   }
 
-  async #run(operation: DiskOperation): Promise<void> {
+  private async runOperation(operation: DiskOperation): Promise<void> {
     switch (operation.type) {
       case "create":
-        return this.#create(operation);
+        return this.create(operation);
       case "write":
-        return this.#write(operation);
+        return this.write(operation);
       case "sync":
-        return this.#sync(operation.name);
+        return this.sync(operation.name);
       case "rename":
-        await rename(this.#path(operation.from), this.#path(operation.to));
-        return this.#renamed(operation);
+        await rename(this.path(operation.from), this.path(operation.to));
+        return this.renamed(operation);
       case "remove":
-        await this.#forget(operation.name);
-        this.#unsynced.delete(operation.name);
-        return rm(this.#path(operation.name));
+        await this.forget(operation.name);
+        this.unsynced.delete(operation.name);
+        return rm(this.path(operation.name));
       case "sync-directory":
-        return sync(this.#directory);
+        return sync(this.directory);
     }
   }
 
-  async #create({ name, length }: DiskOperation & { type: "create" }): Promise<void> {
-    await this.#forget(name);
-    const handle = await open(this.#path(name), "w+", FILE_MODE);
-    this.#files.set(name, { handle, isDurable: false });
-    this.#unsynced.add(name);
+  private async create({ name, length }: DiskOperation & { type: "create" }): Promise<void> {
+    await this.forget(name);
+    const handle = await open(this.path(name), "w+", FILE_MODE);
+    this.files.set(name, { handle, isDurable: false });
+    this.unsynced.add(name);
     // Zeros instead of a hole: later writes then change no metadata, and the space is reserved.
     for (let at = 0; at < length; at += PIECE_BYTES) {
       await writeWhole(handle, { at, bytes: ZEROS.subarray(0, Math.min(PIECE_BYTES, length - at)) });
     }
   }
 
-  async #write(operation: Write): Promise<void> {
-    const { handle, isDurable } = this.#files.get(operation.name) ?? (await this.#open(operation.name));
-    if (!isDurable) this.#unsynced.add(operation.name);
+  private async write(operation: Write): Promise<void> {
+    const { handle, isDurable } = this.files.get(operation.name) ?? (await this.open(operation.name));
+    if (!isDurable) this.unsynced.add(operation.name);
     await writeWhole(handle, operation);
   }
 
-  async #sync(name: string): Promise<void> {
-    const { handle, isDurable } = this.#files.get(name) ?? (await this.#open(name));
-    if (isDurable && !this.#unsynced.has(name)) return;
+  private async sync(name: string): Promise<void> {
+    const { handle, isDurable } = this.files.get(name) ?? (await this.open(name));
+    if (isDurable && !this.unsynced.has(name)) return;
     await handle.datasync();
-    this.#unsynced.delete(name);
+    this.unsynced.delete(name);
   }
 
   /** A file that was written under another name and renamed is opened again for its next write. */
-  async #renamed({ from, to }: DiskOperation & { type: "rename" }): Promise<void> {
-    await this.#forget(to);
-    await this.#forget(from);
-    this.#unsynced.delete(to);
-    if (this.#unsynced.delete(from)) this.#unsynced.add(to);
-    await this.#closeFullSegments(to);
+  private async renamed({ from, to }: DiskOperation & { type: "rename" }): Promise<void> {
+    await this.forget(to);
+    await this.forget(from);
+    this.unsynced.delete(to);
+    if (this.unsynced.delete(from)) this.unsynced.add(to);
+    await this.closeFullSegments(to);
   }
 
   /** Only the newest segment is written to. */
-  async #closeFullSegments(newest: string): Promise<void> {
+  private async closeFullSegments(newest: string): Promise<void> {
     if (!newest.endsWith(".wal")) return;
-    for (const name of this.#files.keys()) if (name.endsWith(".wal")) await this.#forget(name);
+    for (const name of this.files.keys()) if (name.endsWith(".wal")) await this.forget(name);
   }
 
-  async #open(name: string): Promise<OpenFile> {
+  private async open(name: string): Promise<OpenFile> {
     const isDurable = HAS_DURABLE_WRITES && isLog(name);
-    const handle = await open(this.#path(name), constants.O_RDWR | (isDurable ? constants.O_DSYNC : 0));
+    const handle = await open(this.path(name), constants.O_RDWR | (isDurable ? constants.O_DSYNC : 0));
     const file = { handle, isDurable };
-    this.#files.set(name, file);
+    this.files.set(name, file);
     // It isn't known what was written to it before, so the first sync is a real one.
-    this.#unsynced.add(name);
+    this.unsynced.add(name);
     return file;
   }
 
-  async #forget(name: string): Promise<void> {
-    const file = this.#files.get(name);
-    this.#files.delete(name);
+  private async forget(name: string): Promise<void> {
+    const file = this.files.get(name);
+    this.files.delete(name);
     await file?.handle.close();
   }
 
-  #path(name: string): string {
-    return path.join(this.#directory, name);
+  private path(name: string): string {
+    return path.join(this.directory, name);
   }
 }
 

@@ -4,7 +4,7 @@ import { compareBytes, type Table, type Write } from "../mvcc/index.ts";
 /** The writes of one commit. A table is sorted when it is first read, because most commits become visible before they are read. */
 export class PendingRows {
   readonly writes: readonly Write[];
-  readonly #tables: Partial<Record<Table, readonly Write[]>> = {};
+  private readonly tables: Partial<Record<Table, readonly Write[]>> = {};
 
   constructor(writes: readonly Write[]) {
     this.writes = writes;
@@ -12,8 +12,8 @@ export class PendingRows {
 
   /** The writes to one table in the order of their keys; of several to a key the last. */
   sorted(table: Table): readonly Write[] {
-    this.#tables[table] ??= inOrder(this.writes.filter((write) => write.table === table));
-    return this.#tables[table];
+    this.tables[table] ??= inOrder(this.writes.filter((write) => write.table === table));
+    return this.tables[table];
   }
 }
 

@@ -3,13 +3,13 @@ import { Slab } from "../../base/index.ts";
 
 /** lmdb-js's codec for keys and for values. To allocate memory for every key and every value takes more time than reading them. */
 export class RowCopies {
-  readonly #slab = new Slab();
-  #isRange = false;
+  private readonly slab = new Slab();
+  private isRange = false;
 
   readonly values = {
     encode: (value: Uint8Array): Uint8Array => value,
     /** `length` is a property of lmdb's buffer, which is longer. */
-    decode: (bytes: Uint8Array): Uint8Array => this.#copy(bytes, 0, bytes.length),
+    decode: (bytes: Uint8Array): Uint8Array => this.copy(bytes, 0, bytes.length),
   };
 
   readonly keys = {
@@ -17,21 +17,21 @@ export class RowCopies {
       target.set(key, start);
       return start + key.length;
     },
-    readKey: (source: Uint8Array, start: number, end: number): Uint8Array => this.#copy(source, start, end),
+    readKey: (source: Uint8Array, start: number, end: number): Uint8Array => this.copy(source, start, end),
   };
 
   /** While `read` runs, copies share memory: for rows that are used together and let go together. */
   together<Result>(read: () => Result): Result {
-    this.#isRange = true;
+    this.isRange = true;
     try {
       return read();
     } finally {
-      this.#isRange = false;
+      this.isRange = false;
     }
   }
 
-  #copy(source: Uint8Array, start: number, end: number): Uint8Array {
-    const copy = this.#isRange ? this.#slab.allocate(end - start) : new Uint8Array(end - start);
+  private copy(source: Uint8Array, start: number, end: number): Uint8Array {
+    const copy = this.isRange ? this.slab.allocate(end - start) : new Uint8Array(end - start);
     copy.set(source.subarray(start, end));
     return copy;
   }

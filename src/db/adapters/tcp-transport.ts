@@ -61,22 +61,22 @@ interface Peer {
 }
 
 export class TcpTransport {
-  readonly #options: TransportOptions;
-  readonly #servers: readonly net.Server[];
-  readonly #statistics = new StatisticsByPeer();
-  readonly #peers = new Map<NodeId, Peer>();
-  readonly #budget = new FrameBudget((text) => this.#options.log("warn", text));
-  readonly #incoming: IncomingConnections;
+  private readonly options: TransportOptions;
+  private readonly servers: readonly net.Server[];
+  private readonly statisticsByPeer = new StatisticsByPeer();
+  private readonly peers = new Map<NodeId, Peer>();
+  private readonly budget = new FrameBudget((text) => this.options.log("warn", text));
+  private readonly incoming: IncomingConnections;
   /** Connections from peers, for answers to those that can't be called. */
-  readonly #returnPaths = new Map<NodeId, Partial<Record<LaneName, ReturnPath | undefined>>>();
-  readonly #deathWatches = new Map<NodeId, DeathWatch>();
+  private readonly returnPaths = new Map<NodeId, Partial<Record<LaneName, ReturnPath | undefined>>>();
+  private readonly deathWatches = new Map<NodeId, DeathWatch>();
   /** Members that don't support it are refused. */
-  #clusterVersion = 1;
+  private clusterVersion = 1;
 
   private constructor(options: TransportOptions, servers: readonly net.Server[]) {
-    this.#options = options;
-    this.#servers = servers;
-    this.#incoming = this.#createIncoming();
+    this.options = options;
+    this.servers = servers;
+    this.incoming = this.createIncoming();
   }
 
   /** Rejects with ListenError. */
@@ -86,7 +86,7 @@ export class TcpTransport {
     const transport = new TcpTransport(options, servers);
     try {
       for (const address of options.listen)
-        servers.push(await sockets.listen(address, (socket) => transport.#incoming.accept(socket)));
+        servers.push(await sockets.listen(address, (socket) => transport.incoming.accept(socket)));
     } catch (error) {
       transport.close();
       throw error;
@@ -96,7 +96,7 @@ export class TcpTransport {
 
   /** The addresses that it listens on, with the actual ports. */
   get addresses(): readonly Address[] {
-    return this.#servers.flatMap((server) => {
+    return this.servers.flatMap((server) => {
       const address = server.address();
       return address === null || typeof address === "string" ? [] : [{ host: address.address, port: address.port }];
     });
@@ -104,34 +104,34 @@ export class TcpTransport {
 
   /** Sets the peers, by member id, and their URLs. May be called at any time; this member itself is ignored. */
   setPeers(peers: ReadonlyMap<NodeId, readonly string[]>): void {
-    for (const [id, peer] of this.#peers) {
+    for (const [id, peer] of this.peers) {
       if (peers.has(id)) continue;
       peer.news.flush();
       peer.urgent.close();
       peer.bulk.close();
-      this.#peers.delete(id);
+      this.peers.delete(id);
     }
     for (const [id, urls] of peers) {
-      if (id === this.#options.memberId) continue;
+      if (id === this.options.memberId) continue;
       const addresses = urls.flatMap((url) => addressOf(url) ?? []);
       if (addresses.length === 0)
-        this.#options.log("warn", `none of the URLs of peer ${id} can be called: ${urls.join(", ") || "none"}`);
-      const peer = this.#peers.get(id);
+        this.options.log("warn", `none of the URLs of peer ${id} can be called: ${urls.join(", ") || "none"}`);
+      const peer = this.peers.get(id);
       peer?.urgent.setAddresses(addresses);
       peer?.bulk.setAddresses(addresses);
-      if (peer === undefined) this.#peers.set(id, this.#begin(id, addresses));
+      if (peer === undefined) this.peers.set(id, this.begin(id, addresses));
     }
-    this.#incoming.closeRefused();
+    this.incoming.closeRefused();
   }
 
   /** Sets the cluster's version, and closes connections to members that don't support it. */
   setClusterVersion(version: number): void {
-    if (version === this.#clusterVersion) return;
-    this.#clusterVersion = version;
-    this.#options.log("info", `cluster version ${version}: members that support an older version only are refused`);
-    for (const { urgent, bulk } of this.#peers.values())
+    if (version === this.clusterVersion) return;
+    this.clusterVersion = version;
+    this.options.log("info", `cluster version ${version}: members that support an older version only are refused`);
+    for (const { urgent, bulk } of this.peers.values())
       for (const lane of [urgent, bulk]) lane.setClusterVersion(version);
-    this.#incoming.closeRefused();
+    this.incoming.closeRefused();
   }
 
   /** Sends each message to its peer; those of one peer and lane in one write. Messages that can't be sent now are dropped. */
@@ -139,9 +139,9 @@ export class TcpTransport {
     const now = performance.now();
     const lanes = new Set<OutgoingLane>();
     for (const message of messages) {
-      const peer = this.#peers.get(message.to);
+      const peer = this.peers.get(message.to);
       if (peer === undefined) {
-        this.#statistics.of(message.to).droppedMessages++;
+        this.statisticsByPeer.of(message.to).droppedMessages++;
         continue;
       }
       for (const due of peer.news.pass(message, now)) {
@@ -155,25 +155,25 @@ export class TcpTransport {
 
   /** Since when (performance.now()) the peer has responded without interruption; undefined: it doesn't respond. */
   activeSince(peer: NodeId): number | undefined {
-    return this.#peers.get(peer)?.urgent.readySince;
+    return this.peers.get(peer)?.urgent.readySince;
   }
 
   statistics(): ReadonlyMap<NodeId, Readonly<PeerStatistics>> {
-    return this.#statistics.all();
+    return this.statisticsByPeer.all();
   }
 
   close(): void {
-    for (const server of this.#servers) server.close();
-    for (const { urgent, bulk, news } of this.#peers.values()) {
+    for (const server of this.servers) server.close();
+    for (const { urgent, bulk, news } of this.peers.values()) {
       news.flush();
       urgent.close();
       bulk.close();
     }
-    this.#peers.clear();
-    this.#incoming.close();
+    this.peers.clear();
+    this.incoming.close();
   }
 
-  #begin(to: NodeId, addresses: readonly Address[]): Peer {
+  private begin(to: NodeId, addresses: readonly Address[]): Peer {
     const {
       clusterId,
       memberId: from,
@@ -184,7 +184,7 @@ export class TcpTransport {
       onVersion,
       onRemoved,
       pingIntervalMs = PING_INTERVAL_MS,
-    } = this.#options;
+    } = this.options;
     const common = {
       clusterId,
       from,
@@ -194,14 +194,14 @@ export class TcpTransport {
       log,
       pingIntervalMs,
       logged: new Set<string>(),
-      statistics: this.#statistics.of(to),
+      statistics: this.statisticsByPeer.of(to),
       onRoundTrip: (seconds: number) => onRoundTrip?.(to, seconds),
       onVersion: (version: number) => onVersion?.(to, version),
       onRemoved: () => onRemoved?.(),
-      onFrame: (body: Uint8Array) => this.#receive(to, body),
-      budget: this.#budget,
+      onFrame: (body: Uint8Array) => this.receive(to, body),
+      budget: this.budget,
     };
-    const deathWatch = this.#deathWatchOf(to);
+    const deathWatch = this.deathWatchOf(to);
     const urgent = {
       ...common,
       lane: "urgent",
@@ -216,45 +216,45 @@ export class TcpTransport {
     } as const;
     const bulk = { ...common, lane: "bulk", queueBytesMax: BULK_QUEUE_BYTES_MAX } as const;
     const peer: Peer = {
-      urgent: new OutgoingLane(urgent, addresses, this.#clusterVersion),
-      bulk: new OutgoingLane(bulk, addresses, this.#clusterVersion),
+      urgent: new OutgoingLane(urgent, addresses, this.clusterVersion),
+      bulk: new OutgoingLane(bulk, addresses, this.clusterVersion),
       news: new CommitNews((message) => {
         const lane = laneOf(peer, message);
         lane.add(message);
         lane.flush();
       }),
     };
-    for (const lane of LANES) peer[lane].setReturnPath(this.#returnPaths.get(to)?.[lane]);
+    for (const lane of LANES) peer[lane].setReturnPath(this.returnPaths.get(to)?.[lane]);
     return peer;
   }
 
-  #deathWatchOf(peer: NodeId): DeathWatch {
-    const present = this.#deathWatches.get(peer) ?? new DeathWatch(() => this.#died(peer));
-    this.#deathWatches.set(peer, present);
+  private deathWatchOf(peer: NodeId): DeathWatch {
+    const present = this.deathWatches.get(peer) ?? new DeathWatch(() => this.died(peer));
+    this.deathWatches.set(peer, present);
     return present;
   }
 
   /** The dead peer's kernel may still be sending entries. They would make it look alive, and delay the election. */
-  #died(peer: NodeId): void {
-    this.#peers.get(peer)?.bulk.reset();
-    this.#options.onDied?.(peer);
+  private died(peer: NodeId): void {
+    this.peers.get(peer)?.bulk.reset();
+    this.options.onDied?.(peer);
   }
 
-  #setReturnPath(peer: NodeId, lane: LaneName, path: ReturnPath | undefined): void {
-    this.#returnPaths.set(peer, { ...this.#returnPaths.get(peer), [lane]: path });
-    this.#peers.get(peer)?.[lane].setReturnPath(path);
+  private setReturnPath(peer: NodeId, lane: LaneName, path: ReturnPath | undefined): void {
+    this.returnPaths.set(peer, { ...this.returnPaths.get(peer), [lane]: path });
+    this.peers.get(peer)?.[lane].setReturnPath(path);
   }
 
   /** Returns what is wrong with a message. */
-  #receive(from: NodeId, body: Uint8Array): string | undefined {
-    const decoded = decodeMessage(body, { from, to: this.#options.memberId });
+  private receive(from: NodeId, body: Uint8Array): string | undefined {
+    const decoded = decodeMessage(body, { from, to: this.options.memberId });
     if ("wrong" in decoded) return decoded.wrong;
-    this.#statistics.of(from).receivedMessages++;
-    if (WAITED_FOR.has(decoded.message.type)) this.#peers.get(from)?.news.asked(performance.now());
-    return this.#options.onMessage(decoded.message);
+    this.statisticsByPeer.of(from).receivedMessages++;
+    if (WAITED_FOR.has(decoded.message.type)) this.peers.get(from)?.news.asked(performance.now());
+    return this.options.onMessage(decoded.message);
   }
 
-  #createIncoming(): IncomingConnections {
+  private createIncoming(): IncomingConnections {
     const {
       memberId,
       log,
@@ -263,8 +263,8 @@ export class TcpTransport {
       refuses,
       secret = () => undefined,
       pingIntervalMs = PING_INTERVAL_MS,
-    } = this.#options;
-    const options = this.#options;
+    } = this.options;
+    const options = this.options;
     return new IncomingConnections({
       get clusterId() {
         return options.clusterId;
@@ -273,23 +273,23 @@ export class TcpTransport {
       secret,
       isStarting,
       log,
-      refuses: (from, version) => refuses?.(from) ?? tooOld(version, this.#clusterVersion),
-      onFrame: (from, body) => this.#receive(from, body),
-      budget: this.#budget,
+      refuses: (from, version) => refuses?.(from) ?? tooOld(version, this.clusterVersion),
+      onFrame: (from, body) => this.receive(from, body),
+      budget: this.budget,
       onHttp,
-      statistics: this.#statistics,
+      statistics: this.statisticsByPeer,
       pingIntervalMs,
       onConnected: (connection) => {
         const { from, lane, version } = connection;
-        if (lane === "urgent") this.#deathWatchOf(from).connected();
+        if (lane === "urgent") this.deathWatchOf(from).connected();
         for (const served of lanesReturningOn(connection))
-          this.#setReturnPath(from, served, new ReturnPath(connection, SILENT_PINGS_MAX * pingIntervalMs));
-        this.#options.onVersion?.(from, version);
-        for (const own of LANES) this.#peers.get(from)?.[own].wake(); // it can probably be called now
+          this.setReturnPath(from, served, new ReturnPath(connection, SILENT_PINGS_MAX * pingIntervalMs));
+        this.options.onVersion?.(from, version);
+        for (const own of LANES) this.peers.get(from)?.[own].wake(); // it can probably be called now
       },
       onLost: (connection) => {
-        if (connection.lane === "urgent") this.#deathWatchOf(connection.from).disconnected();
-        for (const served of lanesReturningOn(connection)) this.#setReturnPath(connection.from, served, undefined);
+        if (connection.lane === "urgent") this.deathWatchOf(connection.from).disconnected();
+        for (const served of lanesReturningOn(connection)) this.setReturnPath(connection.from, served, undefined);
       },
     });
   }

@@ -137,38 +137,38 @@ function isFromGoClient(call: Call): boolean {
  * etcd's members, however long it takes. So a member that has had no leader yet refuses them with a text that makes the client retry.
  */
 class LeaderDemand {
-  readonly #waitMs: number;
+  private readonly waitMs: number;
   /** Each function ends an open stream. */
-  readonly #open = new Set<() => void>();
+  private readonly open = new Set<() => void>();
   /** Defined from the loss of the leader until there is a new one, or until the wait is over. */
-  #election: Election | undefined;
-  #hasHadLeader: boolean;
+  private election: Election | undefined;
+  private hasHadLeader: boolean;
 
   constructor(member: Member, { streamsWithoutLeaderMs }: Pick<ApiOptions, "streamsWithoutLeaderMs">) {
-    this.#waitMs = streamsWithoutLeaderMs;
-    this.#hasHadLeader = member.leader !== 0n;
-    if (member.leader === 0n) this.#beginWait();
+    this.waitMs = streamsWithoutLeaderMs;
+    this.hasHadLeader = member.leader !== 0n;
+    if (member.leader === 0n) this.beginWait();
     member.onLeaderChange((leader) => {
-      this.#endWait();
-      if (leader === 0n) this.#beginWait();
-      else this.#hasHadLeader = true;
+      this.endWait();
+      if (leader === 0n) this.beginWait();
+      else this.hasHadLeader = true;
     });
   }
 
   /** Resolves when the call may be checked. Undefined: it needn't wait. */
   beforeUnary(call: Call): Promise<void> | undefined {
-    return !this.#hasHadLeader && wantsLeader(call) ? this.#election?.over.promise : undefined;
+    return !this.hasHadLeader && wantsLeader(call) ? this.election?.over.promise : undefined;
   }
 
   /** The same for a stream. */
   beforeStream(call: Call): Promise<void> | undefined {
     if (isFromKeelson(call)) return this.beforeUnary(call);
-    return wantsLeader(call) ? this.#election?.over.promise : undefined;
+    return wantsLeader(call) ? this.election?.over.promise : undefined;
   }
 
   /** The error for a call that has waited, if it had to, and still finds no leader. */
   refusal(call: Call): RpcError {
-    return !this.#hasHadLeader && isFromGoClient(call) ? new RpcError(...NO_LEADER_YET) : new RpcError(...NO_LEADER);
+    return !this.hasHadLeader && isFromGoClient(call) ? new RpcError(...NO_LEADER_YET) : new RpcError(...NO_LEADER);
   }
 
   /** Runs a handler. If its stream must end, the handler sees a cancelled call, and the client the reason. */
@@ -192,25 +192,25 @@ class LeaderDemand {
         reject(new RpcError(...NO_LEADER));
         cancel();
       };
-      this.#open.add(end);
+      this.open.add(end);
       handle(watched)
         .then(resolve, reject)
-        .finally(() => this.#open.delete(end));
+        .finally(() => this.open.delete(end));
     });
   }
 
-  #beginWait(): void {
+  private beginWait(): void {
     const giveUp = (): void => {
-      this.#endWait();
-      for (const end of [...this.#open]) end();
+      this.endWait();
+      for (const end of [...this.open]) end();
     };
-    this.#election = { over: Promise.withResolvers(), timer: setTimeout(giveUp, this.#waitMs).unref() };
+    this.election = { over: Promise.withResolvers(), timer: setTimeout(giveUp, this.waitMs).unref() };
   }
 
-  #endWait(): void {
-    clearTimeout(this.#election?.timer);
-    this.#election?.over.resolve();
-    this.#election = undefined;
+  private endWait(): void {
+    clearTimeout(this.election?.timer);
+    this.election?.over.resolve();
+    this.election = undefined;
   }
 }
 

@@ -53,23 +53,23 @@ const GREETING_MS_MAX = 10_000;
 
 /** Serves the API on any number of addresses. */
 export class ApiServer {
-  readonly #http2: Http2Options;
-  readonly #http: http.Server;
-  readonly #listeners: net.Server[] = [];
-  readonly #sockets = new Set<net.Socket>();
-  readonly #connections = new Set<Http2Connection>();
-  readonly #greetingMsMax: number;
-  readonly #startup = new Startup();
-  readonly #methodsOf: (member: Member) => ReadonlyMap<string, BoundMethod>;
-  #isSilent = false;
+  private readonly http2: Http2Options;
+  private readonly http: http.Server;
+  private readonly listeners: net.Server[] = [];
+  private readonly sockets = new Set<net.Socket>();
+  private readonly connections = new Set<Http2Connection>();
+  private readonly greetingMsMax: number;
+  private readonly startup = new Startup();
+  private readonly methodsOf: (member: Member) => ReadonlyMap<string, BoundMethod>;
+  private isSilent = false;
 
   constructor({ member, limits, serveHttp = notFound, admitHttp, observer, ...transport }: ApiServerOptions) {
     const options = apiOptions(limits);
     const { streamsMax, jsonCallsMax, accessed, certificateUser, greetingMsMax = GREETING_MS_MAX } = transport;
-    this.#greetingMsMax = greetingMsMax;
-    this.#methodsOf = (started) => createApi(started, options, accessed);
+    this.greetingMsMax = greetingMsMax;
+    this.methodsOf = (started) => createApi(started, options, accessed);
     if (member !== undefined) this.serve(member);
-    const { methods } = this.#startup;
+    const { methods } = this.startup;
     const messageBytesMax = options.requestBytesMax + OVERHEAD_BYTES;
     const gateway = new JsonGateway(methods, { messageBytesMax, callsMax: jsonCallsMax, observer });
     const webSockets = new WebSocketGateway(gateway, { messageBytesMax });
@@ -77,7 +77,7 @@ export class ApiServer {
       gateway.serve(request, response) ?? serveHttp(request, response);
     const isAdmitted = (request: HttpRequest, response: HttpResponse): boolean =>
       admitHttp?.(request, response) !== false;
-    this.#http2 = {
+    this.http2 = {
       methods,
       messageBytesMax,
       serveHttp: (request, response) => (isAdmitted(request, response) ? serve(request, response) : undefined),
@@ -90,14 +90,14 @@ export class ApiServer {
       observer,
       certificateUser,
     };
-    const countBody = bodyCounter(this.#http2.memory.unfinished);
+    const countBody = bodyCounter(this.http2.memory.unfinished);
     const overHttp1 =
       (handler: http.RequestListener): http.RequestListener =>
       (request, response): unknown => {
         countBody(request);
         return isAdmitted(request, response) ? handler(request, response) : undefined;
       };
-    this.#http = createHttpServer(overHttp1(serve), {
+    this.http = createHttpServer(overHttp1(serve), {
       headersMsMax: greetingMsMax,
       failed: observer?.failed,
       upgrades: {
@@ -109,9 +109,9 @@ export class ApiServer {
 
   /** Serves the calls from a member that has finished starting, also on connections that are open already. */
   serve(member: Member): void {
-    this.#startup.finish(this.#methodsOf(member));
-    this.#isSilent = false;
-    for (const connection of this.#connections) connection.greet();
+    this.startup.finish(this.methodsOf(member));
+    this.isSilent = false;
+    for (const connection of this.connections) connection.greet();
   }
 
   /**
@@ -119,12 +119,12 @@ export class ApiServer {
    * meanwhile, so none of its calls fails or waits here. An HTTP probe sends its request without waiting, and is answered.
    */
   delayHandshakes(): void {
-    this.#isSilent = true;
+    this.isSilent = true;
   }
 
   /** Refuses calls with this reason until `serve`, so that clients go to another member during a long start. */
   refuse(reason: string): void {
-    this.#startup.refuse(reason);
+    this.startup.refuse(reason);
   }
 
   /** Resolves with the address that it listens on; port 0 chooses a free one. Rejects if the port can't be opened. */
@@ -133,7 +133,7 @@ export class ApiServer {
     return new Promise((resolve, reject) => {
       listener.on("error", reject); // once it listens, an error concerns only the connection that it couldn't accept
       listener.listen({ host, port }, () => {
-        this.#listeners.push(listener);
+        this.listeners.push(listener);
         const address = listener.address();
         if (address === null || typeof address === "string") reject(new Error("not listening on a port"));
         else resolve(address);
@@ -143,28 +143,28 @@ export class ApiServer {
 
   /** Accepts no new connections and calls; closes those that are still open after `graceMs`. */
   async close({ graceMs = 1000 }: { readonly graceMs?: number } = {}): Promise<void> {
-    for (const listener of this.#listeners.splice(0)) listener.close();
-    for (const connection of this.#connections) connection.close();
-    this.#http.close(); // with those that are idle
-    const deadline = setTimeout(() => this.#destroy(), graceMs);
-    await Promise.all([...this.#sockets].map((socket) => new Promise((resolve) => socket.once("close", resolve))));
+    for (const listener of this.listeners.splice(0)) listener.close();
+    for (const connection of this.connections) connection.close();
+    this.http.close(); // with those that are idle
+    const deadline = setTimeout(() => this.destroy(), graceMs);
+    await Promise.all([...this.sockets].map((socket) => new Promise((resolve) => socket.once("close", resolve))));
     clearTimeout(deadline);
   }
 
-  #destroy(): void {
-    for (const socket of this.#sockets) socket.destroy();
+  private destroy(): void {
+    for (const socket of this.sockets) socket.destroy();
   }
 
   /** Serves a connection that was accepted elsewhere. */
   accept(socket: net.Socket): void {
     if (socket.destroyed) return; // it was gone before anybody looked: its end has been told, and nobody must wait for it
-    this.#sockets.add(socket);
-    socket.on("close", () => this.#sockets.delete(socket));
+    this.sockets.add(socket);
+    socket.on("close", () => this.sockets.delete(socket));
     socket.on("error", () => socket.destroy());
     let isGreeted = (): boolean => false;
     const deadline = setTimeout(() => {
       if (!isGreeted()) socket.destroy();
-    }, this.#greetingMsMax);
+    }, this.greetingMsMax);
     socket.on("close", () => clearTimeout(deadline));
     let first: Uint8Array = new Uint8Array(0);
     const read = (bytes: Uint8Array): void => {
@@ -172,24 +172,24 @@ export class ApiServer {
       const protocol = isForHttp2(socket) ? "http/2" : protocolOf(first);
       if (protocol === undefined) return;
       socket.off("data", read);
-      isGreeted = protocol === "http/2" ? this.#serveHttp2(socket, first) : this.#serveHttp1(socket, first);
+      isGreeted = protocol === "http/2" ? this.serveHttp2(socket, first) : this.serveHttp1(socket, first);
     };
     socket.on("data", read);
   }
 
   /** Returns whether the client has finished its HTTP/2 handshake. After that it may be idle. */
-  #serveHttp2(socket: net.Socket, first: Uint8Array): () => boolean {
-    const connection = new Http2Connection(socket, this.#http2, { isSilent: this.#isSilent });
-    this.#connections.add(connection);
-    socket.on("close", () => this.#connections.delete(connection));
+  private serveHttp2(socket: net.Socket, first: Uint8Array): () => boolean {
+    const connection = new Http2Connection(socket, this.http2, { isSilent: this.isSilent });
+    this.connections.add(connection);
+    socket.on("close", () => this.connections.delete(connection));
     connection.receive(first);
     return () => connection.isGreeted;
   }
 
-  #serveHttp1(socket: net.Socket, first: Uint8Array): () => boolean {
+  private serveHttp1(socket: net.Socket, first: Uint8Array): () => boolean {
     socket.pause();
     socket.unshift(first);
-    this.#http.emit("connection", socket);
+    this.http.emit("connection", socket);
     socket.resume();
     return () => true; // the HTTP server closes connections without a whole head
   }

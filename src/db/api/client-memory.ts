@@ -29,50 +29,50 @@ export interface MemoryAccount {
 
 /** One kind of memory, for all clients of a process. */
 export class ClientMemory {
-  readonly #sharedBytes: number;
-  readonly #bytesMax: number;
-  readonly #report: MemoryReport | undefined;
-  readonly #accounts = new Set<MemoryAccount>();
-  #bytes = 0;
+  private readonly sharedBytes: number;
+  private readonly bytesMax: number;
+  private readonly report: MemoryReport | undefined;
+  private readonly accounts = new Set<MemoryAccount>();
+  private bytes = 0;
 
   constructor({ sharedBytes = SHARED_BYTES, bytesMax = BYTES_MAX }: MemoryLimits = {}, report?: MemoryReport) {
-    this.#sharedBytes = sharedBytes;
-    this.#bytesMax = bytesMax;
-    this.#report = report;
+    this.sharedBytes = sharedBytes;
+    this.bytesMax = bytesMax;
+    this.report = report;
   }
 
   /** The account exists until the socket is closed. */
   open(socket: Socket): MemoryAccount {
     const account = { bytes: 0, socket };
-    this.#accounts.add(account);
-    socket.on("close", () => this.#close(account));
+    this.accounts.add(account);
+    socket.on("close", () => this.close(account));
     return account;
   }
 
   /** Sets what a connection uses now. */
   update(account: MemoryAccount, bytes: number): void {
-    if (bytes === account.bytes || !this.#accounts.has(account)) return;
-    this.#bytes += bytes - account.bytes;
+    if (bytes === account.bytes || !this.accounts.has(account)) return;
+    this.bytes += bytes - account.bytes;
     account.bytes = bytes;
-    if (this.#bytes > this.#bytesMax) this.#endLargest();
+    if (this.bytes > this.bytesMax) this.endLargest();
   }
 
   /** Whether a connection has used up its share for now. */
   isOver({ bytes }: MemoryAccount): boolean {
-    return bytes > 0 && bytes + this.#bytes > this.#sharedBytes;
+    return bytes > 0 && bytes + this.bytes > this.sharedBytes;
   }
 
-  #close(account: MemoryAccount): void {
-    if (this.#accounts.delete(account)) this.#bytes -= account.bytes;
+  private close(account: MemoryAccount): void {
+    if (this.accounts.delete(account)) this.bytes -= account.bytes;
   }
 
-  #endLargest(): void {
-    let [largest] = this.#accounts;
-    for (const account of this.#accounts) if (account.bytes > (largest?.bytes ?? 0)) largest = account;
+  private endLargest(): void {
+    let [largest] = this.accounts;
+    for (const account of this.accounts) if (account.bytes > (largest?.bytes ?? 0)) largest = account;
     if (largest === undefined) return;
-    this.#close(largest);
+    this.close(largest);
     const client = clientOf(largest.socket);
     largest.socket.destroy();
-    this.#report?.(client, largest.bytes);
+    this.report?.(client, largest.bytes);
   }
 }

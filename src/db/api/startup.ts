@@ -12,19 +12,19 @@ const READS: readonly string[] = ["Range", "Status", "MemberList", "Authenticate
 export class Startup {
   /** By path. Stand-ins until `finish`, then the member's methods: connections outlast the start. */
   readonly methods = new Map<string, BoundMethod>();
-  readonly #waitIsOver = Promise.withResolvers<void>();
+  private readonly waitIsOver = Promise.withResolvers<void>();
   /** Defined while calls are refused. */
-  #reason: string | undefined;
+  private reason: string | undefined;
 
   constructor() {
     for (const description of SERVICES.flatMap(({ methods }) => methods)) {
       const handle = async (...args: readonly unknown[]): Promise<unknown> => {
-        const started = await this.#started(standIn, args.at(-1) as Call);
+        const started = await this.started(standIn, args.at(-1) as Call);
         return Reflect.apply(started.handle, undefined, args);
       };
       const standIn: BoundMethod = {
         ...boundMethod(description, { handle, isRepeatable: description.name === "Range" }),
-        checkCaller: async (call) => (await this.#started(standIn, call)).checkCaller?.(call),
+        checkCaller: async (call) => (await this.started(standIn, call)).checkCaller?.(call),
       };
       this.methods.set(standIn.path, standIn);
     }
@@ -33,22 +33,22 @@ export class Startup {
 
   /** Refuses the waiting calls, and all further ones until `finish`. */
   refuse(reason: string): void {
-    this.#reason = reason;
-    this.#waitIsOver.resolve();
+    this.reason = reason;
+    this.waitIsOver.resolve();
   }
 
   /** Passes the waiting calls, and all further ones, to these methods. */
   finish(methods: ReadonlyMap<string, BoundMethod>): void {
     for (const [path, method] of methods) this.methods.set(path, method);
-    this.#reason = undefined;
-    this.#waitIsOver.resolve();
+    this.reason = undefined;
+    this.waitIsOver.resolve();
   }
 
   /** The member's method for a call to a stand-in. Rejects with RpcError: the call was not carried out. */
-  async #started(standIn: BoundMethod, call: Call): Promise<BoundMethod> {
-    await uncancelled(call, this.#waitIsOver.promise);
+  private async started(standIn: BoundMethod, call: Call): Promise<BoundMethod> {
+    await uncancelled(call, this.waitIsOver.promise);
     const isRead = standIn.kind !== "unary" || READS.includes(standIn.name);
-    if (this.#reason !== undefined) throw startupRefusal(call, { reason: this.#reason, isRead });
+    if (this.reason !== undefined) throw startupRefusal(call, { reason: this.reason, isRead });
     const method = this.methods.get(standIn.path);
     assert(method !== undefined && method !== standIn, "a member has every method");
     return method;

@@ -34,65 +34,65 @@ interface Grants {
 
 /** The users of one store. A new store needs a new one. */
 export class AuthState {
-  readonly #store: Store;
-  #record: AuthRecord;
-  readonly #users = new Map<string, User>();
-  readonly #roles = new Map<string, Role>();
+  private readonly store: Store;
+  private record: AuthRecord;
+  private readonly _users = new Map<string, User>();
+  private readonly _roles = new Map<string, Role>();
   /** By list of roles, which many users share, until the next change. */
-  readonly #grants = new Map<string, Grants>();
+  private readonly grants = new Map<string, Grants>();
 
   constructor(store: Store) {
-    this.#store = store;
+    this.store = store;
     const bytes = store.getMeta(RECORD);
     const record = bytes === undefined ? NO_USERS : readRecord(bytes);
     assert(record !== undefined, "the users in the store have a known format");
-    this.#record = record;
-    this.#index();
+    this.record = record;
+    this.index();
   }
 
   /** Whether users must sign in. */
   get isEnabled(): boolean {
-    return this.#record.isEnabled;
+    return this.record.isEnabled;
   }
 
   /** Grows with every change. */
   get revision(): number {
-    return this.#record.revision;
+    return this.record.revision;
   }
 
   /** The key that tokens are signed with; empty if there is none. Never in a log line or a backup. */
   get tokenKey(): Uint8Array {
-    return this.#record.tokenKey;
+    return this.record.tokenKey;
   }
 
   /** Sorted by name. */
   get users(): readonly User[] {
-    return this.#record.users;
+    return this.record.users;
   }
 
   /** Sorted by name. */
   get roles(): readonly Role[] {
-    return this.#record.roles;
+    return this.record.roles;
   }
 
   user(name: string): User | undefined {
-    return this.#users.get(name);
+    return this._users.get(name);
   }
 
   role(name: string): Role | undefined {
-    return this.#roles.get(name);
+    return this._roles.get(name);
   }
 
   /** Why this user may not do what only root may; undefined: it may, or authentication is off. */
   refusalOfRootWork(signer: Signer | undefined): AuthRefusal | undefined {
-    return this.#refusalUnless(signer, () => false);
+    return this.refusalUnless(signer, () => false);
   }
 
   /** Why this user may not do this with keys; undefined: it may, or authentication is off. */
   refusalOf(signer: Signer | undefined, accesses: Iterable<Access>): AuthRefusal | undefined {
-    return this.#refusalUnless(signer, (user) => {
+    return this.refusalUnless(signer, (user) => {
       const grants = this.grantsOf(user);
-      for (const access of accesses) if (!this.#isWithin(grants[access.mode], access)) return false;
+      for (const access of accesses) if (!this.isWithin(grants[access.mode], access)) return false;
       return true;
     });
   }
@@ -106,12 +106,12 @@ export class AuthState {
   apply({ change, by }: AuthCommand & Signed): AuthResult | Refused {
     const refused = this.refusalOfRootWork(by);
     if (refused !== undefined) return refuse(refused);
-    const changed = this.#changed(change);
+    const changed = this.changed(change);
     if ("refused" in changed) return changed;
-    if (changed !== this.#record) {
-      this.#record = changed;
-      this.#index();
-      this.#store.putMeta(RECORD, writeRecord(changed));
+    if (changed !== this.record) {
+      this.record = changed;
+      this.index();
+      this.store.putMeta(RECORD, writeRecord(changed));
     }
     return { type: "auth" };
   }
@@ -119,9 +119,9 @@ export class AuthState {
   /** The keys that the roles of a user cover. The role root covers none: it needs no permission. */
   grantsOf({ roles }: User): Grants {
     const list = JSON.stringify(roles);
-    const known = this.#grants.get(list);
+    const known = this.grants.get(list);
     if (known !== undefined) return known;
-    const permissions = roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []);
+    const permissions = roles.flatMap((role) => this._roles.get(role)?.permissions ?? []);
     const setOf = (mode: Access["mode"]) =>
       new KeySet(
         permissions
@@ -129,69 +129,69 @@ export class AuthState {
           .map(({ key, rangeEnd }) => keyRange(key, rangeEnd)),
       );
     const grants = { read: setOf("read"), write: setOf("write") };
-    this.#grants.set(list, grants);
+    this.grants.set(list, grants);
     return grants;
   }
 
-  #refusalUnless(signer: Signer | undefined, isAllowed: (user: User) => boolean): AuthRefusal | undefined {
+  private refusalUnless(signer: Signer | undefined, isAllowed: (user: User) => boolean): AuthRefusal | undefined {
     if (!this.isEnabled || signer === "cluster") return undefined;
     if (signer === undefined) return "not-signed-in";
-    const user = this.#users.get(signer.name);
+    const user = this._users.get(signer.name);
     if (user === undefined && signer.since === NO_SUCH_USER) return "permission-denied";
     if (user?.since !== signer.since) return "signature-old";
     return user.roles.includes(ROOT) || isAllowed(user) ? undefined : "permission-denied";
   }
 
-  #isWithin(allowed: KeySet, access: Access): boolean {
+  private isWithin(allowed: KeySet, access: Access): boolean {
     if ("keys" in access) return allowed.includes(access.keys);
-    return allowed.includesAll((from) => this.#store.leaseKeyFrom(access.lease, from));
+    return allowed.includesAll((from) => this.store.leaseKeyFrom(access.lease, from));
   }
 
   /** The record after a change; the same one if it changes nothing. */
-  #changed(change: AuthChange): AuthRecord | Refused {
-    const record = this.#record;
+  private changed(change: AuthChange): AuthRecord | Refused {
+    const record = this.record;
     switch (change.type) {
       case "enable":
-        return this.#enabled(change.tokenKey);
+        return this.enabled(change.tokenKey);
       case "disable":
-        return record.isEnabled ? this.#next({ isEnabled: false, tokenKey: new Uint8Array(0) }) : record;
+        return record.isEnabled ? this.next({ isEnabled: false, tokenKey: new Uint8Array(0) }) : record;
       case "token-key":
         return record.isEnabled && record.tokenKey.length === 0 ? { ...record, tokenKey: change.tokenKey } : record;
       case "rotate-token-key":
-        return record.isEnabled ? this.#withTokenKey(change.tokenKey) : refuse("not-enabled");
+        return record.isEnabled ? this.withTokenKey(change.tokenKey) : refuse("not-enabled");
       case "user-add":
       case "user-password":
       case "user-delete":
       case "user-grant":
       case "user-revoke":
-        return this.#withUser(change);
+        return this.withUser(change);
       default:
-        return this.#withRole(change);
+        return this.withRole(change);
     }
   }
 
-  #enabled(tokenKey: Uint8Array): AuthRecord | Refused {
-    if (this.isEnabled) return this.#record;
-    const root = this.#users.get(ROOT);
+  private enabled(tokenKey: Uint8Array): AuthRecord | Refused {
+    if (this.isEnabled) return this.record;
+    const root = this._users.get(ROOT);
     if (root === undefined) return refuse("root-user-missing");
-    return root.roles.includes(ROOT) ? { ...this.#record, isEnabled: true, tokenKey } : refuse("root-role-missing");
+    return root.roles.includes(ROOT) ? { ...this.record, isEnabled: true, tokenKey } : refuse("root-role-missing");
   }
 
   /**
    * A lagging member still verifies tokens with the old key, and proposes their commands. A new `since` for all users makes every member refuse
    * those commands, and ends the calls that such tokens have opened.
    */
-  #withTokenKey(tokenKey: Uint8Array): AuthRecord {
-    return this.#next({ tokenKey, users: this.users.map((user) => ({ ...user, since: this.revision + 1 })) });
+  private withTokenKey(tokenKey: Uint8Array): AuthRecord {
+    return this.next({ tokenKey, users: this.users.map((user) => ({ ...user, since: this.revision + 1 })) });
   }
 
-  #withUser(change: Extract<AuthChange, { readonly user: string }>): AuthRecord | Refused {
+  private withUser(change: Extract<AuthChange, { readonly user: string }>): AuthRecord | Refused {
     const { user: name } = change;
-    const user = this.#users.get(name);
+    const user = this._users.get(name);
     if (change.type === "user-add") {
       if (user !== undefined) return refuse("user-exists");
       const { passwordHash } = change;
-      return this.#withUsers([...this.users, { name, roles: [], passwordHash, since: this.revision + 1 }]);
+      return this.withUsers([...this.users, { name, roles: [], passwordHash, since: this.revision + 1 }]);
     }
     const isRootNeeded = this.isEnabled && name === ROOT;
     if (change.type === "user-delete" && isRootNeeded) return refuse("root-is-needed");
@@ -200,61 +200,61 @@ export class AuthState {
     const others = this.users.filter((other) => other !== user);
     switch (change.type) {
       case "user-delete":
-        return this.#withUsers(others);
+        return this.withUsers(others);
       case "user-password": {
         // As in etcd, a user who signs in by certificate only doesn't get a password this way.
         const passwordHash = user.passwordHash === undefined ? undefined : change.passwordHash;
-        return this.#withUsers([...others, { ...user, passwordHash, since: this.revision + 1 }]);
+        return this.withUsers([...others, { ...user, passwordHash, since: this.revision + 1 }]);
       }
       case "user-grant":
-        if (change.role !== ROOT && !this.#roles.has(change.role)) return refuse("role-not-found");
-        if (user.roles.includes(change.role)) return this.#record;
-        return this.#withUsers([...others, { ...user, roles: [...user.roles, change.role].sort() }]);
+        if (change.role !== ROOT && !this._roles.has(change.role)) return refuse("role-not-found");
+        if (user.roles.includes(change.role)) return this.record;
+        return this.withUsers([...others, { ...user, roles: [...user.roles, change.role].sort() }]);
       default:
         if (!user.roles.includes(change.role)) return refuse("role-not-granted");
-        return this.#withUsers([...others, { ...user, roles: user.roles.filter((role) => role !== change.role) }]);
+        return this.withUsers([...others, { ...user, roles: user.roles.filter((role) => role !== change.role) }]);
     }
   }
 
-  #withRole(change: Exclude<Extract<AuthChange, { readonly role: string }>, { readonly user: string }>) {
+  private withRole(change: Exclude<Extract<AuthChange, { readonly role: string }>, { readonly user: string }>) {
     const { role: name } = change;
-    const role = this.#roles.get(name);
+    const role = this._roles.get(name);
     if (change.type === "role-add") {
-      return role === undefined ? this.#withRoles([...this.roles, { name, permissions: [] }]) : refuse("role-exists");
+      return role === undefined ? this.withRoles([...this.roles, { name, permissions: [] }]) : refuse("role-exists");
     }
     if (change.type === "role-delete" && this.isEnabled && name === ROOT) return refuse("root-is-needed");
     if (role === undefined) return refuse("role-not-found");
     const others = this.roles.filter((other) => other !== role);
     if (change.type === "role-delete") {
       const users = this.users.map((user) => ({ ...user, roles: user.roles.filter((held) => held !== name) }));
-      return this.#next({ roles: others, users });
+      return this.next({ roles: others, users });
     }
     const rest = role.permissions.filter((permission) => !isSameRange(permission, change.permission));
     if (change.type === "role-revoke") {
       if (rest.length === role.permissions.length) return refuse("permission-not-granted");
-      return this.#withRoles([...others, { name, permissions: rest }]);
+      return this.withRoles([...others, { name, permissions: rest }]);
     }
-    return this.#withRoles([...others, { name, permissions: [...rest, change.permission].sort(byKey) }]);
+    return this.withRoles([...others, { name, permissions: [...rest, change.permission].sort(byKey) }]);
   }
 
-  #withUsers(users: readonly User[]): AuthRecord {
-    return this.#next({ users: users.toSorted(byName) });
+  private withUsers(users: readonly User[]): AuthRecord {
+    return this.next({ users: users.toSorted(byName) });
   }
 
-  #withRoles(roles: readonly Role[]): AuthRecord {
-    return this.#next({ roles: roles.toSorted(byName) });
+  private withRoles(roles: readonly Role[]): AuthRecord {
+    return this.next({ roles: roles.toSorted(byName) });
   }
 
-  #next(change: Partial<AuthRecord>): AuthRecord {
-    return { ...this.#record, ...change, revision: this.revision + 1 };
+  private next(change: Partial<AuthRecord>): AuthRecord {
+    return { ...this.record, ...change, revision: this.revision + 1 };
   }
 
-  #index(): void {
-    this.#users.clear();
-    this.#roles.clear();
-    this.#grants.clear();
-    for (const user of this.users) this.#users.set(user.name, user);
-    for (const role of this.roles) this.#roles.set(role.name, role);
+  private index(): void {
+    this._users.clear();
+    this._roles.clear();
+    this.grants.clear();
+    for (const user of this.users) this._users.set(user.name, user);
+    for (const role of this.roles) this._roles.set(role.name, role);
   }
 }
 

@@ -15,7 +15,7 @@ export class KeySet {
   /** Whether every key of a range is in the set, also one that doesn't exist. */
   includes(range: KeyRange): boolean {
     const { from, end } = spanOf(range);
-    const before = this.#lastFrom(from);
+    const before = this.lastFrom(from);
     return before !== undefined && from < before.end && end <= before.end;
   }
 
@@ -25,7 +25,7 @@ export class KeySet {
    */
   includesAll(keyFrom: (from: Span["from"]) => Span["from"] | undefined): boolean {
     for (let key = keyFrom(""); key !== undefined; ) {
-      const span = this.#lastFrom(key);
+      const span = this.lastFrom(key);
       if (span === undefined || span.end <= key) return false;
       key = keyFrom(span.end);
     }
@@ -33,7 +33,7 @@ export class KeySet {
   }
 
   /** The last span that begins at `key` or before. */
-  #lastFrom(key: Span["from"]): Span | undefined {
+  private lastFrom(key: Span["from"]): Span | undefined {
     let [low, high] = [0, this.spans.length]; // the spans before `low` begin at `key` or before, those from `high` on after it
     while (low < high) {
       const middle = (low + high) >>> 1;

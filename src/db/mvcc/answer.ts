@@ -11,21 +11,21 @@ const ANSWER_BYTES_MAX = 128 * 1024 * 1024;
  */
 export class AnswerRecords {
   isCut = false;
-  #bytesLeft: number;
+  private bytesLeft: number;
 
   constructor({
     isAnswered,
     bytesMax = ANSWER_BYTES_MAX,
   }: { readonly isAnswered: boolean; readonly bytesMax?: number }) {
-    this.#bytesLeft = isAnswered ? bytesMax : 0;
+    this.bytesLeft = isAnswered ? bytesMax : 0;
   }
 
   get areWanted(): boolean {
-    return this.#bytesLeft > 0;
+    return this.bytesLeft > 0;
   }
 
   note({ key, value }: KeyValue): void {
-    this.#bytesLeft -= key.length + value.length + RECORD_BYTES;
-    this.isCut ||= this.#bytesLeft <= 0;
+    this.bytesLeft -= key.length + value.length + RECORD_BYTES;
+    this.isCut ||= this.bytesLeft <= 0;
   }
 }

@@ -35,63 +35,63 @@ const EXACT_LENGTH_MAX = 32;
 export class KeyHistory {
   readonly key: KeyText;
   /** The newest change; #main 0: there is none. */
-  #main = 0;
-  #sub = 0;
-  #created = 0;
-  #version = TOMBSTONE;
+  private main = 0;
+  private sub = 0;
+  private created = 0;
+  private version = TOMBSTONE;
   /** Oldest first. */
-  #older: number[] | undefined;
+  private older: number[] | undefined;
 
   constructor(key: KeyText) {
     this.key = key;
   }
 
   get isLive(): boolean {
-    return this.#version !== TOMBSTONE;
+    return this.version !== TOMBSTONE;
   }
 
   /** Nothing is left of the key, not even a tombstone. */
   get isEmpty(): boolean {
-    return this.#main === 0;
+    return this.main === 0;
   }
 
   /** Whether anything is left of the key once it was compacted at `at`; the same before and after that. */
   outlives(at: number): boolean {
-    return this.isLive || (!this.isEmpty && this.#main >= at);
+    return this.isLive || (!this.isEmpty && this.main >= at);
   }
 
   put(revision: Revision): void {
-    this.#add(revision, { created: this.isLive ? this.#created : revision.main, version: this.#version + 1 });
+    this.add(revision, { created: this.isLive ? this.created : revision.main, version: this.version + 1 });
   }
 
   tombstone(revision: Revision): void {
     assert(this.isLive, "only a live key is deleted");
-    this.#add(revision, { created: 0, version: TOMBSTONE });
+    this.add(revision, { created: 0, version: TOMBSTONE });
   }
 
   /** Takes in the oldest put that is left of a key; those before it may have been compacted. */
   restore(revision: Revision, record: { readonly created: number; readonly version: number }): void {
     assert(!this.isLive, "the beginning of a key is restored once");
-    this.#add(revision, record);
+    this.add(revision, record);
   }
 
   /** Takes in a tombstone whose puts were compacted. */
   restoreTombstone(revision: Revision): void {
-    this.#add(revision, { created: 0, version: TOMBSTONE });
+    this.add(revision, { created: 0, version: TOMBSTONE });
   }
 
   existsAt(at: number): boolean {
-    return this.#main <= at ? this.isLive : this.at(at) !== undefined;
+    return this.main <= at ? this.isLive : this.at(at) !== undefined;
   }
 
   /** The version that a reader at main revision `at` sees. */
   at(at: number): Version | undefined {
     const { key } = this;
-    if (this.#main <= at) {
+    if (this.main <= at) {
       if (!this.isLive) return undefined;
-      return { key, main: this.#main, sub: this.#sub, createRevision: this.#created, version: this.#version };
+      return { key, main: this.main, sub: this.sub, createRevision: this.created, version: this.version };
     }
-    const older = this.#older ?? [];
+    const older = this.older ?? [];
     const change = endOfRevision(older, at) - WIDTH;
     const field = (place: number): number => older[change + place] ?? 0;
     if (change < 0 || field(VERSION) === TOMBSTONE) return undefined;
@@ -103,30 +103,33 @@ export class KeyHistory {
    * But a tombstone at `at` itself remains, with all that follows it: a watcher that starts there must still see the deletion.
    */
   compact(at: number, dropped: Dropped[]): void {
-    if (this.#older === undefined && this.outlives(at)) return;
-    const changes = (this.#older ?? []).concat(this.#main, this.#sub, this.#created, this.#version);
+    if (this.older === undefined && this.outlives(at)) return;
+    const changes = (this.older ?? []).concat(this.main, this.sub, this.created, this.version);
     const kept = firstKept(changes, at);
     for (let change = 0; change < kept; change += WIDTH) {
       const tombstone = changes[change + VERSION] === TOMBSTONE;
       dropped.push({ main: changes[change + MAIN] ?? 0, sub: changes[change + SUB] ?? 0, tombstone });
     }
-    if (kept === changes.length) this.#main = 0;
-    if (kept > 0) this.#older = kept + WIDTH < changes.length ? changes.slice(kept, -WIDTH) : undefined;
+    if (kept === changes.length) this.main = 0;
+    if (kept > 0) this.older = kept + WIDTH < changes.length ? changes.slice(kept, -WIDTH) : undefined;
   }
 
-  #add({ main, sub }: Revision, { created, version }: { readonly created: number; readonly version: number }): void {
-    assert(this.#main < main || (this.#main === main && this.#sub < sub), "the revisions of a key only grow");
-    if (!this.isEmpty) this.#keepAsOlder();
-    this.#main = main;
-    this.#sub = sub;
-    this.#created = created;
-    this.#version = version;
+  private add(
+    { main, sub }: Revision,
+    { created, version }: { readonly created: number; readonly version: number },
+  ): void {
+    assert(this.main < main || (this.main === main && this.sub < sub), "the revisions of a key only grow");
+    if (!this.isEmpty) this.keepAsOlder();
+    this.main = main;
+    this.sub = sub;
+    this.created = created;
+    this.version = version;
   }
 
-  #keepAsOlder(): void {
-    const older = this.#older ?? [];
-    if (older.length >= EXACT_LENGTH_MAX) older.push(this.#main, this.#sub, this.#created, this.#version);
-    else this.#older = older.concat([this.#main, this.#sub, this.#created, this.#version]);
+  private keepAsOlder(): void {
+    const older = this.older ?? [];
+    if (older.length >= EXACT_LENGTH_MAX) older.push(this.main, this.sub, this.created, this.version);
+    else this.older = older.concat([this.main, this.sub, this.created, this.version]);
   }
 }
 

@@ -32,25 +32,25 @@ export const HISTORY_BYTES = 110;
 
 /** The index of a store. */
 export class KeyIndex {
-  readonly #histories = sortedByText<KeyHistory>();
-  #liveKeys = 0;
+  private readonly histories = sortedByText<KeyHistory>();
+  private _liveKeys = 0;
   /** Of all keys that have a history. */
-  #keyBytes = 0;
+  private keyBytes = 0;
   /** A put looks its key up twice in a row. */
-  #recent: KeyHistory | undefined;
+  private recent: KeyHistory | undefined;
 
   /** How many keys exist now. */
   get liveKeys(): number {
-    return this.#liveKeys;
+    return this._liveKeys;
   }
 
   /** The memory that the keys take, in about; their revisions take more. */
   get memoryBytes(): number {
-    return this.#keyBytes + this.#histories.size * HISTORY_BYTES;
+    return this.keyBytes + this.histories.size * HISTORY_BYTES;
   }
 
   at(key: KeyText, revision: number): Version | undefined {
-    return this.#find(key)?.at(revision);
+    return this.find(key)?.at(revision);
   }
 
   /**
@@ -59,13 +59,13 @@ export class KeyIndex {
    */
   visit({ from, to }: KeyRange, keysMax: number, act: (history: KeyHistory) => void): KeyText | undefined {
     if (to === undefined) {
-      const only = this.#histories.get(from);
+      const only = this.histories.get(from);
       if (only !== undefined) act(only);
       return undefined;
     }
     let [left, next] = [keysMax, undefined as KeyText | undefined];
     if (from < to) {
-      this.#histories.forRange(from, to, false, (key, history) => {
+      this.histories.forRange(from, to, false, (key, history) => {
         if (left-- === 0) {
           next = key;
           return { break: key };
@@ -79,17 +79,17 @@ export class KeyIndex {
 
   /** Returns the index's own copy of the key. Keep that one: an equal string takes the memory again. */
   put(key: KeyText, revision: Revision): KeyText {
-    const history = this.#historyOf(key);
-    if (!history.isLive) this.#liveKeys++;
+    const history = this.historyOf(key);
+    if (!history.isLive) this._liveKeys++;
     history.put(revision);
     return history.key;
   }
 
   tombstone(key: KeyText, revision: Revision): void {
-    const history = this.#histories.get(key);
+    const history = this.histories.get(key);
     assert(history !== undefined, "only a key that exists is deleted");
     history.tombstone(revision);
-    this.#liveKeys--;
+    this._liveKeys--;
   }
 
   /** Adds the next record of a store that is being opened. Returns the key as `put` does. */
@@ -98,14 +98,14 @@ export class KeyIndex {
     revision: Revision,
     record: "tombstone" | { readonly created: number; readonly version: number },
   ): KeyText {
-    const history = this.#historyOf(key);
+    const history = this.historyOf(key);
     if (record === "tombstone") {
       if (history.isLive) this.tombstone(key, revision);
       else history.restoreTombstone(revision);
     } else if (history.isLive) {
       history.put(revision);
     } else {
-      this.#liveKeys++;
+      this._liveKeys++;
       history.restore(revision, record);
     }
     return history.key;
@@ -113,9 +113,9 @@ export class KeyIndex {
 
   /** Frees the memory of all keys. `liveKeys` keeps its value. */
   release(): void {
-    this.#histories.clear();
-    this.#keyBytes = 0;
-    this.#recent = undefined;
+    this.histories.clear();
+    this.keyBytes = 0;
+    this.recent = undefined;
   }
 
   /**
@@ -132,7 +132,7 @@ export class KeyIndex {
     const dropped: Dropped[] = [];
     const empty: KeyText[] = [];
     let [left, next] = [portion, undefined as KeyText | undefined];
-    for (const [key, history] of this.#histories.entries(from)) {
+    for (const [key, history] of this.histories.entries(from)) {
       if (left-- === 0 || dropped.length >= portion) {
         next = key;
         break;
@@ -140,25 +140,25 @@ export class KeyIndex {
       history.compact(at, dropped);
       if (history.isEmpty) empty.push(key);
     }
-    this.#recent = undefined;
+    this.recent = undefined;
     for (const key of empty) {
-      this.#histories.delete(key);
-      this.#keyBytes -= key.length;
+      this.histories.delete(key);
+      this.keyBytes -= key.length;
     }
     return { dropped, next };
   }
 
-  #find(key: KeyText): KeyHistory | undefined {
-    if (this.#recent?.key !== key) this.#recent = this.#histories.get(key);
-    return this.#recent;
+  private find(key: KeyText): KeyHistory | undefined {
+    if (this.recent?.key !== key) this.recent = this.histories.get(key);
+    return this.recent;
   }
 
-  #historyOf(key: KeyText): KeyHistory {
-    const known = this.#find(key);
+  private historyOf(key: KeyText): KeyHistory {
+    const known = this.find(key);
     if (known !== undefined) return known;
     const created = new KeyHistory(key);
-    this.#histories.set(key, created);
-    this.#keyBytes += key.length;
+    this.histories.set(key, created);
+    this.keyBytes += key.length;
     return created;
   }
 }

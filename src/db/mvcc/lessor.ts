@@ -36,118 +36,118 @@ export const ATTACHED_KEY_BYTES = 100;
 
 /** All leases. Invariant: a key is attached to at most one, and that one exists. */
 export class Lessor {
-  readonly #buffer: WriteBuffer;
-  readonly #leases = new Map<LeaseId, HeldLease>();
+  private readonly buffer: WriteBuffer;
+  private readonly leasesById = new Map<LeaseId, HeldLease>();
   /** A tree, because a Map copies all its entries at once when it grows or shrinks: 60 ms for a million. */
-  readonly #leaseOf = sortedByText<LeaseId>();
+  private readonly leaseByKey = sortedByText<LeaseId>();
   /** The leases of keys before the transaction that is being applied: what readers see until `reveal`. */
-  #seen = sortedByText<LeaseId>();
+  private seen = sortedByText<LeaseId>();
 
   constructor(buffer: WriteBuffer) {
-    this.#buffer = buffer;
+    this.buffer = buffer;
   }
 
   /** Adds a lease from a store that is being opened; its keys are attached afterwards. */
   restore(record: Uint8Array): void {
     const lease = decodeLease(record);
-    this.#leases.set(lease.id, { lease, keys: sortedByText() });
+    this.leasesById.set(lease.id, { lease, keys: sortedByText() });
   }
 
   /** The estimated memory of leases and their keys. */
   get memoryBytes(): number {
-    return this.#leases.size * LEASE_BYTES + this.#leaseOf.size * ATTACHED_KEY_BYTES;
+    return this.leasesById.size * LEASE_BYTES + this.leaseByKey.size * ATTACHED_KEY_BYTES;
   }
 
   lookup(id: LeaseId): Lease | undefined {
-    return this.#leases.get(id)?.lease;
+    return this.leasesById.get(id)?.lease;
   }
 
   /** All leases in the order in which they were granted. Those that the store had when it was opened come first, by their ids. */
   leases(): readonly Lease[] {
-    return [...this.#leases.values()].map(({ lease }) => lease);
+    return [...this.leasesById.values()].map(({ lease }) => lease);
   }
 
   /** The ids in the same order, to be read in steps. Leases that are granted or revoked meanwhile may be missing. */
   ids(): Iterable<LeaseId> {
-    return this.#leases.keys();
+    return this.leasesById.keys();
   }
 
   /** All attached keys with their leases, sorted. Takes constant time; later changes don't affect the result. */
   attachments(): Iterable<readonly [KeyText, LeaseId]> {
-    return this.#leaseOf.clone().entries();
+    return this.leaseByKey.clone().entries();
   }
 
   keyCount(id: LeaseId): number {
-    return this.#leases.get(id)?.keys.size ?? 0;
+    return this.leasesById.get(id)?.keys.size ?? 0;
   }
 
   /** The first key of a lease that isn't below `from`. */
   keyFrom(id: LeaseId, from: KeyText): KeyText | undefined {
-    return this.#leases.get(id)?.keys.getPairOrNextHigher(from)?.[0];
+    return this.leasesById.get(id)?.keys.getPairOrNextHigher(from)?.[0];
   }
 
   /** The keys that are attached to a lease, sorted. Takes constant time; later changes don't affect the result. */
   keysOf(id: LeaseId): Iterable<KeyText> {
-    return this.#leases.get(id)?.keys.clone().keys() ?? [];
+    return this.leasesById.get(id)?.keys.clone().keys() ?? [];
   }
 
   /** The keys of a lease, sorted, as they were before the transaction that is being applied. */
   keysSeenOf(id: LeaseId): Iterable<KeyText> {
-    if (this.#seen.size === 0) return this.keysOf(id);
-    const unchanged = [...this.keysOf(id)].filter((key) => !this.#seen.has(key));
-    const changed = this.#seen.toArray().flatMap(([key, before]) => (before === id ? [key] : []));
+    if (this.seen.size === 0) return this.keysOf(id);
+    const unchanged = [...this.keysOf(id)].filter((key) => !this.seen.has(key));
+    const changed = this.seen.toArray().flatMap(([key, before]) => (before === id ? [key] : []));
     return [...unchanged, ...changed].sort(compareTexts);
   }
 
   /** The transaction is complete. */
   reveal(): void {
-    if (this.#seen.size > 0) this.#seen = sortedByText();
+    if (this.seen.size > 0) this.seen = sortedByText();
   }
 
   /** The lease that a key is attached to, 0n if none. */
   leaseOf(key: KeyText): LeaseId {
-    return this.#leaseOf.get(key) ?? 0n;
+    return this.leaseByKey.get(key) ?? 0n;
   }
 
   grant(lease: Lease): void {
-    assert(lease.id !== 0n && !this.#leases.has(lease.id), "a lease is granted once, under an id of its own");
-    this.#leases.set(lease.id, { lease, keys: sortedByText() });
-    this.#buffer.put("lease", leaseKey(lease.id), encodeLease(lease));
+    assert(lease.id !== 0n && !this.leasesById.has(lease.id), "a lease is granted once, under an id of its own");
+    this.leasesById.set(lease.id, { lease, keys: sortedByText() });
+    this.buffer.put("lease", leaseKey(lease.id), encodeLease(lease));
   }
 
   checkpoint(id: LeaseId, remainingSeconds: number): void {
-    const held = this.#leases.get(id);
+    const held = this.leasesById.get(id);
     if (held === undefined) return; // it was revoked meanwhile
     held.lease = { ...held.lease, remainingSeconds };
-    this.#buffer.put("lease", leaseKey(id), encodeLease(held.lease));
+    this.buffer.put("lease", leaseKey(id), encodeLease(held.lease));
   }
 
   revoke(id: LeaseId): void {
-    assert(this.#leases.get(id)?.keys.size === 0, "a lease is revoked after its keys were deleted");
-    this.#leases.delete(id);
-    this.#buffer.remove("lease", leaseKey(id));
+    assert(this.leasesById.get(id)?.keys.size === 0, "a lease is revoked after its keys were deleted");
+    this.leasesById.delete(id);
+    this.buffer.remove("lease", leaseKey(id));
   }
 
   /** Attaches `key` to `id` alone; to none if that is 0n. */
   attach(key: KeyText, id: LeaseId): void {
     const before = this.leaseOf(key);
     if (before === id) return;
-    this.#seen.setIfNotPresent(key, before);
-    this.#leases.get(before)?.keys.delete(key);
+    this.seen.setIfNotPresent(key, before);
+    this.leasesById.get(before)?.keys.delete(key);
     if (id === 0n) {
-      this.#leaseOf.delete(key);
+      this.leaseByKey.delete(key);
       return;
     }
-    const held = this.#leases.get(id);
+    const held = this.leasesById.get(id);
     assert(held !== undefined, "a key is attached to a lease that exists");
     held.keys.set(key, undefined);
-    this.#leaseOf.set(key, held.lease.id); // one bigint for all its keys
+    this.leaseByKey.set(key, held.lease.id); // one bigint for all its keys
   }
 
   /** Frees the memory of all leases. */
   release(): void {
-    this.#leases.clear();
-    this.#leaseOf.clear();
+    this.leasesById.clear();
+    this.leaseByKey.clear();
   }
 }
 

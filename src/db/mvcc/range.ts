@@ -41,25 +41,25 @@ export class RangeReading {
   count = 0;
   /** The limit has cut keys off. */
   more = false;
-  readonly #state: StoreState;
-  readonly #request: RangeRequest;
-  readonly #range: KeyRange;
+  private readonly state: StoreState;
+  private readonly request: RangeRequest;
+  private readonly range: KeyRange;
   /** The result of `prepare`: the beginning of the answer, and the key to continue from. */
-  #start: { readonly found: readonly (Version | KeyValue)[]; readonly from: KeyText | undefined } = START;
+  private start: { readonly found: readonly (Version | KeyValue)[]; readonly from: KeyText | undefined } = START;
   /** The next part of the answer; #given of its elements were returned. */
-  #found: readonly (Version | KeyValue)[] = [];
-  #given = 0;
+  private found: readonly (Version | KeyValue)[] = [];
+  private given = 0;
   /** The key to continue from. */
-  #from: KeyText | undefined;
+  private from: KeyText | undefined;
   /** Records that the limit still allows. */
-  #left = Number.POSITIVE_INFINITY;
+  private left = Number.POSITIVE_INFINITY;
 
   private constructor(state: StoreState, request: RangeRequest, { revision, at }: { revision: number; at: number }) {
     this.revision = revision;
     this.at = at;
-    this.#state = state;
-    this.#request = request;
-    this.#range = keyRange(request.key, request.rangeEnd);
+    this.state = state;
+    this.request = request;
+    this.range = keyRange(request.key, request.rangeEnd);
   }
 
   static open(state: StoreState, request: RangeRequest, { revision, compactRevision }: Sight): RangeReading | Refused {
@@ -78,93 +78,93 @@ export class RangeReading {
    * after it was opened.
    */
   release(): void {
-    this.#state.readings.delete(this);
+    this.state.readings.delete(this);
   }
 
   /** Counts the keys, and sorts them as requested. */
   *prepare(pace: Pace): Steps<void> {
-    const { countOnly = false, limit = 0 } = this.#request;
-    const isInOrder = isInOrderOfKeys(this.#request);
-    const wanted = limit > 0 && !sortsAll(this.#request) ? limit + 1 : Number.POSITIVE_INFINITY;
+    const { countOnly = false, limit = 0 } = this.request;
+    const isInOrder = isInOrderOfKeys(this.request);
+    const wanted = limit > 0 && !sortsAll(this.request) ? limit + 1 : Number.POSITIVE_INFINITY;
     const notedMax = countOnly ? 0 : isInOrder ? Math.min(wanted, NOTED_MAX) : wanted;
     const noted: Version[] = [];
-    const isFiltered = hasFilter(this.#request);
+    const isFiltered = hasFilter(this.request);
     const note = (history: KeyHistory): void => {
       const isNoted = noted.length < notedMax;
       const version = isNoted ? history.at(this.at) : undefined;
       if (isNoted ? version === undefined : !history.existsAt(this.at)) return;
       this.count++;
-      if (version === undefined) this.#from ??= history.key;
-      else if (!isFiltered || passes(version, this.#request)) noted.push(version);
+      if (version === undefined) this.from ??= history.key;
+      else if (!isFiltered || passes(version, this.request)) noted.push(version);
     };
-    const { from, to } = this.#range;
+    const { from, to } = this.range;
     for (let next: KeyText | undefined = from; next !== undefined; ) {
-      next = this.#state.index.visit({ from: next, to }, VISITED_MAX, note);
+      next = this.state.index.visit({ from: next, to }, VISITED_MAX, note);
       if (next !== undefined && pace.spend(VISITED_MAX * COST.visitKey)) yield;
     }
     this.more = limit > 0 && !countOnly && (isInOrder ? this.count : noted.length) > limit;
-    const found = isInOrder ? noted : yield* this.#sorted(noted, pace);
-    this.#start = { found, from: countOnly || !isInOrder ? undefined : this.#from };
+    const found = isInOrder ? noted : yield* this.sorted(noted, pace);
+    this.start = { found, from: countOnly || !isInOrder ? undefined : this.from };
     this.rewind();
   }
 
   /** Starts again with the first record. */
   rewind(): void {
-    const { limit = 0 } = this.#request;
-    this.#found = this.#start.found;
-    this.#from = this.#start.from;
-    this.#given = 0;
-    this.#left = limit > 0 ? limit : Number.POSITIVE_INFINITY;
+    const { limit = 0 } = this.request;
+    this.found = this.start.found;
+    this.from = this.start.from;
+    this.given = 0;
+    this.left = limit > 0 ? limit : Number.POSITIVE_INFINITY;
   }
 
   /** Whether `next` has returned everything. */
   get isDone(): boolean {
-    return this.#left === 0 || (this.#given === this.#found.length && this.#from === undefined);
+    return this.left === 0 || (this.given === this.found.length && this.from === undefined);
   }
 
   /** The next records. There may be none before the end, if it finds only deleted keys. */
   next({ keysMax, bytesMax }: Portion): readonly KeyValue[] | Refused {
-    const { isReplaced, compactRevision, readings } = this.#state;
+    const { isReplaced, compactRevision, readings } = this.state;
     if (isReplaced) return refuse("store-replaced");
     if (this.at < compactRevision && !readings.has(this)) return refuse("compacted");
-    if (this.#given === this.#found.length) this.#findMore();
+    if (this.given === this.found.length) this.findMore();
     const kvs: KeyValue[] = [];
-    for (let bytes = 0; kvs.length < keysMax && bytes < bytesMax && this.#left > 0; this.#left--) {
-      const found = this.#found[this.#given];
+    for (let bytes = 0; kvs.length < keysMax && bytes < bytesMax && this.left > 0; this.left--) {
+      const found = this.found[this.given];
       if (found === undefined) break;
-      this.#given++;
-      const kv = "value" in found ? found : fetch(this.#state, found);
+      this.given++;
+      const kv = "value" in found ? found : fetch(this.state, found);
       bytes += kv.key.length + kv.value.length;
-      kvs.push(this.#request.keysOnly === true ? withoutValue(kv) : kv);
+      kvs.push(this.request.keysOnly === true ? withoutValue(kv) : kv);
     }
     return kvs;
   }
 
   /** The versions in the requested order. Records are read only to sort by value. */
-  *#sorted(versions: readonly Version[], pace: Pace): Steps<readonly (Version | KeyValue)[]> {
-    const { sortOrder = "none", sortTarget = "key" } = this.#request;
+  private *sorted(versions: readonly Version[], pace: Pace): Steps<readonly (Version | KeyValue)[]> {
+    const { sortOrder = "none", sortTarget = "key" } = this.request;
     if (sortTarget === "key") return sortOrder === "descend" ? versions.toReversed() : versions;
     const sign = sortOrder === "descend" ? -1 : 1;
     if (sortTarget !== "value")
       return yield* sortInSteps(versions, (a, b) => sign * compareVersions(a, b, sortTarget), pace);
     const kvs: KeyValue[] = [];
     for (const version of versions) {
-      if (this.#state.isReplaced) return [];
-      kvs.push(fetch(this.#state, version));
+      if (this.state.isReplaced) return [];
+      kvs.push(fetch(this.state, version));
       if (pace.spend(COST.readRecord)) yield;
     }
     return yield* sortInSteps(kvs, (a, b) => sign * compareBytes(a.value, b.value), pace);
   }
 
-  #findMore(): void {
-    if (this.#from === undefined || this.#left === 0) return;
+  private findMore(): void {
+    if (this.from === undefined || this.left === 0) return;
     const found: Version[] = [];
-    this.#from = this.#state.index.visit({ from: this.#from, to: this.#range.to }, VISITED_MAX, (history) => {
+    this.from = this.state.index.visit({ from: this.from, to: this.range.to }, VISITED_MAX, (history) => {
       const version = history.at(this.at);
       if (version !== undefined) found.push(version);
     });
-    this.#found = found;
-    this.#given = 0;
+    this.found = found;
+    this.given = 0;
   }
 }
 

@@ -67,85 +67,85 @@ export type SnapshotFault = "not a snapshot" | "format version not known" | "dam
 
 /** Fills a new engine from the chunks of a snapshot, however they are cut. */
 export class SnapshotLoader {
-  readonly #engine: Engine;
-  #rest: Uint8Array = new Uint8Array(0);
-  #writes: Write[] = [];
-  #writesBytes = 0;
-  #crc = 0;
-  #state: "header" | "rows" | "complete" = "header";
-  #fault: SnapshotFault | undefined;
+  private readonly engine: Engine;
+  private rest: Uint8Array = new Uint8Array(0);
+  private writes: Write[] = [];
+  private writesBytes = 0;
+  private crc = 0;
+  private state: "header" | "rows" | "complete" = "header";
+  private fault: SnapshotFault | undefined;
 
   /** `engine` must be empty. */
   constructor(engine: Engine) {
-    this.#engine = engine;
+    this.engine = engine;
   }
 
   /** Takes in the next bytes. After a fault it takes in nothing more. */
   push(chunk: Uint8Array): SnapshotFault | undefined {
-    if (this.#fault !== undefined) return this.#fault;
-    this.#rest = this.#rest.length === 0 ? new Uint8Array(chunk) : concatBytes([this.#rest, chunk]);
-    let taken = this.#take();
+    if (this.fault !== undefined) return this.fault;
+    this.rest = this.rest.length === 0 ? new Uint8Array(chunk) : concatBytes([this.rest, chunk]);
+    let taken = this.take();
     while (taken > 0) {
-      this.#rest = this.#rest.subarray(taken);
-      taken = this.#take();
+      this.rest = this.rest.subarray(taken);
+      taken = this.take();
     }
-    return this.#fault;
+    return this.fault;
   }
 
   /** Says whether the snapshot was whole; if so the engine holds it, to be made durable. */
   finish(): SnapshotFault | undefined {
-    if (this.#fault === undefined && this.#state !== "complete") this.#fault = "incomplete";
-    if (this.#fault === undefined) this.#commit();
-    return this.#fault;
+    if (this.fault === undefined && this.state !== "complete") this.fault = "incomplete";
+    if (this.fault === undefined) this.commit();
+    return this.fault;
   }
 
   /** Reads what stands at the beginning of the rest; gives its length, 0 if it is not there yet or wrong. */
-  #take(): number {
-    const fields = viewOf(this.#rest);
-    if (this.#state === "complete") return this.#rest.length === 0 ? 0 : this.#fail("damaged");
-    if (this.#state === "header") return this.#rest.length < HEADER_BYTES ? 0 : this.#takeHeader(fields);
-    if (this.#rest[0] === END_OF_ROWS) return this.#rest.length < TRAILER_BYTES ? 0 : this.#takeTrailer(fields);
-    return this.#rest.length < ROW_HEAD_BYTES ? 0 : this.#takeRow(fields);
+  private take(): number {
+    const fields = viewOf(this.rest);
+    if (this.state === "complete") return this.rest.length === 0 ? 0 : this.fail("damaged");
+    if (this.state === "header") return this.rest.length < HEADER_BYTES ? 0 : this.takeHeader(fields);
+    if (this.rest[0] === END_OF_ROWS) return this.rest.length < TRAILER_BYTES ? 0 : this.takeTrailer(fields);
+    return this.rest.length < ROW_HEAD_BYTES ? 0 : this.takeRow(fields);
   }
 
-  #takeHeader(fields: DataView): number {
-    if (compareBytes(this.#rest.subarray(0, MAGIC.length), MAGIC) !== 0) return this.#fail("not a snapshot");
-    if (fields.getUint32(MAGIC.length) !== FORMAT_VERSION) return this.#fail("format version not known");
-    this.#state = "rows";
-    return this.#counted(HEADER_BYTES);
+  private takeHeader(fields: DataView): number {
+    if (compareBytes(this.rest.subarray(0, MAGIC.length), MAGIC) !== 0) return this.fail("not a snapshot");
+    if (fields.getUint32(MAGIC.length) !== FORMAT_VERSION) return this.fail("format version not known");
+    this.state = "rows";
+    return this.counted(HEADER_BYTES);
   }
 
-  #takeRow(fields: DataView): number {
+  private takeRow(fields: DataView): number {
     const table = TABLES[fields.getUint8(0)];
-    if (table === undefined) return this.#fail("damaged");
+    if (table === undefined) return this.fail("damaged");
     const valueAt = ROW_HEAD_BYTES + fields.getUint32(1);
     const end = valueAt + fields.getUint32(5);
-    if (this.#rest.length < end) return 0;
-    this.#writes.push({ table, key: this.#rest.slice(ROW_HEAD_BYTES, valueAt), value: this.#rest.slice(valueAt, end) });
-    this.#writesBytes += end;
-    if (this.#writes.length >= COMMIT_ROWS || this.#writesBytes >= COMMIT_BYTES) this.#commit();
-    return this.#counted(end);
+    if (this.rest.length < end) return 0;
+    this.writes.push({ table, key: this.rest.slice(ROW_HEAD_BYTES, valueAt), value: this.rest.slice(valueAt, end) });
+    this.writesBytes += end;
+    if (this.writes.length >= COMMIT_ROWS || this.writesBytes >= COMMIT_BYTES) this.commit();
+    return this.counted(end);
   }
 
-  #takeTrailer(fields: DataView): number {
-    if (fields.getUint32(1) !== this.#crc) return this.#fail("damaged");
-    this.#state = "complete";
+  private takeTrailer(fields: DataView): number {
+    if (fields.getUint32(1) !== this.crc) return this.fail("damaged");
+    this.state = "complete";
     return TRAILER_BYTES;
   }
 
-  #counted(length: number): number {
-    this.#crc = crc32c(this.#rest, { before: this.#crc, to: length });
+  private counted(length: number): number {
+    this.crc = crc32c(this.rest, { before: this.crc, to: length });
     return length;
   }
 
-  #fail(fault: SnapshotFault | undefined): 0 {
-    this.#fault = fault;
+  private fail(fault: SnapshotFault | undefined): 0 {
+    this.fault = fault;
     return 0;
   }
 
-  #commit(): void {
-    this.#engine.commit(this.#writes);
-    this.#writes = [];
-    this.#writesBytes = 0;
+  private commit(): void {
+    this.engine.commit(this.writes);
+    this.writes = [];
+    this.writesBytes = 0;
   }
 }

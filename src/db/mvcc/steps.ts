@@ -11,19 +11,19 @@ const FIRST_STEP_UNITS = 5000;
 
 /** Divides work into steps, across any number of functions. */
 export class Pace {
-  readonly #stepUnits: number;
-  #left: number;
+  private readonly stepUnits: number;
+  private left: number;
 
   constructor(stepUnits = STEP_UNITS) {
-    this.#stepUnits = stepUnits;
-    this.#left = Math.min(stepUnits, FIRST_STEP_UNITS);
+    this.stepUnits = stepUnits;
+    this.left = Math.min(stepUnits, FIRST_STEP_UNITS);
   }
 
   /** Adds the cost of finished work. True: the step is full, so `yield`. */
   spend(units: number): boolean {
-    this.#left -= units;
-    if (this.#left > 0) return false;
-    this.#left = this.#stepUnits;
+    this.left -= units;
+    if (this.left > 0) return false;
+    this.left = this.stepUnits;
     return true;
   }
 }

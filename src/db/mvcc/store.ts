@@ -71,28 +71,31 @@ const AFTER_LAYERS_ABOVE = ",";
 export class Store {
   /** Keys put and deleted, transactions applied, and ranges read outside of transactions. */
   readonly operations: OperationCounts = { puts: 0, deletes: 0, txns: 0, ranges: 0 };
-  readonly #engine: Engine;
-  readonly #state: StoreState;
+  private readonly engine: Engine;
+  private readonly state: StoreState;
   /** That of the last `commit`. */
-  #committedRevision: number;
-  #isCommitting = false;
+  private committedRevision: number;
+  private _isCommitting = false;
   /** Commits to the engine that may not be durable yet, oldest first. */
-  readonly #unflushed: { readonly commit: number; readonly appliedIndex: number; readonly appendedBytes: number }[] =
-    [];
+  private readonly unflushed: {
+    readonly commit: number;
+    readonly appliedIndex: number;
+    readonly appendedBytes: number;
+  }[] = [];
   /** The buffer's `appendedBytes` at the last durable commit. */
-  #durableBytes = 0;
-  #appliedIndex: number;
-  #isApplying = false;
+  private durableBytes = 0;
+  private _appliedIndex: number;
+  private _isApplying = false;
   /** 0 after opening: a crashed process may have left its last commits in the system's page cache only. */
-  #durableAppliedIndex = 0;
+  private _durableAppliedIndex = 0;
 
   /** Opens the store in `engine`, or creates one in an empty engine. No one else may write to the engine. `state`: from `opening`. */
   constructor(engine: Engine, state = finish(openingState(engine, Number.POSITIVE_INFINITY))) {
     assert(state !== undefined, "without a limit every store fits");
-    this.#engine = engine;
-    this.#state = state;
-    this.#committedRevision = state.revision;
-    this.#appliedIndex = readNumber(state.buffer, "consistent_index") ?? 0;
+    this.engine = engine;
+    this.state = state;
+    this.committedRevision = state.revision;
+    this._appliedIndex = readNumber(state.buffer, "consistent_index") ?? 0;
   }
 
   /** Opens the store in steps of about 1 ms, unless its `memoryBytes` would exceed the limit. May be stopped early. */
@@ -103,42 +106,42 @@ export class Store {
 
   /** The revision of the last transaction that changed something; 1 in a new store. */
   get revision(): number {
-    return this.#state.revision;
+    return this.state.revision;
   }
 
   /** Reads below this revision are refused; -1 before the first compaction. */
   get compactRevision(): number {
-    return this.#state.compactRevision;
+    return this.state.compactRevision;
   }
 
   /** The bytes of all keys and values in the engine, regardless of the space that it uses. */
   get sizeBytes(): number {
-    return this.#state.buffer.sizeBytes;
+    return this.state.buffer.sizeBytes;
   }
 
   /** The estimated memory of keys, revisions and leases, without values. It shrinks only when keys are deleted and compacted. */
   get memoryBytes(): number {
-    return memoryBytesOf(this.#state);
+    return memoryBytesOf(this.state);
   }
 
   /** How many keys exist. */
   get liveKeys(): number {
-    return this.#state.index.liveKeys;
+    return this.state.index.liveKeys;
   }
 
   /** Rows that wait for `commit`. */
   get pendingWrites(): number {
-    return this.#state.buffer.pendingWrites;
+    return this.state.buffer.pendingWrites;
   }
 
   /** Commits that the engine hasn't made durable yet. It may hold their rows in memory. */
   get unflushedCommits(): number {
-    return this.#engine.commits - this.#engine.flushedCommits;
+    return this.engine.commits - this.engine.flushedCommits;
   }
 
   /** The log's index at the last `commit`; after opening, the index up to which the engine has applied the log. */
   get appliedIndex(): number {
-    return this.#appliedIndex;
+    return this._appliedIndex;
   }
 
   /**
@@ -146,29 +149,29 @@ export class Store {
    * durable.
    */
   get durableAppliedIndex(): number {
-    this.#noteFlushed();
-    return this.#durableAppliedIndex;
+    this.noteFlushed();
+    return this._durableAppliedIndex;
   }
 
   /** The bytes of the revisions that aren't durable in the engine yet, committed or not. They are in memory. */
   get unflushedBytes(): number {
-    this.#noteFlushed();
-    return this.#state.buffer.appendedBytes - this.#durableBytes;
+    this.noteFlushed();
+    return this.state.buffer.appendedBytes - this.durableBytes;
   }
 
-  #noteFlushed(): void {
-    while (this.#unflushed[0] !== undefined && this.#unflushed[0].commit <= this.#engine.flushedCommits) {
-      const { appliedIndex, appendedBytes } = this.#unflushed[0];
-      this.#unflushed.shift();
-      this.#durableAppliedIndex = appliedIndex;
-      this.#durableBytes = appendedBytes;
+  private noteFlushed(): void {
+    while (this.unflushed[0] !== undefined && this.unflushed[0].commit <= this.engine.flushedCommits) {
+      const { appliedIndex, appendedBytes } = this.unflushed[0];
+      this.unflushed.shift();
+      this._durableAppliedIndex = appliedIndex;
+      this.durableBytes = appendedBytes;
     }
   }
 
   /** How many keys exist in a range. */
   countKeys({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">): number {
     let count = 0;
-    this.#state.index.visit(keyRange(key, rangeEnd), Number.POSITIVE_INFINITY, ({ isLive }) => {
+    this.state.index.visit(keyRange(key, rangeEnd), Number.POSITIVE_INFINITY, ({ isLive }) => {
       if (isLive) count++;
     });
     return count;
@@ -182,36 +185,36 @@ export class Store {
   /** Reads a whole range in steps. */
   ranging(request: RangeRequest): Steps<RangeResult | Refused> {
     this.operations.ranges++;
-    return executeRange(this.#state, request, { sight: this.#state, pace: new Pace() });
+    return executeRange(this.state, request, { sight: this.state, pace: new Pace() });
   }
 
   /** Opens a range of any size, to read it in portions. It must be released. */
   openRange(request: RangeRequest): RangeReading | Refused {
     this.operations.ranges++;
-    return RangeReading.open(this.#state, request, this.#state);
+    return RangeReading.open(this.state, request, this.state);
   }
 
   /** A read-only transaction, which sees one revision. Transactions with writes go through the log. */
   *readTxn(request: TxnRequest): Steps<TxnResult | Refused> {
     assert(isReadOnly(request), "a transaction that writes goes through the log");
     const run = { pace: new Pace(), answer: new AnswerRecords({ isAnswered: true }) };
-    const reading = { at: this.#state.compactRevision };
-    this.#state.readings.add(reading);
+    const reading = { at: this.state.compactRevision };
+    this.state.readings.add(reading);
     try {
       const bounded = { request, visitsMax: TXN_VISITS_MAX };
-      const result = yield* executeTxn(this.#state, bounded, { ...run, txn: new WriteTxn(this.#state, run) });
-      if (this.#state.isReplaced) return refuse("store-replaced");
+      const result = yield* executeTxn(this.state, bounded, { ...run, txn: new WriteTxn(this.state, run) });
+      if (this.state.isReplaced) return refuse("store-replaced");
       return run.answer.isCut ? refuse("answer-too-large") : result;
     } finally {
-      this.#state.readings.delete(reading);
+      this.state.readings.delete(reading);
     }
   }
 
   /** `applying` at once. A put has no steps, and generators would take as long as the put itself. */
   apply(command: Command, options: ApplyingOptions = {}): Applied {
     if (command.type !== "put") return finish(this.applying(command, options));
-    const run = this.#begin(options);
-    return this.#end(run, answer(command.type, run.txn.put(command.request)));
+    const run = this.begin(options);
+    return this.end(run, answer(command.type, run.txn.put(command.request)));
   }
 
   /**
@@ -219,23 +222,23 @@ export class Store {
    * committed or hashed.
    */
   *applying(command: Command, options: ApplyingOptions = {}): Steps<Applied> {
-    const run = this.#begin(options);
-    const result = yield* this.#carryOut(command, run);
+    const run = this.begin(options);
+    const result = yield* this.carryOut(command, run);
     if (command.type === "txn") this.operations.txns++;
-    return this.#end(run, result);
+    return this.end(run, result);
   }
 
-  #begin({ pace = new Pace(), isAnswered = true }: ApplyingOptions): TxnRun {
-    assert(!this.#isApplying, "commands are applied one after the other");
-    this.#isApplying = true;
+  private begin({ pace = new Pace(), isAnswered = true }: ApplyingOptions): TxnRun {
+    assert(!this._isApplying, "commands are applied one after the other");
+    this._isApplying = true;
     const answer = new AnswerRecords({ isAnswered });
-    return { pace, answer, txn: new WriteTxn(this.#state, { pace, answer }) };
+    return { pace, answer, txn: new WriteTxn(this.state, { pace, answer }) };
   }
 
-  #end({ txn, answer }: TxnRun, whole: CommandResult | Refused): Applied {
+  private end({ txn, answer }: TxnRun, whole: CommandResult | Refused): Applied {
     const result = answer.isCut ? { ...whole, isCut: true as const } : whole;
     const events = txn.finish();
-    this.#isApplying = false;
+    this._isApplying = false;
     this.operations.puts += txn.puts;
     this.operations.deletes += txn.deletes;
     return { result, events };
@@ -243,31 +246,31 @@ export class Store {
 
   /** A command is being applied: `commit`, `backup` and `hash` must wait. */
   get isApplying(): boolean {
-    return this.#isApplying;
+    return this._isApplying;
   }
 
-  *#carryOut(command: Command, run: TxnRun): Steps<CommandResult | Refused> {
+  private *carryOut(command: Command, run: TxnRun): Steps<CommandResult | Refused> {
     switch (command.type) {
       case "put":
         return answer(command.type, run.txn.put(command.request));
       case "delete-range":
         return answer(command.type, yield* run.txn.deleteRange(command.request));
       case "txn":
-        return answer(command.type, yield* executeTxn(this.#state, command, run));
+        return answer(command.type, yield* executeTxn(this.state, command, run));
       case "compact":
-        return startCompaction(this.#state, command.revision) ?? { type: command.type, revision: this.#state.revision };
+        return startCompaction(this.state, command.revision) ?? { type: command.type, revision: this.state.revision };
       case "lease-grant":
-        return this.#grant(command);
+        return this.grant(command);
       case "lease-revoke":
-        return yield* this.#revoke(command.id, run);
+        return yield* this.revoke(command.id, run);
       default:
-        for (const { id, remainingSeconds } of command.checkpoints) this.#state.lessor.checkpoint(id, remainingSeconds);
-        return { type: command.type, revision: this.#state.revision };
+        for (const { id, remainingSeconds } of command.checkpoints) this.state.lessor.checkpoint(id, remainingSeconds);
+        return { type: command.type, revision: this.state.revision };
     }
   }
 
-  #grant({ id, ttlSeconds }: { readonly id: LeaseId; readonly ttlSeconds: number }): CommandResult | Refused {
-    const { lessor, revision } = this.#state;
+  private grant({ id, ttlSeconds }: { readonly id: LeaseId; readonly ttlSeconds: number }): CommandResult | Refused {
+    const { lessor, revision } = this.state;
     if (id === 0n) return refuse("lease-not-found");
     if (ttlSeconds > TTL_SECONDS_MAX) return refuse("lease-ttl-too-large");
     if (lessor.lookup(id) !== undefined) return refuse("lease-exists");
@@ -276,8 +279,8 @@ export class Store {
   }
 
   /** Deletes all keys of a lease in one revision, in their order. */
-  *#revoke(id: LeaseId, { txn }: TxnRun): Steps<CommandResult | Refused> {
-    const { lessor } = this.#state;
+  private *revoke(id: LeaseId, { txn }: TxnRun): Steps<CommandResult | Refused> {
+    const { lessor } = this.state;
     if (lessor.lookup(id) === undefined) return refuse("lease-not-found");
     yield* txn.deleteAll(lessor.keysOf(id));
     lessor.revoke(id);
@@ -285,32 +288,32 @@ export class Store {
   }
 
   lease(id: LeaseId): Lease | undefined {
-    return this.#state.lessor.lookup(id);
+    return this.state.lessor.lookup(id);
   }
 
   leases(): readonly Lease[] {
-    return this.#state.lessor.leases();
+    return this.state.lessor.leases();
   }
 
   /** See Lessor.ids. */
   leaseIds(): Iterable<LeaseId> {
-    return this.#state.lessor.ids();
+    return this.state.lessor.ids();
   }
 
   /** See Lessor.attachments. */
   leasedKeys(): Iterable<readonly [KeyText, LeaseId]> {
-    assert(!this.#isApplying, "a command is read as a whole");
-    return this.#state.lessor.attachments();
+    assert(!this._isApplying, "a command is read as a whole");
+    return this.state.lessor.attachments();
   }
 
   leaseKeyCount(id: LeaseId): number {
-    return this.#state.lessor.keyCount(id);
+    return this.state.lessor.keyCount(id);
   }
 
   /** The first key of a lease that isn't below `from`. A replaced store doesn't know, and answers as if the lease had every key. */
   leaseKeyFrom(id: LeaseId, from: KeyRange["from"]): KeyRange["from"] | undefined {
-    if (this.#state.isReplaced) return from < END_OF_KEYS ? from : undefined;
-    return this.#state.lessor.keyFrom(id, from);
+    if (this.state.isReplaced) return from < END_OF_KEYS ? from : undefined;
+    return this.state.lessor.keyFrom(id, from);
   }
 
   /** The keys that are deleted with a lease, in order. */
@@ -320,59 +323,59 @@ export class Store {
 
   /** The same, to be read in steps. Later changes don't affect the result. */
   iterateLeaseKeys(id: LeaseId): Iterable<Uint8Array> {
-    return asBytes(this.#state.lessor.keysSeenOf(id));
+    return asBytes(this.state.lessor.keysSeenOf(id));
   }
 
   /** A compaction has records left to delete. */
   get isCompacting(): boolean {
-    return this.#state.compaction !== undefined;
+    return this.state.compaction !== undefined;
   }
 
   /** The compaction waits for a reader of the records that it would delete next. */
   get isCompactionHeld(): boolean {
-    return isCompactionHeld(this.#state);
+    return isCompactionHeld(this.state);
   }
 
   /** Visits at most `portion` keys and deletes at most as many records. True: nothing is left. Results of reads and hashes don't change. */
   continueCompaction(portion: number): boolean {
-    return continueCompaction(this.#state, portion);
+    return continueCompaction(this.state, portion);
   }
 
   /** The history from revision `from` to `to` (both included), one element per revision that changed something. */
   history(bounds: { readonly from: number; readonly to: number }): Iterable<RevisionEvents> {
     assert(bounds.from >= this.compactRevision, "history is read where it was not compacted");
-    return eventsBetween(this.#state, bounds);
+    return eventsBetween(this.state, bounds);
   }
 
   /** A part of the history, to read it in steps. */
   readHistory(portion: Parameters<typeof readHistory>[1]): HistoryPortion {
     assert(portion.from.main >= this.compactRevision, "history is read where it was not compacted");
-    return readHistory(this.#state, portion);
+    return readHistory(this.state, portion);
   }
 
   /** The version before an event of this store; undefined if there was none, or if it was compacted. */
   previousOf(event: KeyEvent): KeyValue | undefined {
-    return previousOf(this.#state, event);
+    return previousOf(this.state, event);
   }
 
   /** A value of the layers above. It becomes durable together with the commands around it. */
   getMeta(name: string): Uint8Array | undefined {
-    return this.#state.buffer.get("meta", bytesOf(LAYERS_ABOVE + name));
+    return this.state.buffer.get("meta", bytesOf(LAYERS_ABOVE + name));
   }
 
   /** `name` is ASCII, at most 60 characters. */
   putMeta(name: string, value: Uint8Array): void {
-    this.#state.buffer.put("meta", bytesOf(LAYERS_ABOVE + name), value);
+    this.state.buffer.put("meta", bytesOf(LAYERS_ABOVE + name), value);
   }
 
   /** Removes and commits everything that belongs to a cluster: the values of the layers above, and the applied index. For a copy that starts a new one. */
   forgetCluster(): void {
-    const { buffer } = this.#state;
+    const { buffer } = this.state;
     const ofLayersAbove = buffer.range("meta", { from: bytesOf(LAYERS_ABOVE), to: bytesOf(AFTER_LAYERS_ABOVE) });
     for (const [key] of [...ofLayersAbove]) buffer.remove("meta", key);
     buffer.remove("meta", bytesOf("consistent_index"));
     buffer.commit();
-    this.#appliedIndex = 0;
+    this._appliedIndex = 0;
   }
 
   /**
@@ -380,8 +383,8 @@ export class Store {
    * "compacted", instead of missing events until the old revision is reached again.
    */
   bumpRevision(by: number): void {
-    this.#state.revision += by;
-    const refused = startCompaction(this.#state, this.#state.revision);
+    this.state.revision += by;
+    const refused = startCompaction(this.state, this.state.revision);
     assert(refused === undefined, "a revision that was just made is not compacted");
   }
 
@@ -390,37 +393,37 @@ export class Store {
    * log still has the commands. That also holds for rows of the command that is being applied. False: fewer rows can be written ahead.
    */
   commitAhead(rowCount: number): boolean {
-    const isAhead = this.#state.buffer.commitAhead(rowCount);
-    this.#isCommitting ||= isAhead;
+    const isAhead = this.state.buffer.commitAhead(rowCount);
+    this._isCommitting ||= isAhead;
     return isAhead;
   }
 
   /** Rows were written ahead, and many more may be left: `commit` would write them all in one turn. */
   get isCommitting(): boolean {
-    return this.#isCommitting;
+    return this._isCommitting;
   }
 
   /** Commits everything so far to the engine, with the index up to which the log was applied. */
   commit(appliedIndex: number): void {
-    assert(!this.#isApplying, "a command is committed as a whole");
-    assert(appliedIndex >= this.#appliedIndex, "the applied index never decreases");
-    this.#appliedIndex = appliedIndex;
-    writeNumber(this.#state.buffer, "consistent_index", appliedIndex);
-    writeNumber(this.#state.buffer, "revision", this.#state.revision);
-    this.#state.buffer.commit();
-    this.#committedRevision = this.#state.revision;
-    this.#isCommitting = false;
-    this.#unflushed.push({
-      commit: this.#engine.commits,
+    assert(!this._isApplying, "a command is committed as a whole");
+    assert(appliedIndex >= this._appliedIndex, "the applied index never decreases");
+    this._appliedIndex = appliedIndex;
+    writeNumber(this.state.buffer, "consistent_index", appliedIndex);
+    writeNumber(this.state.buffer, "revision", this.state.revision);
+    this.state.buffer.commit();
+    this.committedRevision = this.state.revision;
+    this._isCommitting = false;
+    this.unflushed.push({
+      commit: this.engine.commits,
       appliedIndex,
-      appendedBytes: this.#state.buffer.appendedBytes,
+      appendedBytes: this.state.buffer.appendedBytes,
     });
   }
 
   /** The store as of the last `commit`, as a stream for SnapshotLoader, in chunks of about this size. The store may change meanwhile. */
   snapshot(chunkBytes = 65_536): Generator<Uint8Array, void, undefined> {
-    const keysTo = revisionKey({ main: this.#committedRevision + 1, sub: 0 });
-    return writeSnapshot(this.#engine.view(), { keysTo, chunkBytes });
+    const keysTo = revisionKey({ main: this.committedRevision + 1, sub: 0 });
+    return writeSnapshot(this.engine.view(), { keysTo, chunkBytes });
   }
 
   /**
@@ -428,36 +431,36 @@ export class Store {
    * store may change meanwhile.
    */
   backup(others: readonly BucketRows[] = []): Backup {
-    return backupOf(this.#engine.view(), this.#state.buffer, others);
+    return backupOf(this.engine.view(), this.state.buffer, others);
   }
 
   /** Another store replaces this one. Frees the memory of keys and leases, even if a slow reader still holds the store. */
   replaced(): void {
-    this.#state.isReplaced = true;
-    this.#state.index.release();
-    this.#state.lessor.release();
+    this.state.isReplaced = true;
+    this.state.index.release();
+    this.state.lessor.release();
   }
 
   /** Reads of keys are refused, and leases are unknown. */
   get isReplaced(): boolean {
-    return this.#state.isReplaced;
+    return this.state.isReplaced;
   }
 
   /** See HashKv; `revision` 0: now. */
   hashKv(revision: number): Steps<HashKv | Refused> {
-    return hashKv(this.#state, revision);
+    return hashKv(this.state, revision);
   }
 
   /** `hash`, after the command that is being applied. */
   *hashing(): Steps<{ readonly hash: number } | Refused> {
-    while (this.#isApplying) yield;
-    return this.#state.isReplaced ? refuse("store-replaced") : { hash: this.hash() };
+    while (this._isApplying) yield;
+    return this.state.isReplaced ? refuse("store-replaced") : { hash: this.hash() };
   }
 
   /** A hash of everything that the log determines; equal on members at the same index. Finishes a compaction first. */
   hash(): number {
-    assert(!this.#isApplying, "a command is hashed as a whole");
-    return hashState(this.#state);
+    assert(!this._isApplying, "a command is hashed as a whole");
+    return hashState(this.state);
   }
 }
 

@@ -24,54 +24,54 @@ const DOOMED_MAX = 200;
 
 /** The changes of one command, made in steps. Readers see none of them until `finish`, which must always be called. */
 export class WriteTxn {
-  readonly #state: StoreState;
-  readonly #pace: Pace;
-  readonly #answer: AnswerRecords;
-  readonly #next: number;
-  #events: KeyEvent[] = [];
+  private readonly state: StoreState;
+  private readonly pace: Pace;
+  private readonly answer: AnswerRecords;
+  private readonly next: number;
+  private events: KeyEvent[] = [];
   puts = 0;
   deletes = 0;
 
   constructor(state: StoreState, { pace, answer }: { readonly pace: Pace; readonly answer: AnswerRecords }) {
-    this.#state = state;
-    this.#pace = pace;
-    this.#answer = answer;
-    this.#next = state.revision + 1;
+    this.state = state;
+    this.pace = pace;
+    this.answer = answer;
+    this.next = state.revision + 1;
   }
 
   /** What reads within the transaction see: the next revision, as soon as something has changed. */
   get revision(): number {
-    return this.#changes > 0 ? this.#next : this.#next - 1;
+    return this.changes > 0 ? this.next : this.next - 1;
   }
 
-  get #changes(): number {
+  private get changes(): number {
     return this.puts + this.deletes;
   }
 
   /** Refused, without a change, if the lease doesn't exist, or if there is no key whose value or lease could be kept. */
   put(request: PutRequest): PutResult | Refused {
-    const { index, lessor } = this.#state;
+    const { index, lessor } = this.state;
     const { ignoreValue = false, ignoreLease = false } = request;
-    const prevKv = request.prevKv === true && this.#answer.areWanted;
+    const prevKv = request.prevKv === true && this.answer.areWanted;
     const key = textOf(request.key);
-    const before = index.at(key, this.#next);
+    const before = index.at(key, this.next);
     // Here the lease is checked first; in a transaction's checks the key is.
     if ((request.lease ?? 0n) !== 0n && lessor.lookup(request.lease ?? 0n) === undefined)
       return refuse("lease-not-found");
     if ((ignoreValue || ignoreLease) && before === undefined) return refuse("key-not-found");
     const previous =
-      before !== undefined && (ignoreValue || ignoreLease || prevKv) ? fetch(this.#state, before) : undefined;
-    if (prevKv && previous !== undefined) this.#answer.note(previous);
+      before !== undefined && (ignoreValue || ignoreLease || prevKv) ? fetch(this.state, before) : undefined;
+    if (prevKv && previous !== undefined) this.answer.note(previous);
     const lease = (ignoreLease ? previous?.lease : request.lease) ?? 0n;
-    this.#change("put", key, {
+    this.change("put", key, {
       key: request.key,
       value: (ignoreValue ? previous?.value : request.value) ?? NO_BYTES,
-      createRevision: before?.createRevision ?? this.#next,
-      modRevision: this.#next,
+      createRevision: before?.createRevision ?? this.next,
+      modRevision: this.next,
       version: (before?.version ?? 0) + 1,
       lease,
     });
-    return prevKv && previous !== undefined ? { revision: this.#next, prevKv: previous } : { revision: this.#next };
+    return prevKv && previous !== undefined ? { revision: this.next, prevKv: previous } : { revision: this.next };
   }
 
   *deleteRange(request: DeleteRangeRequest): Steps<DeleteRangeResult> {
@@ -80,10 +80,10 @@ export class WriteTxn {
     const before = this.deletes;
     for (let next: KeyText | undefined = from; next !== undefined; ) {
       const doomed: KeyText[] = [];
-      next = this.#state.index.visit({ from: next, to }, DOOMED_MAX, ({ isLive, key }) => {
+      next = this.state.index.visit({ from: next, to }, DOOMED_MAX, ({ isLive, key }) => {
         if (isLive) doomed.push(key);
       });
-      if (this.#pace.spend(DOOMED_MAX * COST.visitKey)) yield;
+      if (this.pace.spend(DOOMED_MAX * COST.visitKey)) yield;
       yield* this.deleteAll(doomed, request.prevKv === true ? prevKvs : undefined);
     }
     return { revision: this.revision, deleted: this.deletes - before, prevKvs };
@@ -92,36 +92,36 @@ export class WriteTxn {
   /** Deletes existing keys, and adds their versions to `prevKvs`. */
   *deleteAll(keys: Iterable<KeyText>, prevKvs?: KeyValue[]): Steps<void> {
     for (const key of keys) {
-      const before = prevKvs && this.#answer.areWanted ? this.#state.index.at(key, this.#next) : undefined;
-      const previous = before && fetch(this.#state, before);
+      const before = prevKvs && this.answer.areWanted ? this.state.index.at(key, this.next) : undefined;
+      const previous = before && fetch(this.state, before);
       if (previous !== undefined) {
         prevKvs?.push(previous);
-        this.#answer.note(previous);
+        this.answer.note(previous);
       }
-      this.#change("delete", key, { ...ABSENT, key: bytesOf(key) });
+      this.change("delete", key, { ...ABSENT, key: bytesOf(key) });
       const readBytes = previous?.value.length ?? 0;
-      if (this.#pace.spend(COST.changeKey + (readBytes / 1024) * COST.perKilobyte)) yield;
+      if (this.pace.spend(COST.changeKey + (readBytes / 1024) * COST.perKilobyte)) yield;
     }
   }
 
   /** Makes the changes visible as the next revision, and returns them in order; none if there are more than EVENTS_MAX. */
   finish(): readonly KeyEvent[] {
-    if (this.#changes > 0) this.#state.revision = this.#next;
-    this.#state.lessor.reveal();
-    return this.#events;
+    if (this.changes > 0) this.state.revision = this.next;
+    this.state.lessor.reveal();
+    return this.events;
   }
 
-  #change(type: KeyEvent["type"], key: KeyText, kv: KeyValue): void {
-    const { buffer, index, lessor } = this.#state;
-    assert(this.#state.revision < this.#next, "a finished transaction changes nothing");
-    const revision = { main: this.#next, sub: this.#changes };
+  private change(type: KeyEvent["type"], key: KeyText, kv: KeyValue): void {
+    const { buffer, index, lessor } = this.state;
+    assert(this.state.revision < this.next, "a finished transaction changes nothing");
+    const revision = { main: this.next, sub: this.changes };
     buffer.append(revisionKey(revision, type === "put" ? "put" : "tombstone"), encodeKeyValue(kv));
     if (type === "delete") index.tombstone(key, revision);
     lessor.attach(type === "put" ? index.put(key, revision) : key, kv.lease);
     if (type === "put") this.puts++;
     else this.deletes++;
-    if (this.#changes <= EVENTS_MAX)
-      this.#events.push({ type, kv: type === "put" ? kv : { ...kv, modRevision: this.#next } });
-    else if (this.#events.length > 0) this.#events = [];
+    if (this.changes <= EVENTS_MAX)
+      this.events.push({ type, kv: type === "put" ? kv : { ...kv, modRevision: this.next } });
+    else if (this.events.length > 0) this.events = [];
   }
 }

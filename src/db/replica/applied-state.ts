@@ -22,70 +22,70 @@ interface Parts extends Pick<ReplicaPast, "engines" | "firstMembers" | "capacity
 export class AppliedState {
   readonly watchable: WatchableStore;
   readonly hashes = new StateHashes();
-  readonly #self: Self;
-  readonly #node: RaftNode;
-  readonly #engines: Engines;
-  readonly #firstMembers: readonly MemberAttributes[];
-  readonly #capacityBytes: number | undefined;
-  #engine: string;
-  #cluster: ClusterState;
-  #auth: AuthState;
-  #wasMember: boolean;
-  #isRemoved = false;
+  private readonly self: Self;
+  private readonly node: RaftNode;
+  private readonly engines: Engines;
+  private readonly firstMembers: readonly MemberAttributes[];
+  private readonly capacityBytes: number | undefined;
+  private _engine: string;
+  private _cluster: ClusterState;
+  private _auth: AuthState;
+  private wasMember: boolean;
+  private _isRemoved = false;
 
   constructor({ engine, store }: OpenedPast, { self, node, firstMembers, ...parts }: Parts) {
     this.watchable = new WatchableStore(store, { streamBytesMax: parts.watchStreamBytesMax });
-    this.#self = self;
-    this.#node = node;
-    this.#engines = parts.engines;
-    this.#firstMembers = firstMembers;
-    this.#capacityBytes = parts.capacityBytes;
-    this.#engine = engine;
-    this.#cluster = new ClusterState(store, node.membershipAt(node.lastApplied), firstMembers);
-    this.#auth = new AuthState(store);
-    this.#wasMember = nodesOf(node.membership).includes(self.node);
+    this.self = self;
+    this.node = node;
+    this.engines = parts.engines;
+    this.firstMembers = firstMembers;
+    this.capacityBytes = parts.capacityBytes;
+    this._engine = engine;
+    this._cluster = new ClusterState(store, node.membershipAt(node.lastApplied), firstMembers);
+    this._auth = new AuthState(store);
+    this.wasMember = nodesOf(node.membership).includes(self.node);
   }
 
   /** The name of the engine in use. */
   get engine(): string {
-    return this.#engine;
+    return this._engine;
   }
 
   get cluster(): ClusterState {
-    return this.#cluster;
+    return this._cluster;
   }
 
   get auth(): AuthState {
-    return this.#auth;
+    return this._auth;
   }
 
   /** This member was removed from the cluster. */
   get isRemoved(): boolean {
-    return this.#isRemoved;
+    return this._isRemoved;
   }
 
   membershipApplied(membership: Membership): void {
-    const isMember = nodesOf(membership).includes(this.#self.node);
+    const isMember = nodesOf(membership).includes(this.self.node);
     // After a restart, entries from before this member joined may be applied again.
-    const joinsLater = nodesOf(this.#node.membership).includes(this.#self.node);
-    this.#isRemoved = !isMember && !joinsLater && this.#wasMember;
-    this.#wasMember ||= isMember;
+    const joinsLater = nodesOf(this.node.membership).includes(this.self.node);
+    this._isRemoved = !isMember && !joinsLater && this.wasMember;
+    this.wasMember ||= isMember;
   }
 
   /** Frees the keys of the store in use, and then reads those of another. `replace` must follow. Throws StoreTooLargeError. */
   openingInstead(engine: Engine): Steps<Store> {
     this.watchable.store.replaced();
-    return openingStore(engine, this.#capacityBytes);
+    return openingStore(engine, this.capacityBytes);
   }
 
   /** Continues with the store of a snapshot, and deletes the old one. */
   replace(store: Store, { engine, membership }: { readonly engine: string; readonly membership: Membership }): void {
     this.watchable.replaceStore(store);
-    this.#engines.remove(this.#engine);
-    this.#engine = engine;
-    this.#cluster = new ClusterState(store, membership, this.#firstMembers);
-    this.#auth = new AuthState(store);
+    this.engines.remove(this._engine);
+    this._engine = engine;
+    this._cluster = new ClusterState(store, membership, this.firstMembers);
+    this._auth = new AuthState(store);
     this.hashes.clear();
-    this.membershipApplied(this.#cluster.membership);
+    this.membershipApplied(this._cluster.membership);
   }
 }

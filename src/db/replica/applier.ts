@@ -39,148 +39,151 @@ interface AppliedCommand {
 }
 
 export class Applier {
-  readonly #shared: Shared;
-  readonly #writes: Writes;
-  readonly #listener: ApplyListener;
-  #appliedIndex: LogIndex;
-  #appliedTerm: Term = 0;
-  #pendingChange: PendingChange | undefined;
-  #underway: Steps<void> | undefined;
+  private readonly shared: Shared;
+  private readonly writes: Writes;
+  private readonly listener: ApplyListener;
+  private _appliedIndex: LogIndex;
+  private appliedTerm: Term = 0;
+  private pendingChange: PendingChange | undefined;
+  private underway: Steps<void> | undefined;
 
   constructor(shared: Shared, writes: Writes, listener: ApplyListener) {
-    this.#shared = shared;
-    this.#writes = writes;
-    this.#listener = listener;
-    this.#appliedIndex = shared.watchable.store.appliedIndex;
+    this.shared = shared;
+    this.writes = writes;
+    this.listener = listener;
+    this._appliedIndex = shared.watchable.store.appliedIndex;
   }
 
   /** The last index whose entry is in the store. A store received from the leader may be ahead of the log that came with it. */
   get appliedIndex(): LogIndex {
-    return this.#appliedIndex;
+    return this._appliedIndex;
   }
 
   /** A snapshot has replaced the store. */
   storeReplaced(): void {
-    this.#appliedIndex = this.#shared.watchable.store.appliedIndex;
-    this.#pendingChange = undefined;
+    this._appliedIndex = this.shared.watchable.store.appliedIndex;
+    this.pendingChange = undefined;
   }
 
   /** An entry is being applied, or a snapshot installed; `proceed` continues it. Until it is done, nothing else may be applied, committed or installed. */
   get isBusy(): boolean {
-    return this.#underway !== undefined;
+    return this.underway !== undefined;
   }
 
   /** Applies the next entry, or its first step. */
   apply(entry: Entry): void {
     assert(!this.isBusy, "entries are carried out one after the other");
     const { index, term } = entry;
-    if (term > this.#appliedTerm) {
-      this.#appliedTerm = term;
-      this.#writes.proposals.termBegan(term);
+    if (term > this.appliedTerm) {
+      this.appliedTerm = term;
+      this.writes.proposals.termBegan(term);
     }
     // A store received from the leader may be ahead of the log that came with it.
-    if (index <= this.#appliedIndex) return;
-    assert(index === this.#appliedIndex + 1, "entries are applied in order, each once");
-    if (entry.type === "command") this.#execute(entry);
-    else this.#end(entry, undefined);
+    if (index <= this._appliedIndex) return;
+    assert(index === this._appliedIndex + 1, "entries are applied in order, each once");
+    if (entry.type === "command") this.execute(entry);
+    else this.end(entry, undefined);
   }
 
   /** Does the first step of work that must end before the next entry is applied. */
   begin(steps: Steps<void>): void {
     assert(!this.isBusy, "one piece of work is under way at a time");
-    this.#underway = steps;
+    this.underway = steps;
     this.proceed();
   }
 
   /** Takes the next step. */
   proceed(): void {
-    if (this.#underway?.next().done === true) this.#underway = undefined;
+    if (this.underway?.next().done === true) this.underway = undefined;
   }
 
-  #execute(entry: CommandEntry): void {
+  private execute(entry: CommandEntry): void {
     const { command: bytes, index } = entry;
-    const { auth, watchable } = this.#shared;
-    const claim = this.#writes.proposals.claim(bytes);
+    const { auth, watchable } = this.shared;
+    const claim = this.writes.proposals.claim(bytes);
     const command = claim?.command ?? decodeProposal(bytes);
     if (command === undefined) {
       throw new IncompatibleError(`entry ${index} of the log is a command that this version does not know`);
     }
-    const end = (result: MemberCommandResult): void => this.#end(entry, { claim, command, result });
-    if (isClusterCommand(command)) return end(this.#changeCluster(command));
+    const end = (result: MemberCommandResult): void => this.end(entry, { claim, command, result });
+    if (isClusterCommand(command)) return end(this.changeCluster(command));
     if (command.type === "auth") return end(auth().apply(command));
-    const refused = auth().refusalOfCommand(command) ?? this.#refusedByAlarm(command);
+    const refused = auth().refusalOfCommand(command) ?? this.refusedByAlarm(command);
     if (refused !== undefined) return end({ refused });
     const isAnswered = claim !== undefined && !claim.isSilent;
     if (command.type === "put") return end(watchable.apply(command, { isAnswered }).result);
-    this.begin(this.#inSteps(command, { isAnswered, end }));
+    this.begin(this.inSteps(command, { isAnswered, end }));
   }
 
-  *#inSteps(
+  private *inSteps(
     command: Command,
     { isAnswered, end }: { isAnswered: boolean; end: (result: MemberCommandResult) => void },
   ): Steps<void> {
-    const pace = new Pace(this.#shared.limits.stepUnits);
-    const { result } = yield* this.#shared.watchable.applying(command, { isAnswered, pace });
+    const pace = new Pace(this.shared.limits.stepUnits);
+    const { result } = yield* this.shared.watchable.applying(command, { isAnswered, pace });
     end(result);
   }
 
   /** Does what follows from an entry whose command, if it has one, was applied. */
-  #end(entry: Entry, applied: AppliedCommand | undefined): void {
+  private end(entry: Entry, applied: AppliedCommand | undefined): void {
     const { index, term } = entry;
-    const change = this.#pendingChange;
-    this.#pendingChange = undefined;
-    this.#appliedIndex = index;
-    if (entry.type === "no-op") this.#listener.reached(term);
-    if (applied !== undefined) this.#endCommand(applied, entry);
-    const result = entry.type === "membership" ? this.#changeMembership(entry.membership) : undefined;
-    if (change?.claim !== undefined) this.#endChange(change, { claim: change.claim, entry, result });
-    this.#listener.entryApplied(index);
+    const change = this.pendingChange;
+    this.pendingChange = undefined;
+    this._appliedIndex = index;
+    if (entry.type === "no-op") this.listener.reached(term);
+    if (applied !== undefined) this.endCommand(applied, entry);
+    const result = entry.type === "membership" ? this.changeMembership(entry.membership) : undefined;
+    if (change?.claim !== undefined) this.endChange(change, { claim: change.claim, entry, result });
+    this.listener.entryApplied(index);
   }
 
-  #endCommand({ claim, command, result }: AppliedCommand, { index, term }: { index: LogIndex; term: Term }): void {
-    this.#listener.applied(command, result);
+  private endCommand(
+    { claim, command, result }: AppliedCommand,
+    { index, term }: { index: LogIndex; term: Term },
+  ): void {
+    this.listener.applied(command, result);
     if (isMembershipCommand(command) && !("refused" in result)) {
-      this.#pendingChange = { index: index + 1, term, claim };
+      this.pendingChange = { index: index + 1, term, claim };
     } else if (claim !== undefined) {
-      this.#conclude(claim, { index, term }, result);
+      this.conclude(claim, { index, term }, result);
     }
   }
 
   /** For a change of the membership, the leader has come to the same decision (leader-log.ts). */
-  #changeCluster(command: ClusterCommand & Signed): MemberCommandResult {
-    const refused = isForRoot(command) ? this.#shared.auth().refusalOfRootWork(command.by) : undefined;
-    return refused === undefined ? this.#shared.cluster().apply(command) : { refused };
+  private changeCluster(command: ClusterCommand & Signed): MemberCommandResult {
+    const refused = isForRoot(command) ? this.shared.auth().refusalOfRootWork(command.by) : undefined;
+    return refused === undefined ? this.shared.cluster().apply(command) : { refused };
   }
 
-  #refusedByAlarm(command: Command): ClusterRefusal | undefined {
-    const cluster = this.#shared.cluster();
+  private refusedByAlarm(command: Command): ClusterRefusal | undefined {
+    const cluster = this.shared.cluster();
     if (cluster.alarms().length === 0) return undefined;
     const spares = command.type === "lease-checkpoint";
     if (cluster.hasAlarm("corrupt") && !spares) return "corrupt";
     return cluster.hasAlarm("nospace") && spaceFor(command) > 0 ? "no-space" : undefined;
   }
 
-  #changeMembership(membership: Membership): MemberCommandResult {
-    const result = this.#shared.cluster().changeMembership(membership);
-    this.#listener.membershipApplied(membership);
+  private changeMembership(membership: Membership): MemberCommandResult {
+    const result = this.shared.cluster().changeMembership(membership);
+    this.listener.membershipApplied(membership);
     return result;
   }
 
   /** The leader appends both halves together. If the second is missing, a new leader has truncated it. */
-  #endChange(
+  private endChange(
     { index, term }: PendingChange,
     { claim, entry, result }: { claim: Claim; entry: Entry; result: MemberCommandResult | undefined },
   ): void {
     const carriedOut = result !== undefined && entry.index === index && entry.term === term;
-    this.#conclude(claim, { index, term }, carriedOut ? result : { refused: "change-in-progress" });
+    this.conclude(claim, { index, term }, carriedOut ? result : { refused: "change-in-progress" });
   }
 
-  #conclude(
+  private conclude(
     { id, isSilent }: Claim,
     { index, term }: { index: LogIndex; term: Term },
     result: MemberCommandResult,
   ): void {
-    if (!isSilent) this.#shared.outbox.outcomes.push({ type: "applied", id, index, term, result });
+    if (!isSilent) this.shared.outbox.outcomes.push({ type: "applied", id, index, term, result });
   }
 }
 

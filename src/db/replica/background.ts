@@ -10,36 +10,36 @@ import type { LogCompactor, StoreInUse } from "./snapshots/log-compactor.ts";
 const MARK_INTERVAL_MS = 1000;
 
 export class Background {
-  readonly #wal: Wal;
-  readonly #compactor: LogCompactor;
-  #underway: { readonly work: Work; readonly done?: () => void } | undefined;
-  #markedAt: number;
+  private readonly wal: Wal;
+  private readonly compactor: LogCompactor;
+  private underway: { readonly work: Work; readonly done?: () => void } | undefined;
+  private markedAt: number;
 
   constructor(wal: Wal, compactor: LogCompactor, now: number) {
-    this.#wal = wal;
-    this.#compactor = compactor;
-    this.#markedAt = now;
+    this.wal = wal;
+    this.compactor = compactor;
+    this.markedAt = now;
   }
 
   /** The next piece of work, if none is in flight. `idle`: the disk has nothing more urgent to do. */
   start(state: StoreInUse, { idle, now }: { readonly idle: boolean; readonly now: number }): Work | undefined {
-    if (this.#underway !== undefined) return undefined;
-    this.#underway = this.#compactor.start(state) ?? this.#tidyUp(idle, now);
-    return this.#underway?.work;
+    if (this.underway !== undefined) return undefined;
+    this.underway = this.compactor.start(state) ?? this.tidyUp(idle, now);
+    return this.underway?.work;
   }
 
-  #tidyUp(idle: boolean, now: number): { readonly work: Work } | undefined {
-    const isMarkDue = idle || now - this.#markedAt >= MARK_INTERVAL_MS;
-    const work = this.#wal.background({ isMarkDue });
-    if (isMarkDue) this.#markedAt = now;
+  private tidyUp(idle: boolean, now: number): { readonly work: Work } | undefined {
+    const isMarkDue = idle || now - this.markedAt >= MARK_INTERVAL_MS;
+    const work = this.wal.background({ isMarkDue });
+    if (isMarkDue) this.markedAt = now;
     return work && { work };
   }
 
   /** The operations of the work are done. */
   done(): void {
-    assert(this.#underway !== undefined, "only work that is under way ends");
-    const { work, done } = this.#underway;
-    this.#underway = undefined;
+    assert(this.underway !== undefined, "only work that is under way ends");
+    const { work, done } = this.underway;
+    this.underway = undefined;
     work.done();
     done?.();
   }

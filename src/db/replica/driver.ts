@@ -24,58 +24,58 @@ export interface DriverPorts {
 
 /** Events go to the replica itself; after those of one turn comes `turn`. */
 export class Driver {
-  readonly #replica: Replica;
-  readonly #ports: DriverPorts;
-  #isMaintenancePlanned = false;
-  #ended = false;
+  private readonly replica: Replica;
+  private readonly ports: DriverPorts;
+  private _isMaintenancePlanned = false;
+  private ended = false;
 
   constructor(replica: Replica, ports: DriverPorts) {
-    this.#replica = replica;
-    this.#ports = ports;
-    replica.onMaintenanceDue(() => this.#planMaintenance());
+    this.replica = replica;
+    this.ports = ports;
+    replica.onMaintenanceDue(() => this.planMaintenance());
   }
 
   get isMaintenancePlanned(): boolean {
-    return this.#isMaintenancePlanned;
+    return this._isMaintenancePlanned;
   }
 
   /** Takes the effects of all events since the last turn, and carries them out. */
   turn(): void {
-    while (!this.#ended && this.#carryOut(this.#replica.takeEffects(this.#ports.now()))) {
+    while (!this.ended && this.carryOut(this.replica.takeEffects(this.ports.now()))) {
       // What has become durable has effects of its own.
     }
   }
 
   /** Does a portion of what nobody waits for. */
   maintain(): void {
-    this.#isMaintenancePlanned = false;
-    if (!this.#ended && this.#replica.maintain(this.#ports.now())) this.#planMaintenance();
+    this._isMaintenancePlanned = false;
+    if (!this.ended && this.replica.maintain(this.ports.now())) this.planMaintenance();
   }
 
   /** Carries out nothing more, not even the rest of a turn. */
   end(): void {
-    this.#ended = true;
+    this.ended = true;
   }
 
   /** Gives whether the append among the effects is done already. */
-  #carryOut(effects: Effects): boolean {
+  private carryOut(effects: Effects): boolean {
     const { messages, append, background, maintenanceDue } = effects;
-    const { send, appendNow, now } = this.#ports;
+    const { send, appendNow, now } = this.ports;
     if (messages.length > 0) send(messages);
-    const isAppended = append !== undefined && !answers(effects) && !this.#ended && appendNow(append);
-    if (append !== undefined && !isAppended && !this.#ended) this.#ports.append(append);
-    if (background !== undefined && !this.#ended) this.#ports.background(background);
-    if (maintenanceDue) this.#planMaintenance();
-    if (this.#ended) return false;
-    this.#ports.deliver(effects);
-    if (isAppended && !this.#ended) this.#replica.appendDone(now());
+    const isAppended = append !== undefined && !answers(effects) && !this.ended && appendNow(append);
+    if (append !== undefined && !isAppended && !this.ended) this.ports.append(append);
+    if (background !== undefined && !this.ended) this.ports.background(background);
+    if (maintenanceDue) this.planMaintenance();
+    if (this.ended) return false;
+    this.ports.deliver(effects);
+    if (isAppended && !this.ended) this.replica.appendDone(now());
     return isAppended;
   }
 
-  #planMaintenance(): void {
-    if (this.#isMaintenancePlanned || this.#ended) return;
-    this.#isMaintenancePlanned = true;
-    this.#ports.planMaintenance();
+  private planMaintenance(): void {
+    if (this._isMaintenancePlanned || this.ended) return;
+    this._isMaintenancePlanned = true;
+    this.ports.planMaintenance();
   }
 }
 

@@ -17,64 +17,64 @@ type MaintenanceLimits = Pick<
 >;
 
 export class Maintenance {
-  readonly #watchable: WatchableStore;
-  readonly #limits: MaintenanceLimits;
-  #lastCommitAt: number;
-  #committedBytes: number;
-  #isCommitDue = false;
+  private readonly watchable: WatchableStore;
+  private readonly limits: MaintenanceLimits;
+  private lastCommitAt: number;
+  private committedBytes: number;
+  private isCommitDue = false;
   /** While a large commit is written ahead in portions: the number of rows that may be left after the last one. */
-  #leftRows = Number.POSITIVE_INFINITY;
-  #areWatchersBehind = false;
-  #wasCompacting = false;
-  #onDue: () => void = () => undefined;
+  private leftRows = Number.POSITIVE_INFINITY;
+  private areWatchersBehind = false;
+  private wasCompacting = false;
+  private dueListener: () => void = () => undefined;
 
   constructor(watchable: WatchableStore, limits: MaintenanceLimits, now: number) {
-    this.#watchable = watchable;
-    this.#limits = limits;
-    this.#lastCommitAt = now;
-    this.#committedBytes = watchable.store.sizeBytes;
+    this.watchable = watchable;
+    this.limits = limits;
+    this.lastCommitAt = now;
+    this.committedBytes = watchable.store.sizeBytes;
     watchable.onBehind(() => {
-      if (this.#areWatchersBehind) return;
-      this.#areWatchersBehind = true;
-      this.#onDue();
+      if (this.areWatchersBehind) return;
+      this.areWatchersBehind = true;
+      this.dueListener();
     });
   }
 
   /** Calls `listener` when there is work although no event has happened: a client has taken events from its watchers' queue. */
   onDue(listener: () => void): void {
-    this.#onDue = listener;
+    this.dueListener = listener;
   }
 
   get isDue(): boolean {
-    const { isCompacting, isCompactionHeld } = this.#watchable.store;
-    return this.#mustCommit || this.#areWatchersBehind || (isCompacting && !isCompactionHeld);
+    const { isCompacting, isCompactionHeld } = this.watchable.store;
+    return this.mustCommit || this.areWatchersBehind || (isCompacting && !isCompactionHeld);
   }
 
-  get #mustCommit(): boolean {
-    const { pendingWrites, sizeBytes } = this.#watchable.store;
+  private get mustCommit(): boolean {
+    const { pendingWrites, sizeBytes } = this.watchable.store;
     const isFull =
-      pendingWrites >= this.#limits.commitRows ||
-      sizeBytes - this.#committedBytes >= COMMIT_SHARE * this.#limits.unflushedBytesMax;
-    return this.#isCommitDue || isFull;
+      pendingWrites >= this.limits.commitRows ||
+      sizeBytes - this.committedBytes >= COMMIT_SHARE * this.limits.unflushedBytesMax;
+    return this.isCommitDue || isFull;
   }
 
   /** Makes a commit due if something has been uncommitted for long. */
   tick(now: number, appliedIndex: LogIndex): void {
-    const isDue = now - this.#lastCommitAt >= this.#limits.commitIntervalMs;
-    if (isDue && appliedIndex > this.#watchable.store.appliedIndex) this.#isCommitDue = true;
+    const isDue = now - this.lastCommitAt >= this.limits.commitIntervalMs;
+    if (isDue && appliedIndex > this.watchable.store.appliedIndex) this.isCommitDue = true;
   }
 
   /** Makes a commit due, also if nothing is uncommitted. */
   commitSoon(): void {
-    this.#isCommitDue = true;
+    this.isCommitDue = true;
   }
 
   commit(now: number, appliedIndex: LogIndex): void {
-    this.#isCommitDue = false;
-    this.#lastCommitAt = now;
-    this.#leftRows = Number.POSITIVE_INFINITY;
-    this.#watchable.store.commit(appliedIndex);
-    this.#committedBytes = this.#watchable.store.sizeBytes;
+    this.isCommitDue = false;
+    this.lastCommitAt = now;
+    this.leftRows = Number.POSITIVE_INFINITY;
+    this.watchable.store.commit(appliedIndex);
+    this.committedBytes = this.watchable.store.sizeBytes;
   }
 
   /**
@@ -82,40 +82,40 @@ export class Maintenance {
    * for the disk only if it `isShortOfMemory`.
    */
   relieve({ isShortOfMemory }: { readonly isShortOfMemory: boolean }): boolean {
-    const { store } = this.#watchable;
-    const rowsMax = isShortOfMemory ? this.#portionRows : LONG_COMMAND_ROWS;
+    const { store } = this.watchable;
+    const rowsMax = isShortOfMemory ? this.portionRows : LONG_COMMAND_ROWS;
     if (!store.isApplying || store.pendingWrites < rowsMax) return false;
     if (store.unflushedCommits > COMMITS_WAITING_MAX) return isShortOfMemory;
-    return store.commitAhead(this.#portionRows);
+    return store.commitAhead(this.portionRows);
   }
 
-  get #portionRows(): number {
-    return Math.ceil(this.#limits.commitRows / 5);
+  private get portionRows(): number {
+    return Math.ceil(this.limits.commitRows / 5);
   }
 
   /** Does one portion, and returns what it achieved. */
   work(now: number, appliedIndex: LogIndex): { readonly synced: boolean; readonly compacted: boolean } {
-    const { store } = this.#watchable;
-    const isAhead = this.#mustCommit && this.#commitAhead();
-    if (this.#mustCommit && !isAhead) this.commit(now, appliedIndex);
-    const synced = this.#areWatchersBehind;
-    if (synced) this.#areWatchersBehind = !this.#watchable.syncWatchers(this.#limits.syncedEvents);
-    if (store.isCompacting) this.#wasCompacting = true;
+    const { store } = this.watchable;
+    const isAhead = this.mustCommit && this.commitAhead();
+    if (this.mustCommit && !isAhead) this.commit(now, appliedIndex);
+    const synced = this.areWatchersBehind;
+    if (synced) this.areWatchersBehind = !this.watchable.syncWatchers(this.limits.syncedEvents);
+    if (store.isCompacting) this.wasCompacting = true;
     // Deletions can't be written ahead: they would make the commit large again.
-    const compacted = this.#wasCompacting && !isAhead && store.continueCompaction(this.#limits.compactedRecords);
-    if (compacted) this.#wasCompacting = false;
+    const compacted = this.wasCompacting && !isAhead && store.continueCompaction(this.limits.compactedRecords);
+    if (compacted) this.wasCompacting = false;
     return { synced, compacted };
   }
 
   /** The engine takes a commit in one turn of the event loop, so a large one is written ahead in portions. False: it can be completed now. */
-  #commitAhead(): boolean {
-    const { store } = this.#watchable;
+  private commitAhead(): boolean {
+    const { store } = this.watchable;
     const { pendingWrites } = store;
-    const rowsMax = 2 * this.#limits.commitRows;
+    const rowsMax = 2 * this.limits.commitRows;
     if (pendingWrites <= rowsMax) return false;
-    this.#isCommitDue = true; // whatever is left, others wait for the end
+    this.isCommitDue = true; // whatever is left, others wait for the end
     // Rows that arrive meanwhile are included: otherwise a member under load would never complete the commit.
-    this.#leftRows = Math.min(this.#leftRows, pendingWrites) - this.#portionRows;
-    return store.commitAhead(Math.min(pendingWrites - this.#leftRows, rowsMax));
+    this.leftRows = Math.min(this.leftRows, pendingWrites) - this.portionRows;
+    return store.commitAhead(Math.min(pendingWrites - this.leftRows, rowsMax));
   }
 }

@@ -11,88 +11,88 @@ import type { Shared } from "./shared.ts";
 const BATCHES_MAX = 10_000;
 
 export class Reads {
-  readonly #node: RaftNode;
-  readonly #outbox: Outbox;
-  readonly #retryMs: number;
+  private readonly node: RaftNode;
+  private readonly outbox: Outbox;
+  private readonly retryMs: number;
   /** Batches still accepting reads; not yet sent to the leader. While no leader is known, a new one begins now and then. */
-  #open: { readonly id: RequestId; readonly since: number }[] = [];
+  private open: { readonly id: RequestId; readonly since: number }[] = [];
   /** Sent to the leader, and when; in the order of their ids. */
-  readonly #asked = new Map<RequestId, number>();
+  private readonly asked = new Map<RequestId, number>();
   /** Confirmed by the leader; waiting until the store has applied `readIndex`. */
-  #confirmed: { readonly id: RequestId; readonly readIndex: LogIndex }[] = [];
-  #lastId = 0;
-  #askedInTerm: Term = 0;
+  private confirmed: { readonly id: RequestId; readonly readIndex: LogIndex }[] = [];
+  private lastId = 0;
+  private askedInTerm: Term = 0;
 
   constructor({ node, outbox, retryMs }: Shared) {
-    this.#node = node;
-    this.#outbox = outbox;
-    this.#retryMs = retryMs;
+    this.node = node;
+    this.outbox = outbox;
+    this.retryMs = retryMs;
   }
 
   /** The batch that this read joins. */
   join(now: number): RequestId | undefined {
-    if (this.#open.length + this.#asked.size + this.#confirmed.length >= BATCHES_MAX) return undefined;
-    const latest = this.#open.at(-1);
-    if (latest !== undefined && now - latest.since < this.#retryMs) return latest.id;
-    const id = ++this.#lastId;
-    this.#open.push({ id, since: now });
+    if (this.open.length + this.asked.size + this.confirmed.length >= BATCHES_MAX) return undefined;
+    const latest = this.open.at(-1);
+    if (latest !== undefined && now - latest.since < this.retryMs) return latest.id;
+    const id = ++this.lastId;
+    this.open.push({ id, since: now });
     return id;
   }
 
   abandon(id: RequestId): void {
-    this.#open = this.#open.filter((batch) => batch.id !== id);
-    this.#asked.delete(id);
-    this.#confirmed = this.#confirmed.filter((batch) => batch.id !== id);
+    this.open = this.open.filter((batch) => batch.id !== id);
+    this.asked.delete(id);
+    this.confirmed = this.confirmed.filter((batch) => batch.id !== id);
   }
 
   /** Sends the open batches, unless a question is in flight. Repeats questions that a lost leader left open. Called once per turn. */
   askLeader(now: number): void {
-    if (this.#asked.size > 0) this.#askAgain(now);
-    if (this.#open.length === 0 || this.#isRoundUnderway(now)) return;
-    const refused = this.#open.findIndex(({ id }) => !this.#ask(id, now));
+    if (this.asked.size > 0) this.askAgain(now);
+    if (this.open.length === 0 || this.isRoundUnderway(now)) return;
+    const refused = this.open.findIndex(({ id }) => !this.ask(id, now));
     if (refused === 0) return;
-    this.#askedInTerm = this.#node.term;
-    this.#open = refused < 0 ? [] : this.#open.slice(refused);
+    this.askedInTerm = this.node.term;
+    this.open = refused < 0 ? [] : this.open.slice(refused);
   }
 
   /** The leader has confirmed a batch, and with it the older ones. One that was sent twice may be confirmed twice. */
   confirm({ context, readIndex }: ReadState): void {
     const newest = Number(context);
     if (Number.isNaN(newest)) return; // a question of the leases
-    for (const id of this.#asked.keys()) {
+    for (const id of this.asked.keys()) {
       if (id > newest) return;
-      this.#asked.delete(id);
-      this.#confirmed.push({ id, readIndex });
+      this.asked.delete(id);
+      this.confirmed.push({ id, readIndex });
     }
   }
 
   /** Serves the confirmed reads up to this index. */
   serve(appliedIndex: LogIndex): void {
-    if (this.#confirmed.length === 0) return;
-    const served = this.#confirmed.filter(({ readIndex }) => readIndex <= appliedIndex);
+    if (this.confirmed.length === 0) return;
+    const served = this.confirmed.filter(({ readIndex }) => readIndex <= appliedIndex);
     if (served.length === 0) return;
-    this.#confirmed = this.#confirmed.filter(({ readIndex }) => readIndex > appliedIndex);
-    for (const read of served) this.#outbox.reads.push(read);
+    this.confirmed = this.confirmed.filter(({ readIndex }) => readIndex > appliedIndex);
+    for (const read of served) this.outbox.reads.push(read);
   }
 
   /** False: the node refuses the question. */
-  #ask(id: RequestId, now: number): boolean {
-    const { accepted } = this.#node.readIndex(String(id), now);
-    if (accepted) this.#asked.set(id, now);
+  private ask(id: RequestId, now: number): boolean {
+    const { accepted } = this.node.readIndex(String(id), now);
+    if (accepted) this.asked.set(id, now);
     return accepted;
   }
 
-  #askAgain(now: number): void {
-    const newest = [...this.#asked].at(-1);
+  private askAgain(now: number): void {
+    const newest = [...this.asked].at(-1);
     if (newest === undefined) return;
     const [id, askedAt] = newest;
-    const isDue = this.#node.term !== this.#askedInTerm || now - askedAt >= this.#retryMs;
-    if (isDue && this.#ask(id, now)) this.#askedInTerm = this.#node.term;
+    const isDue = this.node.term !== this.askedInTerm || now - askedAt >= this.retryMs;
+    if (isDue && this.ask(id, now)) this.askedInTerm = this.node.term;
   }
 
   /** A question that is late doesn't delay the next one. */
-  #isRoundUnderway(now: number): boolean {
-    for (const askedAt of this.#asked.values()) if (now - askedAt < this.#retryMs / 5) return true;
+  private isRoundUnderway(now: number): boolean {
+    for (const askedAt of this.asked.values()) if (now - askedAt < this.retryMs / 5) return true;
     return false;
   }
 }

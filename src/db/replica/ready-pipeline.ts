@@ -34,81 +34,81 @@ export interface StateMachine {
 
 /** Invariant: of #queue the first #persisted are durable, the next #appending are being written, and all before #applying are applied. */
 export class ReadyPipeline {
-  readonly #wal: Wal;
-  readonly #queue: Underway[] = [];
-  #persisted = 0;
-  #appending = 0;
-  #applying = 0;
-  #work: Work | undefined;
-  #durableIndex: LogIndex;
+  private readonly wal: Wal;
+  private readonly queue: Underway[] = [];
+  private persisted = 0;
+  private appending = 0;
+  private applying = 0;
+  private work: Work | undefined;
+  private durableIndex: LogIndex;
 
   /** `durableIndex`: the last index of the log that was recovered. */
   constructor(wal: Wal, durableIndex: LogIndex) {
-    this.#wal = wal;
-    this.#durableIndex = durableIndex;
+    this.wal = wal;
+    this.durableIndex = durableIndex;
   }
 
   get isAppending(): boolean {
-    return this.#work !== undefined;
+    return this.work !== undefined;
   }
 
   get isIdle(): boolean {
-    return this.#queue.length === 0 && this.#work === undefined;
+    return this.queue.length === 0 && this.work === undefined;
   }
 
   add(ready: Ready): void {
-    this.#queue.push({ ready, installed: ready.snapshot === undefined, applied: 0 });
-    this.#durableIndex = Math.min(this.#durableIndex, lastIndexBefore(ready));
+    this.queue.push({ ready, installed: ready.snapshot === undefined, applied: 0 });
+    this.durableIndex = Math.min(this.durableIndex, lastIndexBefore(ready));
   }
 
   /** The next append, if none is in flight. A Ready that needs no disk is durable immediately; its messages go to `released`. */
   startAppend(released: Message[], { flush }: { readonly flush: boolean }): Work | undefined {
-    if (this.#work !== undefined) return undefined;
-    if (this.#queue.length === this.#persisted && !this.#wal.isAppendDue && !flush) return undefined;
-    const waiting = this.#queue.slice(this.#persisted);
-    const work = this.#wal.append(
+    if (this.work !== undefined) return undefined;
+    if (this.queue.length === this.persisted && !this.wal.isAppendDue && !flush) return undefined;
+    const waiting = this.queue.slice(this.persisted);
+    const work = this.wal.append(
       waiting.map(({ ready }) => ready),
       { flush },
     );
-    this.#appending = waiting.length;
-    if (work === undefined) this.#markPersisted(released);
-    this.#work = work;
+    this.appending = waiting.length;
+    if (work === undefined) this.markPersisted(released);
+    this.work = work;
     return work;
   }
 
   /** The operations of the append are done. */
   appendDone(released: Message[]): void {
-    assert(this.#work !== undefined, "only an append that is under way ends");
-    this.#work.done();
-    this.#work = undefined;
-    this.#markPersisted(released);
+    assert(this.work !== undefined, "only an append that is under way ends");
+    this.work.done();
+    this.work = undefined;
+    this.markPersisted(released);
   }
 
   /** Applies what is committed and durable here, and calls `node.advance` for what is done. True: it did. */
   process(node: RaftNode, machine: StateMachine): boolean {
-    while (this.#applying < this.#queue.length && this.#applyNext(machine)) this.#applying++;
-    const done = Math.min(this.#persisted, this.#applying);
+    while (this.applying < this.queue.length && this.applyNext(machine)) this.applying++;
+    const done = Math.min(this.persisted, this.applying);
     if (done === 0) return false;
-    for (const { ready } of this.#queue.splice(0, done)) node.advance(ready);
-    this.#persisted -= done;
-    this.#applying -= done;
+    for (const { ready } of this.queue.splice(0, done)) node.advance(ready);
+    this.persisted -= done;
+    this.applying -= done;
     return true;
   }
 
   /** True: everything in the next Ready is applied. */
-  #applyNext(machine: StateMachine): boolean {
+  private applyNext(machine: StateMachine): boolean {
     if (machine.isBusy) return false;
-    const underway = this.#queue[this.#applying];
+    const underway = this.queue[this.applying];
     assert(underway !== undefined, "there is a next Ready");
     const { snapshot, committedEntries } = underway.ready;
     if (snapshot !== undefined && !underway.installed) {
-      if (this.#applying >= this.#persisted) return false;
+      if (this.applying >= this.persisted) return false;
       machine.install(snapshot);
       underway.installed = true;
       if (machine.isBusy) return false;
     }
     for (let next = committedEntries[underway.applied]; next !== undefined; next = committedEntries[underway.applied]) {
-      if (next.index > this.#durableIndex) return false;
+      if (next.index > this.durableIndex) return false;
       underway.applied++;
       machine.apply(next);
       if (machine.isBusy) return false;
@@ -116,18 +116,18 @@ export class ReadyPipeline {
     return true;
   }
 
-  #markPersisted(released: Message[]): void {
-    const before = this.#persisted;
-    this.#persisted += this.#appending;
-    this.#appending = 0;
-    for (const { ready } of this.#queue.slice(before, this.#persisted)) {
+  private markPersisted(released: Message[]): void {
+    const before = this.persisted;
+    this.persisted += this.appending;
+    this.appending = 0;
+    for (const { ready } of this.queue.slice(before, this.persisted)) {
       for (const message of ready.messagesAfterPersist) released.push(message);
       const durable = ready.entries.at(-1)?.index ?? ready.snapshot?.lastIncludedIndex;
-      if (durable !== undefined) this.#durableIndex = durable;
+      if (durable !== undefined) this.durableIndex = durable;
     }
     // Readys that are already queued may replace the end of what has just become durable.
-    for (const { ready } of this.#queue.slice(this.#persisted)) {
-      this.#durableIndex = Math.min(this.#durableIndex, lastIndexBefore(ready));
+    for (const { ready } of this.queue.slice(this.persisted)) {
+      this.durableIndex = Math.min(this.durableIndex, lastIndexBefore(ready));
     }
   }
 }

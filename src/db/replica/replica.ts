@@ -51,26 +51,26 @@ const RETRY_TICKS = 5;
 export class Replica {
   /** The datastore. Reads and watches are served from it between the turns. */
   readonly watchable: WatchableStore;
-  readonly #state: AppliedState;
-  readonly #wal: Wal;
-  readonly #node: RaftNode;
-  readonly #shared: Shared;
-  readonly #writes: Writes;
-  readonly #reads: Reads;
-  readonly #leases: Leases;
-  readonly #snapshots: Snapshots;
-  readonly #pipeline: ReadyPipeline;
-  readonly #maintenance: Maintenance;
-  readonly #background: Background;
-  readonly #applier: Applier;
-  #now: number;
-  #released: Message[] = [];
-  #isFlushDue = false;
+  private readonly state: AppliedState;
+  private readonly wal: Wal;
+  private readonly node: RaftNode;
+  private readonly shared: Shared;
+  private readonly writes: Writes;
+  private readonly reads: Reads;
+  private readonly leases: Leases;
+  private readonly snapshots: Snapshots;
+  private readonly pipeline: ReadyPipeline;
+  private readonly maintenance: Maintenance;
+  private readonly background: Background;
+  private readonly applier: Applier;
+  private now: number;
+  private released: Message[] = [];
+  private isFlushDue = false;
   /** Set at each tick, and when background work has ended. */
-  #isBackgroundDue = false;
+  private isBackgroundDue = false;
   /** The leader and term that the shell was last notified of. */
-  #told: { readonly leader: NodeId | undefined; readonly term: Term };
-  readonly #machine: StateMachine;
+  private told: { readonly leader: NodeId | undefined; readonly term: Term };
+  private readonly machine: StateMachine;
 
   /**
    * The repairs of `past.wal` must be done. Throws CorruptionError if the store doesn't fit the log, and StoreTooLargeError. A large store
@@ -86,12 +86,12 @@ export class Replica {
     const { watchable } = state;
     const { wal, engines } = past;
     this.watchable = watchable;
-    this.#state = state;
-    this.#wal = wal;
-    this.#node = node;
-    this.#now = now;
-    this.#told = { leader: undefined, term: node.term };
-    this.#shared = {
+    this.state = state;
+    this.wal = wal;
+    this.node = node;
+    this.now = now;
+    this.told = { leader: undefined, term: node.term };
+    this.shared = {
       self,
       node,
       watchable,
@@ -102,24 +102,24 @@ export class Replica {
       cluster: () => state.cluster,
       auth: () => state.auth,
     };
-    this.#writes = new Writes(this.#shared);
-    this.#reads = new Reads(this.#shared);
-    this.#leases = new Leases(this.#shared, this.#writes.proposals);
-    this.#snapshots = new Snapshots(this.#shared, {
+    this.writes = new Writes(this.shared);
+    this.reads = new Reads(this.shared);
+    this.leases = new Leases(this.shared, this.writes.proposals);
+    this.snapshots = new Snapshots(this.shared, {
       wal,
       engines,
       openStore: () => this.storeStream(),
-      ownStore: () => this.#ownStore(),
-      commitOwnStore: () => this.#maintenance.commitSoon(),
+      ownStore: () => this.ownStore(),
+      commitOwnStore: () => this.maintenance.commitSoon(),
     });
-    this.#pipeline = new ReadyPipeline(wal, node.lastIndex);
-    this.#maintenance = new Maintenance(watchable, limits, now);
-    this.#background = new Background(wal, this.#snapshots.compactor, now);
-    const applier = new Applier(this.#shared, this.#writes, this.#applyListener());
-    this.#applier = applier;
-    const { space } = this.#writes;
-    this.#machine = {
-      install: (snapshot) => this.#install(snapshot),
+    this.pipeline = new ReadyPipeline(wal, node.lastIndex);
+    this.maintenance = new Maintenance(watchable, limits, now);
+    this.background = new Background(wal, this.snapshots.compactor, now);
+    const applier = new Applier(this.shared, this.writes, this.applyListener());
+    this.applier = applier;
+    const { space } = this.writes;
+    this.machine = {
+      install: (snapshot) => this.install(snapshot),
       apply: (entry) => applier.apply(entry),
       get isBusy() {
         return applier.isBusy || space.awaitsCompaction;
@@ -129,13 +129,13 @@ export class Replica {
 
   /** One tick of the timer has passed. */
   tick(now: number): void {
-    this.#now = now;
-    this.#node.tick(now);
-    this.#isBackgroundDue = true;
-    this.#writes.tick(now);
-    this.#leases.tick(now);
-    this.#snapshots.tick();
-    this.#maintenance.tick(now, this.appliedIndex);
+    this.now = now;
+    this.node.tick(now);
+    this.isBackgroundDue = true;
+    this.writes.tick(now);
+    this.leases.tick(now);
+    this.snapshots.tick();
+    this.maintenance.tick(now, this.appliedIndex);
   }
 
   /**
@@ -143,16 +143,16 @@ export class Replica {
    * happens, and the result says what is wrong with it: close the connection.
    */
   receive(message: PeerMessage, now: number): string | undefined {
-    this.#now = now;
-    const fault = faultOf(message, { term: this.#node.term, appliedIndex: this.appliedIndex });
-    if (fault === undefined) this.#step(message, now);
+    this.now = now;
+    const fault = faultOf(message, { term: this.node.term, appliedIndex: this.appliedIndex });
+    if (fault === undefined) this.step(message, now);
     return fault;
   }
 
-  #step(message: PeerMessage, now: number): void {
-    const { self } = this.#shared;
-    const { proposals, leaderLog } = this.#writes;
-    const { sender, receiver } = this.#snapshots;
+  private step(message: PeerMessage, now: number): void {
+    const { self } = this.shared;
+    const { proposals, leaderLog } = this.writes;
+    const { sender, receiver } = this.snapshots;
     if (message.to !== self.node) return;
     switch (message.type) {
       case "ProposalsForwarded":
@@ -161,56 +161,56 @@ export class Replica {
         return proposals.refusedByLeader(message);
       case "LeasesAsked": {
         const { from: node, incarnation, requests } = message;
-        return this.#leases.leader.receive({ node, incarnation }, requests, now);
+        return this.leases.leader.receive({ node, incarnation }, requests, now);
       }
       case "LeasesAnswered":
-        if (message.incarnation === self.incarnation) this.#leases.questions.answered(message.answers);
+        if (message.incarnation === self.incarnation) this.leases.questions.answered(message.answers);
         return;
       case "StoreChunk":
         return receiver.receive(message);
       case "StoreChunkResponse":
         return sender.receive(message);
       case "InstallSnapshot":
-        this.#node.step(receiver.adapt(message), now);
+        this.node.step(receiver.adapt(message), now);
         // If Raft takes the snapshot, its store must be reserved before the chunks of another one arrive.
-        return this.#takeReadys();
+        return this.takeReadys();
       case "InstallSnapshotResponse":
         if (message.done) sender.installed(message.from);
-        return this.#node.step(message, now);
+        return this.node.step(message, now);
       default:
-        return this.#node.step(message, now);
+        return this.node.step(message, now);
     }
   }
 
   /** A peer has connected; `version` is the newest that both support. Called before its first message. */
   peerConnected(peer: MemberId, version: number, now: number): void {
-    this.#now = now;
-    this.#writes.leaderMembership.versions.set(nodeIdOf(peer), version);
-    this.#node.learnerRestarted(nodeIdOf(peer), now);
+    this.now = now;
+    this.writes.leaderMembership.versions.set(nodeIdOf(peer), version);
+    this.node.learnerRestarted(nodeIdOf(peer), now);
   }
 
   /** The process of another member has ended: its kernel has closed its connections, and refuses new ones. See RaftNode.peerDied. */
   peerDied(peer: MemberId, now: number): void {
-    this.#now = now;
-    this.#node.peerDied(nodeIdOf(peer), now);
+    this.now = now;
+    this.node.peerDied(nodeIdOf(peer), now);
   }
 
   /** The operations of Effects.append are done. */
   appendDone(now: number): void {
-    this.#now = now;
-    this.#pipeline.appendDone(this.#released);
+    this.now = now;
+    this.pipeline.appendDone(this.released);
   }
 
   /** The operations of Effects.background are done. */
   backgroundDone(now: number): void {
-    this.#now = now;
-    this.#background.done();
-    this.#isBackgroundDue = true;
+    this.now = now;
+    this.background.done();
+    this.isBackgroundDue = true;
   }
 
   /** An operation on the disk has failed. Returns the error to stop with; send and answer nothing afterwards. */
   diskFailed(cause: unknown): StorageError {
-    return this.#wal.fail(cause);
+    return this.wal.fail(cause);
   }
 
   /**
@@ -219,19 +219,19 @@ export class Replica {
    * when the command is certainly not in the log.
    */
   propose(command: MemberCommand, now: number): ProposeResult {
-    this.#now = now;
-    const { proposals, space } = this.#writes;
-    if (this.#state.isRemoved) return { accepted: false, reason: "removed" };
+    this.now = now;
+    const { proposals, space } = this.writes;
+    if (this.state.isRemoved) return { accepted: false, reason: "removed" };
     const reason = space.refusalOf(command);
     if (reason !== undefined) return { accepted: false, reason };
     if (command.type === "txn") return proposals.enqueue({ visitsMax: TXN_VISITS_MAX, ...command });
     if (command.type !== "lease-grant") return proposals.enqueue(command);
-    return proposals.enqueue({ ...command, ttlSeconds: Math.max(command.ttlSeconds, this.#leases.secondsMin) });
+    return proposals.enqueue({ ...command, ttlSeconds: Math.max(command.ttlSeconds, this.leases.secondsMin) });
   }
 
   /** No one waits for this proposal any more. "withdrawn": no leader received it, or ever will; "unknown": it may still be executed. */
   abandon(id: RequestId): "withdrawn" | "unknown" {
-    return this.#writes.proposals.abandon(id);
+    return this.writes.proposals.abandon(id);
   }
 
   /**
@@ -239,54 +239,54 @@ export class Replica {
    * known the read waits. Undefined: too many are pending.
    */
   readIndex(now: number): RequestId | undefined {
-    this.#now = now;
-    return this.#reads.join(now);
+    this.now = now;
+    return this.reads.join(now);
   }
 
   abandonRead(id: RequestId): void {
-    this.#reads.abandon(id);
+    this.reads.abandon(id);
   }
 
   /** Renews a lease. The question is repeated until the leader answers, or it is abandoned; a LeaseOutcome follows. */
   leaseKeepAlive(lease: LeaseId, now: number): RequestId | undefined {
-    this.#now = now;
-    return this.#leases.questions.ask("keep-alive", lease);
+    this.now = now;
+    return this.leases.questions.ask("keep-alive", lease);
   }
 
   leaseTimeToLive(lease: LeaseId, now: number): RequestId | undefined {
-    this.#now = now;
-    return this.#leases.questions.ask("time-to-live", lease);
+    this.now = now;
+    return this.leases.questions.ask("time-to-live", lease);
   }
 
   /** When each lease expires; undefined unless this replica leads. For display only: a deposed leader may still answer. */
   get leaseExpiries(): Leases["leader"]["expiries"] {
-    return this.#leases.leader.expiries;
+    return this.leases.leader.expiries;
   }
 
   abandonLease(id: RequestId): void {
-    this.#leases.questions.abandon(id);
+    this.leases.questions.abandon(id);
   }
 
   /** Hands over leadership. "started": it has happened when the leader changes; given up after an election timeout. */
   transferLeadership(target: MemberId, now: number): "started" | "not-leader" | "bad-target" {
-    this.#now = now;
-    const result = this.#node.transferLeadership(nodeIdOf(target), now);
+    this.now = now;
+    const result = this.node.transferLeadership(nodeIdOf(target), now);
     if (result.accepted) return "started";
     return result.reason === "not-leader" ? "not-leader" : "bad-target";
   }
 
   /** Everything since the last call. */
   takeEffects(now: number): Effects {
-    this.#now = now;
-    const append = this.#drive();
-    const background = this.#startBackground();
-    const leaderChange = this.#leaderChange();
-    return this.#shared.outbox.take({
+    this.now = now;
+    const append = this.drive();
+    const background = this.startBackground();
+    const leaderChange = this.leaderChange();
+    return this.shared.outbox.take({
       append,
       background,
       leaderChange,
-      removed: this.#state.isRemoved,
-      maintenanceDue: this.#applier.isBusy || this.#maintenance.isDue || this.#snapshots.receiver.isLoading,
+      removed: this.state.isRemoved,
+      maintenanceDue: this.applier.isBusy || this.maintenance.isDue || this.snapshots.receiver.isLoading,
     });
   }
 
@@ -296,214 +296,213 @@ export class Replica {
    * the effects afterwards, as after an event.
    */
   maintain(now: number): boolean {
-    this.#now = now;
-    if (this.#applier.isBusy) this.#proceed();
-    const { outbox } = this.#shared;
+    this.now = now;
+    if (this.applier.isBusy) this.proceed();
+    const { outbox } = this.shared;
     // A new store may have revoked the permissions of watchers. They catch up after the shell has been notified.
-    if (this.#applier.isBusy || outbox.storeReplaced) return true;
-    const { receiver } = this.#snapshots;
+    if (this.applier.isBusy || outbox.storeReplaced) return true;
+    const { receiver } = this.snapshots;
     receiver.load();
-    const { synced, compacted } = this.#maintenance.work(now, this.appliedIndex);
+    const { synced, compacted } = this.maintenance.work(now, this.appliedIndex);
     outbox.watchersHaveNews ||= synced;
     outbox.compacted ||= compacted;
-    return this.#maintenance.isDue || receiver.isLoading;
+    return this.maintenance.isDue || receiver.isLoading;
   }
 
-  #proceed(): void {
-    const isShortOfMemory = this.#writes.space.hasTooManyRows;
-    if (!this.#maintenance.relieve({ isShortOfMemory })) this.#applier.proceed();
+  private proceed(): void {
+    const isShortOfMemory = this.writes.space.hasTooManyRows;
+    if (!this.maintenance.relieve({ isShortOfMemory })) this.applier.proceed();
   }
 
   /** Calls `listener` when `maintain` has work although no event has happened. It may be called during an event, and must only take note. */
   onMaintenanceDue(listener: () => void): void {
-    this.#maintenance.onDue(listener);
+    this.maintenance.onDue(listener);
   }
 
   /** Commits the store and flushes the log, before a clean shutdown. Perform the effects that follow. */
   flush(now: number): void {
-    this.#now = now;
-    while (this.#applier.isBusy) this.#applier.proceed();
-    while (this.#writes.space.awaitsCompaction)
-      this.watchable.store.continueCompaction(this.#shared.limits.compactedRecords);
-    this.#maintenance.commit(now, this.appliedIndex);
-    this.#isFlushDue = true;
+    this.now = now;
+    while (this.applier.isBusy) this.applier.proceed();
+    while (this.writes.space.awaitsCompaction)
+      this.watchable.store.continueCompaction(this.shared.limits.compactedRecords);
+    this.maintenance.commit(now, this.appliedIndex);
+    this.isFlushDue = true;
   }
 
   get role(): Role {
-    return this.#node.role;
+    return this.node.role;
   }
   get term(): Term {
-    return this.#node.term;
+    return this.node.term;
   }
   get leader(): NodeId | undefined {
-    return this.#node.leader;
+    return this.node.leader;
   }
   get commitIndex(): LogIndex {
-    return this.#node.commitIndex;
+    return this.node.commitIndex;
   }
   /** The last index of the log, committed or not. */
   get lastIndex(): LogIndex {
-    return this.#node.lastIndex;
+    return this.node.lastIndex;
   }
   /** An entry of the log; undefined: it was compacted, or isn't there yet. */
   entryAt(index: LogIndex): Entry | undefined {
-    return this.#node.entries({ from: index, to: index })?.[0];
+    return this.node.entries({ from: index, to: index })?.[0];
   }
   /** The last index whose entry is in the store. */
   get appliedIndex(): LogIndex {
-    return this.#applier.appliedIndex;
+    return this.applier.appliedIndex;
   }
   /** Whether this member is meant to stay a learner. */
   get isLearner(): boolean {
-    const { node } = this.#shared.self;
-    return this.#state.cluster.membership.learners.includes(node) && this.#state.cluster.hasPlace(node);
+    const { node } = this.shared.self;
+    return this.state.cluster.membership.learners.includes(node) && this.state.cluster.hasPlace(node);
   }
   /** The members whose votes count. New voters are among them once they have caught up. */
   voters(): readonly MemberId[] {
-    return this.#state.cluster.membership.voters.map(memberIdOf);
+    return this.state.cluster.membership.voters.map(memberIdOf);
   }
   /** Sorted by id. */
   members(): readonly ClusterMember[] {
-    return this.#state.cluster.members();
+    return this.state.cluster.members();
   }
   alarms(): readonly Alarm[] {
-    return this.#state.cluster.alarms();
+    return this.state.cluster.alarms();
   }
   /** A new object after Effects.storeReplaced. */
   get auth(): AuthState {
-    return this.#state.auth;
+    return this.state.auth;
   }
   /** To compare with those of other members at the same index; see state-hashes.ts. */
   stateHashes(): readonly StateHash[] {
-    return this.#state.hashes.list(this.appliedIndex, this.watchable.store);
+    return this.state.hashes.list(this.appliedIndex, this.watchable.store);
   }
   /** Every member supports at least this version; refuse peers that don't. Changes with Effects.membersChanged. */
   get clusterVersion(): number {
-    return this.#state.cluster.version;
+    return this.state.cluster.version;
   }
   /** Whether a removed member had this id. Remembered since version 2 of the cluster. */
   wasRemoved(id: MemberId): boolean {
-    return this.#state.cluster.wasRemoved(id);
+    return this.state.cluster.wasRemoved(id);
   }
   /** A copy of Raft's state, for display. */
   raftStatus(): RaftStatus {
-    return this.#node.status();
+    return this.node.status();
   }
   /** Proposals without an outcome. */
   get pendingProposals(): number {
-    return this.#writes.proposals.count;
+    return this.writes.proposals.count;
   }
 
   /** The store as a stream, and the index that it has applied. While a command is being applied or committed: as of the last commit. */
   storeStream(): StoreStream {
     const { store } = this.watchable;
-    if (!this.#applier.isBusy && !store.isCommitting) this.#maintenance.commit(this.#now, this.appliedIndex);
-    return { appliedIndex: store.appliedIndex, chunks: store.snapshot(this.#shared.limits.storeChunkBytes) };
+    if (!this.applier.isBusy && !store.isCommitting) this.maintenance.commit(this.now, this.appliedIndex);
+    return { appliedIndex: store.appliedIndex, chunks: store.snapshot(this.shared.limits.storeChunkBytes) };
   }
 
   /** The store as a file of etcd's. Not allowed while it `isApplying`. */
   backup(): Backup {
-    this.#maintenance.commit(this.#now, this.appliedIndex);
-    return this.watchable.store.backup(bucketsOf(this.#state.auth));
+    this.maintenance.commit(this.now, this.appliedIndex);
+    return this.watchable.store.backup(bucketsOf(this.state.auth));
   }
 
   /** Does everything that is possible without waiting for the disk or the peers. */
-  #drive(): Work | undefined {
-    const { self, outbox } = this.#shared;
-    const now = this.#now;
+  private drive(): Work | undefined {
+    const { self, outbox } = this.shared;
+    const now = this.now;
     let append: Work | undefined;
     do {
-      this.#writes.proposals.giveToLeader(now);
-      this.#reads.askLeader(now);
-      this.#leases.exchange(now, this.appliedIndex);
-      this.#takeReadys();
-      append ??= this.#pipeline.startAppend(this.#released, { flush: this.#isFlushDue });
-    } while (this.#pipeline.process(this.#node, this.#machine) || this.#node.hasReady());
-    if (append !== undefined || this.#pipeline.isIdle) this.#isFlushDue = false;
-    for (const message of this.#released) outbox.messages.push(message);
-    this.#released = [];
-    if (this.#state.cluster.hasPlace(self.node) && !this.watchable.store.isReplaced)
-      this.#reads.serve(this.appliedIndex);
+      this.writes.proposals.giveToLeader(now);
+      this.reads.askLeader(now);
+      this.leases.exchange(now, this.appliedIndex);
+      this.takeReadys();
+      append ??= this.pipeline.startAppend(this.released, { flush: this.isFlushDue });
+    } while (this.pipeline.process(this.node, this.machine) || this.node.hasReady());
+    if (append !== undefined || this.pipeline.isIdle) this.isFlushDue = false;
+    for (const message of this.released) outbox.messages.push(message);
+    this.released = [];
+    if (this.state.cluster.hasPlace(self.node) && !this.watchable.store.isReplaced) this.reads.serve(this.appliedIndex);
     return append;
   }
 
-  #takeReadys(): void {
-    while (this.#node.hasReady()) this.#takeReady(this.#node.ready());
+  private takeReadys(): void {
+    while (this.node.hasReady()) this.takeReady(this.node.ready());
   }
 
-  #takeReady(ready: Ready): void {
-    const { sender, receiver } = this.#snapshots;
+  private takeReady(ready: Ready): void {
+    const { sender, receiver } = this.snapshots;
     for (const message of ready.messages) {
-      this.#shared.outbox.messages.push(message.type === "InstallSnapshot" ? sender.pass(message) : message);
+      this.shared.outbox.messages.push(message.type === "InstallSnapshot" ? sender.pass(message) : message);
     }
-    for (const read of ready.readStates) this.#reads.confirm(read);
+    for (const read of ready.readStates) this.reads.confirm(read);
     const ticket = ready.snapshot && decodeTicket(ready.snapshot.state);
     if (ticket !== undefined) receiver.reserve(ticket.engine);
-    this.#pipeline.add(ready);
+    this.pipeline.add(ready);
   }
 
   /** The snapshot is durable, and with it the name of the engine in its ticket. */
-  #install({ membership, state }: Snapshot): void {
+  private install({ membership, state }: Snapshot): void {
     const ticket = decodeTicket(state);
     assert(ticket !== undefined, "a snapshot holds the ticket of a store");
-    this.#writes.proposals.snapshotInstalled();
-    if (ticket.engine !== this.#state.engine) this.#applier.begin(this.#replacingStore(ticket.engine, membership));
+    this.writes.proposals.snapshotInstalled();
+    if (ticket.engine !== this.state.engine) this.applier.begin(this.replacingStore(ticket.engine, membership));
   }
 
-  #ownStore(): OwnStore {
+  private ownStore(): OwnStore {
     const durableIndex = this.watchable.store.durableAppliedIndex;
-    const { spareBytes } = this.#writes.space;
-    return { engine: this.#state.engine, appliedIndex: this.appliedIndex, durableIndex, spareBytes };
+    const { spareBytes } = this.writes.space;
+    return { engine: this.state.engine, appliedIndex: this.appliedIndex, durableIndex, spareBytes };
   }
 
-  *#replacingStore(engine: string, membership: Membership): Steps<void> {
-    const { outbox } = this.#shared;
-    const store = yield* this.#snapshots.receiver.take(engine, (received) => this.#state.openingInstead(received));
-    this.#state.replace(store, { engine, membership });
-    this.#applier.storeReplaced();
+  private *replacingStore(engine: string, membership: Membership): Steps<void> {
+    const { outbox } = this.shared;
+    const store = yield* this.snapshots.receiver.take(engine, (received) => this.state.openingInstead(received));
+    this.state.replace(store, { engine, membership });
+    this.applier.storeReplaced();
     outbox.membersChanged = true;
     outbox.storeReplaced = true;
     outbox.watchersHaveNews = true;
   }
 
-  #applyListener(): ApplyListener {
-    const { outbox } = this.#shared;
+  private applyListener(): ApplyListener {
+    const { outbox } = this.shared;
     return {
-      reached: (term) => this.#reached(term),
+      reached: (term) => this.reached(term),
       applied: (command, result) => {
         outbox.watchersHaveNews = true;
-        this.#leases.leader.applied(command, result, this.#now);
+        this.leases.leader.applied(command, result, this.now);
         if ("type" in result && result.type === "members") outbox.membersChanged = true;
         if ("type" in result && result.type === "alarms") outbox.alarmsChanged = true;
       },
       membershipApplied: (membership) => {
         outbox.membersChanged = true;
-        this.#state.membershipApplied(membership);
+        this.state.membershipApplied(membership);
       },
-      entryApplied: (index) => this.#state.hashes.applied(index, this.watchable.store),
+      entryApplied: (index) => this.state.hashes.applied(index, this.watchable.store),
     };
   }
 
   /** A leader has applied every entry of earlier terms once it reaches the first of its own. */
-  #reached(term: Term): void {
-    if (this.#leases.leader.takeOver(term, this.#now)) this.#writes.leaderMembership.tookOver(this.#now);
+  private reached(term: Term): void {
+    if (this.leases.leader.takeOver(term, this.now)) this.writes.leaderMembership.tookOver(this.now);
   }
 
-  #leaderChange(): Effects["leaderChange"] {
-    const { leader, term } = this.#node;
-    if (leader === this.#told.leader && term === this.#told.term) return undefined;
-    this.#told = { leader, term };
-    return this.#told;
+  private leaderChange(): Effects["leaderChange"] {
+    const { leader, term } = this.node;
+    if (leader === this.told.leader && term === this.told.term) return undefined;
+    this.told = { leader, term };
+    return this.told;
   }
 
-  #startBackground(): Work | undefined {
-    if (!this.#isBackgroundDue) return undefined;
-    this.#isBackgroundDue = false;
+  private startBackground(): Work | undefined {
+    if (!this.isBackgroundDue) return undefined;
+    this.isBackgroundDue = false;
     const { durableAppliedIndex: durableIndex, revision } = this.watchable.store;
     // A new store is at revision 1, and no entry adds more than one revision.
     const beganFull = revision > this.appliedIndex + 1;
-    const isStreaming = this.#node.isSendingSnapshot;
-    const state = { engine: this.#state.engine, durableIndex, isStreaming, beganFull };
-    return this.#background.start(state, { idle: this.#pipeline.isIdle, now: this.#now });
+    const isStreaming = this.node.isSendingSnapshot;
+    const state = { engine: this.state.engine, durableIndex, isStreaming, beganFull };
+    return this.background.start(state, { idle: this.pipeline.isIdle, now: this.now });
   }
 }

@@ -35,7 +35,7 @@ export class LogPosition {
   apply(item: Item): string | undefined {
     switch (item.type) {
       case "entry":
-        return this.#applyEntry(item.entry.index);
+        return this.applyEntry(item.entry.index);
       case "hard state":
         this.hardState = item.hardState;
         return item.hardState.commitIndex > this.lastIndex
@@ -57,7 +57,7 @@ export class LogPosition {
     }
   }
 
-  #applyEntry(index: LogIndex): string | undefined {
+  private applyEntry(index: LogIndex): string | undefined {
     const compacted = this.snapshots[this.snapshots.length - 1]?.index ?? 0;
     if (index > this.lastIndex + 1) return `entry ${index} leaves a gap after entry ${this.lastIndex}`;
     if (index <= compacted) return `entry ${index} replaces what the snapshot of index ${compacted} stands for`;

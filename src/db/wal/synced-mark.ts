@@ -23,12 +23,12 @@ interface Slot {
 
 /** Two slots, written in turn, each in a sector of its own: one of them is always whole. */
 export class SyncedMark {
-  readonly #salt: number;
-  #slot: Slot;
+  private readonly salt: number;
+  private slot: Slot;
 
   private constructor(salt: number, slot: Slot) {
-    this.#salt = salt;
-    this.#slot = slot;
+    this.salt = salt;
+    this.slot = slot;
   }
 
   /** A mark that says 0, and what puts it on the disk: aside first, for a mark is never half there. */
@@ -65,14 +65,14 @@ export class SyncedMark {
   static readonly settle: readonly DiskOperation[] = [{ type: "sync", name: MARK_FILE }];
 
   get sequence(): number {
-    return this.#slot.sequence;
+    return this.slot.sequence;
   }
 
   /** Raises the mark; the operations make it durable. */
   raise(sequence: number): readonly DiskOperation[] {
-    const slot = { sequence, counter: this.#slot.counter + 1 };
-    this.#slot = slot;
-    const bytes = encodeSlot(slot, this.#salt);
+    const slot = { sequence, counter: this.slot.counter + 1 };
+    this.slot = slot;
+    const bytes = encodeSlot(slot, this.salt);
     return [
       { type: "write", name: MARK_FILE, at: slotAt(slot.counter), bytes },
       { type: "sync", name: MARK_FILE },

@@ -60,50 +60,50 @@ export interface OpenedWal {
 
 /** Two lanes of work may be in flight, each with one piece: appends (`append`), and background work (`saveSnapshot`, `background`). */
 export class Wal {
-  readonly #identity: Identity;
-  readonly #nonce: number;
-  readonly #segmentBytes: number;
-  readonly #mark: SyncedMark;
-  #segments: readonly SegmentSpan[];
+  private readonly identity: Identity;
+  private readonly nonce: number;
+  private readonly segmentBytes: number;
+  private readonly mark: SyncedMark;
+  private segments: readonly SegmentSpan[];
   /** The last of them that has its name for good: an append may be making the next one. */
-  #lastNamed: number;
+  private lastNamed: number;
   /** The file that records are written to. Each one needs it, and a new string would have to be hashed again. */
-  #openSegment: string;
-  #end: SegmentEnd;
+  private openSegment: string;
+  private end: SegmentEnd;
   /** The position after everything that was handed out, and after what is durable of it. */
-  #position: LogPosition;
-  #durable: LogPosition;
-  #syncedSequence: number;
+  private position: LogPosition;
+  private durable: LogPosition;
+  private syncedSequence: number;
   /** A hard state that differs only in its commit index. It isn't worth its own sync, so it is written with the next record. */
-  #lazy: HardState | undefined;
+  private lazy: HardState | undefined;
   /** Items that need a record soon. */
-  #due: Item[] = [];
+  private due: Item[] = [];
   /** "taken": the spare file is being renamed; until then no new one may have its name. */
-  #spare: "none" | "preparing" | "ready" | "taken" = "none";
-  #appending = false;
-  #inBackground = false;
+  private spare: "none" | "preparing" | "ready" | "taken" = "none";
+  private appending = false;
+  private inBackground = false;
   /** Snapshots or segments have become durable since `#prune` last found nothing to remove. */
-  #mayPrune = true;
+  private mayPrune = true;
   /** The existing snapshot files. */
-  readonly #snapshotFiles: Set<string>;
-  #failure: string | undefined;
+  private readonly snapshotFiles: Set<string>;
+  private failure: string | undefined;
 
   private constructor(
     { identity, nonce, segmentBytes }: Required<WalOptions>,
     past: Omit<Past, "recovered" | "repairs">,
   ) {
-    this.#identity = identity;
-    this.#nonce = nonce;
-    this.#segmentBytes = segmentBytes;
-    this.#mark = past.mark;
-    this.#segments = past.segments;
-    this.#lastNamed = this.#lastSegment;
-    this.#openSegment = segmentName(this.#lastSegment);
-    this.#end = past.end;
-    this.#position = past.position;
-    this.#durable = past.position.copy();
-    this.#syncedSequence = past.end.sequence - 1;
-    this.#snapshotFiles = new Set(past.position.snapshots.map(snapshotName));
+    this.identity = identity;
+    this.nonce = nonce;
+    this.segmentBytes = segmentBytes;
+    this.mark = past.mark;
+    this.segments = past.segments;
+    this.lastNamed = this.lastSegment;
+    this.openSegment = segmentName(this.lastSegment);
+    this.end = past.end;
+    this.position = past.position;
+    this.durable = past.position.copy();
+    this.syncedSequence = past.end.sequence - 1;
+    this.snapshotFiles = new Set(past.position.snapshots.map(snapshotName));
   }
 
   /**
@@ -124,7 +124,7 @@ export class Wal {
   }
 
   get lastIndex(): LogIndex {
-    return this.#position.lastIndex;
+    return this.position.lastIndex;
   }
 
   /**
@@ -132,30 +132,30 @@ export class Wal {
    * alone waits for the next record, unless `flush`. Throws StorageError after a failure.
    */
   append(batches: readonly Batch[], { flush = false } = {}): Work | undefined {
-    this.#requireAlive();
-    assert(!this.#appending, "a record is written only when the one before is synced");
-    const items = this.#itemsOf(batches, flush);
+    this.requireAlive();
+    assert(!this.appending, "a record is written only when the one before is synced");
+    const items = this.itemsOf(batches, flush);
     if (items.length === 0) return undefined;
-    this.#appending = true;
-    const previous = this.#position.copy();
+    this.appending = true;
+    const previous = this.position.copy();
     for (const item of items) {
-      const wrong = this.#position.apply(item);
+      const wrong = this.position.apply(item);
       assert(wrong === undefined, `a batch fits the log: ${wrong}`);
     }
-    const position = this.#position.copy();
+    const position = this.position.copy();
     const snapshots = batches.flatMap(({ snapshot }) => snapshot ?? []);
-    const operations = this.#write(items, previous);
+    const operations = this.write(items, previous);
     return {
-      operations: snapshots.length === 0 ? operations : this.#withSnapshots(snapshots, operations),
+      operations: snapshots.length === 0 ? operations : this.withSnapshots(snapshots, operations),
       batches,
       done: () => {
-        this.#appending = false;
-        this.#mayPrune ||= position.snapshots !== this.#durable.snapshots || this.#lastNamed !== this.#lastSegment;
-        this.#lastNamed = this.#lastSegment;
-        if (this.#spare === "taken") this.#spare = "none";
-        this.#durable = position;
-        for (const snapshot of snapshots) this.#snapshotFiles.add(snapshotName(placeOf(snapshot)));
-        this.#syncedSequence = this.#end.sequence - 1;
+        this.appending = false;
+        this.mayPrune ||= position.snapshots !== this.durable.snapshots || this.lastNamed !== this.lastSegment;
+        this.lastNamed = this.lastSegment;
+        if (this.spare === "taken") this.spare = "none";
+        this.durable = position;
+        for (const snapshot of snapshots) this.snapshotFiles.add(snapshotName(placeOf(snapshot)));
+        this.syncedSequence = this.end.sequence - 1;
       },
     };
   }
@@ -163,19 +163,19 @@ export class Wal {
   /** Makes a snapshot of this log durable. The next append then records it, and the log before it may be deleted. */
   saveSnapshot(snapshot: Snapshot): Work {
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
-    assert(index <= this.#durable.lastIndex, "a snapshot stands for durable entries");
-    return this.#background(writeSnapshot(snapshot, { identity: this.#identity, nonce: this.#nonce }), () => {
-      this.#mayPrune = true;
+    assert(index <= this.durable.lastIndex, "a snapshot stands for durable entries");
+    return this.backgroundWork(writeSnapshot(snapshot, { identity: this.identity, nonce: this.nonce }), () => {
+      this.mayPrune = true;
       // A later snapshot from the leader may have replaced the log meanwhile.
-      const latest = this.#position.snapshots[this.#position.snapshots.length - 1];
-      if (latest === undefined || latest.index < index) this.#due.push({ type: "compacted", index, term });
-      this.#snapshotFiles.add(snapshotName({ index, term }));
+      const latest = this.position.snapshots[this.position.snapshots.length - 1];
+      if (latest === undefined || latest.index < index) this.due.push({ type: "compacted", index, term });
+      this.snapshotFiles.add(snapshotName({ index, term }));
     });
   }
 
   /** Whether a saved snapshot needs an append, even an empty one. */
   get isAppendDue(): boolean {
-    return this.#due.length > 0;
+    return this.due.length > 0;
   }
 
   /**
@@ -183,27 +183,27 @@ export class Wal {
    * Undefined: there is none, or some is in flight.
    */
   background({ isMarkDue }: { readonly isMarkDue: boolean }): Work | undefined {
-    this.#requireAlive();
-    if (this.#inBackground) return undefined;
-    return (isMarkDue ? this.#raiseMark() : undefined) ?? this.#prune() ?? this.#prepareSpare();
+    this.requireAlive();
+    if (this.inBackground) return undefined;
+    return (isMarkDue ? this.raiseMark() : undefined) ?? this.prune() ?? this.prepareSpare();
   }
 
   /** The disk has failed: it isn't known what is durable, so nothing more is written. Returns the error to stop with. */
   fail(cause: unknown): StorageError {
-    this.#failure ??= cause instanceof Error ? cause.message : String(cause);
-    return new StorageError(this.#failure, { cause });
+    this.failure ??= cause instanceof Error ? cause.message : String(cause);
+    return new StorageError(this.failure, { cause });
   }
 
-  #requireAlive(): void {
-    if (this.#failure !== undefined) throw new StorageError(this.#failure);
+  private requireAlive(): void {
+    if (this.failure !== undefined) throw new StorageError(this.failure);
   }
 
-  #itemsOf(batches: readonly Batch[], flush: boolean): Item[] {
-    const items: Item[] = this.#due;
-    this.#due = [];
-    let hardState = this.#lazy;
+  private itemsOf(batches: readonly Batch[], flush: boolean): Item[] {
+    const items: Item[] = this.due;
+    this.due = [];
+    let hardState = this.lazy;
     let urgent = flush && hardState !== undefined;
-    const promised = this.#position.hardState;
+    const promised = this.position.hardState;
     for (const batch of batches) {
       if (batch.snapshot !== undefined) items.push(installed(batch.snapshot));
       for (const entry of batch.entries) items.push({ type: "entry", entry });
@@ -211,19 +211,19 @@ export class Wal {
     }
     if (hardState !== undefined) urgent ||= flush || !samePromise(promised, hardState);
     const isNeeded = urgent || items.length > 0;
-    this.#lazy = isNeeded ? undefined : hardState;
+    this.lazy = isNeeded ? undefined : hardState;
     if (isNeeded && hardState !== undefined) items.push({ type: "hard state", hardState });
     return items;
   }
 
   /** Writes and syncs the record, in the current segment, or in the next one if that is full. */
-  #write(items: readonly Item[], previous: LogPosition): readonly DiskOperation[] {
-    const { sequence, chain, salt, at } = this.#end;
+  private write(items: readonly Item[], previous: LogPosition): readonly DiskOperation[] {
+    const { sequence, chain, salt, at } = this.end;
     const record = encodeRecord(items, { sequence, previous: chain, salt });
     const end = at + record.bytes.length;
-    if (end > this.#segmentBytes) return this.#writeSegment(items, previous);
-    this.#end = { sequence: sequence + 1, chain: record.chain, salt, at: end };
-    const name = this.#openSegment;
+    if (end > this.segmentBytes) return this.writeSegment(items, previous);
+    this.end = { sequence: sequence + 1, chain: record.chain, salt, at: end };
+    const name = this.openSegment;
     return [
       { type: "write", name, at, bytes: record.bytes },
       { type: "sync", name },
@@ -231,81 +231,84 @@ export class Wal {
   }
 
   /** The content comes first, the name last: a segment with its name begins with a whole record. */
-  #writeSegment(items: readonly Item[], previous: LogPosition): readonly DiskOperation[] {
-    const number = this.#lastSegment + 1;
-    const { sequence: firstSequence, chain } = this.#end;
-    const header = { identity: this.#identity, nonce: this.#nonce, number, firstSequence, chain };
+  private writeSegment(items: readonly Item[], previous: LogPosition): readonly DiskOperation[] {
+    const number = this.lastSegment + 1;
+    const { sequence: firstSequence, chain } = this.end;
+    const header = { identity: this.identity, nonce: this.nonce, number, firstSequence, chain };
     const { bytes, end } = beginSegment([...previous.items, ...items], header);
-    this.#end = end;
-    this.#segments = [...this.#segments, { number, startIndex: previous.lastIndex }];
+    this.end = end;
+    this.segments = [...this.segments, { number, startIndex: previous.lastIndex }];
     const to = segmentName(number);
-    this.#openSegment = to;
-    const isSpare = this.#spare === "ready";
+    this.openSegment = to;
+    const isSpare = this.spare === "ready";
     const from = isSpare ? SPARE_FILE : `${to}.new`;
-    if (isSpare) this.#spare = "taken";
+    if (isSpare) this.spare = "taken";
     return [
-      ...(isSpare ? [] : [{ type: "create" as const, name: from, length: Math.max(this.#segmentBytes, bytes.length) }]),
+      ...(isSpare ? [] : [{ type: "create" as const, name: from, length: Math.max(this.segmentBytes, bytes.length) }]),
       ...named(bytes, { from, to }),
     ];
   }
 
-  *#withSnapshots(snapshots: readonly Snapshot[], operations: readonly DiskOperation[]): Generator<DiskOperation> {
-    for (const snapshot of snapshots) yield* writeSnapshot(snapshot, { identity: this.#identity, nonce: this.#nonce });
+  private *withSnapshots(
+    snapshots: readonly Snapshot[],
+    operations: readonly DiskOperation[],
+  ): Generator<DiskOperation> {
+    for (const snapshot of snapshots) yield* writeSnapshot(snapshot, { identity: this.identity, nonce: this.nonce });
     yield* operations;
   }
 
-  get #lastSegment(): number {
-    return this.#segments[this.#segments.length - 1]?.number ?? 0;
+  private get lastSegment(): number {
+    return this.segments[this.segments.length - 1]?.number ?? 0;
   }
 
-  #background(operations: Iterable<DiskOperation>, done: () => void): Work {
-    this.#requireAlive();
-    assert(!this.#inBackground, "one piece of background work at a time");
-    this.#inBackground = true;
+  private backgroundWork(operations: Iterable<DiskOperation>, done: () => void): Work {
+    this.requireAlive();
+    assert(!this.inBackground, "one piece of background work at a time");
+    this.inBackground = true;
     const finish = () => {
-      this.#inBackground = false;
+      this.inBackground = false;
       done();
     };
     return { operations, done: finish };
   }
 
   /** Deletes segments that the oldest kept snapshot replaces, and snapshots that aren't kept. */
-  #prune(): Work | undefined {
-    if (!this.#mayPrune) return undefined;
-    const { compactedIndex } = this.#durable;
+  private prune(): Work | undefined {
+    if (!this.mayPrune) return undefined;
+    const { compactedIndex } = this.durable;
     // The entries of a segment that are still part of the log end where the next segment begins.
-    const kept = this.#segments.findLastIndex(({ number, startIndex }) => {
-      return number <= this.#lastNamed && startIndex <= compactedIndex;
+    const kept = this.segments.findLastIndex(({ number, startIndex }) => {
+      return number <= this.lastNamed && startIndex <= compactedIndex;
     });
-    const removed = this.#segments.slice(0, Math.max(0, kept));
-    const due = this.#due.flatMap((item) => (item.type === "compacted" ? [item] : []));
-    const needed = new Set([...this.#durable.snapshots, ...this.#position.snapshots, ...due].map(snapshotName));
-    const snapshots = [...this.#snapshotFiles].filter((name) => !needed.has(name));
-    this.#mayPrune = removed.length > 0 || snapshots.length > 0;
-    if (!this.#mayPrune) return undefined;
-    this.#segments = this.#segments.slice(removed.length);
-    for (const name of snapshots) this.#snapshotFiles.delete(name);
+    const removed = this.segments.slice(0, Math.max(0, kept));
+    const due = this.due.flatMap((item) => (item.type === "compacted" ? [item] : []));
+    const needed = new Set([...this.durable.snapshots, ...this.position.snapshots, ...due].map(snapshotName));
+    const snapshots = [...this.snapshotFiles].filter((name) => !needed.has(name));
+    this.mayPrune = removed.length > 0 || snapshots.length > 0;
+    if (!this.mayPrune) return undefined;
+    this.segments = this.segments.slice(removed.length);
+    for (const name of snapshots) this.snapshotFiles.delete(name);
     const names = [...removed.map(({ number }) => segmentName(number)), ...snapshots];
     const operations: DiskOperation[] = names.map((name) => ({ type: "remove", name }));
-    return this.#background([...operations, { type: "sync-directory" }], () => undefined);
+    return this.backgroundWork([...operations, { type: "sync-directory" }], () => undefined);
   }
 
   /** Fills the next segment with zeros, once the current one is half full. */
-  #prepareSpare(): Work | undefined {
-    if (this.#spare !== "none" || this.#end.at * 2 < this.#segmentBytes) return undefined;
-    this.#spare = "preparing";
+  private prepareSpare(): Work | undefined {
+    if (this.spare !== "none" || this.end.at * 2 < this.segmentBytes) return undefined;
+    this.spare = "preparing";
     const operations: DiskOperation[] = [
-      { type: "create", name: SPARE_FILE, length: this.#segmentBytes },
+      { type: "create", name: SPARE_FILE, length: this.segmentBytes },
       { type: "sync", name: SPARE_FILE },
     ];
-    return this.#background(operations, () => {
-      this.#spare = "ready";
+    return this.backgroundWork(operations, () => {
+      this.spare = "ready";
     });
   }
 
-  #raiseMark(): Work | undefined {
-    if (this.#mark.sequence >= this.#syncedSequence) return undefined;
-    return this.#background(this.#mark.raise(this.#syncedSequence), () => undefined);
+  private raiseMark(): Work | undefined {
+    if (this.mark.sequence >= this.syncedSequence) return undefined;
+    return this.backgroundWork(this.mark.raise(this.syncedSequence), () => undefined);
   }
 }
 

@@ -17,16 +17,16 @@ const STREAM_ID_MAX = 0x7fff_ffff;
 const PING_PAYLOAD = new Uint8Array(8);
 
 export class ClientConnection extends Connection<ClientStream> {
-  readonly #options: ClientOptions;
-  #nextStream = 1;
-  #responseFrames = 0;
-  #isPingPending = false;
+  private readonly options: ClientOptions;
+  private nextStream = 1;
+  private _responseFrames = 0;
+  private _isPingPending = false;
   /** The number of streams that the server allows to be open. */
-  #streamsMax = Number.POSITIVE_INFINITY;
+  private streamsMax = Number.POSITIVE_INFINITY;
 
   constructor(options: ClientOptions) {
     super(options, { peer: "server", preface: PREFACE });
-    this.#options = options;
+    this.options = options;
     this.sendSettings([[SETTING.enablePush, 0]]);
   }
 
@@ -37,28 +37,28 @@ export class ClientConnection extends Connection<ClientStream> {
 
   /** The number of streams that can be opened now. */
   get freeStreams(): number {
-    return this.hasSettings && !this.isEnding ? Math.max(0, this.#streamsMax - this.streams.size) : 0;
+    return this.hasSettings && !this.isEnding ? Math.max(0, this.streamsMax - this.streams.size) : 0;
   }
 
   /** Whether no further stream can ever be opened. */
   get isEnding(): boolean {
-    return this.state !== "open" || this.#nextStream > STREAM_ID_MAX;
+    return this.state !== "open" || this.nextStream > STREAM_ID_MAX;
   }
 
   /** Frames of responses received; answers to pings and settings don't count. */
   get responseFrames(): number {
-    return this.#responseFrames;
+    return this._responseFrames;
   }
 
   /** Whether a ping was sent, and no acknowledgement has arrived since. */
   get isPingPending(): boolean {
-    return this.#isPingPending;
+    return this._isPingPending;
   }
 
   /** Starts a request with a header block made by `encodeHeaders`. Only while `canOpen`. */
   open(headers: Uint8Array, listener: ResponseListener): ClientStream {
-    const stream = new ClientStream(this.#nextStream, { port: this.sender, windowBytes: this.windowBytes });
-    this.#nextStream += 2;
+    const stream = new ClientStream(this.nextStream, { port: this.sender, windowBytes: this.windowBytes });
+    this.nextStream += 2;
     stream.listener = listener;
     this.streams.set(stream.id, stream);
     this.sender.headers(stream, headers, { endStream: false });
@@ -67,13 +67,13 @@ export class ClientConnection extends Connection<ClientStream> {
 
   /** Makes the server send something, whatever else it does. */
   ping(): void {
-    this.#isPingPending = true;
+    this._isPingPending = true;
     this.sender.frame(FRAME.ping, { flags: 0, stream: 0 }, PING_PAYLOAD);
   }
 
   lost(): void {
     this.state = "closed";
-    this.#finishAll(() => ({ type: "lost" }));
+    this.finishAll(() => ({ type: "lost" }));
   }
 
   protected get lastPeerStream(): number {
@@ -81,11 +81,11 @@ export class ClientConnection extends Connection<ClientStream> {
   }
 
   protected isIdle(id: number): boolean {
-    return id >= this.#nextStream || id % 2 === 0;
+    return id >= this.nextStream || id % 2 === 0;
   }
 
   protected headersReceived({ stream: id, fields, endStream }: Headers): void {
-    this.#responseFrames++;
+    this._responseFrames++;
     const stream = this.streams.get(id);
     if (stream === undefined) {
       if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, `an answer on stream ${id}, which is idle`);
@@ -99,7 +99,7 @@ export class ClientConnection extends Connection<ClientStream> {
   }
 
   protected dataReceived(stream: ClientStream, bytes: Uint8Array): void {
-    this.#responseFrames++;
+    this._responseFrames++;
     stream.listener?.data(bytes);
   }
 
@@ -117,28 +117,28 @@ export class ClientConnection extends Connection<ClientStream> {
 
   protected streamEnded(stream: ClientStream): void {
     this.streams.delete(stream.id);
-    this.#options.closed(stream);
+    this.options.closed(stream);
   }
 
   /** §6.8: the server has not processed streams above the last one; the others continue. */
   protected peerGoesAway(lastStream: number): void {
     if (this.state === "open") this.state = "going-away";
-    this.#finishAll(({ id }) => (id > lastStream ? { type: "refused" } : undefined));
+    this.finishAll(({ id }) => (id > lastStream ? { type: "refused" } : undefined));
   }
 
   protected setting(id: number, value: number): void {
-    if (id === SETTING.maxConcurrentStreams) this.#streamsMax = value;
+    if (id === SETTING.maxConcurrentStreams) this.streamsMax = value;
   }
 
   protected override introduced(): void {
-    this.#options.ready();
+    this.options.ready();
   }
 
   protected override pingAcknowledged(): void {
-    this.#isPingPending = false;
+    this._isPingPending = false;
   }
 
-  #finishAll(endOf: (stream: ClientStream) => StreamEnd | undefined): void {
+  private finishAll(endOf: (stream: ClientStream) => StreamEnd | undefined): void {
     for (const stream of [...this.streams.values()]) {
       const end = endOf(stream);
       if (end !== undefined) stream.finish(end);

@@ -30,26 +30,26 @@ export class ClientStream extends Stream {
   listener: ResponseListener | undefined;
   /** Whether the headers of the response have arrived. */
   hasResponse = false;
-  #request: "open" | "ending" | "ended" = "open";
+  private request: "open" | "ending" | "ended" = "open";
 
   get isClosed(): boolean {
-    return this.isOver || this.#request !== "open";
+    return this.isOver || this.request !== "open";
   }
 
   /** The request is complete. */
   end(): void {
     if (this.isClosed) return;
-    this.#request = "ending";
+    this.request = "ending";
     this.port.enqueue(this);
   }
 
   override get endsWithData(): boolean {
-    return this.#request === "ending";
+    return this.request === "ending";
   }
 
   dataSent(): void {
-    if (this.#request === "ending") this.#request = "ended";
-    else if (this.#request === "open") this.listener?.drained();
+    if (this.request === "ending") this.request = "ended";
+    else if (this.request === "open") this.listener?.drained();
   }
 
   /** As `reset`, but reports the stream to its listener as lost. */
@@ -63,7 +63,7 @@ export class ClientStream extends Stream {
   finish(end: StreamEnd): void {
     if (this.isOver) return;
     // §8.1: the response may be complete before the request is. The server wants no more of the request.
-    if (end.type === "complete" && this.#request !== "ended") this.port.reset(this, ERROR.none);
+    if (end.type === "complete" && this.request !== "ended") this.port.reset(this, ERROR.none);
     this.close();
     this.listener?.ended(end);
   }

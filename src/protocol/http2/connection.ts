@@ -29,16 +29,16 @@ export abstract class Connection<S extends Stream> {
   protected readonly streams = new TransientMap<number, S>();
   protected readonly windowBytes: number;
   protected state: "open" | "going-away" | "closed" = "open";
-  readonly #receiver: Receiver;
-  readonly #headerListBytesMax: number;
+  private readonly receiver: Receiver;
+  private readonly headerListBytesMax: number;
   /** Received, and not yet returned to the peer's window. */
-  #unacknowledged = 0;
-  #hasSettings = false;
+  private unacknowledged = 0;
+  private _hasSettings = false;
 
   constructor(options: CommonOptions, { peer, preface }: { peer: "client" | "server"; preface?: Uint8Array }) {
     this.windowBytes = options.windowBytes ?? WINDOW_BYTES;
-    this.#headerListBytesMax = options.headerListBytesMax ?? HEADER_LIST_BYTES_MAX;
-    this.#receiver = new Receiver({ peer, headerListBytesMax: this.#headerListBytesMax });
+    this.headerListBytesMax = options.headerListBytesMax ?? HEADER_LIST_BYTES_MAX;
+    this.receiver = new Receiver({ peer, headerListBytesMax: this.headerListBytesMax });
     this.sender = new Sender({
       peer,
       outputReady: options.outputReady,
@@ -54,12 +54,12 @@ export abstract class Connection<S extends Stream> {
 
   /** Whether the peer's first settings have arrived. */
   get hasSettings(): boolean {
-    return this.#hasSettings;
+    return this._hasSettings;
   }
 
   /** The stream whose headers have begun, and are not complete. Until then no other frame can arrive. */
   get unfinishedHeaders(): number | undefined {
-    return this.#receiver.unfinishedHeaders;
+    return this.receiver.unfinishedHeaders;
   }
 
   /** Bytes of data that wait for the peer's window, or for their turn. */
@@ -79,16 +79,16 @@ export abstract class Connection<S extends Stream> {
   receive(bytes: Uint8Array = NO_BYTES): boolean {
     if (this.state === "closed") return true;
     try {
-      if (bytes.length > 0) this.#receiver.push(bytes);
+      if (bytes.length > 0) this.receiver.push(bytes);
       for (let count = 0; count < TURN_FRAMES; count++) {
-        const received = this.#receiver.next();
+        const received = this.receiver.next();
         if (received === undefined) return true;
-        this.#take(received);
+        this.take(received);
       }
       return false;
     } catch (error) {
-      if (error instanceof ConnectionError) this.#fail(error.code, error.message);
-      else if (error instanceof HeaderBlockError) this.#fail(ERROR.compression, error.message);
+      if (error instanceof ConnectionError) this.fail(error.code, error.message);
+      else if (error instanceof HeaderBlockError) this.fail(ERROR.compression, error.message);
       else throw error;
       return true;
     }
@@ -129,7 +129,7 @@ export abstract class Connection<S extends Stream> {
     this.sender.settings([
       ...settings,
       [SETTING.initialWindowSize, this.windowBytes],
-      [SETTING.maxHeaderListSize, this.#headerListBytesMax],
+      [SETTING.maxHeaderListSize, this.headerListBytesMax],
     ]);
     if (this.windowBytes > DEFAULT_WINDOW_BYTES) this.sender.windowUpdate(0, this.windowBytes - DEFAULT_WINDOW_BYTES);
   }
@@ -140,23 +140,23 @@ export abstract class Connection<S extends Stream> {
     this.streamReset(stream, code);
   }
 
-  #fail(code: number, reason: string): void {
+  private fail(code: number, reason: string): void {
     this.sender.goAway(this.lastPeerStream, code, reason);
     this.lost();
   }
 
-  #take(received: Received): void {
+  private take(received: Received): void {
     switch (received.type) {
       case "headers":
         return this.headersReceived(received.headers);
       case "data":
-        return this.#data(received);
+        return this.data(received);
       case "reset":
-        return this.#reset(received.stream, received.code);
+        return this.reset(received.stream, received.code);
       case "window-update":
-        return this.#windowUpdate(received);
+        return this.windowUpdate(received);
       case "settings":
-        return this.#settings(received.settings);
+        return this.settings(received.settings);
       case "ping":
         return this.sender.acknowledge(FRAME.ping, received.payload);
       case "ping-acknowledgement":
@@ -170,8 +170,8 @@ export abstract class Connection<S extends Stream> {
     }
   }
 
-  #data({ stream: id, bytes, length, endStream }: ReceivedData): void {
-    this.#refill(length);
+  private data({ stream: id, bytes, length, endStream }: ReceivedData): void {
+    this.refill(length);
     const stream = this.streams.get(id);
     if (stream === undefined) {
       if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "data on a stream that is idle");
@@ -186,14 +186,14 @@ export abstract class Connection<S extends Stream> {
   }
 
   /** Returns the received bytes to the connection's window when half of it is used. */
-  #refill(received: number): void {
-    this.#unacknowledged += received;
-    if (this.#unacknowledged < this.windowBytes / 2) return;
-    this.sender.windowUpdate(0, this.#unacknowledged);
-    this.#unacknowledged = 0;
+  private refill(received: number): void {
+    this.unacknowledged += received;
+    if (this.unacknowledged < this.windowBytes / 2) return;
+    this.sender.windowUpdate(0, this.unacknowledged);
+    this.unacknowledged = 0;
   }
 
-  #reset(id: number, code: number): void {
+  private reset(id: number, code: number): void {
     const stream = this.streams.get(id);
     if (stream !== undefined) {
       stream.remoteEnded = true;
@@ -201,7 +201,7 @@ export abstract class Connection<S extends Stream> {
     } else if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "a reset of a stream that is idle");
   }
 
-  #windowUpdate({ stream: id, increment }: ReceivedWindowUpdate): void {
+  private windowUpdate({ stream: id, increment }: ReceivedWindowUpdate): void {
     if (id === 0) {
       if (increment === 0) throw new ConnectionError(ERROR.protocol, "a window update of nothing");
       return this.sender.widen(increment);
@@ -213,7 +213,7 @@ export abstract class Connection<S extends Stream> {
     else if (!this.sender.widenStream(stream, increment)) this.failStream(stream, ERROR.flowControl);
   }
 
-  #settings(settings: Settings): void {
+  private settings(settings: Settings): void {
     for (const [id, value] of settings) {
       if (id === SETTING.initialWindowSize) this.sender.setInitialWindow(value);
       else if (id === SETTING.maxFrameSize) this.sender.setFrameBytesMax(value);
@@ -221,8 +221,8 @@ export abstract class Connection<S extends Stream> {
       else this.setting(id, value);
     }
     this.sender.acknowledge(FRAME.settings, NO_BYTES);
-    if (this.#hasSettings) return;
-    this.#hasSettings = true;
+    if (this._hasSettings) return;
+    this._hasSettings = true;
     this.introduced();
   }
 }

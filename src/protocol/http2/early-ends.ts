@@ -5,19 +5,19 @@
 const REMEMBERED_MAX = 10_000;
 
 export class EarlyEnds {
-  readonly #streams = new Set<number>();
+  private readonly streams = new Set<number>();
   /** The highest id that was dropped from the set. Frames up to it are ignored, whichever side ended their stream. */
-  #forgotten = 0;
+  private forgotten = 0;
 
   add(stream: number): void {
-    this.#streams.add(stream);
-    if (this.#streams.size <= REMEMBERED_MAX) return;
-    const [oldest = 0] = this.#streams;
-    this.#streams.delete(oldest);
-    this.#forgotten = Math.max(this.#forgotten, oldest);
+    this.streams.add(stream);
+    if (this.streams.size <= REMEMBERED_MAX) return;
+    const [oldest = 0] = this.streams;
+    this.streams.delete(oldest);
+    this.forgotten = Math.max(this.forgotten, oldest);
   }
 
   has(stream: number): boolean {
-    return stream <= this.#forgotten || this.#streams.has(stream);
+    return stream <= this.forgotten || this.streams.has(stream);
   }
 }

@@ -12,43 +12,43 @@ import {
 
 /** The first frame must be the peer's settings; a client's preface comes before it. */
 export class FrameReader {
-  #bytes: Uint8Array = new Uint8Array(0);
-  #at = 0;
-  #expects: "preface" | "settings" | "frames";
+  private bytes: Uint8Array = new Uint8Array(0);
+  private at = 0;
+  private expects: "preface" | "settings" | "frames";
 
   constructor({ peer }: { readonly peer: "client" | "server" }) {
-    this.#expects = peer === "client" ? "preface" : "settings";
+    this.expects = peer === "client" ? "preface" : "settings";
   }
 
   /** More bytes; frames that were returned before become invalid. */
   push(bytes: Uint8Array): void {
-    const rest = this.#bytes.length - this.#at;
+    const rest = this.bytes.length - this.at;
     if (rest === 0) {
-      this.#bytes = bytes;
+      this.bytes = bytes;
     } else {
       const whole = new Uint8Array(rest + bytes.length);
-      whole.set(this.#bytes.subarray(this.#at));
+      whole.set(this.bytes.subarray(this.at));
       whole.set(bytes, rest);
-      this.#bytes = whole;
+      this.bytes = whole;
     }
-    this.#at = 0;
+    this.at = 0;
   }
 
   /** The next whole frame; undefined until more bytes come. Throws ConnectionError. */
   next(): Frame | undefined {
-    if (this.#expects === "preface" && !this.#readPreface()) return undefined;
-    const bytes = this.#bytes;
-    const at = this.#at;
+    if (this.expects === "preface" && !this.readPreface()) return undefined;
+    const bytes = this.bytes;
+    const at = this.at;
     if (bytes.length - at < FRAME_HEAD_BYTES) return undefined;
     const length = ((bytes[at] ?? 0) << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
     const type = bytes[at + 3] ?? 0;
     if (length > DEFAULT_FRAME_BYTES_MAX) throw new ConnectionError(ERROR.frameSize, `a frame of ${length} bytes`);
-    if (this.#expects === "settings" && type !== FRAME.settings)
+    if (this.expects === "settings" && type !== FRAME.settings)
       throw new ConnectionError(ERROR.protocol, "the first frame is not the settings");
     const from = at + FRAME_HEAD_BYTES;
     if (bytes.length - from < length) return undefined;
-    this.#expects = "frames";
-    this.#at = from + length;
+    this.expects = "frames";
+    this.at = from + length;
     return {
       type,
       flags: bytes[at + 4] ?? 0,
@@ -57,15 +57,15 @@ export class FrameReader {
     };
   }
 
-  #readPreface(): boolean {
-    const bytes = this.#bytes;
+  private readPreface(): boolean {
+    const bytes = this.bytes;
     const length = Math.min(bytes.length, PREFACE.length);
     for (let at = 0; at < length; at++) {
       if (bytes[at] !== PREFACE[at]) throw new ConnectionError(ERROR.protocol, "this is no HTTP/2 client");
     }
     if (length < PREFACE.length) return false;
-    this.#at = PREFACE.length;
-    this.#expects = "settings";
+    this.at = PREFACE.length;
+    this.expects = "settings";
     return true;
   }
 }

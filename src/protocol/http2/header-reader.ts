@@ -16,25 +16,27 @@ export interface Headers {
 
 /** Reads all header blocks of a connection, in order, because they share a table. */
 export class HeaderReader {
-  readonly #bytesMax: number;
-  readonly #decoder: HeaderDecoder;
+  private readonly bytesMax: number;
+  private readonly decoder: HeaderDecoder;
   /** An incomplete block. */
-  #block: { readonly stream: number; readonly flags: number; readonly parts: Uint8Array[]; bytes: number } | undefined;
+  private block:
+    | { readonly stream: number; readonly flags: number; readonly parts: Uint8Array[]; bytes: number }
+    | undefined;
 
   /** `bytesMax` limits a block, and the names and values in it. A longer block is a ConnectionError. */
   constructor({ bytesMax }: { readonly bytesMax: number }) {
-    this.#bytesMax = bytesMax;
-    this.#decoder = new HeaderDecoder({ listBytesMax: bytesMax });
+    this.bytesMax = bytesMax;
+    this.decoder = new HeaderDecoder({ listBytesMax: bytesMax });
   }
 
   /** The stream whose header block has begun, and is not complete. */
   get unfinished(): number | undefined {
-    return this.#block?.stream;
+    return this.block?.stream;
   }
 
   /** Call this for every frame: no other frame may come between those of a block. */
   requireOrder({ type, stream }: Frame): void {
-    if (this.#block !== undefined && (type !== FRAME.continuation || stream !== this.#block.stream))
+    if (this.block !== undefined && (type !== FRAME.continuation || stream !== this.block.stream))
       throw new ConnectionError(ERROR.protocol, "a header block was interrupted");
   }
 
@@ -42,26 +44,26 @@ export class HeaderReader {
   begin(frame: Frame): Headers | undefined {
     const { stream, flags } = frame;
     const part = unpadded(frame);
-    if ((flags & FLAG.endHeaders) !== 0) return this.#decode({ stream, flags }, part);
-    this.#block = { stream, flags, parts: [part.slice()], bytes: part.length };
+    if ((flags & FLAG.endHeaders) !== 0) return this.decode({ stream, flags }, part);
+    this.block = { stream, flags, parts: [part.slice()], bytes: part.length };
     return undefined;
   }
 
   /** A CONTINUATION frame; undefined: the block continues. */
   continue({ flags, payload }: Frame): Headers | undefined {
-    const block = this.#block;
+    const block = this.block;
     if (block === undefined) throw new ConnectionError(ERROR.protocol, "a continuation of nothing");
     block.parts.push(payload.slice());
     block.bytes += payload.length;
-    if (block.bytes > this.#bytesMax || block.parts.length > FRAMES_MAX)
+    if (block.bytes > this.bytesMax || block.parts.length > FRAMES_MAX)
       throw new ConnectionError(ERROR.enhanceYourCalm, "the header block is too long");
     if ((flags & FLAG.endHeaders) === 0) return undefined;
-    this.#block = undefined;
-    return this.#decode(block, joined(block.parts, block.bytes));
+    this.block = undefined;
+    return this.decode(block, joined(block.parts, block.bytes));
   }
 
-  #decode({ stream, flags }: { readonly stream: number; readonly flags: number }, block: Uint8Array): Headers {
-    return { stream, fields: this.#decoder.decode(block), endStream: (flags & FLAG.endStream) !== 0 };
+  private decode({ stream, flags }: { readonly stream: number; readonly flags: number }, block: Uint8Array): Headers {
+    return { stream, fields: this.decoder.decode(block), endStream: (flags & FLAG.endStream) !== 0 };
   }
 }
 

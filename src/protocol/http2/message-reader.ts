@@ -10,83 +10,83 @@ export type MessageFault = { readonly fault: "compressed" } | { readonly fault: 
 
 /** Joins the messages of one stream. */
 export class MessageReader {
-  readonly #bytesMax: number;
+  private readonly bytesMax: number;
   /** Of the current message: how much of its prefix has arrived, and what that says. */
-  #prefixBytes = 0;
-  #isCompressed = false;
-  #length = 0;
+  private prefixBytes = 0;
+  private isCompressed = false;
+  private length = 0;
   /** The current message. Memory is allocated for what has arrived, not for the length in its prefix. */
-  #message: Uint8Array | undefined;
-  #messageBytes = 0;
+  private message: Uint8Array | undefined;
+  private messageBytes = 0;
 
   /** A message of more than `bytesMax` bytes is a fault. */
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+    this.bytesMax = bytesMax;
   }
 
   /** Whether a message is incomplete. */
   get isWithinMessage(): boolean {
-    return this.#prefixBytes > 0;
+    return this.prefixBytes > 0;
   }
 
   /** Memory of the current message. */
   get heldBytes(): number {
-    return this.#message?.length ?? 0;
+    return this.message?.length ?? 0;
   }
 
   /** Passes on the messages that end in `bytes`, as copies. After a fault, don't call it again. */
   push(bytes: Uint8Array, received: (message: Uint8Array) => void): MessageFault | undefined {
     let at = 0;
     while (at < bytes.length) {
-      if (this.#message === undefined) {
-        at = this.#readPrefix(bytes, at);
-        const fault = this.#beginMessage(bytes.length - at);
+      if (this.message === undefined) {
+        at = this.readPrefix(bytes, at);
+        const fault = this.beginMessage(bytes.length - at);
         if (fault !== undefined) return fault;
       }
-      at = this.#readMessage(bytes, at, received);
+      at = this.readMessage(bytes, at, received);
     }
     return undefined;
   }
 
-  #readPrefix(bytes: Uint8Array, from: number): number {
+  private readPrefix(bytes: Uint8Array, from: number): number {
     let at = from;
-    for (; at < bytes.length && this.#prefixBytes < PREFIX_BYTES; this.#prefixBytes++) {
+    for (; at < bytes.length && this.prefixBytes < PREFIX_BYTES; this.prefixBytes++) {
       const byte = bytes[at++] ?? 0;
-      if (this.#prefixBytes === 0) this.#isCompressed = byte !== 0;
-      this.#length = this.#prefixBytes === 0 ? 0 : this.#length * 256 + byte;
+      if (this.prefixBytes === 0) this.isCompressed = byte !== 0;
+      this.length = this.prefixBytes === 0 ? 0 : this.length * 256 + byte;
     }
     return at;
   }
 
-  #beginMessage(available: number): MessageFault | undefined {
-    if (this.#prefixBytes < PREFIX_BYTES) return undefined;
-    if (this.#isCompressed) return { fault: "compressed" };
-    const length = this.#length;
-    if (length > this.#bytesMax) return { fault: "too large", bytes: length };
-    this.#message = new Uint8Array(Math.min(length, Math.max(available, FIRST_BYTES)));
-    this.#messageBytes = 0;
+  private beginMessage(available: number): MessageFault | undefined {
+    if (this.prefixBytes < PREFIX_BYTES) return undefined;
+    if (this.isCompressed) return { fault: "compressed" };
+    const length = this.length;
+    if (length > this.bytesMax) return { fault: "too large", bytes: length };
+    this.message = new Uint8Array(Math.min(length, Math.max(available, FIRST_BYTES)));
+    this.messageBytes = 0;
     return undefined;
   }
 
-  #readMessage(bytes: Uint8Array, at: number, received: (message: Uint8Array) => void): number {
-    if (this.#message === undefined) return at;
-    const taken = Math.min(this.#length - this.#messageBytes, bytes.length - at);
-    const message = this.#withRoom(this.#message, this.#messageBytes + taken);
-    message.set(taken === bytes.length ? bytes : bytes.subarray(at, at + taken), this.#messageBytes);
-    this.#messageBytes += taken;
-    if (this.#messageBytes === this.#length) {
-      this.#message = undefined;
-      this.#prefixBytes = 0;
+  private readMessage(bytes: Uint8Array, at: number, received: (message: Uint8Array) => void): number {
+    if (this.message === undefined) return at;
+    const taken = Math.min(this.length - this.messageBytes, bytes.length - at);
+    const message = this.withRoom(this.message, this.messageBytes + taken);
+    message.set(taken === bytes.length ? bytes : bytes.subarray(at, at + taken), this.messageBytes);
+    this.messageBytes += taken;
+    if (this.messageBytes === this.length) {
+      this.message = undefined;
+      this.prefixBytes = 0;
       received(message);
     }
     return at + taken;
   }
 
-  #withRoom(message: Uint8Array, bytes: number): Uint8Array {
+  private withRoom(message: Uint8Array, bytes: number): Uint8Array {
     if (bytes <= message.length) return message;
-    const larger = new Uint8Array(Math.min(this.#length, Math.max(bytes, 2 * message.length)));
-    larger.set(message.subarray(0, this.#messageBytes));
-    this.#message = larger;
+    const larger = new Uint8Array(Math.min(this.length, Math.max(bytes, 2 * message.length)));
+    larger.set(message.subarray(0, this.messageBytes));
+    this.message = larger;
     return larger;
   }
 }

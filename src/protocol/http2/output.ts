@@ -8,15 +8,15 @@ const BLOCK_BYTES_MAX = 65_536;
 
 /** Frames to be written, in order. */
 export class Output {
-  #full: Uint8Array[] = [];
-  #block: Uint8Array = new Uint8Array(0);
-  #end = 0;
-  #begin = 0;
-  #bytes = 0;
+  private full: Uint8Array[] = [];
+  private block: Uint8Array = new Uint8Array(0);
+  private end = 0;
+  private begin = 0;
+  private _bytes = 0;
 
   /** Bytes that weren't taken yet. */
   get bytes(): number {
-    return this.#bytes;
+    return this._bytes;
   }
 
   frame(type: number, { flags, stream }: { flags: number; stream: number }, payload: Uint8Array): void {
@@ -26,9 +26,9 @@ export class Output {
 
   /** The head of a frame with `length` bytes, which must be appended next. */
   head(type: number, { flags, stream, length }: { flags: number; stream: number; length: number }): void {
-    this.#reserve(FRAME_HEAD_BYTES);
-    const block = this.#block;
-    const at = this.#end;
+    this.reserve(FRAME_HEAD_BYTES);
+    const block = this.block;
+    const at = this.end;
     block[at] = length >>> 16;
     block[at + 1] = length >>> 8;
     block[at + 2] = length;
@@ -38,50 +38,50 @@ export class Output {
     block[at + 6] = stream >>> 16;
     block[at + 7] = stream >>> 8;
     block[at + 8] = stream;
-    this.#end = at + FRAME_HEAD_BYTES;
-    this.#bytes += FRAME_HEAD_BYTES;
+    this.end = at + FRAME_HEAD_BYTES;
+    this._bytes += FRAME_HEAD_BYTES;
   }
 
   append(payload: Uint8Array): void {
     if (payload.length > COPIED_BYTES_MAX) {
-      this.#closeBlock();
-      this.#full.push(payload);
+      this.closeBlock();
+      this.full.push(payload);
     } else {
-      this.#reserve(payload.length);
-      this.#block.set(payload, this.#end);
-      this.#end += payload.length;
+      this.reserve(payload.length);
+      this.block.set(payload, this.end);
+      this.end += payload.length;
     }
-    this.#bytes += payload.length;
+    this._bytes += payload.length;
   }
 
   /** Everything so far, in the order to write it. */
   take(): readonly Uint8Array[] {
-    this.#closeBlock();
-    const taken = this.#full;
-    this.#full = [];
-    this.#bytes = 0;
+    this.closeBlock();
+    const taken = this.full;
+    this.full = [];
+    this._bytes = 0;
     return taken;
   }
 
   /** What was taken last is written, and its memory is reused. */
   written(): void {
-    if (this.#bytes > 0) return;
-    this.#begin = 0;
-    this.#end = 0;
+    if (this._bytes > 0) return;
+    this.begin = 0;
+    this.end = 0;
   }
 
-  #reserve(bytes: number): void {
-    if (this.#end + bytes <= this.#block.length) return;
-    const size = Math.min(BLOCK_BYTES_MAX, Math.max(FIRST_BLOCK_BYTES, 2 * this.#block.length));
-    this.#closeBlock();
-    this.#block = new Uint8Array(Math.max(size, bytes));
-    this.#begin = 0;
-    this.#end = 0;
+  private reserve(bytes: number): void {
+    if (this.end + bytes <= this.block.length) return;
+    const size = Math.min(BLOCK_BYTES_MAX, Math.max(FIRST_BLOCK_BYTES, 2 * this.block.length));
+    this.closeBlock();
+    this.block = new Uint8Array(Math.max(size, bytes));
+    this.begin = 0;
+    this.end = 0;
   }
 
   /** The rest of a block is used for later frames. The bytes before it don't change any more. */
-  #closeBlock(): void {
-    if (this.#end > this.#begin) this.#full.push(this.#block.subarray(this.#begin, this.#end));
-    this.#begin = this.#end;
+  private closeBlock(): void {
+    if (this.end > this.begin) this.full.push(this.block.subarray(this.begin, this.end));
+    this.begin = this.end;
   }
 }

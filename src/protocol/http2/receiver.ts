@@ -36,38 +36,38 @@ export interface ReceivedWindowUpdate {
 const NOTHING: Received = { type: "nothing" };
 
 export class Receiver {
-  readonly #frames: FrameReader;
-  readonly #headers: HeaderReader;
+  private readonly frames: FrameReader;
+  private readonly headers: HeaderReader;
 
   constructor({ peer, headerListBytesMax }: { peer: "client" | "server"; headerListBytesMax: number }) {
-    this.#frames = new FrameReader({ peer });
-    this.#headers = new HeaderReader({ bytesMax: headerListBytesMax });
+    this.frames = new FrameReader({ peer });
+    this.headers = new HeaderReader({ bytesMax: headerListBytesMax });
   }
 
   /** The stream whose headers have begun, and are not complete. */
   get unfinishedHeaders(): number | undefined {
-    return this.#headers.unfinished;
+    return this.headers.unfinished;
   }
 
   /** More bytes; what was returned before becomes invalid. */
   push(bytes: Uint8Array): void {
-    this.#frames.push(bytes);
+    this.frames.push(bytes);
   }
 
   /** The next frame; undefined until more bytes arrive. Throws ConnectionError and HeaderBlockError, which end the connection. */
   next(): Received | undefined {
-    const frame = this.#frames.next();
+    const frame = this.frames.next();
     if (frame === undefined) return undefined;
-    this.#headers.requireOrder(frame);
+    this.headers.requireOrder(frame);
     switch (frame.type) {
       case FRAME.data:
         return data(frame);
       case FRAME.headers:
         requireStream(frame);
         if ((frame.flags & FLAG.priority) !== 0) requireOtherDependency(frame);
-        return headerBlock(this.#headers.begin(frame));
+        return headerBlock(this.headers.begin(frame));
       case FRAME.continuation:
-        return headerBlock(this.#headers.continue(frame));
+        return headerBlock(this.headers.continue(frame));
       case FRAME.priority:
         requireStream(frame);
         requireLength(frame, 5);

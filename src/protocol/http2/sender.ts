@@ -46,53 +46,53 @@ export interface SenderOptions {
 
 /** All output of one connection. */
 export class Sender implements StreamPort {
-  readonly #options: SenderOptions;
-  readonly #output = new Output();
+  private readonly options: SenderOptions;
+  private readonly output = new Output();
   /** Streams with new data that have had no turn since. */
-  #fresh: Stream[] = [];
+  private fresh: Stream[] = [];
   /** Streams with more data, in the order of their turns. */
-  readonly #further = new Set<Stream>();
+  private readonly further = new Set<Stream>();
   /** Streams with more data than their own window allows. */
-  readonly #blocked = new Set<Stream>();
-  #window = DEFAULT_WINDOW_BYTES;
+  private readonly blocked = new Set<Stream>();
+  private window = DEFAULT_WINDOW_BYTES;
   /** The window of a stream without data sent or window updates received. */
-  #initialWindow = DEFAULT_WINDOW_BYTES;
+  private initialWindow = DEFAULT_WINDOW_BYTES;
   /** The initial window has grown since the last `take`: blocked streams may continue. */
-  #windowsGrew = false;
-  #frameBytesMax = DEFAULT_FRAME_BYTES_MAX;
+  private windowsGrew = false;
+  private frameBytesMax = DEFAULT_FRAME_BYTES_MAX;
   /** What the peer knows of our header table. `due`: the next block must say that it is empty. */
-  #headerTable: "default" | "due" | "empty" = "default";
-  #controlBytes = 0;
+  private headerTable: "default" | "due" | "empty" = "default";
+  private controlBytes = 0;
   /** `outputReady` was called. */
-  #signalled = false;
+  private signalled = false;
   /** Something was queued during the current `take`. */
-  #hasNews = false;
+  private hasNews = false;
   queuedBytes = 0;
 
   constructor(options: SenderOptions) {
-    this.#options = options;
-    if (options.preface !== undefined) this.#output.append(options.preface);
+    this.options = options;
+    if (options.preface !== undefined) this.output.append(options.preface);
   }
 
   /** Bytes of frames that weren't taken yet. */
   get outputBytes(): number {
-    return this.#output.bytes;
+    return this.output.bytes;
   }
 
   /** The next frames, with about TURN_BYTES of data at most. Calls `outputReady` again if more can follow. */
   take(): readonly Uint8Array[] {
-    this.#controlBytes = 0;
-    this.#signalled = true; // what is queued meanwhile needs no signal of its own
-    this.#hasNews = false;
-    const isDone = this.#giveTurns();
-    this.#signalled = false;
-    if (this.#hasNews || !isDone) this.#signal();
-    return this.#output.take();
+    this.controlBytes = 0;
+    this.signalled = true; // what is queued meanwhile needs no signal of its own
+    this.hasNews = false;
+    const isDone = this.giveTurns();
+    this.signalled = false;
+    if (this.hasNews || !isDone) this.signal();
+    return this.output.take();
   }
 
   /** The socket holds none of what was taken: its memory may be reused. */
   written(): void {
-    this.#output.written();
+    this.output.written();
   }
 
   // ---- the peer's windows
@@ -100,17 +100,17 @@ export class Sender implements StreamPort {
   /** SETTINGS_INITIAL_WINDOW_SIZE (§6.9.2). Streams store their windows relative to it, so the cost doesn't depend on their number. */
   setInitialWindow(bytes: number): void {
     if (bytes > WINDOW_BYTES_LIMIT) throw new ConnectionError(ERROR.flowControl, `an initial window of ${bytes}`);
-    if (bytes > this.#initialWindow && this.#blocked.size > 0) {
-      this.#windowsGrew = true;
-      this.#signal();
+    if (bytes > this.initialWindow && this.blocked.size > 0) {
+      this.windowsGrew = true;
+      this.signal();
     }
-    this.#initialWindow = bytes;
+    this.initialWindow = bytes;
   }
 
   setFrameBytesMax(bytes: number): void {
     if (bytes < DEFAULT_FRAME_BYTES_MAX || bytes > FRAME_BYTES_LIMIT)
       throw new ConnectionError(ERROR.protocol, `a frame size of ${bytes}`);
-    this.#frameBytesMax = Math.min(bytes, FRAME_BYTES_MAX);
+    this.frameBytesMax = Math.min(bytes, FRAME_BYTES_MAX);
   }
 
   /**
@@ -118,28 +118,28 @@ export class Sender implements StreamPort {
    * table, so its size becomes 0, which every later limit allows.
    */
   setHeaderTableBytesMax(bytes: number): void {
-    if (bytes < DEFAULT_HEADER_TABLE_BYTES && this.#headerTable === "default") this.#headerTable = "due";
+    if (bytes < DEFAULT_HEADER_TABLE_BYTES && this.headerTable === "default") this.headerTable = "due";
   }
 
   widen(bytes: number): void {
-    this.#window += bytes;
-    if (this.#window > WINDOW_BYTES_LIMIT) throw new ConnectionError(ERROR.flowControl, "the window is too wide");
-    if (this.#further.size > 0) this.#signal();
+    this.window += bytes;
+    if (this.window > WINDOW_BYTES_LIMIT) throw new ConnectionError(ERROR.flowControl, "the window is too wide");
+    if (this.further.size > 0) this.signal();
   }
 
   /** False: the window would exceed HTTP/2's limit. */
   widenStream(stream: Stream, bytes: number): boolean {
     stream.sendCredit += bytes;
-    const window = this.#windowOf(stream);
-    if (window > 0 && this.#blocked.delete(stream)) {
-      this.#further.add(stream);
-      this.#signal();
+    const window = this.windowOf(stream);
+    if (window > 0 && this.blocked.delete(stream)) {
+      this.further.add(stream);
+      this.signal();
     }
     return window <= WINDOW_BYTES_LIMIT;
   }
 
-  #windowOf({ sendCredit }: Stream): number {
-    return this.#initialWindow + sendCredit;
+  private windowOf({ sendCredit }: Stream): number {
+    return this.initialWindow + sendCredit;
   }
 
   // ---- frames
@@ -147,38 +147,38 @@ export class Sender implements StreamPort {
   enqueue(stream: Stream): void {
     if (stream.isQueued) return;
     stream.isQueued = true;
-    this.#fresh.push(stream);
-    this.#hasNews = true;
-    this.#signal();
+    this.fresh.push(stream);
+    this.hasNews = true;
+    this.signal();
   }
 
   forget(stream: Stream): void {
     if (stream.isQueued) {
-      this.#further.delete(stream);
-      this.#blocked.delete(stream);
+      this.further.delete(stream);
+      this.blocked.delete(stream);
     }
-    this.#options.ended(stream);
+    this.options.ended(stream);
   }
 
   /** The headers or trailers of an answer; a long block needs several frames (§6.10). */
   headers({ id }: Stream, block: Uint8Array, { endStream }: { readonly endStream: boolean }): void {
     const end = endStream ? FLAG.endStream : 0;
     let [type, flags, rest]: [number, number, Uint8Array] = [FRAME.headers, end, block];
-    if (this.#headerTable === "due") {
-      this.#headerTable = "empty";
+    if (this.headerTable === "due") {
+      this.headerTable = "empty";
       rest = Uint8Array.of(EMPTY_HEADER_TABLE, ...block);
     }
     for (; rest.length > DEFAULT_FRAME_BYTES_MAX; rest = rest.subarray(DEFAULT_FRAME_BYTES_MAX)) {
-      this.#output.frame(type, { flags, stream: id }, rest.subarray(0, DEFAULT_FRAME_BYTES_MAX));
+      this.output.frame(type, { flags, stream: id }, rest.subarray(0, DEFAULT_FRAME_BYTES_MAX));
       [type, flags] = [FRAME.continuation, 0];
     }
-    this.#output.frame(type, { flags: flags | FLAG.endHeaders, stream: id }, rest);
-    this.#signal();
+    this.output.frame(type, { flags: flags | FLAG.endHeaders, stream: id }, rest);
+    this.signal();
   }
 
   reset({ id }: Pick<Stream, "id">, code: number): void {
     const head = { flags: 0, stream: id };
-    if (this.#options.peer === "client") this.control(FRAME.resetStream, head, uint32(code));
+    if (this.options.peer === "client") this.control(FRAME.resetStream, head, uint32(code));
     else this.frame(FRAME.resetStream, head, uint32(code));
   }
 
@@ -205,81 +205,81 @@ export class Sender implements StreamPort {
 
   /** A frame that answers the peer. Throws ConnectionError if a peer causes many and reads none. */
   control(type: number, head: { readonly flags: number; readonly stream: number }, payload: Uint8Array): void {
-    this.#controlBytes += payload.length + 9;
-    if (this.#controlBytes > CONTROL_BYTES_MAX)
+    this.controlBytes += payload.length + 9;
+    if (this.controlBytes > CONTROL_BYTES_MAX)
       throw new ConnectionError(ERROR.enhanceYourCalm, "too many control frames");
     this.frame(type, head, payload);
   }
 
   frame(type: number, head: { readonly flags: number; readonly stream: number }, payload: Uint8Array): void {
-    this.#output.frame(type, head, payload);
-    this.#signal();
+    this.output.frame(type, head, payload);
+    this.signal();
   }
 
   // ---- turns
 
   /** Returns whether everything was sent that the peer allows. */
-  #giveTurns(): boolean {
-    if (this.#windowsGrew) this.#unblock();
-    const fresh = this.#fresh;
-    this.#fresh = [];
+  private giveTurns(): boolean {
+    if (this.windowsGrew) this.unblock();
+    const fresh = this.fresh;
+    this.fresh = [];
     let bytesLeft = TURN_BYTES;
     let at = 0;
-    for (; at < fresh.length && bytesLeft > 0; at++) bytesLeft -= this.#giveTurn(fresh[at] as Stream);
-    if (at < fresh.length) this.#fresh = [...fresh.slice(at), ...this.#fresh];
+    for (; at < fresh.length && bytesLeft > 0; at++) bytesLeft -= this.giveTurn(fresh[at] as Stream);
+    if (at < fresh.length) this.fresh = [...fresh.slice(at), ...this.fresh];
     bytesLeft = Math.max(bytesLeft, 1); // a flood of small answers must not stop the large ones
     // A stream with still more data comes back at the end of the set, and is visited again.
-    for (const stream of this.#further) {
-      if (bytesLeft <= 0 || this.#window <= 0) break;
-      this.#further.delete(stream);
-      bytesLeft -= this.#giveTurn(stream);
+    for (const stream of this.further) {
+      if (bytesLeft <= 0 || this.window <= 0) break;
+      this.further.delete(stream);
+      bytesLeft -= this.giveTurn(stream);
     }
-    return this.#fresh.length === 0 && (this.#further.size === 0 || this.#window <= 0);
+    return this.fresh.length === 0 && (this.further.size === 0 || this.window <= 0);
   }
 
   /** Sends a frame of a stream's data, and its trailers if no data is left. Returns the cost. */
-  #giveTurn(stream: Stream): number {
+  private giveTurn(stream: Stream): number {
     stream.isQueued = false;
     if (stream.isOver) return 0;
-    const sent = this.#sendData(stream);
+    const sent = this.sendData(stream);
     if (stream.queuedBytes === 0) {
       if (sent === 0 && stream.endsWithData)
-        this.#output.frame(FRAME.data, { flags: FLAG.endStream, stream: stream.id }, NO_BYTES);
+        this.output.frame(FRAME.data, { flags: FLAG.endStream, stream: stream.id }, NO_BYTES);
       stream.dataSent();
     } else {
       stream.isQueued = true;
-      (this.#windowOf(stream) > 0 ? this.#further : this.#blocked).add(stream);
+      (this.windowOf(stream) > 0 ? this.further : this.blocked).add(stream);
     }
     return sent + STREAM_TURN_BYTES;
   }
 
-  #sendData(stream: Stream): number {
-    const length = Math.min(this.#window, this.#windowOf(stream), this.#frameBytesMax, stream.queuedBytes);
+  private sendData(stream: Stream): number {
+    const length = Math.min(this.window, this.windowOf(stream), this.frameBytesMax, stream.queuedBytes);
     if (length <= 0) return 0;
-    this.#window -= length;
+    this.window -= length;
     stream.sendCredit -= length;
     const isEnd = length === stream.queuedBytes && stream.endsWithData;
-    this.#output.head(FRAME.data, { flags: isEnd ? FLAG.endStream : 0, stream: stream.id, length });
+    this.output.head(FRAME.data, { flags: isEnd ? FLAG.endStream : 0, stream: stream.id, length });
     for (let rest = length; rest > 0; ) {
       const piece = stream.takeData(rest);
-      this.#output.append(piece);
+      this.output.append(piece);
       rest -= piece.length;
     }
     return length;
   }
 
-  #unblock(): void {
-    this.#windowsGrew = false;
-    for (const stream of this.#blocked) {
-      if (this.#windowOf(stream) <= 0) continue;
-      this.#blocked.delete(stream);
-      this.#further.add(stream);
+  private unblock(): void {
+    this.windowsGrew = false;
+    for (const stream of this.blocked) {
+      if (this.windowOf(stream) <= 0) continue;
+      this.blocked.delete(stream);
+      this.further.add(stream);
     }
   }
 
-  #signal(): void {
-    if (this.#signalled) return;
-    this.#signalled = true;
-    this.#options.outputReady();
+  private signal(): void {
+    if (this.signalled) return;
+    this.signalled = true;
+    this.options.outputReady();
   }
 }

@@ -25,20 +25,20 @@ const ABANDONED_MAX = 20_000;
 const HEADERS_TOO_LARGE = encodeHeaders([{ name: ":status", value: "431" }]);
 
 export class ServerConnection extends Connection<ServerStream> {
-  readonly #opened: ServerOptions["opened"];
-  readonly #streamsMax: number;
-  #lastStream = 0;
+  private readonly opened: ServerOptions["opened"];
+  private readonly streamsMax: number;
+  private lastStream = 0;
   /** Streams with complete requests that weren't passed on yet. */
-  #complete: ServerStream[] = [];
+  private complete: ServerStream[] = [];
   /** Streams that a client has reset unanswered, less its completed calls. */
-  #abandoned = 0;
-  readonly #earlyEnds = new EarlyEnds();
+  private abandoned = 0;
+  private readonly earlyEnds = new EarlyEnds();
 
   constructor(options: ServerOptions) {
     super(options, { peer: "client" });
-    this.#opened = options.opened;
-    this.#streamsMax = options.streamsMax ?? STREAMS_MAX;
-    this.sendSettings([[SETTING.maxConcurrentStreams, this.#streamsMax]]);
+    this.opened = options.opened;
+    this.streamsMax = options.streamsMax ?? STREAMS_MAX;
+    this.sendSettings([[SETTING.maxConcurrentStreams, this.streamsMax]]);
   }
 
   /**
@@ -48,8 +48,8 @@ export class ServerConnection extends Connection<ServerStream> {
   override receive(bytes?: Uint8Array, { hasMore = false }: { readonly hasMore?: boolean } = {}): boolean {
     const isDone = super.receive(bytes);
     if (!isDone || hasMore) return isDone;
-    const complete = this.#complete;
-    this.#complete = [];
+    const complete = this.complete;
+    this.complete = [];
     for (const stream of complete) if (!stream.isOver) stream.listener?.ended();
     return true;
   }
@@ -67,50 +67,50 @@ export class ServerConnection extends Connection<ServerStream> {
   }
 
   protected get lastPeerStream(): number {
-    return this.#lastStream;
+    return this.lastStream;
   }
 
   protected isIdle(id: number): boolean {
-    return id > this.#lastStream;
+    return id > this.lastStream;
   }
 
   protected headersReceived(headers: Headers): void {
     const { stream: id, endStream } = headers;
     const known = this.streams.get(id);
-    if (known !== undefined) return this.#trailers(known, headers);
+    if (known !== undefined) return this.trailers(known, headers);
     if (id % 2 === 0) throw new ConnectionError(ERROR.protocol, `stream ${id} cannot be opened`);
-    if (id <= this.#lastStream) {
-      if (this.#earlyEnds.has(id)) return;
+    if (id <= this.lastStream) {
+      if (this.earlyEnds.has(id)) return;
       throw new ConnectionError(ERROR.protocol, `stream ${id} cannot be opened again`);
     }
-    this.#lastStream = id;
-    if (this.state !== "open" || this.streams.size >= this.#streamsMax) {
-      this.#refuse(id, { code: ERROR.refusedStream, endStream });
-    } else this.#open(headers);
+    this.lastStream = id;
+    if (this.state !== "open" || this.streams.size >= this.streamsMax) {
+      this.refuse(id, { code: ERROR.refusedStream, endStream });
+    } else this.open(headers);
   }
 
-  #trailers(stream: ServerStream, { fields, endStream }: Headers): void {
+  private trailers(stream: ServerStream, { fields, endStream }: Headers): void {
     if (stream.remoteEnded) return this.failStream(stream, ERROR.streamClosed);
     if (!endStream || fields === undefined || !areTrailers(fields)) return this.failStream(stream, ERROR.protocol);
     this.remoteEnded(stream); // gRPC's clients send no trailers that mean anything
   }
 
-  #open({ stream: id, fields, endStream }: Headers): void {
+  private open({ stream: id, fields, endStream }: Headers): void {
     const length = fields && contentLength(fields);
     if (fields !== undefined && (!isRequest(fields) || Number.isNaN(length))) {
-      return this.#refuse(id, { code: ERROR.protocol, endStream });
+      return this.refuse(id, { code: ERROR.protocol, endStream });
     }
     const stream = new ServerStream(id, { port: this.sender, windowBytes: this.windowBytes });
     stream.missingBytes = length;
     this.streams.set(id, stream);
     if (fields === undefined) stream.sendTrailers(HEADERS_TOO_LARGE);
-    else stream.listener = this.#opened(stream, fields);
+    else stream.listener = this.opened(stream, fields);
     if (endStream) this.remoteEnded(stream);
   }
 
   /** Resets a stream that was never opened. */
-  #refuse(id: number, { code, endStream }: { readonly code: number; readonly endStream: boolean }): void {
-    if (!endStream) this.#earlyEnds.add(id);
+  private refuse(id: number, { code, endStream }: { readonly code: number; readonly endStream: boolean }): void {
+    if (!endStream) this.earlyEnds.add(id);
     this.sender.reset({ id }, code);
   }
 
@@ -123,7 +123,7 @@ export class ServerConnection extends Connection<ServerStream> {
   }
 
   protected lateData(id: number): void {
-    if (!this.#earlyEnds.has(id)) this.sender.reset({ id }, ERROR.streamClosed);
+    if (!this.earlyEnds.has(id)) this.sender.reset({ id }, ERROR.streamClosed);
   }
 
   /** §8.1.1: a body of another length than promised makes the request malformed. */
@@ -131,20 +131,20 @@ export class ServerConnection extends Connection<ServerStream> {
     if (stream.isOver) return;
     stream.remoteEnded = true;
     if ((stream.missingBytes ?? 0) > 0 && !stream.mayStopEarly) this.failStream(stream, ERROR.protocol);
-    else this.#complete.push(stream);
+    else this.complete.push(stream);
   }
 
   protected streamReset(stream: ServerStream): void {
     const isUnanswered = stream.answer === "none";
     stream.cancel();
-    if (isUnanswered && ++this.#abandoned > ABANDONED_MAX)
+    if (isUnanswered && ++this.abandoned > ABANDONED_MAX)
       throw new ConnectionError(ERROR.enhanceYourCalm, "too many streams were reset");
   }
 
   protected streamEnded(stream: ServerStream): void {
     this.streams.delete(stream.id);
-    if (!stream.remoteEnded) this.#earlyEnds.add(stream.id);
-    if (stream.answer === "complete" && this.#abandoned > 0) this.#abandoned--;
+    if (!stream.remoteEnded) this.earlyEnds.add(stream.id);
+    if (stream.answer === "complete" && this.abandoned > 0) this.abandoned--;
   }
 
   /** The client opens no more streams; the open ones continue. */

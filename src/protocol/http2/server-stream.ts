@@ -17,8 +17,8 @@ export interface StreamListener {
 /** Sends headers, then data, then trailers, as the client's window allows. */
 export class ServerStream extends Stream {
   listener: StreamListener | undefined;
-  #trailers: Uint8Array | undefined;
-  #endsWithData = false;
+  private trailers: Uint8Array | undefined;
+  private _endsWithData = false;
   /** What the client must still send, if it has said how much that is. */
   missingBytes: number | undefined;
   /** The client has its response, and may end the request before everything is sent. */
@@ -28,11 +28,11 @@ export class ServerStream extends Stream {
 
   /** Whether the stream has ended, or its last frame is queued. */
   get isClosed(): boolean {
-    return this.isOver || this.#trailers !== undefined || this.#endsWithData;
+    return this.isOver || this.trailers !== undefined || this._endsWithData;
   }
 
   override get endsWithData(): boolean {
-    return this.#endsWithData;
+    return this._endsWithData;
   }
 
   protected override get isReading(): boolean {
@@ -53,14 +53,14 @@ export class ServerStream extends Stream {
   /** Ends the stream after the queued data. */
   end(): void {
     if (this.isClosed) return;
-    this.#endsWithData = true;
+    this._endsWithData = true;
     this.port.enqueue(this);
   }
 
   /** Ends the stream after the queued data with trailers, or with headers if there was nothing before. */
   sendTrailers(block: Uint8Array): void {
     if (this.isClosed) return;
-    this.#trailers = block;
+    this.trailers = block;
     this.port.enqueue(this);
   }
 
@@ -71,7 +71,7 @@ export class ServerStream extends Stream {
       return;
     }
     this.answer = "complete";
-    if (this.#trailers !== undefined) this.port.headers(this, this.#trailers, { endStream: true });
+    if (this.trailers !== undefined) this.port.headers(this, this.trailers, { endStream: true });
     // §8.1: a response may be complete before its request is. The rest of the request isn't wanted.
     if (!this.remoteEnded) this.port.reset(this, ERROR.none);
     this.close();

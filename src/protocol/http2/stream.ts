@@ -22,31 +22,31 @@ export abstract class Stream {
   sendCredit = 0;
   /** Bytes that the peer may still send, at most `#windowBytes`. */
   receiveWindow: number;
-  readonly #windowBytes: number;
+  private readonly windowBytes: number;
   /** The peer has ended its side. */
   remoteEnded = false;
   /** For the connection: the stream has data, and is in one of its queues. */
   isQueued = false;
-  #queue: Uint8Array[] = [];
-  #queuedBytes = 0;
-  #isOver = false;
-  #isPaused = false;
+  private queue: Uint8Array[] = [];
+  private _queuedBytes = 0;
+  private _isOver = false;
+  private isPaused = false;
 
   constructor(id: number, { port, windowBytes }: { readonly port: StreamPort; readonly windowBytes: number }) {
     this.id = id;
     this.port = port;
     this.receiveWindow = windowBytes;
-    this.#windowBytes = windowBytes;
+    this.windowBytes = windowBytes;
   }
 
   /** Bytes of queued data. */
   get queuedBytes(): number {
-    return this.#queuedBytes;
+    return this._queuedBytes;
   }
 
   /** Whether nothing is sent or received any more. */
   get isOver(): boolean {
-    return this.#isOver;
+    return this._isOver;
   }
 
   /** Whether no more data may be queued. */
@@ -55,25 +55,25 @@ export abstract class Stream {
   /** The bytes must not be changed afterwards. */
   sendData(bytes: Uint8Array): void {
     if (this.isClosed) return;
-    this.#queue.push(bytes);
-    this.#count(bytes.length);
+    this.queue.push(bytes);
+    this.count(bytes.length);
     this.port.enqueue(this);
   }
 
   /** Ends the stream immediately, and drops its queue. */
   reset(code: number = ERROR.cancel): void {
-    if (this.#isOver) return;
+    if (this._isOver) return;
     this.port.reset(this, code);
     this.close();
   }
 
   /** For the connection: the next data, at most `bytesMax` bytes. */
   takeData(bytesMax: number): Uint8Array {
-    const first = this.#queue[0] ?? new Uint8Array(0);
+    const first = this.queue[0] ?? new Uint8Array(0);
     const taken = first.length <= bytesMax ? first : first.subarray(0, bytesMax);
-    if (taken === first) this.#queue.shift();
-    else this.#queue[0] = first.subarray(bytesMax);
-    this.#count(-taken.length);
+    if (taken === first) this.queue.shift();
+    else this.queue[0] = first.subarray(bytesMax);
+    this.count(-taken.length);
     return taken;
   }
 
@@ -87,38 +87,38 @@ export abstract class Stream {
 
   /** Lets the peer fill the stream's window, and no more. */
   pause(): void {
-    this.#isPaused = true;
+    this.isPaused = true;
   }
 
   resume(): void {
-    this.#isPaused = false;
+    this.isPaused = false;
     this.refill();
   }
 
   /** Whether more data of the peer is of use. */
   protected get isReading(): boolean {
-    return !this.#isOver;
+    return !this._isOver;
   }
 
   /** For the connection: refills the peer's window if half of it is used. */
   refill(): void {
-    if (this.receiveWindow >= this.#windowBytes / 2 || this.remoteEnded) return;
-    if (this.#isPaused || !this.isReading) return;
-    this.port.windowUpdate(this.id, this.#windowBytes - this.receiveWindow);
-    this.receiveWindow = this.#windowBytes;
+    if (this.receiveWindow >= this.windowBytes / 2 || this.remoteEnded) return;
+    if (this.isPaused || !this.isReading) return;
+    this.port.windowUpdate(this.id, this.windowBytes - this.receiveWindow);
+    this.receiveWindow = this.windowBytes;
   }
 
   /** For the connection: the stream has ended. */
   close(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
-    this.#queue = [];
-    this.#count(-this.#queuedBytes);
+    if (this._isOver) return;
+    this._isOver = true;
+    this.queue = [];
+    this.count(-this._queuedBytes);
     this.port.forget(this);
   }
 
-  #count(bytes: number): void {
-    this.#queuedBytes += bytes;
+  private count(bytes: number): void {
+    this._queuedBytes += bytes;
     this.port.queuedBytes += bytes;
   }
 }

@@ -18,26 +18,26 @@ export interface TimeSources {
 }
 
 export class MemberClock {
-  readonly #sources: TimeSources;
-  readonly #startOfUptime: number;
-  #startOfWall: number;
-  #suspendedMs = 0;
+  private readonly sources: TimeSources;
+  private readonly startOfUptime: number;
+  private startOfWall: number;
+  private suspendedMs = 0;
 
   constructor(sources: TimeSources) {
-    this.#sources = sources;
-    this.#startOfUptime = sources.uptime() - sources.monotonic();
-    this.#startOfWall = sources.wall() - sources.monotonic();
+    this.sources = sources;
+    this.startOfUptime = sources.uptime() - sources.monotonic();
+    this.startOfWall = sources.wall() - sources.monotonic();
   }
 
   now(): number {
-    const monotonic = this.#sources.monotonic();
-    const startOfWall = this.#sources.wall() - monotonic;
-    if (Math.abs(startOfWall - this.#startOfWall) >= JUMP_MS) {
-      this.#startOfWall = startOfWall;
-      const suspendedMs = this.#sources.uptime() - monotonic - this.#startOfUptime;
-      if (suspendedMs >= this.#suspendedMs + JUMP_MS) this.#suspendedMs = suspendedMs;
+    const monotonic = this.sources.monotonic();
+    const startOfWall = this.sources.wall() - monotonic;
+    if (Math.abs(startOfWall - this.startOfWall) >= JUMP_MS) {
+      this.startOfWall = startOfWall;
+      const suspendedMs = this.sources.uptime() - monotonic - this.startOfUptime;
+      if (suspendedMs >= this.suspendedMs + JUMP_MS) this.suspendedMs = suspendedMs;
     }
-    return monotonic + this.#suspendedMs;
+    return monotonic + this.suspendedMs;
   }
 }
 

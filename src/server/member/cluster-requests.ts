@@ -38,46 +38,46 @@ type Execute = (command: ClusterCommand & Signed) => Promise<unknown>;
 const HEALTHY_MS = 5000;
 
 export class ClusterRequests {
-  readonly #execute: Execute;
-  readonly #parts: Parts;
+  private readonly execute: Execute;
+  private readonly parts: Parts;
 
   constructor(execute: Execute, parts: Parts) {
-    this.#execute = execute;
-    this.#parts = parts;
+    this.execute = execute;
+    this.parts = parts;
   }
 
   members(): readonly ClusterMember[] {
-    return this.#parts.replica.members();
+    return this.parts.replica.members();
   }
 
   async add(
     { peerUrls, isLearner }: Parameters<Member["cluster"]["add"]>[0],
     by: Signer | undefined,
   ): Promise<ClusterMember> {
-    const { settings } = this.#parts;
+    const { settings } = this.parts;
     const addedAtSeconds = Math.floor(Date.now() / 1000);
     const id = idOfNewMember(peerUrls, settings.initialClusterToken, addedAtSeconds);
-    if (settings.strictReconfigCheck) this.#requireSafeToAdd();
-    await this.#execute({ type: "member-add", id, peerUrls, isLearner, by });
+    if (settings.strictReconfigCheck) this.requireSafeToAdd();
+    await this.execute({ type: "member-add", id, peerUrls, isLearner, by });
     return this.members().find((member) => member.id === id) ?? { id, name: "", peerUrls, clientUrls: [], isLearner };
   }
 
   async remove(id: bigint, by: Signer | undefined): Promise<void> {
-    if (this.#parts.settings.strictReconfigCheck) this.#requireSafeToRemove(id);
-    await this.#execute({ type: "member-remove", id, by });
+    if (this.parts.settings.strictReconfigCheck) this.requireSafeToRemove(id);
+    await this.execute({ type: "member-remove", id, by });
   }
 
   async update(id: bigint, peerUrls: readonly string[], by: Signer | undefined): Promise<void> {
-    await this.#execute({ type: "member-update", id, peerUrls, by });
+    await this.execute({ type: "member-update", id, peerUrls, by });
   }
 
   async promote(id: bigint, by: Signer | undefined): Promise<void> {
-    await this.#execute({ type: "member-promote", id, by });
+    await this.execute({ type: "member-promote", id, by });
   }
 
   /** Resolves when `target` leads. Any member may be asked: the leader hands over. */
   async moveLeader(target: bigint): Promise<void> {
-    const { replica, loop, connections, memberId, leader, settings } = this.#parts;
+    const { replica, loop, connections, memberId, leader, settings } = this.parts;
     const { leader: current } = leader;
     if (replica.leader === undefined) throw notLeader();
     if (target === current) return;
@@ -87,11 +87,11 @@ export class ClusterRequests {
         : await connections.handOver({ leader: current, target });
     if (started === "not-leader") throw notLeader();
     if (started !== "started") throw badTransferee();
-    await this.#leads(target, settings.electionTimeoutMs);
+    await this.leads(target, settings.electionTimeoutMs);
   }
 
-  #leads(target: bigint, timeoutMs: number): Promise<void> {
-    const { leader } = this.#parts;
+  private leads(target: bigint, timeoutMs: number): Promise<void> {
+    const { leader } = this.parts;
     return new Promise((resolve, reject) => {
       const done = (settle: () => void): void => {
         clearTimeout(timer);
@@ -110,28 +110,28 @@ export class ClusterRequests {
    * A new voter counts only once it has caught up, so a healthy cluster may lack some of its members. In version 1 it counts immediately: all
    * voters must be healthy.
    */
-  #requireSafeToAdd(): void {
-    const { replica, leader } = this.#parts;
+  private requireSafeToAdd(): void {
+    const { replica, leader } = this.parts;
     const voters = replica.voters();
     const isSafe =
       replica.clusterVersion >= 2
         ? voters.length === 1 || leader.knownForMs(monotonicMs()) >= HEALTHY_MS
-        : voters.every((id) => this.#isHealthy(id));
+        : voters.every((id) => this.isHealthy(id));
     if (!isSafe) throw unhealthy();
   }
 
   /** Removing a healthy member must leave a quorum of healthy ones. */
-  #requireSafeToRemove(id: bigint): void {
-    const voters = this.#parts.replica.voters();
+  private requireSafeToRemove(id: bigint): void {
+    const voters = this.parts.replica.voters();
     if (voters.length === 1 || !voters.includes(id)) return; // the leader knows what to say to that
-    if (id !== this.#parts.memberId && this.#parts.connections.activeSince(id) === undefined) return;
-    const healthy = voters.filter((voter) => this.#isHealthy(voter)).length;
+    if (id !== this.parts.memberId && this.parts.connections.activeSince(id) === undefined) return;
+    const healthy = voters.filter((voter) => this.isHealthy(voter)).length;
     if (healthy - 1 < quorumOf(voters.length - 1)) throw unhealthy();
   }
 
-  #isHealthy(id: bigint): boolean {
-    if (id === this.#parts.memberId) return true;
-    const since = this.#parts.connections.activeSince(id);
+  private isHealthy(id: bigint): boolean {
+    if (id === this.parts.memberId) return true;
+    const since = this.parts.connections.activeSince(id);
     return since !== undefined && performance.now() - since >= HEALTHY_MS;
   }
 }

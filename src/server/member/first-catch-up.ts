@@ -19,20 +19,20 @@ interface CatchUpSteps {
 }
 
 export class FirstCatchUp {
-  #isDone = false;
-  readonly #wait = Promise.withResolvers<void>();
+  private _isDone = false;
+  private readonly wait = Promise.withResolvers<void>();
 
   constructor({ electionTimeoutMs }: { readonly electionTimeoutMs: number }) {
-    setTimeout(this.#wait.resolve, WAIT_TIMEOUTS * electionTimeoutMs).unref();
+    setTimeout(this.wait.resolve, WAIT_TIMEOUTS * electionTimeoutMs).unref();
   }
 
   get isDone(): boolean {
-    return this.#isDone;
+    return this._isDone;
   }
 
   /** Resolves when it is done, or when calls have waited long enough. */
   get awaited(): Promise<void> {
-    return this.#wait.promise;
+    return this.wait.promise;
   }
 
   /** Catches up, however long that takes, unless `signal` aborts. Rejects with what `record` throws. */
@@ -48,8 +48,8 @@ export class FirstCatchUp {
     }
     if (!signal.aborted) {
       record();
-      this.#isDone = true;
+      this._isDone = true;
     }
-    this.#wait.resolve();
+    this.wait.resolve();
   }
 }

@@ -4,43 +4,43 @@
 const LOST_BEFORE_TIMEOUTS = 2;
 
 export class LeaderWatch {
-  readonly #electionTimeoutMs: number;
-  readonly #listeners = new Set<(leader: bigint) => void>();
-  #leader = 0n;
+  private readonly electionTimeoutMs: number;
+  private readonly listeners = new Set<(leader: bigint) => void>();
+  private _leader = 0n;
   /** When the present leader became known, in ms of the monotonic clock. */
-  #electedAt = Number.NEGATIVE_INFINITY;
+  private electedAt = Number.NEGATIVE_INFINITY;
 
   constructor({ electionTimeoutMs }: { readonly electionTimeoutMs: number }) {
-    this.#electionTimeoutMs = electionTimeoutMs;
+    this.electionTimeoutMs = electionTimeoutMs;
   }
 
   /** 0n: none is known. */
   get leader(): bigint {
-    return this.#leader;
+    return this._leader;
   }
 
   /** How long the present leader has been known; 0 while there is none. */
   knownForMs(now: number): number {
-    return this.#leader === 0n ? 0 : now - this.#electedAt;
+    return this._leader === 0n ? 0 : now - this.electedAt;
   }
 
   /** To be called with the present leader, 0n for none. True if there is a new one. */
   changed(leader: bigint, now: number): boolean {
-    if (leader === this.#leader) return false;
-    this.#leader = leader;
-    if (leader !== 0n) this.#electedAt = now;
-    for (const listener of this.#listeners) listener(leader);
+    if (leader === this._leader) return false;
+    this._leader = leader;
+    if (leader !== 0n) this.electedAt = now;
+    for (const listener of this.listeners) listener(leader);
     return leader !== 0n;
   }
 
   listen(listener: (leader: bigint) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    this.listeners.add(listener);
+    return () => this.listeners.delete(listener);
   }
 
   /** Whether a request that started then may have failed because the previous leader was lost. */
   wasLostAround(startedAt: number): boolean {
-    const lostAt = this.#electedAt - LOST_BEFORE_TIMEOUTS * this.#electionTimeoutMs;
-    return startedAt > lostAt && startedAt < this.#electedAt;
+    const lostAt = this.electedAt - LOST_BEFORE_TIMEOUTS * this.electionTimeoutMs;
+    return startedAt > lostAt && startedAt < this.electedAt;
   }
 }

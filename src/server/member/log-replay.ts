@@ -15,21 +15,21 @@ type Indexes = Pick<Replica, "commitIndex" | "appliedIndex">;
 export class LogReplay {
   /** Resolves when it is done, or when calls have waited for `timeoutMs`. */
   readonly awaited: Promise<void>;
-  readonly #replica: Indexes;
-  readonly #recoveredCommitIndex: number;
+  private readonly replica: Indexes;
+  private readonly recoveredCommitIndex: number;
 
   /** `replica` has received no message yet. */
   constructor(replica: Indexes, { timeoutMs }: { readonly timeoutMs: number }) {
-    this.#replica = replica;
-    this.#recoveredCommitIndex = replica.commitIndex;
-    this.awaited = this.#wait(monotonicMs() + timeoutMs);
+    this.replica = replica;
+    this.recoveredCommitIndex = replica.commitIndex;
+    this.awaited = this.wait(monotonicMs() + timeoutMs);
   }
 
   get isDone(): boolean {
-    return this.#replica.appliedIndex >= this.#recoveredCommitIndex;
+    return this.replica.appliedIndex >= this.recoveredCommitIndex;
   }
 
-  async #wait(deadlineMs: number): Promise<void> {
+  private async wait(deadlineMs: number): Promise<void> {
     while (!this.isDone && monotonicMs() < deadlineMs) await delay(POLL_MS, undefined, { ref: false });
   }
 }

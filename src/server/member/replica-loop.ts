@@ -26,31 +26,31 @@ export interface LoopPorts {
  * Node has delivered what had arrived: so requests that arrive together share one record of the log and one message per peer.
  */
 export class ReplicaLoop {
-  readonly #ports: LoopPorts;
-  readonly #disk: DiskShell;
-  readonly #driver: Driver;
-  readonly #timer: NodeJS.Timeout;
-  readonly #slowMs: number;
-  #turnIsDue = false;
-  #ended = false;
+  private readonly ports: LoopPorts;
+  private readonly disk: DiskShell;
+  private readonly driver: Driver;
+  private readonly timer: NodeJS.Timeout;
+  private readonly slowMs: number;
+  private turnIsDue = false;
+  private ended = false;
 
   constructor(
     replica: Replica,
     ports: LoopPorts,
     { tickMs, slowMs }: { readonly tickMs: number; readonly slowMs: number },
   ) {
-    this.#slowMs = slowMs;
-    this.#ports = ports;
+    this.slowMs = slowMs;
+    this.ports = ports;
     const disk = new DiskShell(ports.disk, {
       appended: (ms) => {
         ports.observeAppend(ms / 1000);
         this.handle((now) => replica.appendDone(now));
       },
       backgroundDone: () => this.handle((now) => replica.backgroundDone(now)),
-      failed: (error) => this.#fail(replica.diskFailed(error)),
+      failed: (error) => this.fail(replica.diskFailed(error)),
     });
-    this.#disk = disk;
-    this.#driver = new Driver(replica, {
+    this.disk = disk;
+    this.driver = new Driver(replica, {
       now: monotonicMs,
       send: ports.send,
       appendNow: (work) => {
@@ -61,29 +61,29 @@ export class ReplicaLoop {
       append: (append) => disk.perform({ append, background: undefined }),
       background: (background) => disk.perform({ append: undefined, background }),
       deliver: ports.deliver,
-      planMaintenance: () => setImmediate(() => this.handle(() => this.#driver.maintain())),
+      planMaintenance: () => setImmediate(() => this.handle(() => this.driver.maintain())),
     });
     let tickDueAt = monotonicMs() + tickMs;
-    this.#timer = setInterval(() => {
+    this.timer = setInterval(() => {
       const lateMs = monotonicMs() - tickDueAt;
       if (lateMs >= tickMs) ports.observeLateTick(lateMs);
       tickDueAt = monotonicMs() + tickMs;
       this.handle((now) => replica.tick(now));
     }, tickMs);
-    this.#schedule();
+    this.schedule();
   }
 
   /** Lets the replica see an event; its effects follow at the end of the turn. After the end it gives undefined. */
   handle<Answer>(event: (now: number) => Answer): Answer | undefined {
-    if (this.#ended) return undefined;
+    if (this.ended) return undefined;
     try {
       const now = monotonicMs();
       const answer = event(now);
-      this.#schedule();
-      this.#noteTime(now);
+      this.schedule();
+      this.noteTime(now);
       return answer;
     } catch (error) {
-      this.#fail(error);
+      this.fail(error);
       return undefined;
     }
   }
@@ -91,46 +91,46 @@ export class ReplicaLoop {
   /** Resolves when no work on the disk is under way, and none is due. */
   async idle(): Promise<void> {
     do {
-      await this.#disk.idle();
+      await this.disk.idle();
       await new Promise((resolve) => setImmediate(resolve)); // what that has led to, comes in the turn that is due
-    } while (!this.#ended && (this.#turnIsDue || this.#driver.isMaintenancePlanned || this.#disk.isWorking));
+    } while (!this.ended && (this.turnIsDue || this.driver.isMaintenancePlanned || this.disk.isWorking));
   }
 
   /** Takes no more events. Work that is under way ends, and is not heard. */
   end(): void {
-    this.#ended = true;
-    this.#driver.end();
-    clearInterval(this.#timer);
+    this.ended = true;
+    this.driver.end();
+    clearInterval(this.timer);
   }
 
-  #schedule(): void {
-    if (this.#turnIsDue) return;
-    this.#turnIsDue = true;
+  private schedule(): void {
+    if (this.turnIsDue) return;
+    this.turnIsDue = true;
     setImmediate(() => {
-      this.#turnIsDue = false;
-      this.#turn();
+      this.turnIsDue = false;
+      this.turn();
     });
   }
 
-  #turn(): void {
-    if (this.#ended) return;
+  private turn(): void {
+    if (this.ended) return;
     try {
       const now = monotonicMs();
-      this.#driver.turn();
-      this.#noteTime(now);
+      this.driver.turn();
+      this.noteTime(now);
     } catch (error) {
-      this.#fail(error);
+      this.fail(error);
     }
   }
 
-  #noteTime(began: number): void {
+  private noteTime(began: number): void {
     const ms = monotonicMs() - began;
-    if (ms >= this.#slowMs) this.#ports.observeSlow(ms);
+    if (ms >= this.slowMs) this.ports.observeSlow(ms);
   }
 
-  #fail(error: unknown): void {
-    if (this.#ended) return;
+  private fail(error: unknown): void {
+    if (this.ended) return;
     this.end();
-    this.#ports.fail(error);
+    this.ports.fail(error);
   }
 }

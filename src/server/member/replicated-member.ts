@@ -78,98 +78,98 @@ export class ReplicatedMember implements Member {
   readonly maintenance: Member["maintenance"];
   readonly counts: MemberCounts = { proposalsFailed: 0, readIndexesFailed: 0, slowReadIndexes: 0, leaderChanges: 0 };
   readonly requestTimeoutMs: number;
-  readonly #replica: Replica;
-  readonly #loop: Pick<ReplicaLoop, "handle">;
-  readonly #settings: MemberSettings;
-  readonly #engine: EngineMaintenance;
-  readonly #connections: Connections;
-  readonly #firstCatchUp: MemberParts["firstCatchUp"];
-  readonly #replay: LogReplay;
-  readonly #proposals: Waiters<MemberCommandResult>;
-  readonly #reads: Waiters<void>;
+  private readonly replica: Replica;
+  private readonly loop: Pick<ReplicaLoop, "handle">;
+  private readonly settings: MemberSettings;
+  private readonly engine: EngineMaintenance;
+  private readonly connections: Connections;
+  private readonly firstCatchUp: MemberParts["firstCatchUp"];
+  private readonly replay: LogReplay;
+  private readonly proposals: Waiters<MemberCommandResult>;
+  private readonly reads: Waiters<void>;
   /** The batch that accepts reads, and the promise that they share. */
-  #readBatch: { readonly id: number; readonly done: Promise<void> } | undefined;
-  readonly #leaseRequests: Waiters<LeaseOutcome>;
-  readonly #leader: LeaderWatch;
-  readonly #sweep: NodeJS.Timeout;
-  #compactionWaiters: (() => void)[] = [];
-  readonly #usersListeners = new Set<() => void>();
+  private readBatch: { readonly id: number; readonly done: Promise<void> } | undefined;
+  private readonly leaseRequests: Waiters<LeaseOutcome>;
+  private readonly _leader: LeaderWatch;
+  private readonly sweep: NodeJS.Timeout;
+  private compactionWaiters: (() => void)[] = [];
+  private readonly usersListeners = new Set<() => void>();
   /** The revision of users and permissions that the listeners know, negative while authentication is off. */
-  #usersState = 0;
-  #stopped = false;
+  private usersState = 0;
+  private stopped = false;
 
   constructor(parts: MemberParts, loop: Pick<ReplicaLoop, "handle">, settings: MemberSettings) {
     this.clusterId = parts.clusterId;
     this.memberId = parts.memberId;
     this.watchable = parts.replica.watchable;
-    this.#replica = parts.replica;
-    this.#engine = parts.engine;
-    this.#connections = parts.connections;
-    this.#firstCatchUp = parts.firstCatchUp;
-    this.#loop = loop;
-    this.#settings = settings;
+    this.replica = parts.replica;
+    this.engine = parts.engine;
+    this.connections = parts.connections;
+    this.firstCatchUp = parts.firstCatchUp;
+    this.loop = loop;
+    this.settings = settings;
     this.requestTimeoutMs = REQUEST_TIMEOUT_MS + 2 * settings.electionTimeoutMs;
-    this.#replay = new LogReplay(parts.replica, { timeoutMs: this.requestTimeoutMs });
-    this.#proposals = new Waiters(this.requestTimeoutMs);
-    this.#reads = new Waiters(this.requestTimeoutMs);
-    this.#leaseRequests = new Waiters(this.requestTimeoutMs);
-    this.#leader = new LeaderWatch({ electionTimeoutMs: settings.electionTimeoutMs });
-    this.#sweep = setInterval(() => this.#expire(), SWEEP_INTERVAL_MS);
-    this.leases = { keepAlive: (id) => this.#keepAlive(id), timeToLive: (id) => this.#timeToLive(id) };
+    this.replay = new LogReplay(parts.replica, { timeoutMs: this.requestTimeoutMs });
+    this.proposals = new Waiters(this.requestTimeoutMs);
+    this.reads = new Waiters(this.requestTimeoutMs);
+    this.leaseRequests = new Waiters(this.requestTimeoutMs);
+    this._leader = new LeaderWatch({ electionTimeoutMs: settings.electionTimeoutMs });
+    this.sweep = setInterval(() => this.expire(), SWEEP_INTERVAL_MS);
+    this.leases = { keepAlive: (id) => this.keepAlive(id), timeToLive: (id) => this.timeToLive(id) };
     this.cluster = new ClusterRequests((command) => this.execute(command), {
       ...parts,
       loop,
       settings,
-      leader: this.#leader,
+      leader: this._leader,
     });
     this.alarms = {
       list: () =>
         settings.readOnly === undefined
-          ? this.#replica.alarms()
-          : [...this.#replica.alarms(), { memberId: parts.memberId, type: "nospace" }],
+          ? this.replica.alarms()
+          : [...this.replica.alarms(), { memberId: parts.memberId, type: "nospace" }],
       activate: async (alarm, by) => void (await this.execute({ type: "alarm", action: "activate", alarm, by })),
       deactivate: async (alarm, by) => void (await this.execute({ type: "alarm", action: "deactivate", alarm, by })),
     };
     this.maintenance = {
-      defragment: () => this.#defragment(),
-      snapshot: () => this.#replica.backup(),
+      defragment: () => this.defragment(),
+      snapshot: () => this.replica.backup(),
     };
   }
 
   get leader(): bigint {
-    const { leader } = this.#leader;
-    return leader === 0n && this.#settings.readOnly?.isAlone === true ? this.memberId : leader;
+    const { leader } = this._leader;
+    return leader === 0n && this.settings.readOnly?.isAlone === true ? this.memberId : leader;
   }
 
   get raftTerm(): number {
-    return this.#replica.term;
+    return this.replica.term;
   }
 
   get auth(): AuthState {
-    return this.#replica.auth;
+    return this.replica.auth;
   }
 
   get isLearner(): boolean {
-    return this.#replica.isLearner;
+    return this.replica.isLearner;
   }
 
   get clusterVersion(): number {
-    return this.#replica.clusterVersion;
+    return this.replica.clusterVersion;
   }
 
   get isCatchingUp(): boolean {
-    return !this.#replay.isDone || this.#firstCatchUp?.isDone === false;
+    return !this.replay.isDone || this.firstCatchUp?.isDone === false;
   }
 
   async awaitCatchUp(): Promise<void> {
-    await this.#replay.awaited;
-    await this.#firstCatchUp?.awaited;
+    await this.replay.awaited;
+    await this.firstCatchUp?.awaited;
   }
 
   status(): MemberStatus {
-    const { bytesOnDisk: dbSize, bytesInUse: dbSizeInUse } = this.#engine.sizes();
-    const { commitIndex: raftIndex, appliedIndex: raftAppliedIndex } = this.#replica;
-    const { quotaBytes } = this.#settings;
+    const { bytesOnDisk: dbSize, bytesInUse: dbSizeInUse } = this.engine.sizes();
+    const { commitIndex: raftIndex, appliedIndex: raftAppliedIndex } = this.replica;
+    const { quotaBytes } = this.settings;
     return {
       raftIndex,
       raftAppliedIndex,
@@ -183,11 +183,11 @@ export class ReplicatedMember implements Member {
   execute(command: Command & Signed): Promise<CommandResult | Refused>;
   execute(command: MemberCommand): Promise<MemberCommandResult>;
   execute(command: MemberCommand): Promise<MemberCommandResult> {
-    if (this.#stopped) return Promise.reject(stopped());
-    const proposed = this.#loop.handle((now) => ({ now, answer: this.#replica.propose(command, now) }));
-    if (proposed === undefined) return Promise.reject(this.#refusal());
+    if (this.stopped) return Promise.reject(stopped());
+    const proposed = this.loop.handle((now) => ({ now, answer: this.replica.propose(command, now) }));
+    if (proposed === undefined) return Promise.reject(this.refusal());
     const { now, answer } = proposed;
-    if (answer.accepted) return this.#proposals.wait(answer.id, now);
+    if (answer.accepted) return this.proposals.wait(answer.id, now);
     this.counts.proposalsFailed++;
     return Promise.reject(refusalError(answer.reason));
   }
@@ -197,159 +197,159 @@ export class ReplicatedMember implements Member {
   }
 
   onUsersChange(listener: () => void): () => void {
-    this.#usersListeners.add(listener);
-    return () => this.#usersListeners.delete(listener);
+    this.usersListeners.add(listener);
+    return () => this.usersListeners.delete(listener);
   }
 
   linearize(): Promise<void> {
-    if (this.#stopped) return Promise.reject(stopped());
-    const { readOnly } = this.#settings;
+    if (this.stopped) return Promise.reject(stopped());
+    const { readOnly } = this.settings;
     if (readOnly !== undefined) return readOnly.isAlone ? Promise.resolve() : Promise.reject(onlySerializable());
-    const asked = this.#loop.handle((now) => ({ now, id: this.#replica.readIndex(now) }));
+    const asked = this.loop.handle((now) => ({ now, id: this.replica.readIndex(now) }));
     if (asked === undefined) return Promise.reject(stopped());
     const { now, id } = asked;
     if (id === undefined) return Promise.reject(tooManyRequests());
-    if (this.#readBatch?.id !== id) this.#readBatch = { id, done: this.#reads.wait(id, now) };
-    return this.#readBatch.done;
+    if (this.readBatch?.id !== id) this.readBatch = { id, done: this.reads.wait(id, now) };
+    return this.readBatch.done;
   }
 
   /** Resolves when the store has everything on disk that is applied now. Rejects with RpcError if the member stops first. */
   async persist(): Promise<void> {
-    const { appliedIndex } = this.#replica;
-    await this.#flush();
+    const { appliedIndex } = this.replica;
+    await this.flush();
     while (this.watchable.store.durableAppliedIndex < appliedIndex) {
-      if (this.#stopped) throw stopped();
+      if (this.stopped) throw stopped();
       await delay(DURABLE_POLL_MS);
     }
   }
 
   compacted(): Promise<void> {
     if (!this.watchable.store.isCompacting) return Promise.resolve();
-    return new Promise((resolve) => this.#compactionWaiters.push(resolve));
+    return new Promise((resolve) => this.compactionWaiters.push(resolve));
   }
 
   onLeaderChange(listener: (leader: bigint) => void): () => void {
-    return this.#leader.listen(listener);
+    return this._leader.listen(listener);
   }
 
   /** Answers the requests that the effects of a turn complete. */
   deliver(effects: Effects): void {
-    for (const outcome of effects.outcomes) this.#settle(outcome);
-    for (const { id } of effects.reads) this.#reads.resolve(id, undefined);
-    for (const outcome of effects.leases) this.#leaseRequests.resolve(outcome.id, outcome);
+    for (const outcome of effects.outcomes) this.settle(outcome);
+    for (const { id } of effects.reads) this.reads.resolve(id, undefined);
+    for (const outcome of effects.leases) this.leaseRequests.resolve(outcome.id, outcome);
     if (effects.leaderChange !== undefined) {
       const { leader } = effects.leaderChange;
-      if (this.#leader.changed(leader === undefined ? 0n : memberIdOf(leader), monotonicMs()))
+      if (this._leader.changed(leader === undefined ? 0n : memberIdOf(leader), monotonicMs()))
         this.counts.leaderChanges++;
     }
-    if (effects.compacted) this.#releaseCompaction();
+    if (effects.compacted) this.releaseCompaction();
     const { isEnabled, revision } = this.auth;
     const state = isEnabled ? revision : -revision;
-    if (state === this.#usersState) return;
-    this.#usersState = state;
-    for (const listener of this.#usersListeners) listener();
+    if (state === this.usersState) return;
+    this.usersState = state;
+    for (const listener of this.usersListeners) listener();
   }
 
   /** Rejects all pending and future requests. */
   stop(): void {
-    this.#stopped = true;
-    clearInterval(this.#sweep);
-    this.#proposals.rejectAll(stopped());
-    this.#reads.rejectAll(stopped());
-    this.#leaseRequests.rejectAll(stopped());
-    this.#releaseCompaction();
+    this.stopped = true;
+    clearInterval(this.sweep);
+    this.proposals.rejectAll(stopped());
+    this.reads.rejectAll(stopped());
+    this.leaseRequests.rejectAll(stopped());
+    this.releaseCompaction();
   }
 
   /** Why the replica accepts no events. */
-  #refusal(): RpcError {
-    return this.#settings.readOnly === undefined ? stopped() : diskFull();
+  private refusal(): RpcError {
+    return this.settings.readOnly === undefined ? stopped() : diskFull();
   }
 
-  #settle(outcome: Outcome): void {
+  private settle(outcome: Outcome): void {
     if (outcome.type === "applied") {
       const error = errorOf(outcome.result);
-      if (error === undefined) this.#proposals.resolve(outcome.id, outcome.result);
-      else this.#proposals.reject(outcome.id, error);
+      if (error === undefined) this.proposals.resolve(outcome.id, outcome.result);
+      else this.proposals.reject(outcome.id, error);
       return;
     }
     this.counts.proposalsFailed++;
     const error = outcome.type === "refused" ? refusalError(outcome.reason) : timedOut();
-    this.#proposals.reject(outcome.id, error);
+    this.proposals.reject(outcome.id, error);
   }
 
-  async #keepAlive(id: LeaseId): Promise<number> {
-    const outcome = await this.#askLease((now) => this.#replica.leaseKeepAlive(id, now));
+  private async keepAlive(id: LeaseId): Promise<number> {
+    const outcome = await this.askLease((now) => this.replica.leaseKeepAlive(id, now));
     return outcome.time?.remainingSeconds ?? 0;
   }
 
-  async #timeToLive(id: LeaseId): Promise<LeaseTime | undefined> {
-    const { time } = await this.#askLease((now) => this.#replica.leaseTimeToLive(id, now));
+  private async timeToLive(id: LeaseId): Promise<LeaseTime | undefined> {
+    const { time } = await this.askLease((now) => this.replica.leaseTimeToLive(id, now));
     return time;
   }
 
-  #askLease(ask: (now: number) => number | undefined): Promise<LeaseOutcome> {
-    if (this.#stopped) return Promise.reject(stopped());
-    const asked = this.#loop.handle((now) => ({ now, id: ask(now) }));
-    if (asked === undefined) return Promise.reject(this.#refusal());
+  private askLease(ask: (now: number) => number | undefined): Promise<LeaseOutcome> {
+    if (this.stopped) return Promise.reject(stopped());
+    const asked = this.loop.handle((now) => ({ now, id: ask(now) }));
+    if (asked === undefined) return Promise.reject(this.refusal());
     const { now, id } = asked;
-    return id === undefined ? Promise.reject(tooManyRequests()) : this.#leaseRequests.wait(id, now);
+    return id === undefined ? Promise.reject(tooManyRequests()) : this.leaseRequests.wait(id, now);
   }
 
   /** After a compaction, a defragmentation is expected to free the space, even on a member that learns of the compaction last. */
-  async #defragment(): Promise<void> {
-    if (this.#settings.readOnly !== undefined) throw diskFull();
-    if (this.#replica.leader !== undefined) await this.linearize().catch(() => undefined);
+  private async defragment(): Promise<void> {
+    if (this.settings.readOnly !== undefined) throw diskFull();
+    if (this.replica.leader !== undefined) await this.linearize().catch(() => undefined);
     await this.compacted();
-    await this.#flush();
-    await this.#engine.defragment();
+    await this.flush();
+    await this.engine.defragment();
   }
 
-  async #flush(): Promise<void> {
+  private async flush(): Promise<void> {
     // `flush` would do the rest of a long command, or of its commit, in one turn.
     const isBusy = ({ store }: WatchableStore): boolean => store.isApplying || store.isCommitting || store.isReplaced;
-    while (isBusy(this.watchable) && !this.#stopped) await nextTurn();
-    this.#loop.handle((now) => this.#replica.flush(now));
+    while (isBusy(this.watchable) && !this.stopped) await nextTurn();
+    this.loop.handle((now) => this.replica.flush(now));
   }
 
-  #expire(): void {
+  private expire(): void {
     const now = monotonicMs();
-    this.#proposals.expire(now, (id, startedAt) => {
+    this.proposals.expire(now, (id, startedAt) => {
       this.counts.proposalsFailed++;
-      return this.#replica.abandon(id) === "withdrawn" ? noLeader() : this.#timeout(startedAt);
+      return this.replica.abandon(id) === "withdrawn" ? noLeader() : this.timeout(startedAt);
     });
-    this.#reads.expire(now, (id, startedAt) => {
-      this.#replica.abandonRead(id);
+    this.reads.expire(now, (id, startedAt) => {
+      this.replica.abandonRead(id);
       this.counts.readIndexesFailed++;
       this.counts.slowReadIndexes++;
-      return this.#timeout(startedAt);
+      return this.timeout(startedAt);
     });
-    this.#leaseRequests.expire(now, (id, startedAt) => {
-      this.#replica.abandonLease(id);
-      return this.#timeout(startedAt);
+    this.leaseRequests.expire(now, (id, startedAt) => {
+      this.replica.abandonLease(id);
+      return this.timeout(startedAt);
     });
   }
 
   /** As in etcd, guesses the cause: an election meanwhile, or no connection. */
-  #timeout(startedAt: number): RpcError {
-    if (this.#leader.wasLostAround(startedAt)) return timedOut("leader-failure");
+  private timeout(startedAt: number): RpcError {
+    if (this._leader.wasLostAround(startedAt)) return timedOut("leader-failure");
     const { leader } = this;
     if (leader === 0n) return timedOut();
-    const asked = leader === this.memberId ? this.#others() : [leader];
+    const asked = leader === this.memberId ? this.others() : [leader];
     const ageMs = monotonicMs() - startedAt;
     const connected = asked.filter(
-      (id) => performance.now() - (this.#connections.activeSince(id) ?? Number.POSITIVE_INFINITY) >= ageMs,
+      (id) => performance.now() - (this.connections.activeSince(id) ?? Number.POSITIVE_INFINITY) >= ageMs,
     );
-    const needed = leader === this.memberId ? Math.floor((this.#others().length + 1) / 2) : 1;
+    const needed = leader === this.memberId ? Math.floor((this.others().length + 1) / 2) : 1;
     return timedOut(connected.length < needed ? "connection-lost" : "unknown");
   }
 
-  #others(): readonly bigint[] {
-    return this.#replica.voters().filter((id) => id !== this.memberId);
+  private others(): readonly bigint[] {
+    return this.replica.voters().filter((id) => id !== this.memberId);
   }
 
-  #releaseCompaction(): void {
-    const waiting = this.#compactionWaiters;
-    this.#compactionWaiters = [];
+  private releaseCompaction(): void {
+    const waiting = this.compactionWaiters;
+    this.compactionWaiters = [];
     for (const release of waiting) release();
   }
 }

@@ -10,42 +10,42 @@ interface Waiter<Value> {
 
 /** Times in ms of the monotonic clock. */
 export class Waiters<Value> {
-  readonly #waiting = new TransientMap<number, Waiter<Value>>();
-  readonly #timeoutMs: number;
+  private readonly waiting = new TransientMap<number, Waiter<Value>>();
+  private readonly timeoutMs: number;
 
   constructor(timeoutMs: number) {
-    this.#timeoutMs = timeoutMs;
+    this.timeoutMs = timeoutMs;
   }
 
   get size(): number {
-    return this.#waiting.size;
+    return this.waiting.size;
   }
 
   wait(id: number, now: number): Promise<Value> {
     return new Promise((resolve, reject) => {
-      this.#waiting.set(id, { id, startedAt: now, resolve, reject });
+      this.waiting.set(id, { id, startedAt: now, resolve, reject });
     });
   }
 
   /** Does nothing if no promise is pending for `id`. */
   resolve(id: number, value: Value): void {
-    this.#waiting.delete(id)?.resolve(value);
+    this.waiting.delete(id)?.resolve(value);
   }
 
   reject(id: number, error: Error): void {
-    this.#waiting.delete(id)?.reject(error);
+    this.waiting.delete(id)?.reject(error);
   }
 
   /** Rejects the promises whose timeout has passed, each with what `errorOf` returns for it. */
   expire(now: number, errorOf: (id: number, startedAt: number) => Error): void {
-    for (const { id, startedAt } of this.#waiting.values()) {
-      if (now - startedAt < this.#timeoutMs) return;
+    for (const { id, startedAt } of this.waiting.values()) {
+      if (now - startedAt < this.timeoutMs) return;
       this.reject(id, errorOf(id, startedAt));
     }
   }
 
   /** Rejects every pending promise. */
   rejectAll(error: Error): void {
-    for (const id of [...this.#waiting.keys()]) this.reject(id, error);
+    for (const id of [...this.waiting.keys()]) this.reject(id, error);
   }
 }

@@ -83,8 +83,8 @@ export const controls: readonly Control[] = [
     "longer-grace-for-leases",
     "a new leader gives the leases twice the grace",
     "src/db/replica/leases/leader-leases.ts",
-    "graceMs: this.#settings.graceMs }",
-    "graceMs: 2 * this.#settings.graceMs }",
+    "graceMs: this.settings.graceMs }",
+    "graceMs: 2 * this.settings.graceMs }",
   ),
   memberControl(
     "mark-seldom-raised",

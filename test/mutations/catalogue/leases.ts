@@ -27,8 +27,8 @@ export const leaseBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/leases/leader-leases.ts",
-      '      if (id === undefined || !this.#actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;\n      this.#expired.shift();\n',
-      '      this.#expired.shift();\n      if (id === undefined || !this.#actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;\n',
+      '      if (id === undefined || !this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;\n      this.expired.shift();\n',
+      '      this.expired.shift();\n      if (id === undefined || !this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;\n',
     ],
   ),
   memberBug(
@@ -39,7 +39,7 @@ export const leaseBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 100,
     },
-    ["db/replica/leases/leader-leases.ts", "graceMs: this.#settings.graceMs }", "graceMs: -3000 }"],
+    ["db/replica/leases/leader-leases.ts", "graceMs: this.settings.graceMs }", "graceMs: -3000 }"],
   ),
   memberBug(
     {
@@ -51,7 +51,7 @@ export const leaseBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/leases/leader-leases.ts",
-      "    this.#clock?.renew(id, Math.max(expiresAt, now + 1000 * ttlSeconds));\n",
+      "    this.clock?.renew(id, Math.max(expiresAt, now + 1000 * ttlSeconds));\n",
       "",
     ],
   ),

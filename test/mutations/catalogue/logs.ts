@@ -75,8 +75,8 @@ export const logBugs: readonly PlantedBug[] = [
     },
     [
       "db/wal/wal.ts",
-      "    const operations = this.#write(items, previous);\n",
-      '    const isPromise = (item: Item): boolean => item.type === "hard state";\n    const parts = [items.filter(isPromise), items.filter((item) => !isPromise(item))].filter(({ length }) => length > 0);\n    const operations = parts.flatMap((part, at) => {\n      if (at > 0) previous.hardState = position.hardState;\n      return this.#write(part, previous);\n    });\n',
+      "    const operations = this.write(items, previous);\n",
+      '    const isPromise = (item: Item): boolean => item.type === "hard state";\n    const parts = [items.filter(isPromise), items.filter((item) => !isPromise(item))].filter(({ length }) => length > 0);\n    const operations = parts.flatMap((part, at) => {\n      if (at > 0) previous.hardState = position.hardState;\n      return this.write(part, previous);\n    });\n',
     ],
     [
       "db/wal/log-position.ts",
@@ -94,7 +94,7 @@ export const logBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/snapshots/log-compactor.ts",
-      "index >= firstIndex && members(this.#node.membershipAt(index)).length > 0 ? index : undefined;",
+      "index >= firstIndex && members(this.node.membershipAt(index)).length > 0 ? index : undefined;",
       "index >= firstIndex ? index : undefined;",
     ],
   ),
@@ -106,7 +106,7 @@ export const logBugs: readonly PlantedBug[] = [
       kind: "D",
       ceiling: 500,
     },
-    ["db/wal/wal.ts", "const { compactedIndex } = this.#durable;", "const { compactedIndex } = this.#position;"],
+    ["db/wal/wal.ts", "const { compactedIndex } = this.durable;", "const { compactedIndex } = this.position;"],
   ),
   memberBug(
     {
@@ -132,8 +132,8 @@ export const logBugs: readonly PlantedBug[] = [
     },
     [
       "db/wal/wal.ts",
-      "this.#background(this.#mark.raise(this.#syncedSequence), () => undefined);",
-      "this.#background(this.#mark.raise(this.#end.sequence - 1), () => undefined);",
+      "this.backgroundWork(this.mark.raise(this.syncedSequence), () => undefined);",
+      "this.backgroundWork(this.mark.raise(this.end.sequence - 1), () => undefined);",
     ],
   ),
 ];

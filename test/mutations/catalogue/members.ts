@@ -13,8 +13,8 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/reads.ts",
-      "const served = this.#confirmed.filter(({ readIndex }) => readIndex <= appliedIndex);",
-      "const served = [...this.#confirmed];",
+      "const served = this.confirmed.filter(({ readIndex }) => readIndex <= appliedIndex);",
+      "const served = [...this.confirmed];",
     ],
   ),
   memberBug(
@@ -25,7 +25,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 200,
     },
-    ["db/replica/writes/leader-log.ts", "    if (repeated && term === this.#term) return;\n", ""],
+    ["db/replica/writes/leader-log.ts", "    if (repeated && term === this.term) return;\n", ""],
   ),
   memberBug(
     {
@@ -47,8 +47,8 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/writes/proposals.ts",
-      "if (leader !== this.#leader || term !== this.#leaderTerm) this.#isHeldBack = false;",
-      "if (leader !== this.#leader || term !== this.#leaderTerm) { this.#isHeldBack = false; this.termBegan(1e9); }",
+      "if (leader !== this.leader || term !== this.leaderTerm) this.isHeldBack = false;",
+      "if (leader !== this.leader || term !== this.leaderTerm) { this.isHeldBack = false; this.termBegan(1e9); }",
     ],
   ),
   memberBug(
@@ -59,7 +59,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 300,
     },
-    ["db/replica/replica.ts", "    this.#writes.proposals.snapshotInstalled();\n", ""],
+    ["db/replica/replica.ts", "    this.writes.proposals.snapshotInstalled();\n", ""],
   ),
   memberBug(
     {
@@ -71,8 +71,8 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/ready-pipeline.ts",
-      "if (work === undefined) this.#markPersisted(released);",
-      "this.#markPersisted(released);",
+      "if (work === undefined) this.markPersisted(released);",
+      "this.markPersisted(released);",
     ],
   ),
   memberBug(
@@ -83,7 +83,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "D",
       ceiling: 500,
     },
-    ["db/replica/ready-pipeline.ts", "      if (next.index > this.#durableIndex) return false;\n", ""],
+    ["db/replica/ready-pipeline.ts", "      if (next.index > this.durableIndex) return false;\n", ""],
   ),
   memberBug(
     {
@@ -109,8 +109,8 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     },
     [
       "db/mvcc/store.ts",
-      "return this.#durableAppliedIndex;",
-      "return this.#durableAppliedIndex || this.#appliedIndex;",
+      "return this._durableAppliedIndex;",
+      "return this._durableAppliedIndex || this._appliedIndex;",
     ],
   ),
   memberBug(
@@ -137,8 +137,8 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/snapshots/snapshot-receiver.ts",
-      "    this.#reserved.set(name, this.#incoming);\n    this.#incoming = undefined;\n",
-      "    this.#reserved.set(name, this.#incoming);\n",
+      "    this.reserved.set(name, this.incoming);\n    this.incoming = undefined;\n",
+      "    this.reserved.set(name, this.incoming);\n",
     ],
   ),
   memberBug(
@@ -211,7 +211,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 300,
     },
-    ["db/replica/reads.ts", "this.#open = refused < 0 ? [] : this.#open.slice(refused);", ""],
+    ["db/replica/reads.ts", "this.open = refused < 0 ? [] : this.open.slice(refused);", ""],
   ),
   memberBug(
     {
@@ -229,12 +229,12 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     [
       "db/replica/writes/leader-log.ts",
       '    return "refused" in appended ?',
-      '    if ("term" in appended && command.type === "put") this.decoded.set(this.#node.lastIndex, command);\n    return "refused" in appended ?',
+      '    if ("term" in appended && command.type === "put") this.decoded.set(this.node.lastIndex, command);\n    return "refused" in appended ?',
     ],
     [
       "db/replica/applier.ts",
       "claim?.command ?? decodeProposal(bytes);",
-      "claim?.command ?? this.#writes.leaderLog.decoded.get(index) ?? decodeProposal(bytes);",
+      "claim?.command ?? this.writes.leaderLog.decoded.get(index) ?? decodeProposal(bytes);",
     ],
   ),
   memberBug(
@@ -257,7 +257,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/cluster/leader-membership.ts",
-      "    if (leads) {\n      this.#writeFirstMembers(now);\n",
+      "    if (leads) {\n      this.writeFirstMembers(now);\n",
       "    if (leads) {\n",
     ],
   ),
@@ -271,8 +271,8 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/snapshots/snapshot-receiver.ts",
-      "    this.#reserved.set(name, this.#incoming);\n",
-      "    this.#reserved.clear();\n    this.#reserved.set(name, this.#incoming);\n",
+      "    this.reserved.set(name, this.incoming);\n",
+      "    this.reserved.clear();\n    this.reserved.set(name, this.incoming);\n",
     ],
   ),
   memberBug(
@@ -283,7 +283,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       kind: "S",
       ceiling: 200,
     },
-    ["db/auth/auth-state.ts", "    this.#grants.clear();\n", ""],
+    ["db/auth/auth-state.ts", "    this.grants.clear();\n", ""],
   ),
   memberBug(
     {
@@ -295,7 +295,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     },
     [
       "db/replica/leases/leader-leases.ts",
-      '    if (!(isAlive && request.action === "keep-alive") && askedAt > this.#node.ledAt) return undefined;\n',
+      '    if (!(isAlive && request.action === "keep-alive") && askedAt > this.node.ledAt) return undefined;\n',
       "",
     ],
   ),

@@ -13,8 +13,8 @@ export const storeBugs: readonly PlantedBug[] = [
     },
     [
       "db/mvcc/store.ts",
-      '    writeNumber(this.#state.buffer, "consistent_index", appliedIndex);\n    writeNumber(this.#state.buffer, "revision", this.#state.revision);\n',
-      '    writeNumber(this.#state.buffer, "revision", this.#state.revision);\n    this.#state.buffer.commit();\n    writeNumber(this.#state.buffer, "consistent_index", appliedIndex);\n',
+      '    writeNumber(this.state.buffer, "consistent_index", appliedIndex);\n    writeNumber(this.state.buffer, "revision", this.state.revision);\n',
+      '    writeNumber(this.state.buffer, "revision", this.state.revision);\n    this.state.buffer.commit();\n    writeNumber(this.state.buffer, "consistent_index", appliedIndex);\n',
     ],
   ),
   memberBug(
@@ -58,14 +58,14 @@ export const storeBugs: readonly PlantedBug[] = [
     },
     [
       "db/mvcc/lessor.ts",
-      "return this.#leases.get(id)?.keys.clone().keys() ?? [];",
-      "return [...this.#attached].filter((key) => this.leaseOf(key) === id);",
+      "return this.leasesById.get(id)?.keys.clone().keys() ?? [];",
+      "return [...this.attached].filter((key) => this.leaseOf(key) === id);",
     ],
-    ["db/mvcc/lessor.ts", "export class Lessor {", "export class Lessor {\n  #attached = new Set();"],
+    ["db/mvcc/lessor.ts", "export class Lessor {", "export class Lessor {\n  attached = new Set();"],
     [
       "db/mvcc/lessor.ts",
       "held.keys.set(key, undefined);",
-      "held.keys.set(key, undefined);\n    this.#attached.add(key);",
+      "held.keys.set(key, undefined);\n    this.attached.add(key);",
     ],
   ),
   memberBug(
@@ -93,8 +93,8 @@ export const storeBugs: readonly PlantedBug[] = [
     ["db/mvcc/key-history.ts", "    if (changes[change + VERSION] === TOMBSTONE) return change;\n", ""],
     [
       "db/mvcc/key-history.ts",
-      "this.#older === undefined && this.outlives(at)",
-      "this.#older === undefined && this.isLive",
+      "this.older === undefined && this.outlives(at)",
+      "this.older === undefined && this.isLive",
     ],
   ),
   memberBug(

@@ -13,8 +13,8 @@ export const watchBugs: readonly PlantedBug[] = [
     },
     [
       "db/mvcc/watch/watchable-store.ts",
-      "if (first.next < this.#store.compactRevision) this.#endCompacted(first);",
-      "if (first.next < this.#store.compactRevision) first.next = this.#store.compactRevision;",
+      "if (first.next < this._store.compactRevision) this.endCompacted(first);",
+      "if (first.next < this._store.compactRevision) first.next = this._store.compactRevision;",
     ],
   ),
   memberBug(
@@ -41,7 +41,7 @@ export const watchBugs: readonly PlantedBug[] = [
     },
     [
       "db/mvcc/watch/watchable-store.ts",
-      "      this.#watchable.isSynced(watcher) && (watcher.request.startRevision ?? 0) <= revision;",
+      "      this.watchable.isSynced(watcher) && (watcher.request.startRevision ?? 0) <= revision;",
       "      (watcher.request.startRevision ?? 0) <= revision;",
     ],
   ),
@@ -70,7 +70,7 @@ export const watchBugs: readonly PlantedBug[] = [
     [
       "db/mvcc/watch/watchable-store.ts",
       "watcher.next = Math.max(watcher.next, reached + 1);",
-      "watcher.next = Math.max(watcher.next, this.#store.revision + 1);",
+      "watcher.next = Math.max(watcher.next, this._store.revision + 1);",
     ],
   ),
   memberBug(
@@ -83,8 +83,8 @@ export const watchBugs: readonly PlantedBug[] = [
     },
     [
       "db/mvcc/watch/watchable-store.ts",
-      "    if (watcher.next > this.#store.revision) {\n      this.#synced.add(watcher);\n",
-      "    if (watcher.next >= this.#store.revision) {\n      this.#synced.add(watcher);\n",
+      "    if (watcher.next > this._store.revision) {\n      this.synced.add(watcher);\n",
+      "    if (watcher.next >= this._store.revision) {\n      this.synced.add(watcher);\n",
     ],
   ),
   memberBug(
@@ -97,7 +97,7 @@ export const watchBugs: readonly PlantedBug[] = [
     },
     [
       "db/mvcc/watch/watchable-store.ts",
-      "      this.#unsynced.add(watcher);\n    }\n    this.#synced.clear();\n",
+      "      this.unsynced.add(watcher);\n    }\n    this.synced.clear();\n",
       "    }\n",
     ],
   ),

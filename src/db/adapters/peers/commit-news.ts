@@ -29,47 +29,47 @@ const ASKED_MS = 100;
 
 /** The news of commits for one peer. */
 export class CommitNews {
-  readonly #send: (message: PeerMessage) => void;
-  #last: AppendEntries | undefined;
-  #held: AppendEntries | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  private readonly send: (message: PeerMessage) => void;
+  private last: AppendEntries | undefined;
+  private held: AppendEntries | undefined;
+  private timer: NodeJS.Timeout | undefined;
   /** When the last news was ready; undefined: an append has followed. */
-  #readyAt: number | undefined;
-  #followed = 0;
-  #askedAt = Number.NEGATIVE_INFINITY;
+  private readyAt: number | undefined;
+  private followed = 0;
+  private askedAt = Number.NEGATIVE_INFINITY;
 
   /** `send` is called with news that has waited in vain. */
   constructor(send: (message: PeerMessage) => void) {
-    this.#send = send;
+    this.send = send;
   }
 
   /** Returns what is to be sent now that this message is ready: it, what waited before it, or nothing. `now`: ms. */
   pass(message: PeerMessage, now: number): readonly PeerMessage[] {
-    const isAppend = message.type === "AppendEntries" && !this.#overtakesEntries(message);
-    if (isAppend && this.#isNews(message)) return this.#passNews(message, now);
-    const held = this.#take();
+    const isAppend = message.type === "AppendEntries" && !this.overtakesEntries(message);
+    if (isAppend && this.isNews(message)) return this.passNews(message, now);
+    const held = this.take();
     if (!isAppend) return held === undefined ? [message] : [held, message];
-    this.#noteFollowed(message, now);
-    this.#last = message;
+    this.noteFollowed(message, now);
+    this.last = message;
     // It says all that the news says, unless it is of another term.
     return held === undefined || held.term === message.term ? [message] : [held, message];
   }
 
   /** The peer has asked for something that its clients wait for. */
   asked(now: number): void {
-    this.#askedAt = now;
+    this.askedAt = now;
   }
 
   /** Sends what waits. */
   flush(): void {
-    this.#followed = 0;
-    const late = this.#take();
-    if (late !== undefined) this.#send(late);
+    this.followed = 0;
+    const late = this.take();
+    if (late !== undefined) this.send(late);
   }
 
   /** A heartbeat that refers to an earlier entry than the last append did. It commits less than the news, so it can't replace it. */
-  #overtakesEntries({ mayOvertake, term, prevLogIndex }: AppendEntries): boolean {
-    const last = this.#last;
+  private overtakesEntries({ mayOvertake, term, prevLogIndex }: AppendEntries): boolean {
+    const last = this.last;
     return mayOvertake === true && term === last?.term && prevLogIndex < last.prevLogIndex + last.entries.length;
   }
 
@@ -77,38 +77,38 @@ export class CommitNews {
    * Nothing but a higher commit index: no entries, no new round of reads, no heartbeat. A message that wants no reply is the last one of a
    * leader that leaves, or to a member that was removed: no append follows it.
    */
-  #isNews({ entries, term, round, leaderCommit, replyWanted }: AppendEntries): boolean {
-    const last = this.#last;
+  private isNews({ entries, term, round, leaderCommit, replyWanted }: AppendEntries): boolean {
+    const last = this.last;
     if (entries.length > 0 || !replyWanted) return false;
     return term === last?.term && round === last.round && leaderCommit > last.leaderCommit;
   }
 
-  #passNews(news: AppendEntries, now: number): readonly PeerMessage[] {
-    const isFirstAfterEntries = this.#last !== undefined && this.#last.entries.length > 0;
+  private passNews(news: AppendEntries, now: number): readonly PeerMessage[] {
+    const isFirstAfterEntries = this.last !== undefined && this.last.entries.length > 0;
     const message = isFirstAfterEntries ? { ...news, replyWanted: false } : news;
-    this.#last = message;
-    this.#readyAt ??= now;
-    if (this.#followed < FOLLOWED_MIN || now - this.#askedAt < ASKED_MS) {
-      this.#take();
+    this.last = message;
+    this.readyAt ??= now;
+    if (this.followed < FOLLOWED_MIN || now - this.askedAt < ASKED_MS) {
+      this.take();
       return [message];
     }
-    this.#held = message;
-    this.#timer ??= setTimeout(() => this.flush(), WAIT_MS);
+    this.held = message;
+    this.timer ??= setTimeout(() => this.flush(), WAIT_MS);
     return [];
   }
 
-  #noteFollowed({ entries }: AppendEntries, now: number): void {
-    if (this.#readyAt === undefined) return;
-    const isSoon = entries.length > 0 && now - this.#readyAt < SOON_MS;
-    this.#followed = isSoon ? this.#followed + 1 : 0;
-    this.#readyAt = undefined;
+  private noteFollowed({ entries }: AppendEntries, now: number): void {
+    if (this.readyAt === undefined) return;
+    const isSoon = entries.length > 0 && now - this.readyAt < SOON_MS;
+    this.followed = isSoon ? this.followed + 1 : 0;
+    this.readyAt = undefined;
   }
 
-  #take(): AppendEntries | undefined {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
-    const held = this.#held;
-    this.#held = undefined;
+  private take(): AppendEntries | undefined {
+    clearTimeout(this.timer);
+    this.timer = undefined;
+    const held = this.held;
+    this.held = undefined;
     return held;
   }
 }

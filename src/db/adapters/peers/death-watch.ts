@@ -5,46 +5,46 @@
 // peer has no connection to this member either. Silence, unreachable hosts and proxies that hang up prove nothing.
 
 export class DeathWatch {
-  readonly #died: () => void;
+  private readonly died: () => void;
   /** This member's own connection to the peer. "ended" and "refused": the process that it had reached hasn't been heard of since. */
-  #call: "none" | "reached" | "ended" | "refused" = "none";
-  #isConnected = false;
+  private call: "none" | "reached" | "ended" | "refused" = "none";
+  private isConnected = false;
 
   constructor(died: () => void) {
-    this.#died = died;
+    this.died = died;
   }
 
   /** The peer has accepted this member's connection. */
   reached(): void {
-    this.#call = "reached";
+    this.call = "reached";
   }
 
   /** That connection has ended. */
   ended(): void {
-    if (this.#call === "reached") this.#call = "ended";
+    if (this.call === "reached") this.call = "ended";
   }
 
   /** The peer's kernel has refused another one, at the same address. */
   refused(): void {
-    if (this.#call === "ended") this.#call = "refused";
-    this.#judge();
+    if (this.call === "ended") this.call = "refused";
+    this.judge();
   }
 
   /** The peer has made a connection: it lives. If this member's own had ended, it may be another process, which can't be called. */
   connected(): void {
-    this.#isConnected = true;
-    if (this.#call !== "reached") this.#call = "none";
+    this.isConnected = true;
+    if (this.call !== "reached") this.call = "none";
   }
 
   /** The peer has no connection to this member any more. */
   disconnected(): void {
-    this.#isConnected = false;
-    this.#judge();
+    this.isConnected = false;
+    this.judge();
   }
 
-  #judge(): void {
-    if (this.#call !== "refused" || this.#isConnected) return;
-    this.#call = "none";
-    this.#died();
+  private judge(): void {
+    if (this.call !== "refused" || this.isConnected) return;
+    this.call = "none";
+    this.died();
   }
 }

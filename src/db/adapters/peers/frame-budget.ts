@@ -7,35 +7,35 @@ const FRAMES_BYTES_MAX = 128 * 1024 * 1024;
 const COUNTED_BYTES_MIN = 64 * 1024;
 
 export class FrameBudget {
-  readonly #held = new Map<net.Socket, number>();
+  private readonly held = new Map<net.Socket, number>();
   /** The sockets that have a "close" listener of this budget: one each, however often they hold something. */
-  readonly #observed = new WeakSet<net.Socket>();
-  readonly #warn: (text: string) => void;
-  readonly #bytesMax: number;
-  #bytes = 0;
+  private readonly observed = new WeakSet<net.Socket>();
+  private readonly warn: (text: string) => void;
+  private readonly bytesMax: number;
+  private bytes = 0;
 
   constructor(warn: (text: string) => void, bytesMax = FRAMES_BYTES_MAX) {
-    this.#warn = warn;
-    this.#bytesMax = bytesMax;
+    this.warn = warn;
+    this.bytesMax = bytesMax;
   }
 
   /** This connection holds so many bytes now. If all together hold too many, the one that holds most is closed. */
   hold(socket: net.Socket, bytes: number): void {
-    const before = this.#held.get(socket) ?? 0;
+    const before = this.held.get(socket) ?? 0;
     const counted = bytes < COUNTED_BYTES_MIN || socket.destroyed ? 0 : bytes;
     if (counted === before) return;
-    if (!this.#observed.has(socket)) {
-      this.#observed.add(socket);
+    if (!this.observed.has(socket)) {
+      this.observed.add(socket);
       socket.once("close", () => this.hold(socket, 0));
     }
-    if (counted === 0) this.#held.delete(socket);
-    else this.#held.set(socket, counted);
-    this.#bytes += counted - before;
-    if (this.#bytes <= this.#bytesMax) return;
-    const [largest, most] = [...this.#held].reduce((one, other) => (other[1] > one[1] ? other : one));
+    if (counted === 0) this.held.delete(socket);
+    else this.held.set(socket, counted);
+    this.bytes += counted - before;
+    if (this.bytes <= this.bytesMax) return;
+    const [largest, most] = [...this.held].reduce((one, other) => (other[1] > one[1] ? other : one));
     const peer = otherEnd(largest);
-    this.#warn(
-      `closed the connection with ${peer}: unfinished frames of all peers take more than ${this.#bytesMax} bytes, of this one ${most}`,
+    this.warn(
+      `closed the connection with ${peer}: unfinished frames of all peers take more than ${this.bytesMax} bytes, of this one ${most}`,
     );
     largest.destroy();
     this.hold(largest, 0);

@@ -24,20 +24,20 @@ export function bodyOf(frame: Buffer): Buffer {
 
 /** Gathers frames that leave together. */
 export class FrameWriter {
-  readonly #bytes: ByteWriter;
+  private readonly bytes: ByteWriter;
 
   /** `blockBytes`: memory is allocated in blocks of this size. */
   constructor(blockBytes = BLOCK_BYTES) {
-    this.#bytes = new ByteWriter(blockBytes, "uint32");
+    this.bytes = new ByteWriter(blockBytes, "uint32");
   }
 
   get length(): number {
-    return this.#bytes.length;
+    return this.bytes.length;
   }
 
   /** Adds a frame with the body that `write` writes; gives the body's length. */
   add(write: (bytes: ByteWriter) => void): number {
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     const head = bytes.skip(HEAD_BYTES);
     const start = bytes.length;
     write(bytes);
@@ -51,74 +51,74 @@ export class FrameWriter {
 
   /** The frames since the last `take`, in pieces to be sent in this order. */
   take(): readonly Uint8Array[] {
-    return this.#bytes.take();
+    return this.bytes.take();
   }
 }
 
 /** Finds the frames in what arrives, however it is cut. After something wrong it finds no more. */
 export class FrameReader {
-  #bodyBytesMax: number;
-  #gathered: Uint8Array[] = [];
-  #gatheredBytes = 0;
+  private bodyBytesMax: number;
+  private gathered: Uint8Array[] = [];
+  private gatheredBytes = 0;
   /** So many bytes are needed to go on. */
-  #needed = HEAD_BYTES;
-  #wrong: string | undefined;
+  private needed = HEAD_BYTES;
+  private _wrong: string | undefined;
 
   constructor({ bodyBytesMax = FRAME_BYTES_MAX }: { readonly bodyBytesMax?: number } = {}) {
-    this.#bodyBytesMax = bodyBytesMax;
+    this.bodyBytesMax = bodyBytesMax;
   }
 
   /** What is wrong with what arrived; the connection is to be closed. */
   get wrong(): string | undefined {
-    return this.#wrong;
+    return this._wrong;
   }
 
   /** What is kept of a frame that has not come to its end. */
   get unfinishedBytes(): number {
-    return this.#gatheredBytes;
+    return this.gatheredBytes;
   }
 
   /** From now on frames may have this length. */
   allow(bodyBytesMax: number): void {
-    this.#bodyBytesMax = bodyBytesMax;
+    this.bodyBytesMax = bodyBytesMax;
   }
 
   /** Takes in the next bytes, which must not be changed afterwards; gives the bodies of the frames that are whole now. */
   push(chunk: Uint8Array): readonly Uint8Array[] {
-    if (this.#wrong !== undefined) return [];
-    this.#gathered.push(chunk);
-    this.#gatheredBytes += chunk.length;
-    if (this.#gatheredBytes < this.#needed) return [];
-    const bytes = this.#gathered.length === 1 ? chunk : Buffer.concat(this.#gathered);
+    if (this._wrong !== undefined) return [];
+    this.gathered.push(chunk);
+    this.gatheredBytes += chunk.length;
+    if (this.gatheredBytes < this.needed) return [];
+    const bytes = this.gathered.length === 1 ? chunk : Buffer.concat(this.gathered);
     const bodies: Uint8Array[] = [];
-    const end = this.#cut(bytes, bodies);
-    this.#gathered = end < bytes.length ? [bytes.subarray(end)] : [];
-    this.#gatheredBytes = bytes.length - end;
+    const end = this.cut(bytes, bodies);
+    this.gathered = end < bytes.length ? [bytes.subarray(end)] : [];
+    this.gatheredBytes = bytes.length - end;
     return bodies;
   }
 
   /** Gives where the last whole frame ends. */
-  #cut(bytes: Uint8Array, bodies: Uint8Array[]): number {
+  private cut(bytes: Uint8Array, bodies: Uint8Array[]): number {
     const view = viewOf(bytes);
     let at = 0;
     for (;;) {
-      this.#needed = HEAD_BYTES;
+      this.needed = HEAD_BYTES;
       if (bytes.length - at < HEAD_BYTES) return at;
       const length = view.getUint32(at, true);
-      if (length > this.#bodyBytesMax)
-        return this.#fail(`a frame of ${length} bytes; at most ${this.#bodyBytesMax} are allowed`, at);
-      this.#needed = HEAD_BYTES + length;
-      if (bytes.length - at < this.#needed) return at;
-      const body = bytes.subarray(at + HEAD_BYTES, at + this.#needed);
+      if (length > this.bodyBytesMax)
+        return this.fail(`a frame of ${length} bytes; at most ${this.bodyBytesMax} are allowed`, at);
+      this.needed = HEAD_BYTES + length;
+      if (bytes.length - at < this.needed) return at;
+      const body = bytes.subarray(at + HEAD_BYTES, at + this.needed);
       const crc = crc32(body, crc32(bytes.subarray(at, at + 4)));
-      if (crc !== view.getUint32(at + 4, true)) return this.#fail("the checksum of a frame is wrong", at);
+      if (crc !== view.getUint32(at + 4, true)) return this.fail("the checksum of a frame is wrong", at);
       bodies.push(body);
-      at += this.#needed;
+      at += this.needed;
     }
   }
 
-  #fail(wrong: string, at: number): number {
-    this.#wrong = wrong;
+  private fail(wrong: string, at: number): number {
+    this._wrong = wrong;
     return at;
   }
 }

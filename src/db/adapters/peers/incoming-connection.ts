@@ -102,127 +102,129 @@ export function dismissCaller(socket: net.Socket, reason: string): void {
 }
 
 class IncomingConnection {
-  readonly #socket: net.Socket;
-  readonly #options: IncomingOptions;
-  readonly #reader = new FrameReader({ bodyBytesMax: HELLO_BYTES_MAX });
+  private readonly socket: net.Socket;
+  private readonly options: IncomingOptions;
+  private readonly reader = new FrameReader({ bodyBytesMax: HELLO_BYTES_MAX });
   /** A caller that must still prove that it knows the secret. */
-  #candidate: { readonly hello: Hello; readonly proof: CalledProof } | undefined;
+  private candidate: { readonly hello: Hello; readonly proof: CalledProof } | undefined;
   /** Of an accepted peer. */
-  #hello: Hello | undefined;
+  private hello: Hello | undefined;
   /** The last pong: the caller's clock in it, and when it was written. */
-  #lastPong: { readonly sentMs: number; readonly writtenMs: number } | undefined;
+  private lastPong: { readonly sentMs: number; readonly writtenMs: number } | undefined;
   /** Counted apart from the messages that this member may send on the same connection. */
-  #unsentPongs = 0;
-  #silentIntervals = 0;
+  private unsentPongs = 0;
+  private silentIntervals = 0;
 
   constructor(socket: net.Socket, options: IncomingOptions) {
-    this.#socket = socket;
-    this.#options = options;
+    this.socket = socket;
+    this.options = options;
     socket.on("data", (chunk) => this.receive(chunk));
     socket.on("close", (hadError) => {
-      if (hadError && this.#hello !== undefined) options.statistics.of(this.#hello.from).receiveFailures++;
+      if (hadError && this.hello !== undefined) options.statistics.of(this.hello.from).receiveFailures++;
     });
   }
 
   receive(chunk: Buffer): void {
-    if (this.#socket.destroyed) return;
-    this.#silentIntervals = 0;
-    if (this.#hello !== undefined) this.#options.statistics.of(this.#hello.from).receivedBytes += chunk.length;
-    for (const body of this.#reader.push(chunk)) {
-      if (this.#hello !== undefined) this.#receiveFrame(body, this.#hello);
-      else if (this.#candidate !== undefined) this.#receiveProof(body, this.#candidate);
-      else this.#receiveHello(body);
+    if (this.socket.destroyed) return;
+    this.silentIntervals = 0;
+    if (this.hello !== undefined) this.options.statistics.of(this.hello.from).receivedBytes += chunk.length;
+    for (const body of this.reader.push(chunk)) {
+      if (this.hello !== undefined) this.receiveFrame(body, this.hello);
+      else if (this.candidate !== undefined) this.receiveProof(body, this.candidate);
+      else this.receiveHello(body);
       // Closed, or refused: a caller has one attempt.
-      if (this.#socket.destroyed || this.#socket.writableEnded) return;
+      if (this.socket.destroyed || this.socket.writableEnded) return;
     }
-    this.#options.budget.hold(this.#socket, this.#reader.unfinishedBytes);
-    if (this.#reader.wrong !== undefined) this.#hangUp(this.#reader.wrong);
-    else if (this.#hello?.lane === "bulk") this.#repeatPong();
+    this.options.budget.hold(this.socket, this.reader.unfinishedBytes);
+    if (this.reader.wrong !== undefined) this.hangUp(this.reader.wrong);
+    else if (this.hello?.lane === "bulk") this.repeatPong();
   }
 
-  #receiveHello(body: Uint8Array): void {
+  private receiveHello(body: Uint8Array): void {
     const hello = readHello(body);
-    if (hello === undefined) return this.#hangUp("it does not begin with a hello");
-    const secret = this.#options.secret();
+    if (hello === undefined) return this.hangUp("it does not begin with a hello");
+    const secret = this.options.secret();
     if (secret !== undefined && hello.opening !== undefined) {
-      const proof = new CalledProof(secret, this.#socket, { opening: hello.opening, hello: body });
-      this.#candidate = { hello, proof };
-      this.#socket.write(frameOf((writer) => writeChallenge(writer, proof.challenge)));
+      const proof = new CalledProof(secret, this.socket, { opening: hello.opening, hello: body });
+      this.candidate = { hello, proof };
+      this.socket.write(frameOf((writer) => writeChallenge(writer, proof.challenge)));
     } else {
-      this.#answer(hello, secret?.isRequired === true ? NO_SECRET : answerHello(hello, this.#options));
+      this.answer(hello, secret?.isRequired === true ? NO_SECRET : answerHello(hello, this.options));
     }
   }
 
-  #receiveProof(body: Uint8Array, { hello, proof }: { readonly hello: Hello; readonly proof: CalledProof }): void {
+  private receiveProof(
+    body: Uint8Array,
+    { hello, proof }: { readonly hello: Hello; readonly proof: CalledProof },
+  ): void {
     const received = readProof(body);
-    if (received === undefined) return this.#hangUp("it sends no proof of the secret");
-    this.#answer(hello, proof.accepts(received) ? answerHello(hello, this.#options) : OTHER_SECRET);
+    if (received === undefined) return this.hangUp("it sends no proof of the secret");
+    this.answer(hello, proof.accepts(received) ? answerHello(hello, this.options) : OTHER_SECRET);
   }
 
-  #answer(hello: Hello, answer: HelloAnswer): void {
+  private answer(hello: Hello, answer: HelloAnswer): void {
     const bytes = frameOf((writer) => writeHelloAnswer(writer, answer));
     if ("refusal" in answer) {
       if (answer.reason !== "passing")
-        this.#options.onRefused(printable(hello.from.slice(0, ID_CHARACTERS_MAX)), {
-          caller: this.#caller,
+        this.options.onRefused(printable(hello.from.slice(0, ID_CHARACTERS_MAX)), {
+          caller: this.caller,
           refusal: answer.refusal,
         });
-      this.#socket.removeAllListeners("data").resume().end(bytes);
+      this.socket.removeAllListeners("data").resume().end(bytes);
       return;
     }
-    this.#socket.write(bytes);
-    this.#closeWhenSilent();
-    this.#hello = hello;
-    this.#reader.allow(FRAME_BYTES_MAX);
-    this.#options.onHello(hello, this.#socket, answer.version);
+    this.socket.write(bytes);
+    this.closeWhenSilent();
+    this.hello = hello;
+    this.reader.allow(FRAME_BYTES_MAX);
+    this.options.onHello(hello, this.socket, answer.version);
   }
 
   /** Not the socket's own timeout: that counts writes as activity, and this member may send on a dead connection until TCP gives up. */
-  #closeWhenSilent(): void {
+  private closeWhenSilent(): void {
     const timer = setInterval(() => {
-      if (++this.#silentIntervals > SILENT_INTERVALS_MAX) this.#socket.destroy();
-    }, this.#options.pingIntervalMs).unref();
-    this.#socket.once("close", () => clearInterval(timer));
+      if (++this.silentIntervals > SILENT_INTERVALS_MAX) this.socket.destroy();
+    }, this.options.pingIntervalMs).unref();
+    this.socket.once("close", () => clearInterval(timer));
   }
 
-  #receiveFrame(body: Uint8Array, { from }: Hello): void {
-    if (body[0] === PING) return this.#receivePing(body);
-    const problem = this.#options.onFrame(from, body);
-    if (problem !== undefined) this.#hangUp(problem);
+  private receiveFrame(body: Uint8Array, { from }: Hello): void {
+    if (body[0] === PING) return this.receivePing(body);
+    const problem = this.options.onFrame(from, body);
+    if (problem !== undefined) this.hangUp(problem);
   }
 
-  #receivePing(body: Uint8Array): void {
+  private receivePing(body: Uint8Array): void {
     const reader = new ByteReader(body.subarray(1), "uint32");
     const sentMs = reader.finite();
-    if (reader.wrong !== undefined) return this.#hangUp("a ping is wrong");
-    this.#pong(sentMs);
+    if (reader.wrong !== undefined) return this.hangUp("a ping is wrong");
+    this.pong(sentMs);
   }
 
   /** The caller's pings may queue behind its entries for a long time. While those arrive, it must not take this member for silent. */
-  #repeatPong(): void {
-    const last = this.#lastPong;
-    if (last !== undefined && performance.now() - last.writtenMs > this.#options.pingIntervalMs)
-      this.#pong(last.sentMs);
+  private repeatPong(): void {
+    const last = this.lastPong;
+    if (last !== undefined && performance.now() - last.writtenMs > this.options.pingIntervalMs) this.pong(last.sentMs);
   }
 
-  #pong(sentMs: number): void {
-    if (++this.#unsentPongs > UNSENT_PONGS_MAX) return this.#hangUp("it doesn't read the answers to its pings");
-    this.#lastPong = { sentMs, writtenMs: performance.now() };
+  private pong(sentMs: number): void {
+    if (++this.unsentPongs > UNSENT_PONGS_MAX) return this.hangUp("it doesn't read the answers to its pings");
+    this.lastPong = { sentMs, writtenMs: performance.now() };
     const frame = frameOf((bytes) => {
       bytes.uint8(PONG);
       bytes.float64(sentMs);
     });
-    this.#socket.write(frame, () => this.#unsentPongs--);
+    this.socket.write(frame, () => this.unsentPongs--);
   }
 
-  #hangUp(wrong: string): void {
-    const who = this.#hello === undefined ? this.#caller : `peer ${this.#hello.from}`;
-    this.#options.log("warn", `closed the connection from ${who}: ${wrong}`);
-    if (this.#hello !== undefined) this.#options.statistics.of(this.#hello.from).receiveFailures++;
-    this.#socket.destroy();
+  private hangUp(wrong: string): void {
+    const who = this.hello === undefined ? this.caller : `peer ${this.hello.from}`;
+    this.options.log("warn", `closed the connection from ${who}: ${wrong}`);
+    if (this.hello !== undefined) this.options.statistics.of(this.hello.from).receiveFailures++;
+    this.socket.destroy();
   }
 
-  get #caller(): string {
-    return otherEnd(this.#socket);
+  private get caller(): string {
+    return otherEnd(this.socket);
   }
 }

@@ -25,69 +25,69 @@ export interface IncomingConnectionsOptions extends Omit<IncomingOptions, "onHel
 }
 
 export class IncomingConnections {
-  readonly #options: IncomingConnectionsOptions;
-  readonly #sockets = new Set<net.Socket>();
+  private readonly options: IncomingConnectionsOptions;
+  private readonly sockets = new Set<net.Socket>();
   /** The oldest first. */
-  readonly #unknown = new Set<net.Socket>();
-  readonly #newest = new Map<string, PeerConnection>();
+  private readonly unknown = new Set<net.Socket>();
+  private readonly newest = new Map<string, PeerConnection>();
   /** Refusals that were logged, and when. */
-  readonly #told = new Map<string, number>();
+  private readonly told = new Map<string, number>();
 
   constructor(options: IncomingConnectionsOptions) {
-    this.#options = options;
+    this.options = options;
   }
 
   accept(socket: net.Socket): void {
-    this.#sockets.add(socket);
-    this.#unknown.add(socket);
+    this.sockets.add(socket);
+    this.unknown.add(socket);
     socket.on("close", () => {
-      this.#sockets.delete(socket);
-      this.#unknown.delete(socket);
+      this.sockets.delete(socket);
+      this.unknown.delete(socket);
     });
-    const [oldest] = this.#unknown;
-    if (oldest !== undefined && this.#unknown.size > UNKNOWN_MAX) {
-      this.#unknown.delete(oldest);
+    const [oldest] = this.unknown;
+    if (oldest !== undefined && this.unknown.size > UNKNOWN_MAX) {
+      this.unknown.delete(oldest);
       oldest.destroy();
     }
     receiveConnection(socket, {
-      ...this.#options,
-      onRefused: (from, why) => this.#refused(from, why),
-      onHello: ({ from, lane }, _, version) => this.#greeted({ from, lane, socket, version }),
+      ...this.options,
+      onRefused: (from, why) => this.refused(from, why),
+      onHello: ({ from, lane }, _, version) => this.greeted({ from, lane, socket, version }),
     });
   }
 
   /** Closes the connections of those that would be refused by now. */
   closeRefused(): void {
-    for (const { from, version, socket } of this.#newest.values())
-      if (this.#options.refuses(from, version) !== undefined) socket.destroy();
+    for (const { from, version, socket } of this.newest.values())
+      if (this.options.refuses(from, version) !== undefined) socket.destroy();
   }
 
   close(): void {
-    for (const socket of this.#sockets) socket.destroy();
+    for (const socket of this.sockets) socket.destroy();
   }
 
-  #greeted(connection: PeerConnection): void {
+  private greeted(connection: PeerConnection): void {
     const { socket } = connection;
     const place = placeOf(connection);
-    this.#unknown.delete(socket);
-    this.#newest.get(place)?.socket.destroy();
-    this.#newest.set(place, connection);
+    this.unknown.delete(socket);
+    this.newest.get(place)?.socket.destroy();
+    this.newest.set(place, connection);
     socket.on("close", () => {
-      if (this.#newest.get(place) !== connection) return;
-      this.#newest.delete(place);
-      this.#options.onLost(connection);
+      if (this.newest.get(place) !== connection) return;
+      this.newest.delete(place);
+      this.options.onLost(connection);
     });
-    this.#options.onConnected(connection);
+    this.options.onConnected(connection);
   }
 
   /** Refused callers try again and again: that is logged once a minute. */
-  #refused(from: NodeId, { caller, refusal }: { readonly caller: string; readonly refusal: string }): void {
+  private refused(from: NodeId, { caller, refusal }: { readonly caller: string; readonly refusal: string }): void {
     const said = `${from}: ${refusal}`;
     const now = performance.now();
-    for (const [text, toldMs] of this.#told) if (now - toldMs > TELL_AGAIN_MS) this.#told.delete(text);
-    if (this.#told.has(said) || this.#told.size >= TOLD_MAX) return;
-    this.#told.set(said, now);
-    this.#options.log("warn", `refused a connection from ${caller}, member ${said}`);
+    for (const [text, toldMs] of this.told) if (now - toldMs > TELL_AGAIN_MS) this.told.delete(text);
+    if (this.told.has(said) || this.told.size >= TOLD_MAX) return;
+    this.told.set(said, now);
+    this.options.log("warn", `refused a connection from ${caller}, member ${said}`);
   }
 }
 

@@ -77,153 +77,153 @@ export interface LaneOptions extends SendQueueOptions {
 type State = "waiting" | "connecting" | "ready" | "closed";
 
 export class OutgoingLane {
-  readonly #options: LaneOptions;
-  readonly #queue: SendQueue;
-  #addresses: readonly Address[];
+  private readonly options: LaneOptions;
+  private readonly queue: SendQueue;
+  private addresses: readonly Address[];
   /** Where it calls, and where it was accepted last. */
-  #called: Address | undefined;
-  #reached: Address | undefined;
-  #attempt = 0;
-  #state: State = "waiting";
-  #socket: net.Socket | undefined;
-  #returnPath: ReturnPath | undefined;
+  private called: Address | undefined;
+  private reached: Address | undefined;
+  private attempt = 0;
+  private state: State = "waiting";
+  private socket: net.Socket | undefined;
+  private returnPath: ReturnPath | undefined;
   /** The connection that the last messages were written to. */
-  #lastWay: net.Socket | undefined;
-  #retry: NodeJS.Timeout | undefined;
-  #watch: NodeJS.Timeout | undefined;
-  #backoffMs = FIRST_BACKOFF_MS;
+  private lastWay: net.Socket | undefined;
+  private retry: NodeJS.Timeout | undefined;
+  private watch: NodeJS.Timeout | undefined;
+  private backoffMs = FIRST_BACKOFF_MS;
   /** What was said on a connection that the peer has not accepted yet. */
-  #greeting: { readonly hello: Uint8Array; readonly proof: CallerProof | undefined } | undefined;
-  #readySince: number | undefined;
+  private greeting: { readonly hello: Uint8Array; readonly proof: CallerProof | undefined } | undefined;
+  private _readySince: number | undefined;
   /** Set while the connection is ready. */
-  #silence: SilenceWatch | undefined;
+  private silence: SilenceWatch | undefined;
   /** Set while the connection is ready but not steady yet. */
-  #settling: NodeJS.Timeout | undefined;
+  private settling: NodeJS.Timeout | undefined;
   /** The version agreed on with the peer, and the cluster's minimum. */
-  #version = 0;
-  #clusterVersion: number;
+  private version = 0;
+  private clusterVersion: number;
 
   /** Connects immediately, and stays connected. */
   constructor(options: LaneOptions, addresses: readonly Address[], clusterVersion: number) {
-    this.#options = options;
-    this.#queue = new SendQueue(options);
-    this.#addresses = addresses;
-    this.#clusterVersion = clusterVersion;
-    this.#connect();
+    this.options = options;
+    this.queue = new SendQueue(options);
+    this.addresses = addresses;
+    this.clusterVersion = clusterVersion;
+    this.connect();
   }
 
   /** Since when (performance.now()) the peer has responded; undefined: it doesn't respond. */
   get readySince(): number | undefined {
-    return this.#readySince ?? this.#returnPath?.activeSince;
+    return this._readySince ?? this.returnPath?.activeSince;
   }
 
   /** Whether messages are dropped: there is no connection, and none is being made at the moment. */
   get isDown(): boolean {
-    return this.#way() === undefined && this.#state !== "connecting";
+    return this.way() === undefined && this.state !== "connecting";
   }
 
   /** The peer has a new address. */
   setAddresses(addresses: readonly Address[]): void {
-    if (JSON.stringify(addresses) === JSON.stringify(this.#addresses)) return;
-    this.#addresses = addresses;
-    this.#attempt = 0;
-    if (this.#socket !== undefined) this.#socket.destroy();
+    if (JSON.stringify(addresses) === JSON.stringify(this.addresses)) return;
+    this.addresses = addresses;
+    this.attempt = 0;
+    if (this.socket !== undefined) this.socket.destroy();
     else this.wake();
   }
 
   /** Sets the cluster's version. Closes the connection to a peer that doesn't support it. */
   setClusterVersion(version: number): void {
-    this.#clusterVersion = version;
-    if (this.#state === "ready") this.#requireVersion();
+    this.clusterVersion = version;
+    if (this.state === "ready") this.requireVersion();
   }
 
   /** The peer has shown that it is running: retries immediately. */
   wake(): void {
-    if (this.#state !== "waiting") return;
-    this.#backoffMs = FIRST_BACKOFF_MS;
-    this.#connect();
+    if (this.state !== "waiting") return;
+    this.backoffMs = FIRST_BACKOFF_MS;
+    this.connect();
   }
 
   /** The peer's own connection to this member, for peers that can't be called. Undefined: there is none that carries messages both ways. */
   setReturnPath(path: ReturnPath | undefined): void {
-    this.#returnPath = path;
+    this.returnPath = path;
     this.flush();
   }
 
   /** Queues a message for `flush`; drops it if there is no connection, or no room. */
   add(message: PeerMessage): void {
-    if (this.isDown) this.#options.statistics.droppedMessages++;
-    else this.#queue.add(message, this.#way()?.writableLength ?? 0);
+    if (this.isDown) this.options.statistics.droppedMessages++;
+    else this.queue.add(message, this.way()?.writableLength ?? 0);
   }
 
   /** Sends the queue in one write. While the connection is being made, the queue waits. */
   flush(): void {
-    const socket = this.#way();
-    if (this.#queue.isEmpty || socket === undefined) return;
-    this.#lastWay = socket;
-    this.#queue.writeTo(socket);
+    const socket = this.way();
+    if (this.queue.isEmpty || socket === undefined) return;
+    this.lastWay = socket;
+    this.queue.writeTo(socket);
   }
 
   /** Discards the established connections with whatever they still hold, in both directions. */
   reset(): void {
-    if (this.#state === "ready") this.#socket?.destroy();
-    this.#returnPath?.socket.destroy();
+    if (this.state === "ready") this.socket?.destroy();
+    this.returnPath?.socket.destroy();
   }
 
   /** Closes everything. What was written before is still sent, within a short time. */
   close(): void {
-    const socket = this.#socket;
-    const wasReady = this.#state === "ready";
-    this.#drop();
-    this.#state = "closed";
-    this.#returnPath = undefined;
-    clearTimeout(this.#retry);
+    const socket = this.socket;
+    const wasReady = this.state === "ready";
+    this.drop();
+    this.state = "closed";
+    this.returnPath = undefined;
+    clearTimeout(this.retry);
     if (!wasReady) return void socket?.destroy();
     socket?.end().unref();
     setTimeout(() => socket?.destroy(), LAST_BYTES_MS).unref();
   }
 
   /** Entries stay on the peer's connection once they have begun there: on another one they would overtake, be refused, and be sent again. */
-  #way(): net.Socket | undefined {
-    const path = this.#returnPath;
-    const stays = path?.lane === "bulk" && path.socket === this.#lastWay && path.activeSince !== undefined;
-    return this.#state === "ready" && !stays ? this.#socket : path?.socket;
+  private way(): net.Socket | undefined {
+    const path = this.returnPath;
+    const stays = path?.lane === "bulk" && path.socket === this.lastWay && path.activeSince !== undefined;
+    return this.state === "ready" && !stays ? this.socket : path?.socket;
   }
 
-  #connect(): void {
-    clearTimeout(this.#retry);
-    const address = this.#addresses[this.#attempt++ % Math.max(1, this.#addresses.length)];
-    if (address === undefined) return this.#waitAndRetry();
-    this.#called = address;
-    this.#state = "connecting";
+  private connect(): void {
+    clearTimeout(this.retry);
+    const address = this.addresses[this.attempt++ % Math.max(1, this.addresses.length)];
+    if (address === undefined) return this.waitAndRetry();
+    this.called = address;
+    this.state = "connecting";
     const reader = new FrameReader();
-    const socket = this.#options.sockets.connect(address, () => this.#sayHello(socket));
+    const socket = this.options.sockets.connect(address, () => this.sayHello(socket));
     const liftLimit = limitConnecting(socket, address);
-    this.#socket = socket;
+    this.socket = socket;
     let problem: string | undefined = "it closed the connection";
     socket.on("data", (chunk) => {
-      if (this.#socket === socket) this.#silence?.heard();
+      if (this.socket === socket) this.silence?.heard();
       for (const body of reader.push(chunk)) {
-        if (this.#socket !== socket) return; // given up: an answer may come all the same
-        if (this.#state === "ready") this.#receive(socket, body);
-        else this.#receiveAnswer(socket, body, liftLimit);
+        if (this.socket !== socket) return; // given up: an answer may come all the same
+        if (this.state === "ready") this.receive(socket, body);
+        else this.receiveAnswer(socket, body, liftLimit);
       }
-      this.#options.budget.hold(socket, reader.unfinishedBytes);
+      this.options.budget.hold(socket, reader.unfinishedBytes);
       if (reader.wrong !== undefined) socket.destroy(new Error(reader.wrong));
     });
     socket.on("error", (error) => {
       problem = error === PASSING ? undefined : problemOf(error);
       if (!isRefused(error)) return;
-      this.#backoffMs = Math.min(this.#backoffMs, REFUSED_BACKOFF_MS_MAX);
-      if (address === this.#reached) this.#options.onRefused?.();
+      this.backoffMs = Math.min(this.backoffMs, REFUSED_BACKOFF_MS_MAX);
+      if (address === this.reached) this.options.onRefused?.();
     });
     socket.on("close", () => {
-      if (this.#socket === socket) this.#lost(problem);
+      if (this.socket === socket) this.lost(problem);
     });
   }
 
-  #sayHello(socket: net.Socket): void {
-    const { clusterId, from, to, lane, secret } = this.#options;
+  private sayHello(socket: net.Socket): void {
+    const { clusterId, from, to, lane, secret } = this.options;
     const known = secret();
     const proof = known && new CallerProof(known, socket);
     const hello: Hello = {
@@ -236,66 +236,66 @@ export class OutgoingLane {
       opening: proof?.opening,
     };
     const frame = frameOf((bytes) => writeHello(bytes, hello));
-    this.#greeting = { hello: bodyOf(frame), proof };
+    this.greeting = { hello: bodyOf(frame), proof };
     socket.write(Buffer.concat([PREAMBLE, frame]));
   }
 
-  #receiveAnswer(socket: net.Socket, body: Uint8Array, liftLimit: () => void): void {
+  private receiveAnswer(socket: net.Socket, body: Uint8Array, liftLimit: () => void): void {
     const challenge = readChallenge(body);
-    if (challenge !== undefined) return this.#prove(socket, challenge);
+    if (challenge !== undefined) return this.prove(socket, challenge);
     const answer = readHelloAnswer(body);
     if (answer === undefined) return void socket.destroy(new Error("it answers in another protocol"));
-    const isDoubtful = this.#greeting?.proof?.isDoubtful === true;
+    const isDoubtful = this.greeting?.proof?.isDoubtful === true;
     if (isDoubtful && !("refusal" in answer)) return void socket.destroy(new Error(NO_PROOF));
     if ("refusal" in answer) {
-      if (answer.reason === "removed" && !isDoubtful) this.#options.onRemoved();
+      if (answer.reason === "removed" && !isDoubtful) this.options.onRemoved();
       return void socket.destroy(answer.reason === "passing" ? PASSING : new Error(`it refuses: ${answer.refusal}`));
     }
     liftLimit();
-    this.#version = answer.version;
-    if (this.#requireVersion()) this.#ready(socket);
+    this.version = answer.version;
+    if (this.requireVersion()) this.ready(socket);
   }
 
-  #prove(socket: net.Socket, challenge: Challenge): void {
-    const { hello, proof } = this.#greeting ?? {};
+  private prove(socket: net.Socket, challenge: Challenge): void {
+    const { hello, proof } = this.greeting ?? {};
     const answer = hello && proof?.answer(challenge, hello);
     if (answer === undefined) return void socket.destroy(new Error(OTHER_SECRET));
     if (proof?.isProven === false)
-      this.#tell("warn", `peer ${this.#options.to}: ${OTHER_SECRET}. It is accepted because of --peer-allow-insecure`);
+      this.tell("warn", `peer ${this.options.to}: ${OTHER_SECRET}. It is accepted because of --peer-allow-insecure`);
     socket.write(frameOf((bytes) => writeProof(bytes, answer)));
   }
 
   /** False: the peer is too old for the cluster, and the connection is closed. */
-  #requireVersion(): boolean {
-    const problem = tooOld(this.#version, this.#clusterVersion);
-    if (problem !== undefined) this.#socket?.destroy(new Error(problem.refusal));
+  private requireVersion(): boolean {
+    const problem = tooOld(this.version, this.clusterVersion);
+    if (problem !== undefined) this.socket?.destroy(new Error(problem.refusal));
     return problem === undefined;
   }
 
-  #ready(socket: net.Socket): void {
-    const { lane, to } = this.#options;
-    this.#state = "ready";
-    this.#reached = this.#called;
-    this.#readySince = performance.now();
-    this.#settling = setTimeout(() => this.#settled(), STEADY_MS);
-    this.#options.onVersion(this.#version);
-    if (lane === "urgent") this.#tell("info", `connected to peer ${to} at ${otherEnd(socket)} (${ETCD_CONNECTED})`);
-    const silence = new SilenceWatch(this.#version);
-    this.#silence = silence;
-    this.#watch = setInterval(() => this.#ping(socket, silence), this.#options.pingIntervalMs);
-    this.#ping(socket, silence);
+  private ready(socket: net.Socket): void {
+    const { lane, to } = this.options;
+    this.state = "ready";
+    this.reached = this.called;
+    this._readySince = performance.now();
+    this.settling = setTimeout(() => this.settled(), STEADY_MS);
+    this.options.onVersion(this.version);
+    if (lane === "urgent") this.tell("info", `connected to peer ${to} at ${otherEnd(socket)} (${ETCD_CONNECTED})`);
+    const silence = new SilenceWatch(this.version);
+    this.silence = silence;
+    this.watch = setInterval(() => this.ping(socket, silence), this.options.pingIntervalMs);
+    this.ping(socket, silence);
     this.flush();
   }
 
-  #settled(): void {
-    this.#settling = undefined;
-    this.#backoffMs = FIRST_BACKOFF_MS;
-    this.#options.logged.clear();
+  private settled(): void {
+    this.settling = undefined;
+    this.backoffMs = FIRST_BACKOFF_MS;
+    this.options.logged.clear();
   }
 
-  #ping(socket: net.Socket, silence: SilenceWatch): void {
+  private ping(socket: net.Socket, silence: SilenceWatch): void {
     silence.pinged(socket.bytesWritten);
-    if (silence.isDead) return void socket.destroy(new Error(SILENCE[this.#options.lane]));
+    if (silence.isDead) return void socket.destroy(new Error(SILENCE[this.options.lane]));
     socket.write(
       frameOf((bytes) => {
         bytes.uint8(PING);
@@ -304,58 +304,58 @@ export class OutgoingLane {
     );
   }
 
-  #receive(socket: net.Socket, body: Uint8Array): void {
-    if (body[0] === PONG || this.#version < BOTH_WAYS_VERSION) return this.#receivePong(socket, body);
-    this.#options.statistics.receivedBytes += HEAD_BYTES + body.length;
-    const problem = this.#options.onFrame(body);
+  private receive(socket: net.Socket, body: Uint8Array): void {
+    if (body[0] === PONG || this.version < BOTH_WAYS_VERSION) return this.receivePong(socket, body);
+    this.options.statistics.receivedBytes += HEAD_BYTES + body.length;
+    const problem = this.options.onFrame(body);
     if (problem !== undefined) socket.destroy(new Error(problem));
   }
 
-  #receivePong(socket: net.Socket, body: Uint8Array): void {
+  private receivePong(socket: net.Socket, body: Uint8Array): void {
     const reader = new ByteReader(body, "uint32");
     const [kind, sentMs] = [reader.uint8(), reader.finite()];
     const ms = performance.now() - sentMs;
     if (kind !== PONG || reader.wrong !== undefined || ms < 0)
       return void socket.destroy(new Error("it sends what is no answer"));
-    this.#silence?.answered();
-    if (this.#options.lane === "urgent") this.#options.onRoundTrip(ms / 1000);
+    this.silence?.answered();
+    if (this.options.lane === "urgent") this.options.onRoundTrip(ms / 1000);
   }
 
   /** `problem`: undefined if it should pass by itself. */
-  #lost(problem: string | undefined): void {
-    const { to, statistics } = this.#options;
-    const wasReady = this.#state === "ready";
+  private lost(problem: string | undefined): void {
+    const { to, statistics } = this.options;
+    const wasReady = this.state === "ready";
     // If connections break immediately, again and again, the cause is lasting: for example, two processes with one member's id.
-    const wasSteady = wasReady && this.#settling === undefined;
-    this.#drop();
-    if (wasReady) this.#options.onEnded?.();
+    const wasSteady = wasReady && this.settling === undefined;
+    this.drop();
+    if (wasReady) this.options.onEnded?.();
     statistics.sendFailures++;
     if (problem !== undefined)
-      this.#tell("warn", `${wasReady ? "lost the connection to" : "cannot connect to"} peer ${to}: ${problem}`);
-    if (wasSteady) this.#connect();
-    else this.#waitAndRetry();
+      this.tell("warn", `${wasReady ? "lost the connection to" : "cannot connect to"} peer ${to}: ${problem}`);
+    if (wasSteady) this.connect();
+    else this.waitAndRetry();
   }
 
-  #drop(): void {
-    clearInterval(this.#watch);
-    clearTimeout(this.#settling);
-    this.#socket = undefined;
-    this.#readySince = undefined;
-    this.#silence = undefined;
-    this.#queue.drop();
+  private drop(): void {
+    clearInterval(this.watch);
+    clearTimeout(this.settling);
+    this.socket = undefined;
+    this._readySince = undefined;
+    this.silence = undefined;
+    this.queue.drop();
   }
 
-  #tell(level: "info" | "warn", text: string): void {
-    const { logged, log } = this.#options;
+  private tell(level: "info" | "warn", text: string): void {
+    const { logged, log } = this.options;
     if (logged.has(text)) return;
     logged.add(text);
     log(level, text);
   }
 
-  #waitAndRetry(): void {
-    this.#state = "waiting";
+  private waitAndRetry(): void {
+    this.state = "waiting";
     const jitter = 0.8 + 0.4 * Math.random();
-    this.#retry = setTimeout(() => this.#connect(), this.#backoffMs * jitter);
-    this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MS_MAX);
+    this.retry = setTimeout(() => this.connect(), this.backoffMs * jitter);
+    this.backoffMs = Math.min(this.backoffMs * 2, BACKOFF_MS_MAX);
   }
 }

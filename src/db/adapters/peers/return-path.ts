@@ -13,23 +13,23 @@ export class ReturnPath {
   readonly socket: net.Socket;
   /** The lane that the peer made it for. */
   readonly lane: LaneName;
-  readonly #silenceMsMax: number;
-  #sinceMs = performance.now();
-  #heardMs = this.#sinceMs;
+  private readonly silenceMsMax: number;
+  private sinceMs = performance.now();
+  private heardMs = this.sinceMs;
 
   /** The peer pings; after `silenceMsMax` without anything from it, it counts as gone. */
   constructor({ socket, lane }: PeerConnection, silenceMsMax: number) {
     this.socket = socket;
     this.lane = lane;
-    this.#silenceMsMax = silenceMsMax;
+    this.silenceMsMax = silenceMsMax;
     socket.on("data", () => {
-      if (this.activeSince === undefined) this.#sinceMs = performance.now();
-      this.#heardMs = performance.now();
+      if (this.activeSince === undefined) this.sinceMs = performance.now();
+      this.heardMs = performance.now();
     });
   }
 
   /** performance.now() of the moment since when the peer is heard without a break; undefined if it is not. */
   get activeSince(): number | undefined {
-    return performance.now() - this.#heardMs > this.#silenceMsMax ? undefined : this.#sinceMs;
+    return performance.now() - this.heardMs > this.silenceMsMax ? undefined : this.sinceMs;
   }
 }

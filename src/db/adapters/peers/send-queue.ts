@@ -15,28 +15,28 @@ export interface SendQueueOptions {
 }
 
 export class SendQueue {
-  readonly #options: SendQueueOptions;
-  readonly #frames = new FrameWriter();
-  #framesAdded = 0;
+  private readonly options: SendQueueOptions;
+  private readonly frames = new FrameWriter();
+  private framesAdded = 0;
 
   constructor(options: SendQueueOptions) {
-    this.#options = options;
+    this.options = options;
   }
 
   get isEmpty(): boolean {
-    return this.#framesAdded === 0;
+    return this.framesAdded === 0;
   }
 
   /** `unsentBytes`: what the connection still holds. */
   add(message: PeerMessage, unsentBytes: number): void {
-    const { statistics, queueBytesMax, log, to } = this.#options;
-    const waiting = unsentBytes + this.#frames.length;
+    const { statistics, queueBytesMax, log, to } = this.options;
+    const waiting = unsentBytes + this.frames.length;
     if (waiting > 0 && waiting >= queueBytesMax) {
       statistics.droppedMessages++;
       return;
     }
-    const length = this.#frames.add((bytes) => encodeMessage(bytes, message));
-    this.#framesAdded++;
+    const length = this.frames.add((bytes) => encodeMessage(bytes, message));
+    this.framesAdded++;
     if (length <= FRAME_BYTES_MAX) return;
     this.drop();
     log("warn", `a message of ${length} bytes to ${to} cannot be sent; at most ${FRAME_BYTES_MAX} are allowed`);
@@ -44,19 +44,19 @@ export class SendQueue {
 
   /** Sends everything in one write. */
   writeTo(socket: net.Socket): void {
-    const { statistics } = this.#options;
-    statistics.sentMessages += this.#framesAdded;
-    this.#framesAdded = 0;
-    statistics.sentBytes += this.#frames.length;
-    const parts = this.#frames.take();
+    const { statistics } = this.options;
+    statistics.sentMessages += this.framesAdded;
+    this.framesAdded = 0;
+    statistics.sentBytes += this.frames.length;
+    const parts = this.frames.take();
     if (parts.length > 1) socket.cork();
     for (const part of parts) socket.write(part);
     if (parts.length > 1) socket.uncork();
   }
 
   drop(): void {
-    this.#frames.take();
-    this.#options.statistics.droppedMessages += this.#framesAdded;
-    this.#framesAdded = 0;
+    this.frames.take();
+    this.options.statistics.droppedMessages += this.framesAdded;
+    this.framesAdded = 0;
   }
 }

@@ -15,34 +15,34 @@ const EXTRA_PINGS_MAX = 60;
 
 export class SilenceWatch {
   /** For an older peer, the bytes between each unanswered ping and the one before it. */
-  readonly #bytesAhead: number[] | undefined;
-  #bytesWritten = 0;
-  #silentPings = 0;
+  private readonly bytesAhead: number[] | undefined;
+  private bytesWritten = 0;
+  private silentPings = 0;
 
   /** `version`: the one agreed on with the peer. */
   constructor(version: number) {
-    this.#bytesAhead = version < OPEN_BULK_VERSION ? [] : undefined;
+    this.bytesAhead = version < OPEN_BULK_VERSION ? [] : undefined;
   }
 
   get isDead(): boolean {
-    const extraPings = Math.min(Math.floor((this.#bytesAhead?.[0] ?? 0) / BYTES_PER_PING), EXTRA_PINGS_MAX);
-    return this.#silentPings > SILENT_PINGS_MAX + extraPings;
+    const extraPings = Math.min(Math.floor((this.bytesAhead?.[0] ?? 0) / BYTES_PER_PING), EXTRA_PINGS_MAX);
+    return this.silentPings > SILENT_PINGS_MAX + extraPings;
   }
 
   /** A ping is due. `bytesWritten`: all that was written to the connection before it. */
   pinged(bytesWritten: number): void {
-    this.#silentPings++;
-    this.#bytesAhead?.push(bytesWritten - this.#bytesWritten);
-    this.#bytesWritten = bytesWritten;
+    this.silentPings++;
+    this.bytesAhead?.push(bytesWritten - this.bytesWritten);
+    this.bytesWritten = bytesWritten;
   }
 
   /** Any byte proves that the peer is alive: its pongs may queue behind its messages. */
   heard(): void {
-    this.#silentPings = 0;
+    this.silentPings = 0;
   }
 
   /** A pong has arrived. */
   answered(): void {
-    this.#bytesAhead?.shift();
+    this.bytesAhead?.shift();
   }
 }

@@ -17,10 +17,10 @@ export interface PeerStatistics {
 
 /** A table that has a row for every peer that was ever asked for. */
 export class StatisticsByPeer {
-  readonly #rows = new Map<NodeId, PeerStatistics>();
+  private readonly rows = new Map<NodeId, PeerStatistics>();
 
   of(peer: NodeId): PeerStatistics {
-    const row = this.#rows.get(peer);
+    const row = this.rows.get(peer);
     if (row !== undefined) return row;
     const fresh = {
       sentBytes: 0,
@@ -31,11 +31,11 @@ export class StatisticsByPeer {
       sendFailures: 0,
       receiveFailures: 0,
     };
-    this.#rows.set(peer, fresh);
+    this.rows.set(peer, fresh);
     return fresh;
   }
 
   all(): ReadonlyMap<NodeId, Readonly<PeerStatistics>> {
-    return this.#rows;
+    return this.rows;
   }
 }

@@ -30,33 +30,33 @@ interface IdleThread {
 
 /** Threads start when they are needed. Idle ones don't keep the process alive. */
 export class BcryptThreads {
-  readonly #turns = new Turns({ atOnce: BCRYPT_THREADS });
-  readonly #idle: IdleThread[] = [];
+  private readonly turns = new Turns({ atOnce: BCRYPT_THREADS });
+  private readonly idle: IdleThread[] = [];
 
   hash(password: string, cost: number): Promise<string> {
-    return this.#call("hashSync", password, { cost, version: "2a" }); // the form that etcd writes
+    return this.call("hashSync", password, { cost, version: "2a" }); // the form that etcd writes
   }
 
   verify(password: string, passwordHash: string): Promise<boolean> {
-    return this.#call("verifySync", password, passwordHash);
+    return this.call("verifySync", password, passwordHash);
   }
 
   /** If the function throws, its thread exits, and the promise rejects with the error. */
-  #call<Name extends keyof Functions>(
+  private call<Name extends keyof Functions>(
     name: Name,
     ...args: Parameters<Functions[Name]>
   ): Promise<ReturnType<Functions[Name]>> {
-    return this.#turns.take(async () => {
-      const worker = this.#acquire();
+    return this.turns.take(async () => {
+      const worker = this.acquire();
       worker.postMessage({ name, args });
       const [result] = await once(worker, "message");
-      this.#release(worker);
+      this.release(worker);
       return result;
     });
   }
 
-  #acquire(): Worker {
-    const idle = this.#idle.pop();
+  private acquire(): Worker {
+    const idle = this.idle.pop();
     if (idle === undefined) {
       const library = fileURLToPath(import.meta.resolve("@node-rs/bcrypt"));
       return new Worker(PROGRAM, { eval: true, execArgv: [], workerData: library, resourceLimits: RESOURCE_LIMITS });
@@ -66,10 +66,10 @@ export class BcryptThreads {
     return idle.worker;
   }
 
-  #release(worker: Worker): void {
+  private release(worker: Worker): void {
     // The list is in the order of the timers, so the first thread is this one.
-    const exit = setTimeout(() => void this.#idle.shift()?.worker.terminate(), IDLE_MS_MAX).unref();
+    const exit = setTimeout(() => void this.idle.shift()?.worker.terminate(), IDLE_MS_MAX).unref();
     worker.unref();
-    this.#idle.push({ worker, exit });
+    this.idle.push({ worker, exit });
   }
 }

@@ -29,40 +29,40 @@ const LARGE_PENDING_MAX = 8;
 
 export class SignInQueue<Attempt extends Pending> {
   /** Oldest first. */
-  readonly #pending = new Set<Attempt>();
-  #turn = 0;
+  private readonly pending = new Set<Attempt>();
+  private turn = 0;
 
   /** Queues an attempt. If the queue is then too long, it removes and returns the oldest attempt of the busiest address and name. */
   add(attempt: Attempt): Attempt | undefined {
-    this.#pending.add(attempt);
-    const excess = this.#excess(attempt);
-    if (excess !== undefined) this.#pending.delete(excess);
+    this.pending.add(attempt);
+    const excess = this.excess(attempt);
+    if (excess !== undefined) this.pending.delete(excess);
     return excess;
   }
 
   /** Returns whether the attempt was still queued. */
   remove(attempt: Attempt): boolean {
-    return this.#pending.delete(attempt);
+    return this.pending.delete(attempt);
   }
 
   /** Removes and returns the attempt that the current rule selects among the eligible ones. */
   take(isEligible: (attempt: Attempt) => boolean): Attempt | undefined {
-    const eligible = [...this.#pending].filter(isEligible);
-    const rule = RULES[this.#turn % RULES.length] ?? "oldest";
+    const eligible = [...this.pending].filter(isEligible);
+    const rule = RULES[this.turn % RULES.length] ?? "oldest";
     const next = rule === "oldest" ? eligible[0] : smallestGroup(eligible.reverse(), rule)[0];
-    if (next !== undefined) this.#pending.delete(next);
+    if (next !== undefined) this.pending.delete(next);
     return next;
   }
 
   /** Moves on to the next rule. */
   endTurn(): void {
-    this.#turn++;
+    this.turn++;
   }
 
-  #excess(added: Attempt): Attempt | undefined {
-    if (isLarge(added) && [...this.#pending].filter(isLarge).length > LARGE_PENDING_MAX) return added;
-    if (this.#pending.size <= PENDING_MAX) return undefined;
-    return largestGroup(largestGroup([...this.#pending], "address"), "name")[0];
+  private excess(added: Attempt): Attempt | undefined {
+    if (isLarge(added) && [...this.pending].filter(isLarge).length > LARGE_PENDING_MAX) return added;
+    if (this.pending.size <= PENDING_MAX) return undefined;
+    return largestGroup(largestGroup([...this.pending], "address"), "name")[0];
   }
 }
 

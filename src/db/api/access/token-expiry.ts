@@ -5,29 +5,29 @@
 // It never accepts a token that has been idle for longer than the TTL.
 
 export class TokenExpiry {
-  readonly #ttlMs: number;
+  private readonly ttlMs: number;
   /** The last use of each token, in ms since the epoch. Only tokens with a valid signature get here. */
-  readonly #usedMs = new Map<string, number>();
-  #sweptMs = 0;
+  private readonly usedMs = new Map<string, number>();
+  private sweptMs = 0;
 
   constructor({ ttlMs }: { readonly ttlMs: number }) {
-    this.#ttlMs = ttlMs;
+    this.ttlMs = ttlMs;
   }
 
   /** Records a use of the token. False: it has expired. */
   use(token: string, { issuedMs, nowMs }: { readonly issuedMs: number; readonly nowMs: number }): boolean {
-    if (this.#isOver(this.#sweptMs, nowMs)) this.#sweep(nowMs);
-    if (this.#isOver(this.#usedMs.get(token) ?? issuedMs, nowMs)) return false;
-    this.#usedMs.set(token, Math.max(issuedMs, nowMs)); // the clock of the issuer may be ahead
+    if (this.isOver(this.sweptMs, nowMs)) this.sweep(nowMs);
+    if (this.isOver(this.usedMs.get(token) ?? issuedMs, nowMs)) return false;
+    this.usedMs.set(token, Math.max(issuedMs, nowMs)); // the clock of the issuer may be ahead
     return true;
   }
 
-  #sweep(nowMs: number): void {
-    this.#sweptMs = nowMs;
-    for (const [token, usedMs] of this.#usedMs) if (this.#isOver(usedMs, nowMs)) this.#usedMs.delete(token);
+  private sweep(nowMs: number): void {
+    this.sweptMs = nowMs;
+    for (const [token, usedMs] of this.usedMs) if (this.isOver(usedMs, nowMs)) this.usedMs.delete(token);
   }
 
-  #isOver(sinceMs: number, nowMs: number): boolean {
-    return nowMs - sinceMs >= this.#ttlMs;
+  private isOver(sinceMs: number, nowMs: number): boolean {
+    return nowMs - sinceMs >= this.ttlMs;
   }
 }

@@ -32,35 +32,35 @@ const SURELY_SMALL_CHARACTERS = 262_144;
 
 /** The call, and its responses. */
 export class JsonCall implements Call, Responses<Init> {
-  readonly #request: HttpRequest;
-  readonly #response: HttpResponse;
-  readonly #method: BoundMethod;
-  #cancelListeners: (() => void)[] = [];
+  private readonly request: HttpRequest;
+  private readonly response: HttpResponse;
+  private readonly method: BoundMethod;
+  private cancelListeners: (() => void)[] = [];
   /** The last of the lines that are being written piece by piece. Further lines are queued behind it. */
-  #writing: Promise<void> | undefined;
+  private writing: Promise<void> | undefined;
   /** Taken at the start: a closed socket has no address. */
   readonly client: string | undefined;
   isCancelled = false;
   requestBytes = 0;
 
   constructor(request: HttpRequest, response: HttpResponse, method: BoundMethod) {
-    this.#request = request;
-    this.#response = response;
-    this.#method = method;
+    this.request = request;
+    this.response = response;
+    this.method = method;
     this.client = request.socket && clientOf(request.socket);
     response.on("close", () => {
-      if (!response.writableFinished) this.#cancel();
+      if (!response.writableFinished) this.cancel();
     });
   }
 
   /** Runs `answer`. Rejects when the time in the header Grpc-Timeout is over: then the call is cancelled, and `answer` must send nothing more. */
   async inTime(answer: () => Promise<void>): Promise<void> {
-    const timeoutMs = this.#timeoutMs();
+    const timeoutMs = this.timeoutMs();
     const answering = answer();
     if (timeoutMs === undefined) return answering;
     const late = Promise.withResolvers<never>();
     const timer = setTimeout(() => {
-      this.#cancel();
+      this.cancel();
       late.reject(new RpcError("deadline-exceeded", "context deadline exceeded"));
       answering.catch(rethrowBug); // nothing else waits for it any more
     }, timeoutMs);
@@ -71,7 +71,7 @@ export class JsonCall implements Call, Responses<Init> {
     }
   }
 
-  #timeoutMs(): number | undefined {
+  private timeoutMs(): number | undefined {
     const header = this.metadata("grpc-timeout");
     if (header === undefined) return undefined;
     const timeoutMs = readTimeout(header);
@@ -79,65 +79,67 @@ export class JsonCall implements Call, Responses<Init> {
     return timeoutMs > TIMEOUT_MS_MAX ? undefined : timeoutMs;
   }
 
-  #cancel(): void {
+  private cancel(): void {
     this.isCancelled = true;
-    for (const listener of this.#cancelListeners.splice(0)) listener();
+    for (const listener of this.cancelListeners.splice(0)) listener();
   }
 
   /** Sets the length that the message has on the wire of gRPC; throws RpcError if that is too long. */
   setRequest(message: MessageShape<DescMessage>, characters: number, messageBytesMax: number): void {
-    this.requestBytes =
-      characters < SURELY_SMALL_CHARACTERS ? characters : toBinary(this.#method.input, message).length;
+    this.requestBytes = characters < SURELY_SMALL_CHARACTERS ? characters : toBinary(this.method.input, message).length;
     if (this.requestBytes > messageBytesMax) throw tooLarge(this.requestBytes, messageBytesMax);
   }
 
   metadata(name: string): string | undefined {
-    const value = this.#request.headers[METADATA_PREFIX + name] ?? this.#request.headers[name];
+    const value = this.request.headers[METADATA_PREFIX + name] ?? this.request.headers[name];
     return Array.isArray(value) ? value[0] : value;
   }
 
   onCancel(listener: () => void): void {
     if (this.isCancelled) listener();
-    else this.#cancelListeners.push(listener);
+    else this.cancelListeners.push(listener);
   }
 
   get hasRoom(): boolean {
-    return this.#writing === undefined && !this.#response.writableNeedDrain;
+    return this.writing === undefined && !this.response.writableNeedDrain;
   }
 
   send(message: Answer<Init>): void {
     if (this.isCancelled) return;
-    if (!this.#response.headersSent) {
-      this.#response.writeHead(200, { "content-type": "application/json" });
-      this.#response.flushHeaders();
+    if (!this.response.headersSent) {
+      this.response.writeHead(200, { "content-type": "application/json" });
+      this.response.flushHeaders();
     }
-    const { output } = this.#method;
-    if (message instanceof Encoded) this.#queueLine(jsonPieces(output, message.portions), message.release);
-    else if (this.#writing !== undefined) this.#queueLine([toJsonText(output, message)]);
-    else this.#response.write(`{"result":${toJsonText(output, message)}}\n`);
+    const { output } = this.method;
+    if (message instanceof Encoded) this.queueLine(jsonPieces(output, message.portions), message.release);
+    else if (this.writing !== undefined) this.queueLine([toJsonText(output, message)]);
+    else this.response.write(`{"result":${toJsonText(output, message)}}\n`);
   }
 
   /** Resolves when all that was sent has been passed to the response, which may then be ended. */
   async written(): Promise<void> {
-    while (this.#writing !== undefined) await this.#writing;
+    while (this.writing !== undefined) await this.writing;
   }
 
-  #queueLine(pieces: Iterable<string>, done?: () => void): void {
-    const writing = this.#writeLine(pieces, { after: this.#writing }).finally(() => {
-      if (this.#writing === writing) this.#writing = undefined;
+  private queueLine(pieces: Iterable<string>, done?: () => void): void {
+    const writing = this.writeLine(pieces, { after: this.writing }).finally(() => {
+      if (this.writing === writing) this.writing = undefined;
       done?.();
     });
-    this.#writing = writing;
+    this.writing = writing;
   }
 
   /** As `write`, but a stream waits for its client without a time limit. */
-  async #writeLine(pieces: Iterable<string>, { after }: { readonly after: Promise<void> | undefined }): Promise<void> {
+  private async writeLine(
+    pieces: Iterable<string>,
+    { after }: { readonly after: Promise<void> | undefined },
+  ): Promise<void> {
     await after;
     for (const piece of asLine(pieces)) {
       if (this.isCancelled) return;
-      this.#response.write(piece);
+      this.response.write(piece);
       await nextTurn();
-      await this.#drained();
+      await this.drained();
     }
   }
 
@@ -147,7 +149,7 @@ export class JsonCall implements Call, Responses<Init> {
    */
   async write(pieces: Iterable<string>): Promise<void> {
     for (const piece of pieces) {
-      this.#response.write(piece);
+      this.response.write(piece);
       await nextTurn();
       await roomInTime(this);
       if (this.isCancelled) return;
@@ -160,13 +162,13 @@ export class JsonCall implements Call, Responses<Init> {
 
   async room(): Promise<void> {
     await this.written();
-    await this.#drained();
+    await this.drained();
   }
 
-  #drained(): Promise<void> {
-    if (!this.#response.writableNeedDrain || this.isCancelled) return Promise.resolve();
+  private drained(): Promise<void> {
+    if (!this.response.writableNeedDrain || this.isCancelled) return Promise.resolve();
     return new Promise((resolve) => {
-      this.#response.once("drain", resolve);
+      this.response.once("drain", resolve);
       this.onCancel(resolve);
     });
   }

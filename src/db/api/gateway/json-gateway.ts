@@ -31,41 +31,41 @@ interface Exchange {
 
 /** Serves the paths below /v3/. */
 export class JsonGateway {
-  readonly #methods: ReadonlyMap<string, BoundMethod>;
-  readonly #options: JsonGatewayOptions;
-  readonly #calls: Turns;
+  private readonly methods: ReadonlyMap<string, BoundMethod>;
+  private readonly options: JsonGatewayOptions;
+  private readonly calls: Turns;
 
   constructor(methods: ReadonlyMap<string, BoundMethod>, options: JsonGatewayOptions) {
-    this.#methods = methods;
-    this.#options = options;
-    this.#calls = new Turns({ atOnce: options.callsMax ?? Number.POSITIVE_INFINITY });
+    this.methods = methods;
+    this.options = options;
+    this.calls = new Turns({ atOnce: options.callsMax ?? Number.POSITIVE_INFINITY });
   }
 
   /** Undefined: the path isn't the gateway's. */
   serve(request: HttpRequest, response: HttpResponse): Promise<void> | undefined {
     const path = gatewayPathOf(request.url ?? "");
-    return path === undefined ? undefined : this.#serve(path, request, response);
+    return path === undefined ? undefined : this.serveMethod(path, request, response);
   }
 
-  async #serve(path: string, request: HttpRequest, response: HttpResponse): Promise<void> {
-    const method = this.#methods.get(GATEWAY_PATHS.get(path) ?? "");
+  private async serveMethod(path: string, request: HttpRequest, response: HttpResponse): Promise<void> {
+    const method = this.methods.get(GATEWAY_PATHS.get(path) ?? "");
     if (method === undefined) plain(response, 404, "Not Found");
     else if (request.method !== "POST") plain(response, 405, "Method Not Allowed");
-    else await this.#answer(method, request, response);
+    else await this.answer(method, request, response);
   }
 
-  async #answer(method: BoundMethod, request: HttpRequest, response: HttpResponse): Promise<void> {
-    const { observer } = this.#options;
+  private async answer(method: BoundMethod, request: HttpRequest, response: HttpResponse): Promise<void> {
+    const { observer } = this.options;
     const startedAt = performance.now();
     observer?.started?.(method);
     const call = new JsonCall(request, response, method);
     let status = 0;
     try {
       await call.inTime(() =>
-        this.#calls.run(call, () =>
+        this.calls.run(call, () =>
           method.kind === "unary"
-            ? this.#answerUnary(method, call, { request, response })
-            : this.#answerStream(method, call, { request, response }),
+            ? this.answerUnary(method, call, { request, response })
+            : this.answerStream(method, call, { request, response }),
         ),
       );
     } catch (thrown) {
@@ -86,12 +86,12 @@ export class JsonGateway {
     observer?.handled?.(method, status, performance.now() - startedAt);
   }
 
-  async #answerUnary(
+  private async answerUnary(
     method: Extract<BoundMethod, { kind: "unary" }>,
     call: JsonCall,
     { request, response }: Exchange,
   ): Promise<void> {
-    const message = await this.#decode(method, await readBody(request, this.#options.messageBytesMax), call);
+    const message = await this.decode(method, await readBody(request, this.options.messageBytesMax), call);
     const answered = await method.handle(message as never, call);
     try {
       if (call.isCancelled) return;
@@ -105,16 +105,16 @@ export class JsonGateway {
     }
   }
 
-  async #answerStream(
+  private async answerStream(
     method: Exclude<BoundMethod, { kind: "unary" }>,
     call: JsonCall,
     { request, response }: Exchange,
   ): Promise<void> {
     if (method.kind === "server_stream") {
-      const message = await this.#decode(method, await readBody(request, this.#options.messageBytesMax), call);
+      const message = await this.decode(method, await readBody(request, this.options.messageBytesMax), call);
       await method.handle(message as never, call, call);
     } else {
-      await method.handle(this.#messages(method, request, call) as never, call, call);
+      await method.handle(this.messages(method, request, call) as never, call, call);
     }
     await call.written();
     if (call.isCancelled) return;
@@ -123,18 +123,18 @@ export class JsonGateway {
   }
 
   /** A client may send several requests, with pauses between them. */
-  async *#messages(method: BoundMethod, request: HttpRequest, call: JsonCall): AsyncGenerator<Request> {
-    for await (const text of bodyObjects(request, this.#options.messageBytesMax)) {
+  private async *messages(method: BoundMethod, request: HttpRequest, call: JsonCall): AsyncGenerator<Request> {
+    for await (const text of bodyObjects(request, this.options.messageBytesMax)) {
       if (!hasTime()) await nextTurn();
       if (call.isCancelled) return;
-      yield this.#decode(method, text, call);
+      yield this.decode(method, text, call);
     }
   }
 
-  async #decode(method: BoundMethod, text: string, call: JsonCall): Promise<Request> {
+  private async decode(method: BoundMethod, text: string, call: JsonCall): Promise<Request> {
     if (hasMoreValues(text, NARROW_FIELDS_MAX)) await method.checkCaller?.(call);
     const message = fromJsonText(method.input, text);
-    call.setRequest(message, text.length, this.#options.messageBytesMax);
+    call.setRequest(message, text.length, this.options.messageBytesMax);
     return message;
   }
 }

@@ -64,22 +64,22 @@ function scalarText(field: DescField, bytes: Cursor): string {
 
 /** Reads portions as if they were one array. */
 class Cursor {
-  readonly #portions: Iterator<Uint8Array>;
-  #portion: Uint8Array = new Uint8Array(0);
-  #offset = 0;
+  private readonly portions: Iterator<Uint8Array>;
+  private portion: Uint8Array = new Uint8Array(0);
+  private offset = 0;
   /** Bytes read so far. */
   at = 0;
 
   constructor(portions: Iterable<Uint8Array>) {
-    this.#portions = portions[Symbol.iterator]();
+    this.portions = portions[Symbol.iterator]();
   }
 
   get isAtEnd(): boolean {
-    while (this.#offset === this.#portion.length) {
-      const next = this.#portions.next();
+    while (this.offset === this.portion.length) {
+      const next = this.portions.next();
       if (next.done === true) return true;
-      this.#portion = next.value;
-      this.#offset = 0;
+      this.portion = next.value;
+      this.offset = 0;
     }
     return false;
   }
@@ -87,13 +87,13 @@ class Cursor {
   varint(): bigint {
     let [value, scale] = [0, 1];
     for (let bytes = 1; bytes <= 7; bytes++, scale *= 128) {
-      const byte = this.#byte();
+      const byte = this.byte();
       value += (byte & 127) * scale;
       if (byte < 128) return BigInt(value);
     }
     let long = BigInt(value);
     for (let shift = 49n; ; shift += 7n) {
-      const byte = this.#byte();
+      const byte = this.byte();
       long |= BigInt(byte & 127) << shift;
       if (byte < 128) return BigInt.asUintN(64, long);
     }
@@ -102,10 +102,10 @@ class Cursor {
   take(length: number): Buffer {
     const parts: Uint8Array[] = [];
     for (let left = length; left > 0 && !this.isAtEnd; ) {
-      const part = this.#portion.subarray(this.#offset, this.#offset + left);
+      const part = this.portion.subarray(this.offset, this.offset + left);
       parts.push(part);
       left -= part.length;
-      this.#offset += part.length;
+      this.offset += part.length;
     }
     this.at += length;
     const [first] = parts;
@@ -113,9 +113,9 @@ class Cursor {
     return Buffer.concat(parts);
   }
 
-  #byte(): number {
+  private byte(): number {
     assert(!this.isAtEnd, "a message ends with a whole field");
     this.at++;
-    return this.#portion[this.#offset++] ?? 0;
+    return this.portion[this.offset++] ?? 0;
   }
 }

@@ -6,19 +6,19 @@ const [QUOTE, BACKSLASH, COMMA, OPEN_BRACE, CLOSE_BRACE, OPEN_BRACKET, CLOSE_BRA
 class Scanner {
   /** Opened objects and lists, and commas: about one for each value. */
   values = 0;
-  #depth = 0;
-  #isInString = false;
-  #isEscaped = false;
+  private depth = 0;
+  private isInString = false;
+  private isEscaped = false;
 
   /** Returns whether the character ends an outermost object or list. */
   read(code: number): boolean {
-    if (this.#isEscaped) this.#isEscaped = false;
-    else if (code === QUOTE) this.#isInString = !this.#isInString;
-    else if (this.#isInString) this.#isEscaped = code === BACKSLASH;
+    if (this.isEscaped) this.isEscaped = false;
+    else if (code === QUOTE) this.isInString = !this.isInString;
+    else if (this.isInString) this.isEscaped = code === BACKSLASH;
     else if (code === COMMA) this.values++;
-    else if (code === CLOSE_BRACE || code === CLOSE_BRACKET) return --this.#depth <= 0;
+    else if (code === CLOSE_BRACE || code === CLOSE_BRACKET) return --this.depth <= 0;
     else if (code === OPEN_BRACE || code === OPEN_BRACKET) {
-      this.#depth++;
+      this.depth++;
       this.values++;
     }
     return false;
@@ -37,12 +37,12 @@ export function hasMoreValues(text: string, valuesMax: number): boolean {
 export class ObjectCutter {
   /** The beginning of the next object. It is only appended to: reading it would copy it for each piece. */
   rest = "";
-  readonly #scanner = new Scanner();
+  private readonly scanner = new Scanner();
 
   *push(piece: string): Generator<string, void, undefined> {
     let from = 0;
     for (let at = 0; at < piece.length; at++) {
-      if (!this.#scanner.read(piece.charCodeAt(at))) continue;
+      if (!this.scanner.read(piece.charCodeAt(at))) continue;
       yield this.rest + piece.slice(from, at + 1);
       this.rest = "";
       from = at + 1;

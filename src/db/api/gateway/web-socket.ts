@@ -20,12 +20,12 @@ export function isForWebSocket({ headers, url = "" }: http.IncomingMessage): boo
 
 /** Opens WebSockets for the gateway. */
 export class WebSocketGateway {
-  readonly #gateway: JsonGateway;
-  readonly #handshake: WebSocketServer;
+  private readonly gateway: JsonGateway;
+  private readonly handshake: WebSocketServer;
 
   constructor(gateway: JsonGateway, { messageBytesMax }: { readonly messageBytesMax: number }) {
-    this.#gateway = gateway;
-    this.#handshake = new WebSocketServer({
+    this.gateway = gateway;
+    this.handshake = new WebSocketServer({
       noServer: true,
       clientTracking: false,
       maxPayload: 2 * messageBytesMax, // of JSON, which is longer than the message
@@ -39,8 +39,8 @@ export class WebSocketGateway {
     response.detachSocket(socket);
     await new Promise((resolve) => {
       // ws calls back only after a right handshake.
-      this.#handshake.handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
-        resolve(this.#gateway.serve(new RequestOverSocket(webSocket, request), new ResponseOverSocket(webSocket)));
+      this.handshake.handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
+        resolve(this.gateway.serve(new RequestOverSocket(webSocket, request), new ResponseOverSocket(webSocket)));
       });
     });
   }
@@ -52,20 +52,20 @@ class RequestOverSocket extends Readable implements HttpRequest {
   readonly url: string | undefined;
   readonly headers: http.IncomingHttpHeaders;
   readonly socket: Socket;
-  readonly #socket: WebSocket;
-  readonly #upgraded: Pick<HttpRequest, "keeps">;
+  private readonly webSocket: WebSocket;
+  private readonly upgraded: Pick<HttpRequest, "keeps">;
   /** Of an incomplete message. */
-  #messageBytes = 0;
+  private messageBytes = 0;
   /** Of incomplete JSON in complete messages. */
-  #keptBytes = 0;
+  private keptBytes = 0;
 
   constructor(socket: WebSocket, request: http.IncomingMessage & Pick<HttpRequest, "keeps">) {
     super();
     const { url, headers } = request;
-    this.#socket = socket;
-    this.#upgraded = request;
-    request.socket.on("data", (bytes) => this.#count(this.#messageBytes + bytes.length));
-    for (const complete of ["message", "ping", "pong"]) socket.on(complete, () => this.#count(0));
+    this.webSocket = socket;
+    this.upgraded = request;
+    request.socket.on("data", (bytes) => this.count(this.messageBytes + bytes.length));
+    for (const complete of ["message", "ping", "pong"]) socket.on(complete, () => this.count(0));
     this.url = url;
     this.socket = request.socket;
     const token = tokenOf(headers);
@@ -77,17 +77,17 @@ class RequestOverSocket extends Readable implements HttpRequest {
   }
 
   override _read(): void {
-    this.#socket.resume();
+    this.webSocket.resume();
   }
 
   keeps(bytes: number): void {
-    this.#keptBytes = bytes;
-    this.#count(this.#messageBytes);
+    this.keptBytes = bytes;
+    this.count(this.messageBytes);
   }
 
-  #count(messageBytes: number): void {
-    this.#messageBytes = messageBytes;
-    this.#upgraded.keeps?.(messageBytes + this.#keptBytes);
+  private count(messageBytes: number): void {
+    this.messageBytes = messageBytes;
+    this.upgraded.keeps?.(messageBytes + this.keptBytes);
   }
 }
 
@@ -97,13 +97,13 @@ function tokenOf({ "sec-websocket-protocol": protocols = "", cookie = "" }: http
 
 /** Sends each line as a message. The status and the headers of HTTP have no place in a WebSocket. */
 class ResponseOverSocket extends Writable implements HttpResponse {
-  readonly #socket: WebSocket;
-  #line = "";
+  private readonly socket: WebSocket;
+  private line = "";
   headersSent = false;
 
   constructor(socket: WebSocket) {
     super({ decodeStrings: false });
-    this.#socket = socket;
+    this.socket = socket;
     socket.on("close", () => this.destroy());
     socket.on("error", () => socket.terminate()); // a message that is too large, or none at all
     this.on("error", () => socket.terminate()); // the client has closed the WebSocket, or reset the connection, before a write
@@ -125,16 +125,16 @@ class ResponseOverSocket extends Writable implements HttpResponse {
 
   override _write(piece: string | Buffer, _: unknown, written: (error?: Error | null) => void): void {
     const [end = "", ...others] = piece.toString().split("\n"); // not the whole line: it may have many megabytes
-    const lines = [this.#line + end, ...others];
-    this.#line = lines.pop() ?? "";
+    const lines = [this.line + end, ...others];
+    this.line = lines.pop() ?? "";
     if (lines.length === 0) return written();
-    for (const line of lines.slice(0, -1)) this.#socket.send(line);
-    this.#socket.send(lines.at(-1) ?? "", written);
+    for (const line of lines.slice(0, -1)) this.socket.send(line);
+    this.socket.send(lines.at(-1) ?? "", written);
   }
 
   override _final(finished: () => void): void {
-    if (this.#line !== "") this.#socket.send(this.#line);
-    this.#socket.close();
+    if (this.line !== "") this.socket.send(this.line);
+    this.socket.close();
     finished();
   }
 }

@@ -73,78 +73,78 @@ function fieldOf(field: DescField): Field {
 
 /** Checks a message without decoding it. */
 class WireCheck {
-  readonly #bytes: Uint8Array;
-  #at = 0;
-  #fieldsLeft: number;
+  private readonly bytes: Uint8Array;
+  private at = 0;
+  private fieldsLeft: number;
 
   constructor(bytes: Uint8Array, fieldsMax: number) {
-    this.#bytes = bytes;
-    this.#fieldsLeft = fieldsMax;
+    this.bytes = bytes;
+    this.fieldsLeft = fieldsMax;
   }
 
   message(shape: Shape, end: number, depth: number): void {
     if (depth > DEPTH_MAX) throw new Error(`proto: ${shape.name}: nested too deeply`);
-    while (this.#at < end) {
-      this.#count(1);
-      const tag = this.#varint(end);
+    while (this.at < end) {
+      this.count(1);
+      const tag = this.varint(end);
       const wireType = tag % 8;
       const number = Math.floor(tag / 8);
       const field = shape.fields.get(number);
       if (wireType === GROUP_END) throw new Error(`proto: ${shape.name}: wiretype end group for non-group`);
       if (number === 0) throw new Error(`proto: ${shape.name}: illegal tag 0 (wire type ${wireType})`);
-      if (field === undefined) this.#skip(wireType, end, depth);
-      else this.#field(field, { wireType, end, depth });
+      if (field === undefined) this.skip(wireType, end, depth);
+      else this.field(field, { wireType, end, depth });
     }
   }
 
-  #field(field: Field, { wireType, end, depth }: { wireType: number; end: number; depth: number }): void {
+  private field(field: Field, { wireType, end, depth }: { wireType: number; end: number; depth: number }): void {
     const isRight = wireType === field.wireType || (field.canBePacked && wireType === DELIMITED);
     if (!isRight) throw new Error(`proto: wrong wireType = ${wireType} for field ${field.name}`);
-    const from = this.#at;
-    if (field.shape === undefined) this.#skip(wireType, end, depth);
-    else this.message(field.shape(), this.#endOfDelimited(end), depth + 1);
-    if (field.canBePacked && wireType === DELIMITED) this.#count(this.#at - from); // each byte may be an element
+    const from = this.at;
+    if (field.shape === undefined) this.skip(wireType, end, depth);
+    else this.message(field.shape(), this.endOfDelimited(end), depth + 1);
+    if (field.canBePacked && wireType === DELIMITED) this.count(this.at - from); // each byte may be an element
   }
 
-  #count(fields: number): void {
-    this.#fieldsLeft -= fields;
-    if (this.#fieldsLeft < 0) throw new TooManyFields();
+  private count(fields: number): void {
+    this.fieldsLeft -= fields;
+    if (this.fieldsLeft < 0) throw new TooManyFields();
   }
 
-  #skip(wireType: number, end: number, depth: number): void {
-    if (wireType === VARINT) this.#varint(end);
-    else if (wireType === DELIMITED) this.#at = this.#endOfDelimited(end);
-    else if (wireType === FIXED64) this.#at += 8;
-    else if (wireType === FIXED32) this.#at += 4;
-    else if (wireType === GROUP) this.#skipGroup(end, depth + 1);
+  private skip(wireType: number, end: number, depth: number): void {
+    if (wireType === VARINT) this.varint(end);
+    else if (wireType === DELIMITED) this.at = this.endOfDelimited(end);
+    else if (wireType === FIXED64) this.at += 8;
+    else if (wireType === FIXED32) this.at += 4;
+    else if (wireType === GROUP) this.skipGroup(end, depth + 1);
     else throw new Error(`proto: illegal wireType ${wireType}`);
-    if (this.#at > end) throw new Error("unexpected EOF");
+    if (this.at > end) throw new Error("unexpected EOF");
   }
 
-  #skipGroup(end: number, depth: number): void {
+  private skipGroup(end: number, depth: number): void {
     if (depth > DEPTH_MAX) throw new Error("proto: groups nested too deeply");
     for (;;) {
-      this.#count(1);
-      const wireType = this.#varint(end) % 8;
+      this.count(1);
+      const wireType = this.varint(end) % 8;
       if (wireType === GROUP_END) return;
-      this.#skip(wireType, end, depth);
+      this.skip(wireType, end, depth);
     }
   }
 
-  #endOfDelimited(end: number): number {
-    const length = this.#varint(end);
+  private endOfDelimited(end: number): number {
+    const length = this.varint(end);
     if (length >= LENGTH_LIMIT) throw new Error("proto: negative length found during unmarshaling");
-    if (length > end - this.#at) throw new Error("unexpected EOF");
-    return this.#at + length;
+    if (length > end - this.at) throw new Error("unexpected EOF");
+    return this.at + length;
   }
 
   /** Exact up to 53 bits; larger numbers are only known to be larger. */
-  #varint(end: number): number {
+  private varint(end: number): number {
     let value = 0;
     let unit = 1;
     for (let count = 0; count < VARINT_BYTES_MAX; count++, unit *= 128) {
-      if (this.#at >= end) throw new Error("unexpected EOF");
-      const byte = this.#bytes[this.#at++] ?? 0;
+      if (this.at >= end) throw new Error("unexpected EOF");
+      const byte = this.bytes[this.at++] ?? 0;
       value += (byte & 127) * unit;
       if (byte < 128) return value;
     }

@@ -62,251 +62,251 @@ export interface CallConnection {
 
 /** Serves one call. The connection reports what happens on its stream. */
 export class GrpcCall implements StreamListener, Call, Responses<Init> {
-  readonly #stream: ServerStream;
-  readonly #method: BoundMethod;
-  readonly #fields: readonly HeaderField[];
-  readonly #messageBytesMax: number;
-  readonly #reader: MessageReader;
-  readonly #report: (status: number) => void;
-  readonly #connection: CallConnection;
-  readonly #deadline: NodeJS.Timeout | undefined;
-  readonly #requests: RequestQueue | undefined;
-  #single: Uint8Array | undefined;
-  #heldBytes = 0;
-  #cancelListeners: (() => void)[] = [];
-  #roomListeners: (() => void)[] = [];
-  #state: "receiving" | "responding" | "over" = "receiving";
+  private readonly stream: ServerStream;
+  private readonly method: BoundMethod;
+  private readonly fields: readonly HeaderField[];
+  private readonly messageBytesMax: number;
+  private readonly reader: MessageReader;
+  private readonly report: (status: number) => void;
+  private readonly connection: CallConnection;
+  private readonly deadline: NodeJS.Timeout | undefined;
+  private readonly requests: RequestQueue | undefined;
+  private single: Uint8Array | undefined;
+  private heldBytes = 0;
+  private cancelListeners: (() => void)[] = [];
+  private roomListeners: (() => void)[] = [];
+  private state: "receiving" | "responding" | "over" = "receiving";
   requestBytes = 0;
 
   constructor(stream: ServerStream, options: GrpcCallOptions) {
     const { method, fields, timeoutMs, messageBytesMax, ended, connection } = options;
-    this.#stream = stream;
-    this.#method = method;
-    this.#fields = fields;
-    this.#messageBytesMax = messageBytesMax;
-    this.#reader = new MessageReader(messageBytesMax);
-    this.#report = ended;
-    this.#connection = connection;
+    this.stream = stream;
+    this.method = method;
+    this.fields = fields;
+    this.messageBytesMax = messageBytesMax;
+    this.reader = new MessageReader(messageBytesMax);
+    this.report = ended;
+    this.connection = connection;
     // Node has no timer for a longer deadline.
     if (timeoutMs !== undefined && timeoutMs < 2 ** 31) {
-      this.#deadline = setTimeout(() => this.#passDeadline(), timeoutMs);
-      this.#deadline.unref();
+      this.deadline = setTimeout(() => this.passDeadline(), timeoutMs);
+      this.deadline.unref();
     }
     if (method.kind === "bidi_stream") {
-      this.#requests = new RequestQueue();
-      const requests = this.#decodedRequests(this.#requests);
-      void this.#answerStream(() => method.handle(requests as AsyncIterable<never>, this, this));
+      this.requests = new RequestQueue();
+      const requests = this.decodedRequests(this.requests);
+      void this.answerStream(() => method.handle(requests as AsyncIterable<never>, this, this));
     }
   }
 
   // ---- Call
 
   get client(): string {
-    return this.#connection.client;
+    return this.connection.client;
   }
 
   certificateUser(): string | undefined {
-    return this.#connection.certificateUser();
+    return this.connection.certificateUser();
   }
 
   metadata(name: string): string | undefined {
-    return this.#fields.find((field) => field.name === name)?.value;
+    return this.fields.find((field) => field.name === name)?.value;
   }
 
   onCancel(listener: () => void): void {
-    if (this.#state === "over") listener();
-    else this.#cancelListeners.push(listener);
+    if (this.state === "over") listener();
+    else this.cancelListeners.push(listener);
   }
 
   // ---- StreamListener
 
   data(bytes: Uint8Array): void {
-    if (this.#state === "over") return;
-    const fault = this.#reader.push(bytes, (message) => this.#received(message));
-    this.#countHeld();
+    if (this.state === "over") return;
+    const fault = this.reader.push(bytes, (message) => this.received(message));
+    this.countHeld();
     if (fault === undefined) return;
     if (fault.fault === "compressed") {
-      this.#fail(new RpcError("internal", "grpc: compressed flag set with identity or empty encoding"));
+      this.fail(new RpcError("internal", "grpc: compressed flag set with identity or empty encoding"));
     } else {
-      const sizes = `(${fault.bytes} vs. ${this.#messageBytesMax})`;
-      this.#fail(new RpcError("resource-exhausted", `grpc: received message larger than max ${sizes}`));
+      const sizes = `(${fault.bytes} vs. ${this.messageBytesMax})`;
+      this.fail(new RpcError("resource-exhausted", `grpc: received message larger than max ${sizes}`));
     }
   }
 
   ended(): void {
-    if (this.#state === "over") return;
-    this.#requests?.end();
-    if (this.#requests !== undefined) return;
-    const message = this.#single;
-    this.#single = undefined;
-    this.#hold(0);
-    if (message === undefined) this.#fail(new RpcError("internal", "the call ended without a request"));
-    else if (this.#isWide(message)) void this.#answerWide(message);
-    else this.#answer(message);
+    if (this.state === "over") return;
+    this.requests?.end();
+    if (this.requests !== undefined) return;
+    const message = this.single;
+    this.single = undefined;
+    this.hold(0);
+    if (message === undefined) this.fail(new RpcError("internal", "the call ended without a request"));
+    else if (this.isWide(message)) void this.answerWide(message);
+    else this.answer(message);
   }
 
   cancelled(): void {
-    this.#finish(1);
+    this.finish(1);
   }
 
   drained(): void {
-    const listeners = this.#roomListeners;
+    const listeners = this.roomListeners;
     if (listeners.length === 0) return;
-    this.#roomListeners = [];
+    this.roomListeners = [];
     for (const listener of listeners) listener();
   }
 
   // ---- Responses
 
   get hasRoom(): boolean {
-    return this.#stream.queuedBytes < ROOM_BYTES;
+    return this.stream.queuedBytes < ROOM_BYTES;
   }
 
   send(response: Answer<Init>): void {
-    if (this.#state === "over") return;
-    this.#begin();
-    this.#sendMessage(this.#encoded(response));
+    if (this.state === "over") return;
+    this.begin();
+    this.sendMessage(this.encoded(response));
   }
 
   sendSeries(series: PreparedSeries<Init>): void {
-    if (this.#state === "over") return;
-    this.#begin();
-    this.#stream.sendData(series.delimited());
-    this.#connection.answered();
+    if (this.state === "over") return;
+    this.begin();
+    this.stream.sendData(series.delimited());
+    this.connection.answered();
   }
 
   room(): Promise<void> {
-    if (this.hasRoom || this.#state === "over") return Promise.resolve();
-    return new Promise((resolve) => this.#roomListeners.push(resolve));
+    if (this.hasRoom || this.state === "over") return Promise.resolve();
+    return new Promise((resolve) => this.roomListeners.push(resolve));
   }
 
   // ---- the call
 
-  get #isOver(): boolean {
-    return this.#state === "over";
+  private get isOver(): boolean {
+    return this.state === "over";
   }
 
-  #countHeld(): void {
-    if (this.#isOver) return;
-    this.#hold(this.#reader.heldBytes + (this.#single?.length ?? 0) + (this.#requests?.heldBytes ?? 0));
+  private countHeld(): void {
+    if (this.isOver) return;
+    this.hold(this.reader.heldBytes + (this.single?.length ?? 0) + (this.requests?.heldBytes ?? 0));
   }
 
-  #hold(bytes: number): void {
-    this.#connection.held(bytes - this.#heldBytes);
-    this.#heldBytes = bytes;
+  private hold(bytes: number): void {
+    this.connection.held(bytes - this.heldBytes);
+    this.heldBytes = bytes;
   }
 
-  #received(message: Uint8Array): void {
-    if (this.#state === "over") return;
+  private received(message: Uint8Array): void {
+    if (this.state === "over") return;
     if (this.requestBytes === 0) this.requestBytes = message.length;
-    if (this.#requests === undefined) {
-      if (this.#single === undefined) this.#single = message;
-      else this.#fail(new RpcError("internal", "the call has more than one request"));
-    } else if (!this.#requests.push(message)) {
-      this.#fail(new RpcError("resource-exhausted", "etcdserver: too many requests"));
+    if (this.requests === undefined) {
+      if (this.single === undefined) this.single = message;
+      else this.fail(new RpcError("internal", "the call has more than one request"));
+    } else if (!this.requests.push(message)) {
+      this.fail(new RpcError("resource-exhausted", "etcdserver: too many requests"));
     }
   }
 
   /** Decodes each message when the handler asks for it, so none is decoded for a caller that is refused. */
-  async *#decodedRequests(messages: RequestQueue): AsyncGenerator<Init, void, undefined> {
+  private async *decodedRequests(messages: RequestQueue): AsyncGenerator<Init, void, undefined> {
     for await (const message of messages) {
       if (!hasTime()) await nextTurn();
-      if (this.#isWide(message)) await this.#method.checkCaller?.(this);
-      this.#countHeld();
-      const request = this.#isOver ? undefined : this.#decoded(message);
+      if (this.isWide(message)) await this.method.checkCaller?.(this);
+      this.countHeld();
+      const request = this.isOver ? undefined : this.decoded(message);
       if (request === undefined) return;
       yield request;
     }
   }
 
-  #isWide(message: Uint8Array): boolean {
-    return hasMoreFields(this.#method.input, message, NARROW_FIELDS_MAX);
+  private isWide(message: Uint8Array): boolean {
+    return hasMoreFields(this.method.input, message, NARROW_FIELDS_MAX);
   }
 
-  async #answerWide(message: Uint8Array): Promise<void> {
+  private async answerWide(message: Uint8Array): Promise<void> {
     try {
-      await this.#method.checkCaller?.(this);
-      this.#answer(message);
+      await this.method.checkCaller?.(this);
+      this.answer(message);
     } catch (error) {
-      this.#fail(error);
+      this.fail(error);
     }
   }
 
-  #answer(message: Uint8Array): void {
-    const method = this.#method;
-    if (this.#state === "over" || this.#isHeldBack(message)) return;
-    const request = this.#decoded(message);
+  private answer(message: Uint8Array): void {
+    const method = this.method;
+    if (this.state === "over" || this.isHeldBack(message)) return;
+    const request = this.decoded(message);
     if (request === undefined) return;
     if (method.kind === "server_stream") {
-      void this.#answerStream(() => method.handle(request as never, this, this));
+      void this.answerStream(() => method.handle(request as never, this, this));
     } else if (method.kind === "unary") {
-      this.#answerUnary(() => method.handle(request as never, this), message);
+      this.answerUnary(() => method.handle(request as never, this), message);
     }
   }
 
   /** Reads wait while the client leaves too much unread. Its writes are executed and acknowledged. */
-  #isHeldBack(message: Uint8Array): boolean {
-    if (!this.#method.isRepeatable || !this.#connection.owesReading()) return false;
-    this.#connection.whenRead(() => this.#answer(message));
+  private isHeldBack(message: Uint8Array): boolean {
+    if (!this.method.isRepeatable || !this.connection.owesReading()) return false;
+    this.connection.whenRead(() => this.answer(message));
     return true;
   }
 
   /** Answers in the same turn if the handler does, without waiting for a promise. */
-  #answerUnary(handle: () => Promise<Answer<Init>> | Answer<Init>, message: Uint8Array): void {
+  private answerUnary(handle: () => Promise<Answer<Init>> | Answer<Init>, message: Uint8Array): void {
     try {
       const response = handle();
       if (response instanceof Promise)
         response.then(
-          (value) => this.#succeed(value, message),
-          (error) => this.#fail(error),
+          (value) => this.succeed(value, message),
+          (error) => this.fail(error),
         );
-      else this.#succeed(response, message);
+      else this.succeed(response, message);
     } catch (error) {
-      this.#fail(error);
+      this.fail(error);
     }
   }
 
-  async #answerStream(handle: () => Promise<void>): Promise<void> {
+  private async answerStream(handle: () => Promise<void>): Promise<void> {
     try {
       await handle();
-      if (this.#state === "over") return;
-      this.#begin();
-      this.#stream.sendTrailers(OK_TRAILERS);
-      this.#finish(0);
+      if (this.state === "over") return;
+      this.begin();
+      this.stream.sendTrailers(OK_TRAILERS);
+      this.finish(0);
     } catch (error) {
-      this.#fail(error);
+      this.fail(error);
     }
   }
 
-  #succeed(response: Answer<Init>, message: Uint8Array): void {
+  private succeed(response: Answer<Init>, message: Uint8Array): void {
     try {
-      const answer = this.#encoded(response);
-      if (answer.length > WHOLE_BYTES_MAX) void this.#answerStream(() => this.#sendPortions(answer));
-      else this.#sendWhole(answer, message);
+      const answer = this.encoded(response);
+      if (answer.length > WHOLE_BYTES_MAX) void this.answerStream(() => this.sendPortions(answer));
+      else this.sendWhole(answer, message);
     } catch (error) {
-      this.#fail(error); // an answer that cannot be encoded
+      this.fail(error); // an answer that cannot be encoded
     }
   }
 
   /** Drops an answer that has no room in memory; it is made again later. */
-  #sendWhole(answer: Encoded, message: Uint8Array): void {
-    if (this.#state === "over" || this.#isHeldBack(message)) return answer.release();
-    this.#begin();
-    this.#sendMessage(answer);
-    this.#stream.sendTrailers(OK_TRAILERS);
-    this.#finish(0);
+  private sendWhole(answer: Encoded, message: Uint8Array): void {
+    if (this.state === "over" || this.isHeldBack(message)) return answer.release();
+    this.begin();
+    this.sendMessage(answer);
+    this.stream.sendTrailers(OK_TRAILERS);
+    this.finish(0);
   }
 
   /** Makes and sends the portions of a large answer as the client reads them. */
-  async #sendPortions(answer: Encoded): Promise<void> {
+  private async sendPortions(answer: Encoded): Promise<void> {
     try {
       if (answer.length > MESSAGE_BYTES_LIMIT) throw tooLarge(answer.length);
-      this.#begin();
-      this.#stream.sendData(prefixOf(answer));
+      this.begin();
+      this.stream.sendData(prefixOf(answer));
       for (const portion of answer.portions) {
-        if (this.#isOver) return;
-        this.#stream.sendData(portion);
-        this.#connection.answered();
+        if (this.isOver) return;
+        this.stream.sendData(portion);
+        this.connection.answered();
         await roomInTime(this);
       }
     } finally {
@@ -315,62 +315,62 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   }
 
   /** Called from timers and promises, so it only throws what must stop the process. */
-  #fail(error: unknown): void {
-    if (this.#state === "over") return;
-    if (error instanceof AssertionError) return this.#connection.broken(error);
+  private fail(error: unknown): void {
+    if (this.state === "over") return;
+    if (error instanceof AssertionError) return this.connection.broken(error);
     try {
       const { status, message } = error instanceof RpcError ? error : unexpected(error);
-      this.#stream.sendTrailers(statusTrailers(status, message, { whole: this.#state === "receiving" }));
-      this.#finish(status);
+      this.stream.sendTrailers(statusTrailers(status, message, { whole: this.state === "receiving" }));
+      this.finish(status);
     } catch (thrown) {
-      this.#connection.broken(thrown);
+      this.connection.broken(thrown);
     }
   }
 
-  #passDeadline(): void {
-    this.#fail(new RpcError("deadline-exceeded", "context deadline exceeded"));
+  private passDeadline(): void {
+    this.fail(new RpcError("deadline-exceeded", "context deadline exceeded"));
   }
 
-  #begin(): void {
-    if (this.#state !== "receiving") return;
-    this.#state = "responding";
-    this.#stream.sendHeaders(RESPONSE_HEADERS);
+  private begin(): void {
+    if (this.state !== "receiving") return;
+    this.state = "responding";
+    this.stream.sendHeaders(RESPONSE_HEADERS);
   }
 
-  #finish(status: number): void {
-    if (this.#state === "over") return;
-    this.#state = "over";
-    this.#hold(0);
-    clearTimeout(this.#deadline);
-    this.#requests?.end();
-    if (status !== 0) for (const listener of this.#cancelListeners) listener();
-    this.#cancelListeners = [];
+  private finish(status: number): void {
+    if (this.state === "over") return;
+    this.state = "over";
+    this.hold(0);
+    clearTimeout(this.deadline);
+    this.requests?.end();
+    if (status !== 0) for (const listener of this.cancelListeners) listener();
+    this.cancelListeners = [];
     this.drained();
-    this.#report(status);
+    this.report(status);
   }
 
-  #decoded(message: Uint8Array): Init | undefined {
+  private decoded(message: Uint8Array): Init | undefined {
     try {
-      return decodeRequest(this.#method.input, message);
+      return decodeRequest(this.method.input, message);
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
       const what =
-        this.#method.kind === "unary" ? "error unmarshalling request:" : "failed to unmarshal the received message";
-      this.#fail(new RpcError("internal", `grpc: ${what} ${why}`));
+        this.method.kind === "unary" ? "error unmarshalling request:" : "failed to unmarshal the received message";
+      this.fail(new RpcError("internal", `grpc: ${what} ${why}`));
       return undefined;
     }
   }
 
-  #encoded(response: Answer<Init>): Encoded {
-    const { output } = this.#method;
+  private encoded(response: Answer<Init>): Encoded {
+    const { output } = this.method;
     return response instanceof Encoded ? response : Encoded.whole([toBinary(output, create(output, response))]);
   }
 
-  #sendMessage(answer: Encoded): void {
-    this.#stream.sendData(prefixOf(answer));
-    for (const portion of answer.portions) this.#stream.sendData(portion);
+  private sendMessage(answer: Encoded): void {
+    this.stream.sendData(prefixOf(answer));
+    for (const portion of answer.portions) this.stream.sendData(portion);
     answer.release();
-    this.#connection.answered();
+    this.connection.answered();
   }
 }
 

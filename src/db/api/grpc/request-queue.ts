@@ -8,47 +8,47 @@ const PREFIX_BYTES = 5;
 const MESSAGE_OVERHEAD_BYTES = 200;
 
 export class RequestQueue implements AsyncIterable<Uint8Array> {
-  #arrived: Uint8Array[] = [];
-  #messages = 0;
-  #bytes = 0;
-  #ended = false;
-  #wake: (() => void) | undefined;
+  private arrived: Uint8Array[] = [];
+  private messages = 0;
+  private bytes = 0;
+  private ended = false;
+  private wake: (() => void) | undefined;
 
   /** The memory that the queued messages use. */
   get heldBytes(): number {
-    return this.#bytes + this.#messages * MESSAGE_OVERHEAD_BYTES;
+    return this.bytes + this.messages * MESSAGE_OVERHEAD_BYTES;
   }
 
   /** Returns whether there was room. */
   push(message: Uint8Array): boolean {
-    if (this.#bytes + message.length + this.#messages * PREFIX_BYTES > QUEUED_BYTES_MAX) return false;
-    this.#arrived.push(message);
-    this.#messages++;
-    this.#bytes += message.length;
-    this.#wake?.();
+    if (this.bytes + message.length + this.messages * PREFIX_BYTES > QUEUED_BYTES_MAX) return false;
+    this.arrived.push(message);
+    this.messages++;
+    this.bytes += message.length;
+    this.wake?.();
     return true;
   }
 
   /** No more messages follow. */
   end(): void {
-    this.#ended = true;
-    this.#wake?.();
+    this.ended = true;
+    this.wake?.();
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void, undefined> {
-    while (this.#messages > 0 || !this.#ended) {
-      if (this.#messages === 0) {
+    while (this.messages > 0 || !this.ended) {
+      if (this.messages === 0) {
         await new Promise<void>((resolve) => {
-          this.#wake = resolve;
+          this.wake = resolve;
         });
-        this.#wake = undefined;
+        this.wake = undefined;
       }
       // Reversed, because `shift` copies a long array.
-      const batch = this.#arrived.reverse();
-      this.#arrived = [];
+      const batch = this.arrived.reverse();
+      this.arrived = [];
       for (let message = batch.pop(); message !== undefined; message = batch.pop()) {
-        this.#messages--;
-        this.#bytes -= message.length;
+        this.messages--;
+        this.bytes -= message.length;
         yield message;
       }
     }

@@ -41,192 +41,192 @@ export interface ApiMemory {
 
 /** Serves one client. */
 export class Http2Connection {
-  readonly #socket: Socket;
-  readonly #options: Http2Options;
-  readonly #connection: ServerConnection;
-  readonly #unread: MemoryAccount;
-  readonly #unfinished: MemoryAccount;
+  private readonly socket: Socket;
+  private readonly options: Http2Options;
+  private readonly connection: ServerConnection;
+  private readonly unread: MemoryAccount;
+  private readonly unfinished: MemoryAccount;
   /** Bytes of unfinished requests. */
-  #unfinishedBytes = 0;
+  private unfinishedBytes = 0;
   /** Reads that wait until the client has read more of its answers. */
-  readonly #waitingReads: (() => void)[] = [];
-  readonly #forCalls: CallConnection;
+  private readonly waitingReads: (() => void)[] = [];
+  private readonly forCalls: CallConnection;
   /** The stream whose headers have begun, and the time at which they must be complete. */
-  #unfinishedHeaders: number | undefined;
-  #headersDeadline: NodeJS.Timeout | undefined;
-  #writePlanned = false;
+  private unfinishedHeaders: number | undefined;
+  private headersDeadline: NodeJS.Timeout | undefined;
+  private writePlanned = false;
   /** The socket's buffer is full. */
-  #jammed = false;
+  private jammed = false;
   /** Received frames wait for the next turn of the event loop. */
-  #hasUnhandled = false;
-  #isSilent: boolean;
+  private hasUnhandled = false;
+  private isSilent: boolean;
 
   /** `isSilent`: sends nothing, not even its settings, before the first request or `greet`. */
   constructor(socket: Socket, options: Http2Options, { isSilent = false } = {}) {
-    this.#isSilent = isSilent;
-    this.#socket = socket;
-    this.#forCalls = {
+    this.isSilent = isSilent;
+    this.socket = socket;
+    this.forCalls = {
       client: clientOf(socket),
       held: (change) => {
-        this.#unfinishedBytes += change;
+        this.unfinishedBytes += change;
       },
-      answered: () => this.#countUnread(),
-      owesReading: () => this.#options.memory.unread.isOver(this.#unread),
-      whenRead: (resume) => void this.#waitingReads.push(resume),
-      broken: (error) => this.#broken(error),
-      certificateUser: () => this.#options.certificateUser?.(this.#socket),
+      answered: () => this.countUnread(),
+      owesReading: () => this.options.memory.unread.isOver(this.unread),
+      whenRead: (resume) => void this.waitingReads.push(resume),
+      broken: (error) => this.broken(error),
+      certificateUser: () => this.options.certificateUser?.(this.socket),
     };
-    this.#options = options;
+    this.options = options;
     const { streamsMax, memory } = options;
-    this.#unread = memory.unread.open(socket);
-    this.#unfinished = memory.unfinished.open(socket);
-    this.#connection = new ServerConnection({
-      opened: (stream, fields) => this.#opened(stream, fields),
-      outputReady: () => this.#planWrite(),
+    this.unread = memory.unread.open(socket);
+    this.unfinished = memory.unfinished.open(socket);
+    this.connection = new ServerConnection({
+      opened: (stream, fields) => this.opened(stream, fields),
+      outputReady: () => this.planWrite(),
       ...(streamsMax !== undefined && { streamsMax }),
     });
     socket.setNoDelay(true);
     socket.on("data", (bytes) => this.receive(bytes));
-    socket.on("drain", () => this.#drained());
+    socket.on("drain", () => this.drained());
     socket.on("close", () => {
-      clearTimeout(this.#headersDeadline);
-      this.#guard(() => this.#connection.lost());
+      clearTimeout(this.headersDeadline);
+      this.guard(() => this.connection.lost());
     });
     socket.on("error", () => socket.destroy());
   }
 
   /** Whether the client has sent its HTTP/2 settings. */
   get isGreeted(): boolean {
-    return this.#connection.hasSettings;
+    return this.connection.hasSettings;
   }
 
   /** Bytes from the socket, including those that were read before this object existed. */
   receive(bytes: Uint8Array): void {
-    this.#options.observer?.receivedBytes?.(bytes.length);
-    this.#handle(bytes);
+    this.options.observer?.receivedBytes?.(bytes.length);
+    this.handle(bytes);
   }
 
   /** Completes the handshake of a silent connection. */
   greet(): void {
-    if (!this.#isSilent) return;
-    this.#isSilent = false;
-    this.#planWrite();
+    if (!this.isSilent) return;
+    this.isSilent = false;
+    this.planWrite();
   }
 
   /** Accepts no new calls, and closes the connection when the open ones have ended. */
   close(): void {
     this.greet();
-    this.#connection.goAway();
-    this.#planWrite();
+    this.connection.goAway();
+    this.planWrite();
   }
 
   /** Closes the connection at once. */
   destroy(): void {
-    this.#socket.destroy();
+    this.socket.destroy();
   }
 
-  #handle(bytes?: Uint8Array): void {
+  private handle(bytes?: Uint8Array): void {
     const hasMore = bytes?.length === READ_BYTES_MAX;
-    this.#guard(() => {
-      this.#hasUnhandled = !this.#connection.receive(bytes, { hasMore });
+    this.guard(() => {
+      this.hasUnhandled = !this.connection.receive(bytes, { hasMore });
     });
-    this.#options.memory.unfinished.update(this.#unfinished, this.#unfinishedBytes);
-    if (this.#connection.unfinishedHeaders !== this.#unfinishedHeaders) this.#limitHeaders();
-    if (this.#hasUnhandled || hasMore) setImmediate(() => this.#handle());
-    this.#readOrWait();
+    this.options.memory.unfinished.update(this.unfinished, this.unfinishedBytes);
+    if (this.connection.unfinishedHeaders !== this.unfinishedHeaders) this.limitHeaders();
+    if (this.hasUnhandled || hasMore) setImmediate(() => this.handle());
+    this.readOrWait();
   }
 
-  #limitHeaders(): void {
-    clearTimeout(this.#headersDeadline);
-    this.#unfinishedHeaders = this.#connection.unfinishedHeaders;
-    if (this.#unfinishedHeaders === undefined) return;
-    this.#headersDeadline = setTimeout(() => this.#socket.destroy(), this.#options.headersMsMax);
+  private limitHeaders(): void {
+    clearTimeout(this.headersDeadline);
+    this.unfinishedHeaders = this.connection.unfinishedHeaders;
+    if (this.unfinishedHeaders === undefined) return;
+    this.headersDeadline = setTimeout(() => this.socket.destroy(), this.options.headersMsMax);
   }
 
-  #readOrWait(): void {
-    const { queuedBytes, outputBytes } = this.#connection;
-    if (this.#hasUnhandled || (this.#jammed && queuedBytes + outputBytes > JAMMED_BYTES_MAX)) this.#socket.pause();
-    else if (this.#socket.isPaused()) this.#socket.resume();
+  private readOrWait(): void {
+    const { queuedBytes, outputBytes } = this.connection;
+    if (this.hasUnhandled || (this.jammed && queuedBytes + outputBytes > JAMMED_BYTES_MAX)) this.socket.pause();
+    else if (this.socket.isPaused()) this.socket.resume();
   }
 
   /** An error while this client is served closes its connection only. */
-  #guard(serve: () => void): void {
+  private guard(serve: () => void): void {
     try {
       serve();
     } catch (error) {
-      this.#broken(error);
+      this.broken(error);
     }
   }
 
-  #broken(error: unknown): void {
-    failConnection(this.#socket, error, this.#options.observer?.failed);
+  private broken(error: unknown): void {
+    failConnection(this.socket, error, this.options.observer?.failed);
   }
 
-  #opened(stream: ServerStream, fields: readonly HeaderField[]): StreamListener {
+  private opened(stream: ServerStream, fields: readonly HeaderField[]): StreamListener {
     this.greet();
-    const call = openCall(stream, { fields, connection: this.#forCalls }, this.#options);
-    return call ?? this.#openExchange(stream, fields);
+    const call = openCall(stream, { fields, connection: this.forCalls }, this.options);
+    return call ?? this.openExchange(stream, fields);
   }
 
-  #openExchange(stream: ServerStream, fields: readonly HeaderField[]): Http2Exchange {
-    const exchange = new Http2Exchange(stream, fields, { ...this.#forCalls, socket: this.#socket });
+  private openExchange(stream: ServerStream, fields: readonly HeaderField[]): Http2Exchange {
+    const exchange = new Http2Exchange(stream, fields, { ...this.forCalls, socket: this.socket });
     const serve = async (): Promise<void> => {
       const { request, response } = exchange;
       if (response.destroyed) return;
       try {
-        await this.#options.serveHttp(request, response);
+        await this.options.serveHttp(request, response);
       } catch (error) {
-        this.#broken(error);
+        this.broken(error);
       }
     };
     // As in GrpcCall, a client that leaves too much unread must read before it is served.
-    if (this.#forCalls.owesReading()) this.#forCalls.whenRead(() => void serve());
+    if (this.forCalls.owesReading()) this.forCalls.whenRead(() => void serve());
     else void serve();
     return exchange;
   }
 
   /** Everything that a turn produces is sent in one write. */
-  #planWrite(): void {
-    if (this.#writePlanned || this.#jammed || this.#isSilent) return;
-    this.#writePlanned = true;
+  private planWrite(): void {
+    if (this.writePlanned || this.jammed || this.isSilent) return;
+    this.writePlanned = true;
     setImmediate(() => {
-      this.#writePlanned = false;
-      this.#guard(() => this.#write());
+      this.writePlanned = false;
+      this.guard(() => this.write());
     });
   }
 
-  #write(): void {
-    const socket = this.#socket;
+  private write(): void {
+    const socket = this.socket;
     if (socket.destroyed) return;
-    const chunks = this.#connection.takeOutput();
+    const chunks = this.connection.takeOutput();
     if (chunks.length > 1) socket.cork();
     let bytes = 0;
     for (const chunk of chunks) {
-      this.#jammed = !socket.write(chunk);
+      this.jammed = !socket.write(chunk);
       bytes += chunk.length;
     }
     if (chunks.length > 1) socket.uncork();
-    if (socket.writableLength === 0) this.#connection.outputWritten();
-    this.#options.observer?.sentBytes?.(bytes);
-    this.#countUnread();
-    if (this.#connection.isClosed) socket.end();
-    if (this.#waitingReads.length > 0) this.#resumeReads();
+    if (socket.writableLength === 0) this.connection.outputWritten();
+    this.options.observer?.sentBytes?.(bytes);
+    this.countUnread();
+    if (this.connection.isClosed) socket.end();
+    if (this.waitingReads.length > 0) this.resumeReads();
   }
 
-  #countUnread(): void {
-    this.#options.memory.unread.update(this.#unread, this.#connection.queuedBytes + this.#socket.writableLength);
+  private countUnread(): void {
+    this.options.memory.unread.update(this.unread, this.connection.queuedBytes + this.socket.writableLength);
   }
 
   /** Called after every write. What the client hasn't read is written at some point, so no read waits for ever. */
-  #resumeReads(): void {
-    if (this.#options.memory.unread.isOver(this.#unread)) return;
-    for (const resume of this.#waitingReads.splice(0, RESUMED_MAX)) resume();
-    this.#planWrite();
+  private resumeReads(): void {
+    if (this.options.memory.unread.isOver(this.unread)) return;
+    for (const resume of this.waitingReads.splice(0, RESUMED_MAX)) resume();
+    this.planWrite();
   }
 
-  #drained(): void {
-    this.#jammed = false;
-    this.#readOrWait();
-    this.#planWrite();
+  private drained(): void {
+    this.jammed = false;
+    this.readOrWait();
+    this.planWrite();
   }
 }

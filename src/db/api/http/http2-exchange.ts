@@ -60,18 +60,18 @@ class Http2Request extends Readable implements HttpRequest {
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
   readonly socket: Socket;
-  readonly #stream: ServerStream;
-  readonly #connection: ExchangeConnection;
-  #keptBytes = 0;
-  #heldBytes = 0;
+  private readonly stream: ServerStream;
+  private readonly connection: ExchangeConnection;
+  private keptBytes = 0;
+  private heldBytes = 0;
 
   constructor(
     stream: ServerStream,
     { fields, connection }: { readonly fields: readonly HeaderField[]; readonly connection: ExchangeConnection },
   ) {
     super();
-    this.#stream = stream;
-    this.#connection = connection;
+    this.stream = stream;
+    this.connection = connection;
     this.socket = connection.socket;
     const { ":method": method = "", ":path": url = "", ":authority": authority, ...headers } = joined(fields);
     this.method = method;
@@ -80,8 +80,8 @@ class Http2Request extends Readable implements HttpRequest {
   }
 
   receive(bytes: Uint8Array): void {
-    if (!this.push(Buffer.from(bytes))) this.#stream.pause();
-    this.#count();
+    if (!this.push(Buffer.from(bytes))) this.stream.pause();
+    this.count();
   }
 
   /**
@@ -89,30 +89,30 @@ class Http2Request extends Readable implements HttpRequest {
    * are told to stop. A client that sends without end is told so at once.
    */
   dropRest(done: () => void): void {
-    const { missingBytes = 0 } = this.#stream;
+    const { missingBytes = 0 } = this.stream;
     if (missingBytes === 0 || missingBytes > DROPPED_BYTES_MAX) return done();
-    this.#stream.mayStopEarly = true;
+    this.stream.mayStopEarly = true;
     this.once("end", done).resume();
   }
 
   keeps(bytes: number): void {
-    this.#keptBytes = bytes;
-    this.#count();
+    this.keptBytes = bytes;
+    this.count();
   }
 
   override _read(): void {
-    this.#stream.resume();
+    this.stream.resume();
   }
 
   override _destroy(error: Error | null, callback: (error?: Error | null) => void): void {
-    this.#count();
+    this.count();
     callback(error);
   }
 
-  #count(): void {
-    const bytes = this.destroyed || this.readableEnded ? 0 : this.readableLength + this.#keptBytes;
-    this.#connection.held(bytes - this.#heldBytes);
-    this.#heldBytes = bytes;
+  private count(): void {
+    const bytes = this.destroyed || this.readableEnded ? 0 : this.readableLength + this.keptBytes;
+    this.connection.held(bytes - this.heldBytes);
+    this.heldBytes = bytes;
   }
 }
 
@@ -127,81 +127,81 @@ function joined(fields: readonly HeaderField[]): Readonly<Record<string, string>
 }
 
 class Http2Response extends Writable implements HttpResponse {
-  readonly #stream: ServerStream;
-  readonly #connection: ExchangeConnection;
-  readonly #request: Http2Request;
-  readonly #headers = new Map<string, OutgoingHttpHeaders[string]>();
-  #status = 200;
-  #head: "open" | "complete" | "sent" = "open";
+  private readonly stream: ServerStream;
+  private readonly connection: ExchangeConnection;
+  private readonly request: Http2Request;
+  private readonly headers = new Map<string, OutgoingHttpHeaders[string]>();
+  private status = 200;
+  private head: "open" | "complete" | "sent" = "open";
   /** Continues the writing when the stream has room. */
-  #written: (() => void) | undefined;
+  private written: (() => void) | undefined;
 
   constructor(
     stream: ServerStream,
     { request, connection }: { readonly request: Http2Request; readonly connection: ExchangeConnection },
   ) {
     super();
-    this.#stream = stream;
-    this.#request = request;
-    this.#connection = connection;
+    this.stream = stream;
+    this.request = request;
+    this.connection = connection;
   }
 
   get headersSent(): boolean {
-    return this.#head !== "open";
+    return this.head !== "open";
   }
 
   setHeader(name: string, value: number | string | readonly string[]): this {
-    this.#headers.set(name.toLowerCase(), value as OutgoingHttpHeaders[string]);
+    this.headers.set(name.toLowerCase(), value as OutgoingHttpHeaders[string]);
     return this;
   }
 
   writeHead(status: number, headers: OutgoingHttpHeaders = {}): this {
-    this.#status = status;
+    this.status = status;
     for (const [name, value] of Object.entries(headers)) if (value !== undefined) this.setHeader(name, value);
-    this.#head = "complete";
+    this.head = "complete";
     return this;
   }
 
   flushHeaders(): void {
-    if (this.#head === "sent") return;
-    this.#head = "sent";
-    this.#stream.sendHeaders(this.#headerBlock());
+    if (this.head === "sent") return;
+    this.head = "sent";
+    this.stream.sendHeaders(this.headerBlock());
   }
 
   drained(): void {
-    const written = this.#written;
-    this.#written = undefined;
+    const written = this.written;
+    this.written = undefined;
     written?.();
   }
 
   override _write(bytes: Buffer, _encoding: BufferEncoding, callback: () => void): void {
-    if (this.#request.method === "HEAD") return callback();
+    if (this.request.method === "HEAD") return callback();
     this.flushHeaders();
-    this.#stream.sendData(bytes);
-    this.#connection.answered();
-    if (this.#stream.queuedBytes < ROOM_BYTES) callback();
-    else this.#written = callback;
+    this.stream.sendData(bytes);
+    this.connection.answered();
+    if (this.stream.queuedBytes < ROOM_BYTES) callback();
+    else this.written = callback;
   }
 
   override _final(callback: () => void): void {
-    this.#request.dropRest(() => {
-      if (this.#head === "sent") this.#stream.end();
-      else this.#stream.sendTrailers(this.#headerBlock()); // headers alone are the whole response
-      this.#head = "sent";
+    this.request.dropRest(() => {
+      if (this.head === "sent") this.stream.end();
+      else this.stream.sendTrailers(this.headerBlock()); // headers alone are the whole response
+      this.head = "sent";
       callback();
     });
   }
 
   /** A response that isn't complete is cut off, so that the client sees it. */
   override _destroy(error: Error | null, callback: (error?: Error | null) => void): void {
-    if (!this.writableFinished) this.#stream.reset(ERROR.internal);
+    if (!this.writableFinished) this.stream.reset(ERROR.internal);
     callback(error);
   }
 
-  #headerBlock(): Uint8Array {
-    const fields: HeaderField[] = [{ name: ":status", value: String(this.#status) }];
-    if (!this.#headers.has("date")) fields.push({ name: "date", value: new Date().toUTCString() });
-    for (const [name, value] of this.#headers) {
+  private headerBlock(): Uint8Array {
+    const fields: HeaderField[] = [{ name: ":status", value: String(this.status) }];
+    if (!this.headers.has("date")) fields.push({ name: "date", value: new Date().toUTCString() });
+    for (const [name, value] of this.headers) {
       if (OF_CONNECTIONS.has(name)) continue;
       for (const one of Array.isArray(value) ? value : [value]) fields.push({ name, value: String(one) });
     }

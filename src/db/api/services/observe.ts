@@ -50,17 +50,17 @@ export async function observe(
 
 /** The events of a call that watches one key after another. */
 class Events {
-  readonly #member: Member;
-  #wake: () => void = () => undefined;
-  #stream: WatchStream | undefined;
+  private readonly member: Member;
+  private wake: () => void = () => undefined;
+  private stream: WatchStream | undefined;
   isCancelled = false;
 
   constructor(member: Member, call: Call) {
-    this.#member = member;
+    this.member = member;
     call.onCancel(() => {
       this.isCancelled = true;
-      this.#stream?.close();
-      this.#wake();
+      this.stream?.close();
+      this.wake();
     });
   }
 
@@ -87,8 +87,8 @@ class Events {
     readonly rangeEnd?: Uint8Array;
     readonly from: number;
   }): AsyncGenerator<WatchEvent, void, undefined> {
-    const stream = this.#member.watchable.openStream({ onResponses: () => this.#wake() });
-    this.#stream = stream;
+    const stream = this.member.watchable.openStream({ onResponses: () => this.wake() });
+    this.stream = stream;
     stream.watch({ key, startRevision: from, ...(rangeEnd !== undefined && { rangeEnd }) });
     try {
       while (!this.isCancelled) {
@@ -99,7 +99,7 @@ class Events {
         }
         if (this.isCancelled || stream.hasResponses) continue;
         await new Promise<void>((resolve) => {
-          this.#wake = resolve;
+          this.wake = resolve;
         });
       }
     } finally {

@@ -36,36 +36,36 @@ interface Meta {
 
 /** One open file. All methods throw BoltError on damage. */
 export class BoltFile {
-  readonly #read: ReadFile;
-  readonly #meta: Meta;
+  private readonly read: ReadFile;
+  private readonly meta: Meta;
 
   constructor(read: ReadFile) {
-    this.#read = read;
-    this.#meta = newestMeta(read);
+    this.read = read;
+    this.meta = newestMeta(read);
   }
 
   /** The rows of a bucket in the order of their keys; none if there is no such bucket. */
   *rows(bucket: string): Generator<Row, void, undefined> {
     const name = bytesOf(bucket);
-    for (const { flags, key, value } of this.#elements(this.#page(this.#meta.root), 0)) {
+    for (const { flags, key, value } of this.elements(this.page(this.meta.root), 0)) {
       if ((flags & IS_BUCKET) === 0 || compareBytes(key, name) !== 0) continue;
       const root = numberAt(value, 0);
       // A small bucket has no page of its own: its only leaf follows.
-      const page = root === 0 ? value.subarray(BUCKET_BYTES) : this.#page(root);
-      for (const row of this.#elements(page, 0)) yield [row.key, row.value];
+      const page = root === 0 ? value.subarray(BUCKET_BYTES) : this.page(root);
+      for (const row of this.elements(page, 0)) yield [row.key, row.value];
       return;
     }
   }
 
-  #page(number: number): Uint8Array {
-    const { pageBytes } = this.#meta;
-    const first = this.#read(number * pageBytes, pageBytes);
+  private page(number: number): Uint8Array {
+    const { pageBytes } = this.meta;
+    const first = this.read(number * pageBytes, pageBytes);
     if (first.length < pageBytes || numberAt(first, 0) !== number) throw new BoltError(`page ${number} is damaged`);
     const more = viewOf(first).getUint32(12, true);
-    return more === 0 ? first : this.#read(number * pageBytes, (more + 1) * pageBytes);
+    return more === 0 ? first : this.read(number * pageBytes, (more + 1) * pageBytes);
   }
 
-  *#elements(page: Uint8Array, depth: number): Generator<Element, void, undefined> {
+  private *elements(page: Uint8Array, depth: number): Generator<Element, void, undefined> {
     if (page.length < PAGE_HEAD_BYTES || depth > DEPTH_MAX) throw new BoltError("the tree of pages is damaged");
     const fields = viewOf(page);
     const [flags, count] = [fields.getUint16(8, true), fields.getUint16(10, true)];
@@ -74,7 +74,7 @@ export class BoltFile {
       const at = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
       if (at + ELEMENT_BYTES > page.length) throw new BoltError("a page is cut short");
       if (flags === LEAF) yield leafElement(page, at);
-      else yield* this.#elements(this.#page(numberAt(page, at + 8)), depth + 1);
+      else yield* this.elements(this.page(numberAt(page, at + 8)), depth + 1);
     }
   }
 }

@@ -7,52 +7,52 @@ type Tables = Readonly<Record<Table, SortedMap<Uint8Array, Uint8Array>>>;
 
 /** An engine in memory. Nothing is durable until `flush` is called. */
 export class MemoryEngine implements Engine {
-  readonly #tables: Tables;
+  private readonly tables: Tables;
   /** The states that a crash may leave: the last flushed one, then one per commit since. */
-  #survivable: Tables[];
-  #commits = 0;
-  #flushedCommits = 0;
+  private survivable: Tables[];
+  private _commits = 0;
+  private _flushedCommits = 0;
 
   constructor() {
-    this.#tables = emptyTables();
-    this.#survivable = [clone(this.#tables)];
+    this.tables = emptyTables();
+    this.survivable = [clone(this.tables)];
   }
 
   get commits(): number {
-    return this.#commits;
+    return this._commits;
   }
 
   get flushedCommits(): number {
-    return this.#flushedCommits;
+    return this._flushedCommits;
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
-    return this.#tables[table].get(key);
+    return this.tables[table].get(key);
   }
 
   range(table: Table, bounds: Bounds): Iterable<Row> {
-    return entriesWithin(this.#tables[table], bounds);
+    return entriesWithin(this.tables[table], bounds);
   }
 
   commit(writes: readonly Write[]): void {
     for (const { table, key, value } of writes) {
-      if (value === undefined) this.#tables[table].delete(key);
-      else this.#tables[table].set(key, value);
+      if (value === undefined) this.tables[table].delete(key);
+      else this.tables[table].set(key, value);
     }
-    this.#commits++;
-    this.#survivable.push(clone(this.#tables));
+    this._commits++;
+    this.survivable.push(clone(this.tables));
   }
 
   view(): EngineView {
-    return new MemoryView(clone(this.#tables));
+    return new MemoryView(clone(this.tables));
   }
 
   /** Makes the commits up to number `upTo` durable (all if left out). */
-  flush(upTo = this.#commits): void {
-    assert(upTo <= this.#commits, "only commits that were made can be flushed");
-    if (upTo <= this.#flushedCommits) return;
-    this.#survivable = this.#survivable.slice(upTo - this.#flushedCommits);
-    this.#flushedCommits = upTo;
+  flush(upTo = this._commits): void {
+    assert(upTo <= this._commits, "only commits that were made can be flushed");
+    if (upTo <= this._flushedCommits) return;
+    this.survivable = this.survivable.slice(upTo - this._flushedCommits);
+    this._flushedCommits = upTo;
   }
 
   /**
@@ -60,7 +60,7 @@ export class MemoryEngine implements Engine {
    * same. This one must not be used any more.
    */
   crash({ survivors = 0 }: { readonly survivors?: number } = {}): MemoryEngine {
-    const left = this.#survivable[Math.min(survivors, this.#survivable.length - 1)];
+    const left = this.survivable[Math.min(survivors, this.survivable.length - 1)];
     assert(left !== undefined, "there is always a flushed state");
     const engine = new MemoryEngine();
     const writes: Write[] = [];
@@ -69,38 +69,38 @@ export class MemoryEngine implements Engine {
         writes.push({ table, key, value });
       });
     }
-    engine.#restore(writes);
+    engine.restore(writes);
     return engine;
   }
 
-  #restore(writes: readonly Write[]): void {
-    for (const { table, key, value } of writes) if (value !== undefined) this.#tables[table].set(key, value);
-    this.#survivable = [clone(this.#tables)];
+  private restore(writes: readonly Write[]): void {
+    for (const { table, key, value } of writes) if (value !== undefined) this.tables[table].set(key, value);
+    this.survivable = [clone(this.tables)];
   }
 }
 
 class MemoryView implements EngineView {
-  #tables: Tables | undefined;
+  private tables: Tables | undefined;
 
   constructor(tables: Tables) {
-    this.#tables = tables;
+    this.tables = tables;
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
-    return this.#open()[table].get(key);
+    return this.open()[table].get(key);
   }
 
   range(table: Table, bounds: Bounds): ReturnType<EngineReader["range"]> {
-    return entriesWithin(this.#open()[table], bounds);
+    return entriesWithin(this.open()[table], bounds);
   }
 
   close(): void {
-    this.#tables = undefined;
+    this.tables = undefined;
   }
 
-  #open(): Tables {
-    assert(this.#tables !== undefined, "a view is not used after it was closed");
-    return this.#tables;
+  private open(): Tables {
+    assert(this.tables !== undefined, "a view is not used after it was closed");
+    return this.tables;
   }
 }
 

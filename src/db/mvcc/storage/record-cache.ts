@@ -13,35 +13,35 @@ const SUBS_MAX = 4096;
  * never change, so the cache needs no invalidation.
  */
 export class RecordCache {
-  readonly #bytesMax: number;
-  #young = new Map<number, KeyValue>();
-  #old = new Map<number, KeyValue>();
-  #youngBytes = 0;
+  private readonly bytesMax: number;
+  private young = new Map<number, KeyValue>();
+  private old = new Map<number, KeyValue>();
+  private youngBytes = 0;
 
   constructor({ bytesMax = BYTES_MAX }: { readonly bytesMax?: number } = {}) {
-    this.#bytesMax = bytesMax;
+    this.bytesMax = bytesMax;
   }
 
   get({ main, sub }: Revision): KeyValue | undefined {
     if (sub >= SUBS_MAX) return undefined;
     const number = main * SUBS_MAX + sub;
-    const young = this.#young.get(number);
+    const young = this.young.get(number);
     if (young !== undefined) return young;
-    const old = this.#old.get(number);
-    if (old !== undefined) this.#keep(number, old);
+    const old = this.old.get(number);
+    if (old !== undefined) this.keep(number, old);
     return old;
   }
 
   set({ main, sub }: Revision, record: KeyValue): void {
-    if (sub < SUBS_MAX) this.#keep(main * SUBS_MAX + sub, record);
+    if (sub < SUBS_MAX) this.keep(main * SUBS_MAX + sub, record);
   }
 
-  #keep(number: number, record: KeyValue): void {
-    this.#young.set(number, record);
-    this.#youngBytes += record.key.length + record.value.length + OVERHEAD_BYTES;
-    if (2 * this.#youngBytes <= this.#bytesMax) return;
-    this.#old = this.#young;
-    this.#young = new Map();
-    this.#youngBytes = 0;
+  private keep(number: number, record: KeyValue): void {
+    this.young.set(number, record);
+    this.youngBytes += record.key.length + record.value.length + OVERHEAD_BYTES;
+    if (2 * this.youngBytes <= this.bytesMax) return;
+    this.old = this.young;
+    this.young = new Map();
+    this.youngBytes = 0;
   }
 }

@@ -12,32 +12,32 @@ const CHECKSUM_KEY = bytesOf("checksum");
 
 /** Collects writes for one large commit. Acknowledgements wait for the log, not for the engine. */
 export class WriteBuffer implements EngineReader {
-  readonly #engine: Engine;
+  private readonly engine: Engine;
   /** New rows of "key". They come in order, so they need no tree. */
-  #appended: Write[] = [];
+  private appended: Write[] = [];
   /** So many of them were committed ahead. They are dropped when they are half, so that no portion moves all the others. */
-  #ahead = 0;
+  private ahead = 0;
   /** All other writes, on top of those. */
-  readonly #pending: Readonly<Record<Table, Pending>> = {
+  private readonly pending: Readonly<Record<Table, Pending>> = {
     key: sortedByBytes(),
     lease: sortedByBytes(),
     meta: sortedByBytes(),
   };
-  #sizeBytes = 0;
-  #appendedBytes = 0;
-  #rows = 0;
-  #checksum = 0;
+  private _sizeBytes = 0;
+  private _appendedBytes = 0;
+  private _rows = 0;
+  private _checksum = 0;
 
   /** `engine` is empty, or each of its rows is told to `restored` before anything else. */
   constructor(engine: Engine) {
-    this.#engine = engine;
+    this.engine = engine;
   }
 
   /** Counts a row that the engine holds. */
   restored(table: Table, [key, value]: Row): void {
-    this.#sizeBytes += key.length + value.length;
-    this.#rows++;
-    this.#checksum = (this.#checksum + checksumOf(table, key, value)) >>> 0;
+    this._sizeBytes += key.length + value.length;
+    this._rows++;
+    this._checksum = (this._checksum + checksumOf(table, key, value)) >>> 0;
   }
 
   /**
@@ -45,12 +45,12 @@ export class WriteBuffer implements EngineReader {
    * own: this one tells whether the rows that it gives are those that it was given.
    */
   get checksum(): number {
-    return this.#checksum;
+    return this._checksum;
   }
 
   /** `checksum` without these rows of "meta". */
   checksumWithout(names: readonly string[]): number {
-    let checksum = this.#checksum;
+    let checksum = this._checksum;
     for (const name of names) {
       const key = bytesOf(name);
       const value = this.get("meta", key);
@@ -61,7 +61,7 @@ export class WriteBuffer implements EngineReader {
 
   /** What `checksum` was at the last commit; undefined in a new store, and in one of a program that did not keep it. */
   get committedChecksum(): number | undefined {
-    const value = this.#engine.get("meta", CHECKSUM_KEY);
+    const value = this.engine.get("meta", CHECKSUM_KEY);
     return value === undefined || value.length !== 4
       ? undefined
       : new DataView(value.buffer, value.byteOffset).getUint32(0);
@@ -69,61 +69,61 @@ export class WriteBuffer implements EngineReader {
 
   /** The keys and values of all rows, with what is not committed. */
   get sizeBytes(): number {
-    return this.#sizeBytes;
+    return this._sizeBytes;
   }
 
   /** The keys and values that `append` has added since the opening. */
   get appendedBytes(): number {
-    return this.#appendedBytes;
+    return this._appendedBytes;
   }
 
   /** How many rows there are, with what is not committed. */
   get rows(): number {
-    return this.#rows;
+    return this._rows;
   }
 
   /** How many rows wait to be committed. */
   get pendingWrites(): number {
-    const { key, lease, meta } = this.#pending;
-    return this.#appended.length - this.#ahead + key.size + lease.size + meta.size;
+    const { key, lease, meta } = this.pending;
+    return this.appended.length - this.ahead + key.size + lease.size + meta.size;
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
-    const write = this.#pending[table].get(key) ?? (table === "key" ? findWrite(this.#appended, key) : undefined);
-    return write === undefined ? this.#engine.get(table, key) : write.value;
+    const write = this.pending[table].get(key) ?? (table === "key" ? findWrite(this.appended, key) : undefined);
+    return write === undefined ? this.engine.get(table, key) : write.value;
   }
 
   range(table: Table, bounds: Bounds): Iterable<Row> {
-    const committed = this.#engine.range(table, bounds);
-    const rows = table === "key" ? rowsWithin(committed, this.#appended, bounds) : committed;
-    return this.#pending[table].size === 0 ? rows : rowsAfter(rows, pendingWithin(this.#pending[table], bounds));
+    const committed = this.engine.range(table, bounds);
+    const rows = table === "key" ? rowsWithin(committed, this.appended, bounds) : committed;
+    return this.pending[table].size === 0 ? rows : rowsAfter(rows, pendingWithin(this.pending[table], bounds));
   }
 
   put(table: Table, key: Uint8Array, value: Uint8Array): void {
     const replaced = this.get(table, key);
-    this.#sizeBytes += value.length - (replaced?.length ?? -key.length);
-    if (replaced === undefined) this.#rows++;
+    this._sizeBytes += value.length - (replaced?.length ?? -key.length);
+    if (replaced === undefined) this._rows++;
     const before = replaced === undefined ? 0 : checksumOf(table, key, replaced);
-    this.#checksum = (this.#checksum + checksumOf(table, key, value) - before) >>> 0;
-    this.#pending[table].set(key, { table, key, value });
+    this._checksum = (this._checksum + checksumOf(table, key, value) - before) >>> 0;
+    this.pending[table].set(key, { table, key, value });
   }
 
   /** Adds a row to "key", with a key above all others there. */
   append(key: Uint8Array, value: Uint8Array): void {
-    this.#appendedBytes += key.length + value.length;
-    this.#sizeBytes += key.length + value.length;
-    this.#rows++;
-    this.#checksum = (this.#checksum + checksumOf("key", key, value)) >>> 0;
-    this.#appended.push({ table: "key", key, value });
+    this._appendedBytes += key.length + value.length;
+    this._sizeBytes += key.length + value.length;
+    this._rows++;
+    this._checksum = (this._checksum + checksumOf("key", key, value)) >>> 0;
+    this.appended.push({ table: "key", key, value });
   }
 
   remove(table: Table, key: Uint8Array): void {
     const removed = this.get(table, key);
     if (removed === undefined) return;
-    this.#sizeBytes -= key.length + removed.length;
-    this.#rows--;
-    this.#checksum = (this.#checksum - checksumOf(table, key, removed)) >>> 0;
-    this.#pending[table].set(key, { table, key, value: undefined });
+    this._sizeBytes -= key.length + removed.length;
+    this._rows--;
+    this._checksum = (this._checksum - checksumOf(table, key, removed)) >>> 0;
+    this.pending[table].set(key, { table, key, value: undefined });
   }
 
   /**
@@ -131,31 +131,31 @@ export class WriteBuffer implements EngineReader {
    * passes over until their own commit has come (see openingState). So no commit is so large that the engine needs long to take it. False when there are fewer.
    */
   commitAhead(rowCount: number): boolean {
-    const end = this.#ahead + rowCount;
-    if (this.#appended.length < end) return false;
-    this.#engine.commit(this.#appended.slice(this.#ahead, end));
-    this.#ahead = end;
-    if (2 * end >= this.#appended.length) this.#dropAhead();
+    const end = this.ahead + rowCount;
+    if (this.appended.length < end) return false;
+    this.engine.commit(this.appended.slice(this.ahead, end));
+    this.ahead = end;
+    if (2 * end >= this.appended.length) this.dropAhead();
     return true;
   }
 
   commit(): void {
     const checksum = new Uint8Array(4);
-    new DataView(checksum.buffer).setUint32(0, this.#checksum);
+    new DataView(checksum.buffer).setUint32(0, this._checksum);
     this.put("meta", CHECKSUM_KEY, checksum);
-    this.#dropAhead();
-    const writes = this.#appended;
-    this.#appended = [];
+    this.dropAhead();
+    const writes = this.appended;
+    this.appended = [];
     for (const table of TABLES) {
-      this.#pending[table].forEachPair((_, write) => void writes.push(write));
-      this.#pending[table].clear();
+      this.pending[table].forEachPair((_, write) => void writes.push(write));
+      this.pending[table].clear();
     }
-    this.#engine.commit(writes);
+    this.engine.commit(writes);
   }
 
-  #dropAhead(): void {
-    this.#appended = this.#appended.slice(this.#ahead);
-    this.#ahead = 0;
+  private dropAhead(): void {
+    this.appended = this.appended.slice(this.ahead);
+    this.ahead = 0;
   }
 }
 

@@ -9,25 +9,25 @@ import type { EncodedEvents, EventsEncoder, EventsResponse, WatchEvent } from ".
 export const LONG_REVISION_EVENTS = 1000;
 
 export class GatheredEvents {
-  readonly #encode: EventsEncoder | undefined;
-  readonly #events: WatchEvent[] = [];
-  #rest: EncodedEvents[] | undefined;
+  private readonly encode: EventsEncoder | undefined;
+  private readonly events: WatchEvent[] = [];
+  private rest: EncodedEvents[] | undefined;
 
   /** Without `encode`, all events are kept as objects. */
   constructor(encode: EventsEncoder | undefined) {
-    this.#encode = encode;
+    this.encode = encode;
   }
 
   add(events: readonly WatchEvent[], { isLong }: { readonly isLong: boolean }): void {
-    if (this.#encode === undefined || !isLong) {
-      for (const event of events) this.#events.push(event);
+    if (this.encode === undefined || !isLong) {
+      for (const event of events) this.events.push(event);
     } else {
-      this.#rest ??= [];
-      this.#rest.push(...this.#encode(events));
+      this.rest ??= [];
+      this.rest.push(...this.encode(events));
     }
   }
 
   get all(): Pick<EventsResponse, "events" | "rest"> {
-    return { events: this.#events, ...(this.#rest !== undefined && { rest: this.#rest }) };
+    return { events: this.events, ...(this.rest !== undefined && { rest: this.rest }) };
   }
 }

@@ -8,71 +8,71 @@ const NO_EVENTS: readonly KeyEvent[] = [];
 
 /** Watchers of a single key are found by the key; those of ranges are all checked. */
 export class SyncedWatchers<Watcher extends Wishes> {
-  readonly #ofKeys = new Map<KeyText, Set<Watcher>>();
-  readonly #ofRanges = new Set<Watcher>();
+  private readonly ofKeys = new Map<KeyText, Set<Watcher>>();
+  private readonly ofRanges = new Set<Watcher>();
 
   add(watcher: Watcher): void {
     const { from, to } = watcher.range;
     if (to !== undefined) {
-      this.#ofRanges.add(watcher);
+      this.ofRanges.add(watcher);
       return;
     }
-    const others = this.#ofKeys.get(from);
-    if (others === undefined) this.#ofKeys.set(from, new Set([watcher]));
+    const others = this.ofKeys.get(from);
+    if (others === undefined) this.ofKeys.set(from, new Set([watcher]));
     else others.add(watcher);
   }
 
   delete(watcher: Watcher): void {
     const { from, to } = watcher.range;
     if (to !== undefined) {
-      this.#ofRanges.delete(watcher);
+      this.ofRanges.delete(watcher);
       return;
     }
-    const others = this.#ofKeys.get(from);
-    if (others?.delete(watcher) === true && others.size === 0) this.#ofKeys.delete(from);
+    const others = this.ofKeys.get(from);
+    if (others?.delete(watcher) === true && others.size === 0) this.ofKeys.delete(from);
   }
 
   has(watcher: Watcher): boolean {
-    return this.#ofRanges.has(watcher) || this.#ofKeys.get(watcher.range.from)?.has(watcher) === true;
+    return this.ofRanges.has(watcher) || this.ofKeys.get(watcher.range.from)?.has(watcher) === true;
   }
 
   *all(): Generator<Watcher, void, undefined> {
-    yield* this.#ofRanges;
-    for (const watchers of this.#ofKeys.values()) yield* watchers;
+    yield* this.ofRanges;
+    for (const watchers of this.ofKeys.values()) yield* watchers;
   }
 
   clear(): void {
-    this.#ofRanges.clear();
-    this.#ofKeys.clear();
+    this.ofRanges.clear();
+    this.ofKeys.clear();
   }
 
   /** Calls `tell` for each watcher that wants some of `events`, with those events in order; with `events` itself if it wants all. `tell` may delete the watcher. */
   forConcerned(events: readonly KeyEvent[], tell: (watcher: Watcher, wanted: readonly KeyEvent[]) => void): void {
-    if (this.#ofKeys.size === 0 && this.#ofRanges.size === 0) return;
+    if (this.ofKeys.size === 0 && this.ofRanges.size === 0) return;
     const [first] = events;
     if (events.length === 1 && first !== undefined) {
       // All watchers of a single event share one array. watch-encoding.ts recognizes it, and encodes the event once.
-      this.#forEach(first, (watcher) => tell(watcher, events));
+      this.forEach(first, (watcher) => tell(watcher, events));
       return;
     }
     const keyed = events.map((event) => ({ event, key: textOf(event.kv.key) }));
     const ofKeys = new Map<Watcher, KeyEvent[]>();
     for (const { event, key } of keyed) {
-      for (const watcher of this.#ofKeys.get(key) ?? [])
+      for (const watcher of this.ofKeys.get(key) ?? [])
         if (wantsType(watcher.request, event.type)) note(ofKeys, watcher, event);
     }
     for (const [watcher, wanted] of ofKeys) tell(watcher, wanted.length === events.length ? events : wanted);
     const wantedBy = selectorOf(events, keyed);
-    for (const watcher of this.#ofRanges) {
+    for (const watcher of this.ofRanges) {
       const wanted = wantedBy(watcher);
       if (wanted.length > 0) tell(watcher, wanted.length === events.length ? events : wanted);
     }
   }
 
-  #forEach({ type, kv }: KeyEvent, act: (watcher: Watcher) => void): void {
+  private forEach({ type, kv }: KeyEvent, act: (watcher: Watcher) => void): void {
     const key = textOf(kv.key);
-    for (const watcher of this.#ofKeys.get(key) ?? []) if (wantsType(watcher.request, type)) act(watcher);
-    for (const watcher of this.#ofRanges) {
+    for (const watcher of this.ofKeys.get(key) ?? []) if (wantsType(watcher.request, type)) act(watcher);
+    for (const watcher of this.ofRanges) {
       if (inRange(watcher.range, key) && wantsType(watcher.request, type)) act(watcher);
     }
   }

@@ -74,59 +74,59 @@ export interface WatchFigures {
 
 /** Applies commands and notifies watchers. */
 export class WatchableStore {
-  readonly #synced = new SyncedWatchers<Watcher>();
+  private readonly synced = new SyncedWatchers<Watcher>();
   /** In the order of their turns. */
-  readonly #unsynced = new Set<Watcher>();
-  readonly #streams = new Set<WatchStream>();
-  readonly #streamBytesMax: number;
-  readonly #withPrev = new WeakMap<readonly KeyEvent[], readonly WatchEvent[]>();
+  private readonly unsynced = new Set<Watcher>();
+  private readonly streams = new Set<WatchStream>();
+  private readonly streamBytesMax: number;
+  private readonly withPrev = new WeakMap<readonly KeyEvent[], readonly WatchEvent[]>();
   /** A pass that has read only a part of a revision. */
-  #begun: Pass | undefined;
-  #store: Store;
-  #onBehind: () => void = () => undefined;
+  private begun: Pass | undefined;
+  private _store: Store;
+  private behindListener: () => void = () => undefined;
 
   /** A stream with `streamBytesMax` bytes of queued events receives no more until they are taken. */
   constructor(store: Store, { streamBytesMax = 4_194_304 }: { readonly streamBytesMax?: number } = {}) {
-    this.#store = store;
-    this.#streamBytesMax = streamBytesMax;
+    this._store = store;
+    this.streamBytesMax = streamBytesMax;
   }
 
   get store(): Store {
-    return this.#store;
+    return this._store;
   }
 
   /** `applying` at once. */
   apply(command: Command, options?: ApplyingOptions): Applied {
-    const { revision } = this.#store;
-    return this.#announce(this.#store.apply(command, options), revision);
+    const { revision } = this._store;
+    return this.announce(this._store.apply(command, options), revision);
   }
 
   /** Applies a command in steps, as Store does. The last step notifies the watchers. */
   *applying(command: Command, options?: ApplyingOptions): Steps<Applied> {
-    const { revision } = this.#store;
-    return this.#announce(yield* this.#store.applying(command, options), revision);
+    const { revision } = this._store;
+    return this.announce(yield* this._store.applying(command, options), revision);
   }
 
-  #announce(applied: Applied, revisionBefore: number): Applied {
-    if (applied.events.length > 0) this.#notify(applied.events);
-    else if (this.#store.revision > revisionBefore) this.#leaveBehind();
+  private announce(applied: Applied, revisionBefore: number): Applied {
+    if (applied.events.length > 0) this.notify(applied.events);
+    else if (this._store.revision > revisionBefore) this.leaveBehind();
     return applied;
   }
 
   openStream(options: StreamOptions = {}): WatchStream {
-    const stream = new WatchStream(this, { bytesMax: this.#streamBytesMax, ...options });
-    this.#streams.add(stream);
+    const stream = new WatchStream(this, { bytesMax: this.streamBytesMax, ...options });
+    this.streams.add(stream);
     return stream;
   }
 
   /** For the stream: it is closed. */
   forget(stream: WatchStream): void {
-    this.#streams.delete(stream);
+    this.streams.delete(stream);
   }
 
   figures(): WatchFigures {
-    const figures = { streams: this.#streams.size, watchers: 0, behind: this.#unsynced.size, pendingEvents: 0 };
-    for (const stream of this.#streams) {
+    const figures = { streams: this.streams.size, watchers: 0, behind: this.unsynced.size, pendingEvents: 0 };
+    for (const stream of this.streams) {
       figures.watchers += stream.watchers;
       figures.pendingEvents += stream.pendingEvents;
     }
@@ -138,15 +138,15 @@ export class WatchableStore {
    * syncWatchers.
    */
   onBehind(listener: () => void): void {
-    this.#onBehind = listener;
+    this.behindListener = listener;
   }
 
   /** Continues with another store, received from the leader. The watchers read what they missed. */
   replaceStore(store: Store): void {
-    this.#leaveBehind(this.#store.revision + 1);
-    this.#store.replaced();
-    this.#begun = undefined;
-    this.#store = store;
+    this.leaveBehind(this._store.revision + 1);
+    this._store.replaced();
+    this.begun = undefined;
+    this._store = store;
     this.noteRoom();
   }
 
@@ -155,100 +155,100 @@ export class WatchableStore {
    * then, and whenever responses were taken.
    */
   syncWatchers(eventsMax: number): boolean {
-    const first = this.#firstWithRoom();
+    const first = this.firstWithRoom();
     if (first === undefined) return true;
-    if (first.next < this.#store.compactRevision) this.#endCompacted(first);
-    else this.#syncFrom(first, eventsMax);
-    return this.#firstWithRoom() === undefined;
+    if (first.next < this._store.compactRevision) this.endCompacted(first);
+    else this.syncFrom(first, eventsMax);
+    return this.firstWithRoom() === undefined;
   }
 
   /** For the stream: adds a watcher. */
   add(watcher: Watcher): void {
-    if (watcher.next > this.#store.revision) {
-      this.#synced.add(watcher);
+    if (watcher.next > this._store.revision) {
+      this.synced.add(watcher);
     } else {
-      this.#unsynced.add(watcher);
+      this.unsynced.add(watcher);
       this.noteRoom();
     }
   }
 
   /** For the stream: it may have room again. */
   noteRoom(): void {
-    if (this.#unsynced.size > 0) this.#onBehind();
+    if (this.unsynced.size > 0) this.behindListener();
   }
 
   remove(watcher: Watcher): void {
-    this.#synced.delete(watcher);
-    this.#unsynced.delete(watcher);
-    if (this.#begun?.first === watcher) this.#begun = undefined; // it would keep its events in memory
+    this.synced.delete(watcher);
+    this.unsynced.delete(watcher);
+    if (this.begun?.first === watcher) this.begun = undefined; // it would keep its events in memory
   }
 
   isSynced(watcher: Watcher): boolean {
-    return this.#synced.has(watcher);
+    return this.synced.has(watcher);
   }
 
   /** Makes all watchers unsynced from `revision` on: there are too many events to keep, or the store was replaced. */
-  #leaveBehind(revision = this.#store.revision): void {
-    for (const watcher of this.#synced.all()) {
+  private leaveBehind(revision = this._store.revision): void {
+    for (const watcher of this.synced.all()) {
       watcher.next = Math.max(watcher.next, revision);
-      this.#unsynced.add(watcher);
+      this.unsynced.add(watcher);
     }
-    this.#synced.clear();
+    this.synced.clear();
     this.noteRoom();
   }
 
-  #notify(events: readonly KeyEvent[]): void {
-    const { revision } = this.#store;
-    this.#synced.forConcerned(events, (watcher, wanted) => {
-      if (revision < watcher.next || this.#deliver(watcher, wanted)) return;
+  private notify(events: readonly KeyEvent[]): void {
+    const { revision } = this._store;
+    this.synced.forConcerned(events, (watcher, wanted) => {
+      if (revision < watcher.next || this.deliver(watcher, wanted)) return;
       watcher.next = revision;
-      this.#synced.delete(watcher);
-      this.#unsynced.add(watcher);
+      this.synced.delete(watcher);
+      this.unsynced.add(watcher);
     });
   }
 
-  #endCompacted(watcher: Watcher): void {
-    this.#unsynced.delete(watcher);
-    watcher.stream.end(watcher.id, this.#store.compactRevision);
+  private endCompacted(watcher: Watcher): void {
+    this.unsynced.delete(watcher);
+    watcher.stream.end(watcher.id, this._store.compactRevision);
   }
 
-  #firstWithRoom(): Watcher | undefined {
-    for (const watcher of this.#unsynced) if (watcher.stream.hasRoom) return watcher;
+  private firstWithRoom(): Watcher | undefined {
+    for (const watcher of this.unsynced) if (watcher.stream.hasRoom) return watcher;
     return undefined;
   }
 
   /** One pass over the history serves all unsynced watchers, except those behind `first`. */
-  #syncFrom(first: Watcher, eventsMax: number): void {
-    const pass = this.#begun?.first === first ? this.#begun : this.#beginPass(first);
-    this.#begun = undefined;
+  private syncFrom(first: Watcher, eventsMax: number): void {
+    const pass = this.begun?.first === first ? this.begun : this.beginPass(first);
+    this.begun = undefined;
     const { served, gathered } = pass;
     // A watcher that misses this part of a revision must not get the rest: it reads the whole revision again later.
     for (const watcher of served) {
-      if (this.#unsynced.has(watcher) && watcher.stream.hasRoom) continue;
+      if (this.unsynced.has(watcher) && watcher.stream.hasRoom) continue;
       served.delete(watcher);
       gathered.delete(watcher);
     }
-    const { revisions, next } = this.#store.readHistory({ from: pass.from, to: this.#store.revision, eventsMax });
+    const { revisions, next } = this._store.readHistory({ from: pass.from, to: this._store.revision, eventsMax });
     for (const part of revisions) {
       const isLong = part.revision === pass.from.main && pass.from.sub >= LONG_REVISION_EVENTS;
-      this.#gather(pass, part, { isLong });
-      if (part.revision !== next?.main) this.#deliverGathered(pass, part.revision, { isLong });
+      this.gather(pass, part, { isLong });
+      if (part.revision !== next?.main) this.deliverGathered(pass, part.revision, { isLong });
     }
-    const reached = next === undefined ? this.#store.revision : next.main - 1;
+    const reached = next === undefined ? this._store.revision : next.main - 1;
     for (const watcher of served) {
       watcher.next = Math.max(watcher.next, reached + 1);
-      if (watcher.next <= this.#store.revision) continue;
-      this.#unsynced.delete(watcher);
-      this.#synced.add(watcher);
+      if (watcher.next <= this._store.revision) continue;
+      this.unsynced.delete(watcher);
+      this.synced.add(watcher);
     }
-    if (next !== undefined && revisions.at(-1)?.revision === next.main) this.#begun = { ...pass, from: next };
-    else if (this.#unsynced.delete(first)) this.#unsynced.add(first); // to the back of the queue
+    if (next !== undefined && revisions.at(-1)?.revision === next.main) this.begun = { ...pass, from: next };
+    else if (this.unsynced.delete(first)) this.unsynced.add(first); // to the back of the queue
   }
 
-  #beginPass(first: Watcher): Pass {
+  private beginPass(first: Watcher): Pass {
     const served = new Set<Watcher>();
     const index = new SyncedWatchers<Watcher>();
-    for (const watcher of this.#unsynced) {
+    for (const watcher of this.unsynced) {
       if (watcher.next < first.next || !watcher.stream.hasRoom) continue;
       served.add(watcher);
       index.add(watcher);
@@ -256,18 +256,18 @@ export class WatchableStore {
     return { first, from: { main: first.next, sub: 0 }, served, index, gathered: new Map() };
   }
 
-  #gather({ served, index, gathered }: Pass, { revision, events }: RevisionEvents, length: Length): void {
+  private gather({ served, index, gathered }: Pass, { revision, events }: RevisionEvents, length: Length): void {
     index.forConcerned(events, (watcher, wanted) => {
       if (!served.has(watcher) || watcher.next > revision) return;
       const own = gathered.get(watcher) ?? new GatheredEvents(watcher.stream.encode);
       gathered.set(watcher, own);
-      own.add(this.#asRequested(watcher, wanted), length);
+      own.add(this.asRequested(watcher, wanted), length);
     });
   }
 
   /** A long revision may overfill a stream: its events are in memory already, and each further round would read all of it again. */
-  #deliverGathered({ served, gathered }: Pass, revision: number, { isLong }: Length): void {
-    const { revision: storeRevision } = this.#store;
+  private deliverGathered({ served, gathered }: Pass, revision: number, { isLong }: Length): void {
+    const { revision: storeRevision } = this._store;
     for (const [watcher, { all }] of gathered) {
       const { id: watchId, stream } = watcher;
       if (stream.hasRoom || isLong)
@@ -281,25 +281,25 @@ export class WatchableStore {
   }
 
   /** Queues what a synced watcher wants of the newest revision. False: its stream has no room. */
-  #deliver(watcher: Watcher, wanted: readonly KeyEvent[]): boolean {
+  private deliver(watcher: Watcher, wanted: readonly KeyEvent[]): boolean {
     const { id: watchId, stream } = watcher;
     if (!stream.hasRoom) return false;
-    const { revision } = this.#store;
-    const events = this.#asRequested(watcher, wanted);
+    const { revision } = this._store;
+    const events = this.asRequested(watcher, wanted);
     stream.push({ type: "events", watchId, revision, storeRevision: revision, events, fragment: false });
     return true;
   }
 
   /** Adds the previous versions if the watcher wants them. Watchers of the same array get the same result, so that it is encoded once. */
-  #asRequested({ request }: Watcher, events: readonly KeyEvent[]): readonly WatchEvent[] {
+  private asRequested({ request }: Watcher, events: readonly KeyEvent[]): readonly WatchEvent[] {
     if (request.prevKv !== true) return events;
-    const known = this.#withPrev.get(events);
+    const known = this.withPrev.get(events);
     if (known !== undefined) return known;
     const completed = events.map((event) => {
-      const prevKv = this.#store.previousOf(event);
+      const prevKv = this._store.previousOf(event);
       return prevKv === undefined ? event : { ...event, prevKv };
     });
-    this.#withPrev.set(events, completed);
+    this.withPrev.set(events, completed);
     return completed;
   }
 }
@@ -307,31 +307,31 @@ export class WatchableStore {
 /** The watchers of one client stream, with one queue of responses for all of them. */
 export class WatchStream {
   readonly encode: EventsEncoder | undefined;
-  readonly #watchable: WatchableStore;
-  readonly #bytesMax: number;
-  readonly #onResponses: (() => void) | undefined;
-  readonly #watchers = new Map<number, Watcher>();
-  #queue: WatchResponse[] = [];
-  #queuedBytes = 0;
-  #nextId = 0;
+  private readonly watchable: WatchableStore;
+  private readonly bytesMax: number;
+  private readonly onResponses: (() => void) | undefined;
+  private readonly _watchers = new Map<number, Watcher>();
+  private queue: WatchResponse[] = [];
+  private queuedBytes = 0;
+  private nextId = 0;
 
   constructor(
     watchable: WatchableStore,
     { bytesMax, onResponses, encode }: StreamOptions & { readonly bytesMax: number },
   ) {
     this.encode = encode;
-    this.#watchable = watchable;
-    this.#bytesMax = bytesMax;
-    this.#onResponses = onResponses;
+    this.watchable = watchable;
+    this.bytesMax = bytesMax;
+    this.onResponses = onResponses;
   }
 
   get watchers(): number {
-    return this.#watchers.size;
+    return this._watchers.size;
   }
 
   get pendingEvents(): number {
     let pending = 0;
-    for (const response of this.#queue) {
+    for (const response of this.queue) {
       if (response.type !== "events") continue;
       pending += (response.rest ?? []).reduce((sum, { count }) => sum + count, response.events.length);
     }
@@ -339,23 +339,23 @@ export class WatchStream {
   }
 
   get hasResponses(): boolean {
-    return this.#queue.length > 0;
+    return this.queue.length > 0;
   }
 
   get hasRoom(): boolean {
-    return this.#queuedBytes < this.#bytesMax;
+    return this.queuedBytes < this.bytesMax;
   }
 
   watch(request: WatchRequest): WatchCreated {
     const { startRevision = 0, watchId } = request;
-    const { revision } = this.#watchable.store;
+    const { revision } = this.watchable.store;
     const key = request.key.length === 0 ? new Uint8Array(1) : request.key;
     const range = keyRange(key, request.rangeEnd);
     if (range.to !== undefined && range.from >= range.to) return { refused: "empty-range" };
-    if (watchId !== undefined && this.#watchers.has(watchId)) return { refused: "duplicate-watch-id" };
+    if (watchId !== undefined && this._watchers.has(watchId)) return { refused: "duplicate-watch-id" };
     if (startRevision < 0) return { refused: "compacted" };
-    while (watchId === undefined && this.#watchers.has(this.#nextId)) this.#nextId++;
-    const id = watchId ?? this.#nextId++;
+    while (watchId === undefined && this._watchers.has(this.nextId)) this.nextId++;
+    const id = watchId ?? this.nextId++;
     const watcher: Watcher = {
       id,
       stream: this,
@@ -363,29 +363,29 @@ export class WatchStream {
       request,
       next: startRevision > 0 ? startRevision : revision + 1,
     };
-    this.#watchers.set(id, watcher);
-    this.#watchable.add(watcher);
+    this._watchers.set(id, watcher);
+    this.watchable.add(watcher);
     return { watchId: id, revision };
   }
 
   /** Removes a watcher and its queued responses. False: there is none with this id. */
   cancel(watchId: number): boolean {
-    const watcher = this.#watchers.get(watchId);
+    const watcher = this._watchers.get(watchId);
     if (watcher === undefined) return false;
-    this.#watchable.remove(watcher);
-    this.#watchers.delete(watchId);
-    this.#queue = this.#queue.filter((response) => response.watchId !== watchId);
-    this.#queuedBytes = this.#queue.reduce((sum, response) => sum + watchResponseBytes(response), 0);
+    this.watchable.remove(watcher);
+    this._watchers.delete(watchId);
+    this.queue = this.queue.filter((response) => response.watchId !== watchId);
+    this.queuedBytes = this.queue.reduce((sum, response) => sum + watchResponseBytes(response), 0);
     return true;
   }
 
   /** Removes and returns all queued responses. */
   take(): readonly WatchResponse[] {
-    const taken = this.#queue;
+    const taken = this.queue;
     if (taken.length === 0) return taken;
-    this.#queue = [];
-    this.#queuedBytes = 0;
-    this.#watchable.noteRoom();
+    this.queue = [];
+    this.queuedBytes = 0;
+    this.watchable.noteRoom();
     return taken;
   }
 
@@ -394,33 +394,33 @@ export class WatchStream {
    * come.
    */
   progress(watchId: number = ALL_WATCHERS): boolean {
-    const asked = watchId === ALL_WATCHERS ? [...this.#watchers.values()] : [this.#watchers.get(watchId) ?? []].flat();
-    const { revision } = this.#watchable.store;
+    const asked = watchId === ALL_WATCHERS ? [...this._watchers.values()] : [this._watchers.get(watchId) ?? []].flat();
+    const { revision } = this.watchable.store;
     const isUpToDate = (watcher: Watcher): boolean =>
-      this.#watchable.isSynced(watcher) && (watcher.request.startRevision ?? 0) <= revision;
+      this.watchable.isSynced(watcher) && (watcher.request.startRevision ?? 0) <= revision;
     if (asked.length === 0 || !asked.every(isUpToDate)) return false;
     this.push({ type: "progress", watchId, revision });
     return true;
   }
 
   close(): void {
-    this.#watchable.forget(this);
-    for (const watcher of this.#watchers.values()) this.#watchable.remove(watcher);
-    this.#watchers.clear();
-    this.#queue = [];
-    this.#queuedBytes = 0;
+    this.watchable.forget(this);
+    for (const watcher of this._watchers.values()) this.watchable.remove(watcher);
+    this._watchers.clear();
+    this.queue = [];
+    this.queuedBytes = 0;
   }
 
   /** For the store: queues a response. */
   push(response: WatchResponse): void {
-    this.#queue.push(response);
-    this.#queuedBytes += watchResponseBytes(response);
-    if (this.#queue.length === 1) this.#onResponses?.();
+    this.queue.push(response);
+    this.queuedBytes += watchResponseBytes(response);
+    if (this.queue.length === 1) this.onResponses?.();
   }
 
   /** For the store: ends a watcher, because what it needs next was compacted. */
   end(watchId: number, compactRevision: number): void {
-    this.#watchers.delete(watchId);
+    this._watchers.delete(watchId);
     this.push({ type: "compacted", watchId, compactRevision });
   }
 }

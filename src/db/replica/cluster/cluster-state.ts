@@ -34,93 +34,93 @@ const JOINING = "joining";
 
 /** The cluster state of one store. A new store needs a new one. */
 export class ClusterState {
-  readonly #store: Store;
-  readonly #attributes = new Map<MemberId, MemberAttributes>();
+  private readonly store: Store;
+  private readonly attributes = new Map<MemberId, MemberAttributes>();
   /** Shown until the log says who the first members are; never used when applying. */
-  readonly #firstMembers: readonly MemberAttributes[];
-  #alarms: readonly Alarm[];
-  #membership: Membership;
-  #version: number;
-  readonly #removed: Set<MemberId>;
+  private readonly firstMembers: readonly MemberAttributes[];
+  private raisedAlarms: readonly Alarm[];
+  private _membership: Membership;
+  private _version: number;
+  private readonly removed: Set<MemberId>;
   /** Added as voters, but learners in Raft until they have caught up. */
-  #joining: readonly MemberId[];
+  private joiningMembers: readonly MemberId[];
   /** The log, or a restored store, has defined the first members. */
-  #isBootstrapped: boolean;
+  private _isBootstrapped: boolean;
 
   /**
    * `membership` is valid if the store knows of no change; `firstMembers` are known before the log names them. Throws IncompatibleError if
    * the cluster has a newer version than this program.
    */
   constructor(store: Store, membership: Membership, firstMembers: readonly MemberAttributes[]) {
-    this.#store = store;
-    this.#membership = readMembership(store.getMeta(MEMBERSHIP)) ?? membership;
+    this.store = store;
+    this._membership = readMembership(store.getMeta(MEMBERSHIP)) ?? membership;
     const known = store.getMeta(MEMBERS);
-    this.#isBootstrapped = store.getMeta(BOOTSTRAPPED) !== undefined;
-    this.#firstMembers = firstMembers;
-    for (const member of known === undefined ? [] : readMembers(new ByteReader(known))) this.#set(member);
-    this.#alarms = readAlarms(store.getMeta(ALARMS));
-    this.#removed = new Set(readIds(store.getMeta(REMOVED)));
-    this.#joining = readIds(store.getMeta(JOINING));
-    this.#version = readVersion(store.getMeta(VERSION));
-    requireSupported(this.#version);
+    this._isBootstrapped = store.getMeta(BOOTSTRAPPED) !== undefined;
+    this.firstMembers = firstMembers;
+    for (const member of known === undefined ? [] : readMembers(new ByteReader(known))) this.set(member);
+    this.raisedAlarms = readAlarms(store.getMeta(ALARMS));
+    this.removed = new Set(readIds(store.getMeta(REMOVED)));
+    this.joiningMembers = readIds(store.getMeta(JOINING));
+    this._version = readVersion(store.getMeta(VERSION));
+    requireSupported(this._version);
   }
 
   /** The version that every member supports; see cluster-version.ts. */
   get version(): number {
-    return this.#version;
+    return this._version;
   }
 
   /** Whether a removed member had this id. Ids are remembered from version 2 on. */
   wasRemoved(id: MemberId): boolean {
-    return this.#removed.has(id);
+    return this.removed.has(id);
   }
 
   /** Learners in Raft that get a vote as soon as they have caught up. Clients see voters. */
   joining(): readonly NodeId[] {
-    return this.#joining.map(nodeIdOf).filter((node) => this.#membership.learners.includes(node));
+    return this.joiningMembers.map(nodeIdOf).filter((node) => this._membership.learners.includes(node));
   }
 
   /** Whether this node has its final place in the cluster: it votes, or is meant to stay a learner. */
   hasPlace(node: NodeId): boolean {
-    if (isVoter(this.#membership, node)) return true;
-    return this.#membership.learners.includes(node) && !this.joining().includes(node);
+    if (isVoter(this._membership, node)) return true;
+    return this._membership.learners.includes(node) && !this.joining().includes(node);
   }
 
   get isBootstrapped(): boolean {
-    return this.#isBootstrapped;
+    return this._isBootstrapped;
   }
 
   /** The first members, as long as the log doesn't name them. */
   get unwrittenMembers(): readonly MemberAttributes[] {
-    return this.#isBootstrapped ? [] : this.#firstMembers;
+    return this._isBootstrapped ? [] : this.firstMembers;
   }
 
   get membership(): Membership {
-    return this.#membership;
+    return this._membership;
   }
 
   /** Whether any member has raised an alarm of this type. */
   hasAlarm(type: Alarm["type"]): boolean {
-    return this.#alarms.some((alarm) => alarm.type === type);
+    return this.raisedAlarms.some((alarm) => alarm.type === type);
   }
 
   /** Sorted by member, then type. */
   alarms(): readonly Alarm[] {
-    return this.#alarms;
+    return this.raisedAlarms;
   }
 
   attributesOf(id: MemberId): MemberAttributes | undefined {
-    const known = this.#attributes.get(id);
-    const first = this.#isBootstrapped ? undefined : this.#firstMembers.find((member) => member.id === id);
+    const known = this.attributes.get(id);
+    const first = this._isBootstrapped ? undefined : this.firstMembers.find((member) => member.id === id);
     return first === undefined ? known : merged(first, known);
   }
 
   /** Raft's members, sorted by id, with their attributes. */
   members(): readonly ClusterMember[] {
     const joining = this.joining();
-    const { learners: present, learnersNext } = this.#membership;
+    const { learners: present, learnersNext } = this._membership;
     const learners = new Set([...present.filter((node) => !joining.includes(node)), ...learnersNext]);
-    return nodesOf(this.#membership)
+    return nodesOf(this._membership)
       .map((node) => {
         const id = memberIdOf(node);
         const { name, peerUrls, clientUrls } = this.attributesOf(id) ?? { name: "", peerUrls: [], clientUrls: [] };
@@ -133,110 +133,113 @@ export class ClusterState {
   apply(command: ClusterCommand): MemberCommandResult {
     switch (command.type) {
       case "bootstrap":
-        return this.#bootstrap(command.members);
+        return this.bootstrap(command.members);
       case "alarm":
-        return this.#changeAlarm(command.action, command.alarm);
+        return this.changeAlarm(command.action, command.alarm);
       case "member-add":
-        this.#write({ id: command.id, name: "", peerUrls: command.peerUrls, clientUrls: [] });
-        this.#setJoining([
-          ...this.#joining.filter((id) => id !== command.id),
+        this.write({ id: command.id, name: "", peerUrls: command.peerUrls, clientUrls: [] });
+        this.setJoining([
+          ...this.joiningMembers.filter((id) => id !== command.id),
           ...(command.isLearner ? [] : [command.id]),
         ]);
-        return this.#memberResult();
+        return this.memberResult();
       case "member-update":
-        return this.#update(command.id, { peerUrls: command.peerUrls });
+        return this.update(command.id, { peerUrls: command.peerUrls });
       case "member-publish":
-        return this.#update(command.id, { name: command.name, clientUrls: command.clientUrls });
+        return this.update(command.id, { name: command.name, clientUrls: command.clientUrls });
       case "cluster-version":
-        return this.#raiseVersion(command.version);
+        return this.raiseVersion(command.version);
       default:
-        return this.#memberResult();
+        return this.memberResult();
     }
   }
 
   /** Raft's membership changed: removed members are forgotten. */
   changeMembership(membership: Membership): MemberCommandResult {
     const remaining = new Set(nodesOf(membership));
-    const removed = [...this.#attributes.keys()].filter((id) => !remaining.has(nodeIdOf(id)));
-    this.#remember(removed);
-    this.#membership = membership;
-    this.#store.putMeta(MEMBERSHIP, writeMembership(membership));
-    this.#setJoining(this.#joining.filter((id) => membership.learners.includes(nodeIdOf(id))));
-    for (const id of removed) this.#attributes.delete(id);
-    if (removed.length > 0) this.#save();
-    return this.#memberResult();
+    const removed = [...this.attributes.keys()].filter((id) => !remaining.has(nodeIdOf(id)));
+    this.remember(removed);
+    this._membership = membership;
+    this.store.putMeta(MEMBERSHIP, writeMembership(membership));
+    this.setJoining(this.joiningMembers.filter((id) => membership.learners.includes(nodeIdOf(id))));
+    for (const id of removed) this.attributes.delete(id);
+    if (removed.length > 0) this.save();
+    return this.memberResult();
   }
 
   /**
    * Version 1 doesn't remember ids, and all stores must be equal. So this goes by the attributes, which every member has from the log: a
    * member that joined later knows no membership before the first change.
    */
-  #remember(removed: readonly MemberId[]): void {
-    if (this.#version < 2 || removed.length === 0) return;
-    for (const id of removed) this.#removed.add(id);
-    this.#store.putMeta(REMOVED, writeIds([...this.#removed].sort((a, b) => (a < b ? -1 : 1))));
+  private remember(removed: readonly MemberId[]): void {
+    if (this._version < 2 || removed.length === 0) return;
+    for (const id of removed) this.removed.add(id);
+    this.store.putMeta(REMOVED, writeIds([...this.removed].sort((a, b) => (a < b ? -1 : 1))));
   }
 
   /** In version 1 a new voter votes immediately. */
-  #setJoining(ids: readonly MemberId[]): void {
-    if (this.#version < 2 || ids.join() === this.#joining.join()) return;
-    this.#joining = ids;
-    this.#store.putMeta(JOINING, writeIds(ids));
+  private setJoining(ids: readonly MemberId[]): void {
+    if (this._version < 2 || ids.join() === this.joiningMembers.join()) return;
+    this.joiningMembers = ids;
+    this.store.putMeta(JOINING, writeIds(ids));
   }
 
-  #raiseVersion(version: number): ClusterResult {
+  private raiseVersion(version: number): ClusterResult {
     requireSupported(version);
-    if (version > this.#version) {
-      this.#version = version;
-      this.#store.putMeta(VERSION, writeVersion(version));
+    if (version > this._version) {
+      this._version = version;
+      this.store.putMeta(VERSION, writeVersion(version));
     }
-    return this.#memberResult();
+    return this.memberResult();
   }
 
   /** Happens once per cluster. Members may have published themselves before. */
-  #bootstrap(members: readonly MemberAttributes[]): ClusterResult {
-    if (this.#isBootstrapped) return this.#memberResult();
-    this.#isBootstrapped = true;
-    for (const member of members) this.#set(merged(member, this.#attributes.get(member.id)));
-    this.#store.putMeta(BOOTSTRAPPED, new Uint8Array([1]));
-    this.#save();
-    return this.#memberResult();
+  private bootstrap(members: readonly MemberAttributes[]): ClusterResult {
+    if (this._isBootstrapped) return this.memberResult();
+    this._isBootstrapped = true;
+    for (const member of members) this.set(merged(member, this.attributes.get(member.id)));
+    this.store.putMeta(BOOTSTRAPPED, new Uint8Array([1]));
+    this.save();
+    return this.memberResult();
   }
 
-  #changeAlarm(action: "activate" | "deactivate", alarm: Alarm): ClusterResult {
-    const others = this.#alarms.filter(({ memberId, type }) => memberId !== alarm.memberId || type !== alarm.type);
+  private changeAlarm(action: "activate" | "deactivate", alarm: Alarm): ClusterResult {
+    const others = this.raisedAlarms.filter(({ memberId, type }) => memberId !== alarm.memberId || type !== alarm.type);
     const changed = action === "activate" ? [...others, alarm] : others;
-    this.#alarms = changed.sort((a, b) =>
+    this.raisedAlarms = changed.sort((a, b) =>
       a.memberId === b.memberId ? a.type.localeCompare(b.type) : a.memberId < b.memberId ? -1 : 1,
     );
-    this.#store.putMeta(ALARMS, writeAlarms(this.#alarms));
-    return { type: "alarms", alarms: this.#alarms };
+    this.store.putMeta(ALARMS, writeAlarms(this.raisedAlarms));
+    return { type: "alarms", alarms: this.raisedAlarms };
   }
 
-  #update(id: MemberId, change: Partial<MemberAttributes>): ClusterResult | { readonly refused: ClusterRefusal } {
-    const member = this.#attributes.get(id);
-    if (member === undefined && this.#isBootstrapped) return { refused: "member-not-found" };
-    this.#write({ ...(member ?? { id, name: "", peerUrls: [], clientUrls: [] }), ...change });
-    return this.#memberResult();
+  private update(
+    id: MemberId,
+    change: Partial<MemberAttributes>,
+  ): ClusterResult | { readonly refused: ClusterRefusal } {
+    const member = this.attributes.get(id);
+    if (member === undefined && this._isBootstrapped) return { refused: "member-not-found" };
+    this.write({ ...(member ?? { id, name: "", peerUrls: [], clientUrls: [] }), ...change });
+    return this.memberResult();
   }
 
-  #write(member: MemberAttributes): void {
-    this.#set(member);
-    this.#save();
+  private write(member: MemberAttributes): void {
+    this.set(member);
+    this.save();
   }
 
-  #set(member: MemberAttributes): void {
-    this.#attributes.set(member.id, member);
+  private set(member: MemberAttributes): void {
+    this.attributes.set(member.id, member);
   }
 
-  #save(): void {
-    const sorted = [...this.#attributes.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+  private save(): void {
+    const sorted = [...this.attributes.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
     const writer = new ByteWriter(256);
     writeMembers(writer, sorted);
-    this.#store.putMeta(MEMBERS, writer.finish());
+    this.store.putMeta(MEMBERS, writer.finish());
   }
 
-  #memberResult(): ClusterResult {
+  private memberResult(): ClusterResult {
     return { type: "members", members: this.members() };
   }
 }

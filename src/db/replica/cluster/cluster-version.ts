@@ -42,18 +42,18 @@ export function requireSupported(version: number): void {
 
 /** The versions that the peers reported when they connected. */
 export class PeerVersions {
-  readonly #versions = new Map<NodeId, number>();
+  private readonly versions = new Map<NodeId, number>();
 
   constructor(self: NodeId) {
-    this.#versions.set(self, NEWEST_VERSION);
+    this.versions.set(self, NEWEST_VERSION);
   }
 
   set(peer: NodeId, version: number): void {
-    this.#versions.set(peer, version);
+    this.versions.set(peer, version);
   }
 
   /** The newest version that all of these members support; 1 while one of them has not connected. */
   common(members: readonly NodeId[]): number {
-    return Math.min(...members.map((member) => this.#versions.get(member) ?? 1));
+    return Math.min(...members.map((member) => this.versions.get(member) ?? 1));
   }
 }

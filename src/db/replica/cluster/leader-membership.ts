@@ -14,74 +14,74 @@ import { PeerVersions } from "./cluster-version.ts";
 
 export class LeaderMembership {
   readonly versions: PeerVersions;
-  readonly #node: RaftNode;
-  readonly #proposals: Proposals;
-  readonly #clusterOf: () => ClusterState;
+  private readonly node: RaftNode;
+  private readonly proposals: Proposals;
+  private readonly clusterOf: () => ClusterState;
   /** The term in which this leader has applied every entry of earlier terms. */
-  #tookOverIn: Term = 0;
+  private tookOverIn: Term = 0;
   /** Where the last change of the version is in the log. */
-  #raise: { readonly term: Term; readonly index: LogIndex } = { term: 0, index: 0 };
+  private raise: { readonly term: Term; readonly index: LogIndex } = { term: 0, index: 0 };
   /** Where the first members are. */
-  #bootstrap: { readonly term: Term; readonly index: LogIndex } = { term: 0, index: 0 };
+  private bootstrap: { readonly term: Term; readonly index: LogIndex } = { term: 0, index: 0 };
   /** The commit index at the last tick, if this replica led then. */
-  #committedBefore: LogIndex = Number.POSITIVE_INFINITY;
+  private committedBefore: LogIndex = Number.POSITIVE_INFINITY;
 
   constructor({ self, node, cluster }: Shared, proposals: Proposals) {
-    this.#node = node;
-    this.#proposals = proposals;
-    this.#clusterOf = cluster;
+    this.node = node;
+    this.proposals = proposals;
+    this.clusterOf = cluster;
     this.versions = new PeerVersions(self.node);
   }
 
   /** This leader has applied every entry of earlier terms. */
   tookOver(now: number): void {
-    this.#tookOverIn = this.#node.term;
-    this.#writeFirstMembers(now);
+    this.tookOverIn = this.node.term;
+    this.writeFirstMembers(now);
     this.raiseVersion(now); // before anyone asks for what came with it
   }
 
   /** Called at each tick. */
   tick(now: number): void {
-    const leads = this.#node.role === "leader";
+    const leads = this.node.role === "leader";
     if (leads) {
-      this.#writeFirstMembers(now);
+      this.writeFirstMembers(now);
       this.raiseVersion(now);
-      this.#promoteOne(now);
+      this.promoteOne(now);
     }
-    this.#committedBefore = leads ? this.#node.commitIndex : Number.POSITIVE_INFINITY;
+    this.committedBefore = leads ? this.node.commitIndex : Number.POSITIVE_INFINITY;
   }
 
   /** Members count as soon as their addition is in the log, whether they have started or not. */
   raiseVersion(now: number): void {
-    const { membership, term, commitIndex } = this.#node;
-    const isUnderWay = this.#raise.term === term && this.#raise.index > commitIndex;
+    const { membership, term, commitIndex } = this.node;
+    const isUnderWay = this.raise.term === term && this.raise.index > commitIndex;
     const version = this.versions.common(members(membership));
-    if (isUnderWay || version <= this.#clusterOf().version) return;
-    if (!this.#proposals.appendOwn({ type: "cluster-version", version }, now, { version })) return;
-    this.#raise = { term, index: this.#node.lastIndex };
+    if (isUnderWay || version <= this.clusterOf().version) return;
+    if (!this.proposals.appendOwn({ type: "cluster-version", version }, now, { version })) return;
+    this.raise = { term, index: this.node.lastIndex };
   }
 
   /** Tried again at the next tick if the log has no room. Until it succeeds the cluster refuses every change of its members. */
-  #writeFirstMembers(now: number): void {
-    const { term, lastApplied } = this.#node;
-    const isUnderWay = this.#bootstrap.term === term && this.#bootstrap.index > lastApplied;
-    const members = this.#clusterOf().unwrittenMembers;
-    if (isUnderWay || members.length === 0 || this.#tookOverIn !== term) return;
-    if (!this.#proposals.appendOwn({ type: "bootstrap", members }, now)) return;
-    this.#bootstrap = { term, index: this.#node.lastIndex };
+  private writeFirstMembers(now: number): void {
+    const { term, lastApplied } = this.node;
+    const isUnderWay = this.bootstrap.term === term && this.bootstrap.index > lastApplied;
+    const members = this.clusterOf().unwrittenMembers;
+    if (isUnderWay || members.length === 0 || this.tookOverIn !== term) return;
+    if (!this.proposals.appendOwn({ type: "bootstrap", members }, now)) return;
+    this.bootstrap = { term, index: this.node.lastIndex };
   }
 
   /** One member at a time (dissertation §4.1). Raft refuses while another change is in flight, and the next tick tries again. */
-  #promoteOne(now: number): void {
-    const id = this.#clusterOf()
+  private promoteOne(now: number): void {
+    const id = this.clusterOf()
       .joining()
-      .find((node) => this.#hasCaughtUp(node));
-    if (id !== undefined) this.#node.proposeMembership([{ type: "add-voter", id }], now);
+      .find((node) => this.hasCaughtUp(node));
+    if (id !== undefined) this.node.proposeMembership([{ type: "add-voter", id }], now);
   }
 
   /** It responds, and holds what was committed at the last tick. A share of the log would be no measure: that may be gigabytes. */
-  #hasCaughtUp(node: NodeId): boolean {
-    const match = this.#node.matchIndexOf(node) ?? 0;
-    return match >= this.#committedBefore && this.#node.hasJustHeardFrom(node);
+  private hasCaughtUp(node: NodeId): boolean {
+    const match = this.node.matchIndexOf(node) ?? 0;
+    return match >= this.committedBefore && this.node.hasJustHeardFrom(node);
   }
 }

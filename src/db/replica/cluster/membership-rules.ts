@@ -10,20 +10,20 @@ import type { ClusterState } from "./cluster-state.ts";
 const READY_SHARE = 0.9;
 
 export class MembershipRules {
-  readonly #node: RaftNode;
-  readonly #clusterOf: () => ClusterState;
-  readonly #learnersMax: number;
-  readonly #isStrict: boolean;
+  private readonly node: RaftNode;
+  private readonly clusterOf: () => ClusterState;
+  private readonly learnersMax: number;
+  private readonly isStrict: boolean;
 
   constructor(
     node: RaftNode,
     clusterOf: () => ClusterState,
     { learnersMax, strictReconfigCheck }: { readonly learnersMax: number; readonly strictReconfigCheck: boolean },
   ) {
-    this.#node = node;
-    this.#clusterOf = clusterOf;
-    this.#learnersMax = learnersMax;
-    this.#isStrict = strictReconfigCheck;
+    this.node = node;
+    this.clusterOf = clusterOf;
+    this.learnersMax = learnersMax;
+    this.isStrict = strictReconfigCheck;
   }
 
   /**
@@ -33,7 +33,7 @@ export class MembershipRules {
   changeOf(command: MemberCommand): readonly MembershipChange[] | undefined {
     switch (command.type) {
       case "member-add": {
-        const isVoter = !command.isLearner && this.#clusterOf().version < 2;
+        const isVoter = !command.isLearner && this.clusterOf().version < 2;
         return [{ type: isVoter ? "add-voter" : "add-learner", id: nodeIdOf(command.id) }];
       }
       case "member-promote":
@@ -47,68 +47,68 @@ export class MembershipRules {
 
   /** Why the leader refuses this change now. */
   refusalOf(command: MemberCommand): ClusterRefusal | undefined {
-    const cluster = this.#clusterOf();
+    const cluster = this.clusterOf();
     // A committed change may still wait for a long command to be applied. Until then it isn't known whom it added.
-    if (!cluster.isBootstrapped || !sameMembership(cluster.membership, this.#node.membership))
+    if (!cluster.isBootstrapped || !sameMembership(cluster.membership, this.node.membership))
       return "change-in-progress";
-    if (this.#areUsersChanging()) return "change-in-progress";
+    if (this.areUsersChanging()) return "change-in-progress";
     switch (command.type) {
       case "member-add":
-        return this.#refusalOfAdding(command);
+        return this.refusalOfAdding(command);
       case "member-promote":
-        return this.#refusalOfPromoting(command.id);
+        return this.refusalOfPromoting(command.id);
       case "member-remove":
-        return this.#refusalOfRemoving(command.id);
+        return this.refusalOfRemoving(command.id);
       default:
         return undefined;
     }
   }
 
   /** The log has changes of users that aren't applied yet. Until they are, it isn't known who may change the members. */
-  #areUsersChanging(): boolean {
-    const unapplied = this.#node.entries({ from: this.#node.lastApplied + 1 }) ?? [];
+  private areUsersChanging(): boolean {
+    const unapplied = this.node.entries({ from: this.node.lastApplied + 1 }) ?? [];
     return unapplied.some((entry) => entry.type === "command" && decodeProposal(entry.command)?.type === "auth");
   }
 
-  #refusalOfAdding({
+  private refusalOfAdding({
     id,
     peerUrls,
     isLearner,
   }: Extract<MemberCommand, { type: "member-add" }>): ClusterRefusal | undefined {
-    const { membership } = this.#node;
-    const cluster = this.#clusterOf();
+    const { membership } = this.node;
+    const cluster = this.clusterOf();
     if (isMember(membership, id) || cluster.wasRemoved(id)) return "member-exists";
     const used = new Set(cluster.members().flatMap((member) => member.peerUrls));
     if (peerUrls.some((url) => used.has(url))) return "peer-urls-exist";
     const learners = membership.learners.filter((node) => !cluster.joining().includes(node));
-    if (isLearner) return learners.length >= this.#learnersMax ? "too-many-learners" : undefined;
+    if (isLearner) return learners.length >= this.learnersMax ? "too-many-learners" : undefined;
     // Version 1 gives a new voter its vote immediately. A single member may always get a second one: the cluster couldn't grow otherwise.
     if (cluster.version >= 2 || membership.voters.length === 1) return undefined;
-    return this.#hasQuorumStarted([...membership.voters, nodeIdOf(id)]) ? undefined : "not-enough-started-members";
+    return this.hasQuorumStarted([...membership.voters, nodeIdOf(id)]) ? undefined : "not-enough-started-members";
   }
 
-  #refusalOfPromoting(id: MemberId): ClusterRefusal | undefined {
-    const { membership, lastIndex } = this.#node;
+  private refusalOfPromoting(id: MemberId): ClusterRefusal | undefined {
+    const { membership, lastIndex } = this.node;
     if (!isMember(membership, id)) return "member-not-found";
-    const isLearner = membership.learners.includes(nodeIdOf(id)) && !this.#clusterOf().joining().includes(nodeIdOf(id));
+    const isLearner = membership.learners.includes(nodeIdOf(id)) && !this.clusterOf().joining().includes(nodeIdOf(id));
     if (!isLearner) return "member-not-learner";
-    const match = this.#node.matchIndexOf(nodeIdOf(id)) ?? 0;
+    const match = this.node.matchIndexOf(nodeIdOf(id)) ?? 0;
     return match < lastIndex * READY_SHARE ? "learner-not-ready" : undefined;
   }
 
-  #refusalOfRemoving(id: MemberId): ClusterRefusal | undefined {
-    const { membership } = this.#node;
+  private refusalOfRemoving(id: MemberId): ClusterRefusal | undefined {
+    const { membership } = this.node;
     if (!isMember(membership, id)) return "member-not-found";
     if (!membership.voters.includes(nodeIdOf(id))) return undefined;
     const remaining = membership.voters.filter((node) => node !== nodeIdOf(id));
-    return this.#hasQuorumStarted(remaining) ? undefined : "not-enough-started-members";
+    return this.hasQuorumStarted(remaining) ? undefined : "not-enough-started-members";
   }
 
   /** Whether a quorum of these voters have ever started, and so published their names. */
-  #hasQuorumStarted(voters: readonly string[]): boolean {
-    if (!this.#isStrict) return true;
+  private hasQuorumStarted(voters: readonly string[]): boolean {
+    if (!this.isStrict) return true;
     const started = new Set(
-      this.#clusterOf()
+      this.clusterOf()
         .members()
         .filter(({ name }) => name !== "")
         .map(({ id }) => nodeIdOf(id)),

@@ -60,142 +60,142 @@ export interface LeaseActions {
 
 /** Inactive until this replica leads and has applied every entry of earlier terms. */
 export class LeaderLeases {
-  readonly #node: RaftNode;
-  readonly #settings: LeaseSettings;
-  readonly #actions: LeaseActions;
+  private readonly node: RaftNode;
+  private readonly settings: LeaseSettings;
+  private readonly actions: LeaseActions;
   /** Defined while this replica leads in #term and has applied an entry of that term. */
-  #clock: LeaseClock | undefined;
-  #term: Term = 0;
-  #questions: Question[] = [];
+  private clock: LeaseClock | undefined;
+  private term: Term = 0;
+  private questions: Question[] = [];
   /** When it last asked the others whether it still leads. */
-  #lastProofAt = Number.NEGATIVE_INFINITY;
+  private lastProofAt = Number.NEGATIVE_INFINITY;
   /** Expired, but not yet revoked through the log. */
-  #expired: LeaseId[] = [];
+  private expired: LeaseId[] = [];
   /** Expired, but refused under the alarm CORRUPT: revoked when an alarm is disarmed. */
-  #refused: LeaseId[] = [];
+  private refused: LeaseId[] = [];
   /** How many leases may be revoked now; grows with time. */
-  #revokesLeft = 0;
-  #lastRefillAt = 0;
+  private revokesLeft = 0;
+  private lastRefillAt = 0;
   /** The time of the last event. */
-  #lastSeenAt = 0;
-  #nextCheckpointAt = 0;
+  private lastSeenAt = 0;
+  private nextCheckpointAt = 0;
   /** Renewed leases whose checkpoint is being cleared. */
-  readonly #clearing = new Set<LeaseId>();
+  private readonly clearing = new Set<LeaseId>();
   /** Leases with a checkpoint that is appended, but not applied yet. */
-  readonly #inCheckpoint = new Set<LeaseId>();
+  private readonly inCheckpoint = new Set<LeaseId>();
 
   constructor(node: RaftNode, settings: LeaseSettings, actions: LeaseActions) {
-    this.#node = node;
-    this.#settings = settings;
-    this.#actions = actions;
+    this.node = node;
+    this.settings = settings;
+    this.actions = actions;
   }
 
   /** The first entry of `term` was applied. If this replica leads in that term, it takes over the leases and returns true. */
   takeOver(term: Term, now: number): boolean {
-    if (this.#node.role !== "leader" || this.#node.term !== term) return false;
-    this.#term = term;
-    this.#clock = new LeaseClock(this.#actions.store().leases(), { now, graceMs: this.#settings.graceMs });
-    this.#revokesLeft = 0;
-    this.#lastRefillAt = now;
-    this.#lastSeenAt = now;
-    this.#nextCheckpointAt = now + this.#settings.checkpointMs;
+    if (this.node.role !== "leader" || this.node.term !== term) return false;
+    this.term = term;
+    this.clock = new LeaseClock(this.actions.store().leases(), { now, graceMs: this.settings.graceMs });
+    this.revokesLeft = 0;
+    this.lastRefillAt = now;
+    this.lastSeenAt = now;
+    this.nextCheckpointAt = now + this.settings.checkpointMs;
     return true;
   }
 
   /** When each lease expires; undefined while inactive. */
   get expiries(): Pick<LeaseClock, "expiryOf"> | undefined {
-    return this.#clock;
+    return this.clock;
   }
 
   /** Follows the commands that are applied. */
   applied(command: MemberCommand, result: MemberCommandResult, now: number): void {
-    if (this.#clock === undefined) return;
+    if (this.clock === undefined) return;
     if ("refused" in result) {
-      const isExpired = command.type === "lease-revoke" && this.#clock.expiryOf(command.id) === undefined;
-      if (isExpired && result.refused === "corrupt") this.#refused.push(command.id);
+      const isExpired = command.type === "lease-revoke" && this.clock.expiryOf(command.id) === undefined;
+      if (isExpired && result.refused === "corrupt") this.refused.push(command.id);
       return;
     }
     if (command.type === "alarm" && command.action === "deactivate")
-      this.#expired = this.#expired.concat(this.#refused.splice(0));
-    else if (command.type === "lease-grant") this.#clock.grant(command.id, now + 1000 * command.ttlSeconds);
-    else if (command.type === "lease-revoke") this.#clock.revoked(command.id);
+      this.expired = this.expired.concat(this.refused.splice(0));
+    else if (command.type === "lease-grant") this.clock.grant(command.id, now + 1000 * command.ttlSeconds);
+    else if (command.type === "lease-revoke") this.clock.revoked(command.id);
     else if (command.type === "lease-checkpoint") {
       for (const { id, remainingSeconds } of command.checkpoints) {
-        this.#clearing.delete(id);
-        if (remainingSeconds > 0) this.#inCheckpoint.delete(id);
+        this.clearing.delete(id);
+        if (remainingSeconds > 0) this.inCheckpoint.delete(id);
       }
     }
   }
 
   /** Queues questions for `answerQuestions`, if this replica leads. */
   receive(asker: Asker | undefined, requests: readonly LeaseRequest[], now: number): void {
-    if (this.#node.role !== "leader") return;
-    const atIndex = this.#node.commitIndex;
-    for (const request of requests) this.#questions.push({ asker, request, atIndex, askedAt: now });
-    if (this.#questions.length > QUESTIONS_MAX) this.#questions = this.#questions.slice(-QUESTIONS_MAX);
+    if (this.node.role !== "leader") return;
+    const atIndex = this.node.commitIndex;
+    for (const request of requests) this.questions.push({ asker, request, atIndex, askedAt: now });
+    if (this.questions.length > QUESTIONS_MAX) this.questions = this.questions.slice(-QUESTIONS_MAX);
   }
 
   /** Answers what can be answered. Called once per turn. */
   answerQuestions(now: number, appliedIndex: LogIndex): void {
-    this.#stopUnlessLeading();
-    this.#forgiveStandstill(now);
+    this.stopUnlessLeading();
+    this.forgiveStandstill(now);
     // After an election timeout without a majority, a successor may have given the leases less time than is promised here.
-    if (this.#clock === undefined || this.#questions.length === 0 || !this.#node.leadsByClock(now)) return;
-    const questions = this.#questions;
-    this.#questions = [];
+    if (this.clock === undefined || this.questions.length === 0 || !this.node.leadsByClock(now)) return;
+    const questions = this.questions;
+    this.questions = [];
     const clearings: LeaseCheckpoint[] = [];
     const answers = new Map<Asker | undefined, LeaseAnswer[]>();
     for (const question of questions) {
-      const answer = question.atIndex > appliedIndex ? undefined : this.#answerTo(question, { now, clearings });
-      if (answer === undefined) this.#keepWaiting(question, now);
+      const answer = question.atIndex > appliedIndex ? undefined : this.answerTo(question, { now, clearings });
+      if (answer === undefined) this.keepWaiting(question, now);
       else answersTo(answers, question.asker).push(answer);
     }
-    for (const [asker, given] of answers) this.#actions.answer(asker, given);
-    this.#appendCheckpoints(clearings, now);
-    this.#proveLeadership(now);
+    for (const [asker, given] of answers) this.actions.answer(asker, given);
+    this.appendCheckpoints(clearings, now);
+    this.proveLeadership(now);
   }
 
   /** Some answers wait until the others have confirmed that this replica still led after the question: asks them once, not at the next heartbeat. */
-  #proveLeadership(now: number): void {
-    if (!this.#questions.some(({ askedAt }) => askedAt > this.#lastProofAt)) return;
-    this.#lastProofAt = now;
-    this.#node.readIndex("leases", now);
+  private proveLeadership(now: number): void {
+    if (!this.questions.some(({ askedAt }) => askedAt > this.lastProofAt)) return;
+    this.lastProofAt = now;
+    this.node.readIndex("leases", now);
   }
 
   /** Revokes expired leases and checkpoints long ones. Called at each tick. */
   tick(now: number): void {
-    this.#stopUnlessLeading();
-    this.#forgiveStandstill(now);
-    if (this.#clock === undefined) return;
-    this.#revokeExpired(this.#clock, now);
-    if (now >= this.#nextCheckpointAt) this.#checkpoint(this.#clock, now);
+    this.stopUnlessLeading();
+    this.forgiveStandstill(now);
+    if (this.clock === undefined) return;
+    this.revokeExpired(this.clock, now);
+    if (now >= this.nextCheckpointAt) this.checkpoint(this.clock, now);
   }
 
-  #stopUnlessLeading(): void {
-    if (this.#node.role === "leader" && (this.#clock === undefined || this.#node.term === this.#term)) return;
-    if (this.#clock === undefined && this.#questions.length === 0) return;
-    this.#clock = undefined;
-    this.#questions = [];
-    this.#expired = [];
-    this.#refused = [];
-    this.#clearing.clear();
-    this.#inCheckpoint.clear();
+  private stopUnlessLeading(): void {
+    if (this.node.role === "leader" && (this.clock === undefined || this.node.term === this.term)) return;
+    if (this.clock === undefined && this.questions.length === 0) return;
+    this.clock = undefined;
+    this.questions = [];
+    this.expired = [];
+    this.refused = [];
+    this.clearing.clear();
+    this.inCheckpoint.clear();
   }
 
   /**
    * While the process or its machine was suspended, no client could renew its lease. That time counts, but afterwards each client gets the
    * time for one renewal, and no more than the lease had left before.
    */
-  #forgiveStandstill(now: number): void {
-    const stoodMs = now - this.#lastSeenAt;
-    this.#lastSeenAt = now;
-    const { graceMs } = this.#settings;
-    if (this.#clock === undefined || stoodMs <= graceMs) return;
-    for (const { id, ttlSeconds } of this.#actions.store().leases()) {
-      const expiresAt = this.#clock.expiryOf(id);
+  private forgiveStandstill(now: number): void {
+    const stoodMs = now - this.lastSeenAt;
+    this.lastSeenAt = now;
+    const { graceMs } = this.settings;
+    if (this.clock === undefined || stoodMs <= graceMs) return;
+    for (const { id, ttlSeconds } of this.actions.store().leases()) {
+      const expiresAt = this.clock.expiryOf(id);
       if (expiresAt === undefined) continue;
       const forgivenUntil = Math.min(expiresAt + stoodMs, now + graceMs + 1000 * ttlSeconds * RENEWAL_SHARE);
-      if (forgivenUntil > expiresAt) this.#clock.renew(id, forgivenUntil);
+      if (forgivenUntil > expiresAt) this.clock.renew(id, forgivenUntil);
     }
   }
 
@@ -204,77 +204,77 @@ export class LeaderLeases {
    * others wrongly believed that this replica had died, another one may lead: it gives every lease more time than a renewal here, but it knows of
    * leases that this one doesn't.
    */
-  #answerTo(
+  private answerTo(
     { request, askedAt }: Question,
     { now, clearings }: { now: number; clearings: LeaseCheckpoint[] },
   ): LeaseAnswer | undefined {
-    const lease = this.#actions.store().lease(request.lease);
-    const expiresAt = this.#clock?.expiryOf(request.lease) ?? 0;
+    const lease = this.actions.store().lease(request.lease);
+    const expiresAt = this.clock?.expiryOf(request.lease) ?? 0;
     const isAlive = lease !== undefined && expiresAt > now;
-    if (!(isAlive && request.action === "keep-alive") && askedAt > this.#node.ledAt) return undefined;
+    if (!(isAlive && request.action === "keep-alive") && askedAt > this.node.ledAt) return undefined;
     if (!isAlive) return { id: request.id, time: undefined };
-    if (request.action === "keep-alive" && this.#inCheckpoint.has(lease.id)) return undefined;
+    if (request.action === "keep-alive" && this.inCheckpoint.has(lease.id)) return undefined;
     if (request.action === "keep-alive" && lease.remainingSeconds > 0) {
-      if (!this.#clearing.has(lease.id)) clearings.push({ id: lease.id, remainingSeconds: 0 });
-      this.#clearing.add(lease.id);
+      if (!this.clearing.has(lease.id)) clearings.push({ id: lease.id, remainingSeconds: 0 });
+      this.clearing.add(lease.id);
       return undefined;
     }
-    return { id: request.id, time: this.#timeOf(lease, { action: request.action, expiresAt, now }) };
+    return { id: request.id, time: this.timeOf(lease, { action: request.action, expiresAt, now }) };
   }
 
   /** A long command may delay the answer. A client that asked in time keeps its lease meanwhile, but nothing is promised yet. */
-  #keepWaiting(question: Question, now: number): void {
-    this.#questions.push(question);
+  private keepWaiting(question: Question, now: number): void {
+    this.questions.push(question);
     const { action, lease: id } = question.request;
-    const { ttlSeconds = 0 } = this.#actions.store().lease(id) ?? {};
-    const expiresAt = this.#clock?.expiryOf(id) ?? 0;
+    const { ttlSeconds = 0 } = this.actions.store().lease(id) ?? {};
+    const expiresAt = this.clock?.expiryOf(id) ?? 0;
     const keptUntil = now + 1000 * ttlSeconds;
-    if (action === "keep-alive" && expiresAt > now && keptUntil > expiresAt) this.#clock?.renew(id, keptUntil);
+    if (action === "keep-alive" && expiresAt > now && keptUntil > expiresAt) this.clock?.renew(id, keptUntil);
   }
 
-  #timeOf(
+  private timeOf(
     { id, ttlSeconds }: Lease,
     { action, expiresAt, now }: { action: LeaseRequest["action"]; expiresAt: number; now: number },
   ): LeaseTime {
     if (action === "time-to-live") {
       return { id, grantedSeconds: ttlSeconds, remainingSeconds: Math.floor((expiresAt - now) / 1000) };
     }
-    this.#clock?.renew(id, Math.max(expiresAt, now + 1000 * ttlSeconds));
+    this.clock?.renew(id, Math.max(expiresAt, now + 1000 * ttlSeconds));
     return { id, grantedSeconds: ttlSeconds, remainingSeconds: ttlSeconds };
   }
 
-  #revokeExpired(clock: LeaseClock, now: number): void {
-    const { revokesPerSecond } = this.#settings;
-    const gained = ((now - this.#lastRefillAt) * revokesPerSecond) / 1000;
-    this.#revokesLeft = Math.min(revokesPerSecond, this.#revokesLeft + gained);
-    this.#lastRefillAt = now;
-    this.#expired.push(...clock.takeExpired(now, Math.max(0, Math.floor(this.#revokesLeft) - this.#expired.length)));
-    while (this.#expired.length > 0 && this.#revokesLeft >= 1) {
-      const [id] = this.#expired;
-      if (id === undefined || !this.#actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;
-      this.#expired.shift();
-      this.#revokesLeft--;
+  private revokeExpired(clock: LeaseClock, now: number): void {
+    const { revokesPerSecond } = this.settings;
+    const gained = ((now - this.lastRefillAt) * revokesPerSecond) / 1000;
+    this.revokesLeft = Math.min(revokesPerSecond, this.revokesLeft + gained);
+    this.lastRefillAt = now;
+    this.expired.push(...clock.takeExpired(now, Math.max(0, Math.floor(this.revokesLeft) - this.expired.length)));
+    while (this.expired.length > 0 && this.revokesLeft >= 1) {
+      const [id] = this.expired;
+      if (id === undefined || !this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;
+      this.expired.shift();
+      this.revokesLeft--;
     }
   }
 
-  #checkpoint(clock: LeaseClock, now: number): void {
-    this.#nextCheckpointAt = now + this.#settings.checkpointMs;
+  private checkpoint(clock: LeaseClock, now: number): void {
+    this.nextCheckpointAt = now + this.settings.checkpointMs;
     const checkpoints: LeaseCheckpoint[] = [];
-    for (const { id, ttlSeconds } of this.#actions.store().leases()) {
+    for (const { id, ttlSeconds } of this.actions.store().leases()) {
       const expiresAt = clock.expiryOf(id);
-      if (expiresAt === undefined || ttlSeconds * 1000 <= this.#settings.checkpointMs) continue;
+      if (expiresAt === undefined || ttlSeconds * 1000 <= this.settings.checkpointMs) continue;
       checkpoints.push({ id, remainingSeconds: Math.max(1, Math.ceil((expiresAt - now) / 1000)) });
     }
     for (let from = 0; from < checkpoints.length; from += CHECKPOINTS_MAX) {
-      this.#appendCheckpoints(checkpoints.slice(from, from + CHECKPOINTS_MAX), now);
+      this.appendCheckpoints(checkpoints.slice(from, from + CHECKPOINTS_MAX), now);
     }
   }
 
-  #appendCheckpoints(checkpoints: readonly LeaseCheckpoint[], now: number): void {
+  private appendCheckpoints(checkpoints: readonly LeaseCheckpoint[], now: number): void {
     if (checkpoints.length === 0) return;
     // If it is refused, because too much is pending, renewals that depend on it try again.
-    if (!this.#actions.append({ type: "lease-checkpoint", checkpoints }, now)) this.#clearing.clear();
-    else for (const { id, remainingSeconds } of checkpoints) if (remainingSeconds > 0) this.#inCheckpoint.add(id);
+    if (!this.actions.append({ type: "lease-checkpoint", checkpoints }, now)) this.clearing.clear();
+    else for (const { id, remainingSeconds } of checkpoints) if (remainingSeconds > 0) this.inCheckpoint.add(id);
   }
 }
 

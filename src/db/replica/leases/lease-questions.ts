@@ -17,67 +17,67 @@ interface Asked {
 }
 
 export class LeaseQuestions {
-  readonly #self: Self;
-  readonly #node: RaftNode;
-  readonly #leases: LeaderLeases;
-  readonly #outbox: Outbox;
-  readonly #retryMs: number;
-  readonly #open = new Map<RequestId, Asked>();
-  #unasked: Asked[] = [];
-  #lastId = 0;
-  #askedLeader: NodeId | undefined;
-  #askedTerm: Term = 0;
+  private readonly self: Self;
+  private readonly node: RaftNode;
+  private readonly leases: LeaderLeases;
+  private readonly outbox: Outbox;
+  private readonly retryMs: number;
+  private readonly open = new Map<RequestId, Asked>();
+  private unasked: Asked[] = [];
+  private lastId = 0;
+  private askedLeader: NodeId | undefined;
+  private askedTerm: Term = 0;
 
   constructor({ self, node, outbox, retryMs }: Shared, leases: LeaderLeases) {
-    this.#self = self;
-    this.#node = node;
-    this.#leases = leases;
-    this.#outbox = outbox;
-    this.#retryMs = retryMs;
+    this.self = self;
+    this.node = node;
+    this.leases = leases;
+    this.outbox = outbox;
+    this.retryMs = retryMs;
   }
 
   ask(action: LeaseRequest["action"], lease: LeaseId): RequestId | undefined {
-    if (this.#open.size >= QUESTIONS_MAX) return undefined;
-    const id = ++this.#lastId;
+    if (this.open.size >= QUESTIONS_MAX) return undefined;
+    const id = ++this.lastId;
     const asked: Asked = { request: { id, action, lease }, askedAt: undefined };
-    this.#open.set(id, asked);
-    this.#unasked.push(asked);
+    this.open.set(id, asked);
+    this.unasked.push(asked);
     return id;
   }
 
   abandon(id: RequestId): void {
-    this.#open.delete(id);
+    this.open.delete(id);
   }
 
   /** Sends new questions, and all of them when the leader has changed. Called once per turn. */
   askLeader(now: number): void {
-    if (this.#open.size === 0) return;
-    const { leader, term } = this.#node;
+    if (this.open.size === 0) return;
+    const { leader, term } = this.node;
     if (leader === undefined) return;
-    if (leader !== this.#askedLeader || term !== this.#askedTerm) this.#unasked = [...this.#open.values()];
-    this.#askedLeader = leader;
-    this.#askedTerm = term;
-    const requests = this.#unasked.filter(({ request }) => this.#open.has(request.id));
-    this.#unasked = [];
-    if (requests.length > 0) this.#send(leader, requests, now);
+    if (leader !== this.askedLeader || term !== this.askedTerm) this.unasked = [...this.open.values()];
+    this.askedLeader = leader;
+    this.askedTerm = term;
+    const requests = this.unasked.filter(({ request }) => this.open.has(request.id));
+    this.unasked = [];
+    if (requests.length > 0) this.send(leader, requests, now);
   }
 
   /** Repeats questions that have waited long: they may have been lost. */
   tick(now: number): void {
-    for (const asked of this.#open.values()) {
-      if (asked.askedAt !== undefined && now - asked.askedAt >= this.#retryMs) this.#unasked.push(asked);
+    for (const asked of this.open.values()) {
+      if (asked.askedAt !== undefined && now - asked.askedAt >= this.retryMs) this.unasked.push(asked);
     }
   }
 
   answered(answers: readonly LeaseAnswer[]): void {
-    for (const answer of answers) if (this.#open.delete(answer.id)) this.#outbox.leases.push(answer);
+    for (const answer of answers) if (this.open.delete(answer.id)) this.outbox.leases.push(answer);
   }
 
-  #send(leader: NodeId, asked: readonly Asked[], now: number): void {
+  private send(leader: NodeId, asked: readonly Asked[], now: number): void {
     for (const each of asked) each.askedAt = now;
     const requests = asked.map(({ request }) => request);
-    const { node: from, incarnation } = this.#self;
-    if (leader === from) this.#leases.receive(undefined, requests, now);
-    else this.#outbox.messages.push({ type: "LeasesAsked", from, to: leader, incarnation, requests });
+    const { node: from, incarnation } = this.self;
+    if (leader === from) this.leases.receive(undefined, requests, now);
+    else this.outbox.messages.push({ type: "LeasesAsked", from, to: leader, incarnation, requests });
   }
 }

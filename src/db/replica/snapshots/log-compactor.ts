@@ -24,14 +24,14 @@ export interface StoreInUse {
 }
 
 export class LogCompactor {
-  readonly #node: RaftNode;
-  readonly #wal: Wal;
-  readonly #limits: CompactionLimits;
+  private readonly node: RaftNode;
+  private readonly wal: Wal;
+  private readonly limits: CompactionLimits;
 
   constructor(node: RaftNode, wal: Wal, limits: CompactionLimits) {
-    this.#node = node;
-    this.#wal = wal;
-    this.#limits = limits;
+    this.node = node;
+    this.wal = wal;
+    this.limits = limits;
   }
 
   /**
@@ -40,16 +40,16 @@ export class LogCompactor {
    */
   start(state: StoreInUse): { readonly work: Work; readonly done: () => void } | undefined {
     const { engine, durableIndex } = state;
-    const index = this.#target(state);
+    const index = this.target(state);
     if (index === undefined) return undefined;
     const ticket = encodeTicket({ engine, appliedIndex: durableIndex });
-    const work = this.#wal.saveSnapshot(this.#node.snapshotAt({ index, state: ticket }));
-    return { work, done: () => this.#node.compact({ index, state: ticket, keepEntries: 0 }) };
+    const work = this.wal.saveSnapshot(this.node.snapshotAt({ index, state: ticket }));
+    return { work, done: () => this.node.compact({ index, state: ticket, keepEntries: 0 }) };
   }
 
-  #target({ durableIndex, isStreaming, beganFull }: StoreInUse): LogIndex | undefined {
-    const { firstIndex, lastApplied, logBytes } = this.#node;
-    const { snapshotCount, keepEntries, logBytesMax } = this.#limits;
+  private target({ durableIndex, isStreaming, beganFull }: StoreInUse): LogIndex | undefined {
+    const { firstIndex, lastApplied, logBytes } = this.node;
+    const { snapshotCount, keepEntries, logBytesMax } = this.limits;
     const forgettable = Math.min(durableIndex, lastApplied);
     // A log that begins with its first entry looks complete to a member without the data from before.
     if (beganFull && firstIndex === 1 && forgettable >= 1) return 1;
@@ -59,6 +59,6 @@ export class LogCompactor {
     const kept = isLarge ? Math.min(keepEntries, Math.floor((lastApplied - firstIndex) / 2)) : keepEntries;
     const index = Math.min(forgettable, lastApplied - kept);
     // A member that joined later doesn't know the voters from before it was added. A snapshot must not say that there were none.
-    return index >= firstIndex && members(this.#node.membershipAt(index)).length > 0 ? index : undefined;
+    return index >= firstIndex && members(this.node.membershipAt(index)).length > 0 ? index : undefined;
   }
 }

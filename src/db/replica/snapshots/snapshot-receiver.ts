@@ -63,17 +63,17 @@ interface Incoming {
 }
 
 export class SnapshotReceiver {
-  readonly #self: NodeId;
-  readonly #node: RaftView;
-  readonly #outbox: Outbox;
-  readonly #engines: Engines;
-  readonly #ownStore: () => OwnStore;
-  readonly #commitOwnStore: () => void;
-  #incoming: Incoming | undefined;
+  private readonly self: NodeId;
+  private readonly node: RaftView;
+  private readonly outbox: Outbox;
+  private readonly engines: Engines;
+  private readonly ownStore: () => OwnStore;
+  private readonly commitOwnStore: () => void;
+  private incoming: Incoming | undefined;
   /** Raft has the tickets of these, by name: they must be kept. While one is being persisted, the leader may already send a later one. */
-  readonly #reserved = new Map<string, Incoming>();
+  private readonly reserved = new Map<string, Incoming>();
   /** Names aren't reused, because a removed engine may still have readers. */
-  #lastName = "";
+  private lastName = "";
 
   constructor(
     self: NodeId,
@@ -86,47 +86,47 @@ export class SnapshotReceiver {
       readonly commitOwnStore: () => void;
     },
   ) {
-    this.#self = self;
-    this.#node = parts.node;
-    this.#outbox = parts.outbox;
-    this.#engines = parts.engines;
-    this.#ownStore = parts.ownStore;
-    this.#commitOwnStore = parts.commitOwnStore;
+    this.self = self;
+    this.node = parts.node;
+    this.outbox = parts.outbox;
+    this.engines = parts.engines;
+    this.ownStore = parts.ownStore;
+    this.commitOwnStore = parts.commitOwnStore;
   }
 
   receive(chunk: StoreChunk): void {
-    if (chunk.term !== this.#node.term || chunk.from !== this.#node.leader) return;
-    const own = this.#ownStore();
+    if (chunk.term !== this.node.term || chunk.from !== this.node.leader) return;
+    const own = this.ownStore();
     if (own.appliedIndex >= chunk.appliedIndex) {
-      this.#drop();
+      this.drop();
       const isDurable = own.durableIndex >= chunk.appliedIndex;
-      if (!isDurable) this.#commitOwnStore();
-      this.#respond(chunk, { nextSequence: 0, state: isDurable ? "durable" : "receiving" });
+      if (!isDurable) this.commitOwnStore();
+      this.respond(chunk, { nextSequence: 0, state: isDurable ? "durable" : "receiving" });
       return;
     }
-    const incoming = this.#incomingOf(chunk);
+    const incoming = this.incomingOf(chunk);
     if (incoming === undefined) {
-      this.#respond(chunk, { nextSequence: 0, state: "failed" });
+      this.respond(chunk, { nextSequence: 0, state: "failed" });
       return;
     }
-    if (chunk.sequence === incoming.nextSequence && chunk.chunk.length > 0 && !this.#take(incoming, chunk)) {
-      this.#drop();
-      this.#respond(chunk, { nextSequence: 0, state: "failed" });
+    if (chunk.sequence === incoming.nextSequence && chunk.chunk.length > 0 && !this.acceptChunk(incoming, chunk)) {
+      this.drop();
+      this.respond(chunk, { nextSequence: 0, state: "failed" });
       return;
     }
-    this.#noteDurable(incoming);
-    this.#acknowledge(incoming);
+    this.noteDurable(incoming);
+    this.acknowledge(incoming);
   }
 
   /** Raft's message with this member's own ticket, if it has the whole store; otherwise as a heartbeat, without a ticket. */
   adapt(message: InstallSnapshot): InstallSnapshot {
     if (message.chunk.length === 0) return message;
-    const { engine, durableIndex } = this.#ownStore();
+    const { engine, durableIndex } = this.ownStore();
     // What is reserved will replace this store.
-    if (durableIndex >= message.lastIncludedIndex && this.#reserved.size === 0) {
+    if (durableIndex >= message.lastIncludedIndex && this.reserved.size === 0) {
       return withTicket(message, { engine, appliedIndex: durableIndex });
     }
-    const incoming = this.#incoming;
+    const incoming = this.incoming;
     if (incoming?.state !== "ready" || incoming.appliedIndex < message.lastIncludedIndex) {
       return { ...message, chunk: NO_BYTES };
     }
@@ -135,62 +135,62 @@ export class SnapshotReceiver {
 
   /** Continues when the disk has caught up, and drops a store that isn't needed any more. */
   tick(): void {
-    const incoming = this.#incoming;
+    const incoming = this.incoming;
     if (incoming === undefined) return;
-    if (this.#ownStore().appliedIndex >= incoming.appliedIndex) {
-      this.#drop();
+    if (this.ownStore().appliedIndex >= incoming.appliedIndex) {
+      this.drop();
       return;
     }
-    this.#noteDurable(incoming);
-    if (incoming.acknowledged < incoming.nextSequence && !isBehind(incoming)) this.#acknowledge(incoming);
+    this.noteDurable(incoming);
+    if (incoming.acknowledged < incoming.nextSequence && !isBehind(incoming)) this.acknowledge(incoming);
   }
 
   /** Whether `load` has something to do. */
   get isLoading(): boolean {
-    return this.#incoming?.state === "loading";
+    return this.incoming?.state === "loading";
   }
 
   /** Reads some of the keys; heartbeats and requests are served in between. Notifies the leader when all have been read. */
   load(): void {
-    const incoming = this.#incoming;
+    const incoming = this.incoming;
     if (incoming?.state !== "loading") return;
-    incoming.opening ??= openStore(incoming, this.#spareBytes());
+    incoming.opening ??= openStore(incoming, this.spareBytes());
     if (incoming.opening.next().done !== true) return;
     incoming.state = "ready";
-    this.#acknowledge(incoming);
+    this.acknowledge(incoming);
   }
 
   /** Raft has accepted the snapshot of this engine, and is about to persist it. */
   reserve(name: string): void {
-    if (this.#incoming?.name !== name) return;
-    this.#reserved.set(name, this.#incoming);
-    this.#incoming = undefined;
+    if (this.incoming?.name !== name) return;
+    this.reserved.set(name, this.incoming);
+    this.incoming = undefined;
   }
 
   /** The snapshot of this engine is installed: returns its store. `openInstead` opens one that didn't fit beside the store in use. */
   *take(name: string, openInstead: (engine: Engine) => Steps<Store>): Steps<Store> {
-    const incoming = this.#reserved.get(name);
+    const incoming = this.reserved.get(name);
     assert(incoming?.store !== undefined, "the ticket of a snapshot is this member's own");
     const store = incoming.store instanceof Store ? incoming.store : yield* openInstead(incoming.engine);
-    this.#reserved.delete(name);
+    this.reserved.delete(name);
     return store;
   }
 
-  #spareBytes(): number {
-    let { spareBytes } = this.#ownStore();
-    for (const { store } of this.#reserved.values()) spareBytes -= store?.memoryBytes ?? 0;
+  private spareBytes(): number {
+    let { spareBytes } = this.ownStore();
+    for (const { store } of this.reserved.values()) spareBytes -= store?.memoryBytes ?? 0;
     return spareBytes;
   }
 
   /** The stream of a chunk; undefined if its beginning was missed. */
-  #incomingOf({ from, term, stream, sequence, appliedIndex }: StoreChunk): Incoming | undefined {
-    const incoming = this.#incoming;
+  private incomingOf({ from, term, stream, sequence, appliedIndex }: StoreChunk): Incoming | undefined {
+    const incoming = this.incoming;
     if (incoming?.leader === from && incoming.term === term && incoming.stream === stream) return incoming;
     if (sequence !== 0) return undefined;
-    this.#drop();
-    const name = nextEngineName([...this.#engines.list(), this.#lastName]);
-    this.#lastName = name;
-    const engine = this.#engines.open(name);
+    this.drop();
+    const name = nextEngineName([...this.engines.list(), this.lastName]);
+    this.lastName = name;
+    const engine = this.engines.open(name);
     const loader = new SnapshotLoader(engine);
     const place = { leader: from, term, stream, appliedIndex };
     const beginning = {
@@ -200,12 +200,12 @@ export class SnapshotReceiver {
       opening: undefined,
       store: undefined,
     } as const;
-    this.#incoming = { ...place, name, engine, loader, ...beginning };
-    return this.#incoming;
+    this.incoming = { ...place, name, engine, loader, ...beginning };
+    return this.incoming;
   }
 
   /** False: these bytes aren't a store. */
-  #take(incoming: Incoming, { chunk, isLast }: StoreChunk): boolean {
+  private acceptChunk(incoming: Incoming, { chunk, isLast }: StoreChunk): boolean {
     if (incoming.state !== "receiving" || incoming.loader.push(chunk) !== undefined) return false;
     incoming.nextSequence++;
     if (!isLast) return true;
@@ -213,32 +213,29 @@ export class SnapshotReceiver {
     return incoming.loader.finish() === undefined;
   }
 
-  #noteDurable(incoming: Incoming): void {
+  private noteDurable(incoming: Incoming): void {
     if (incoming.state === "filled" && incoming.engine.flushedCommits >= incoming.engine.commits)
       incoming.state = "loading";
   }
 
-  #drop(): void {
-    this.#incoming?.opening?.return();
-    if (this.#incoming !== undefined) this.#engines.remove(this.#incoming.name);
-    this.#incoming = undefined;
+  private drop(): void {
+    this.incoming?.opening?.return();
+    if (this.incoming !== undefined) this.engines.remove(this.incoming.name);
+    this.incoming = undefined;
   }
 
   /** Reports progress to the leader; none while the disk is behind. */
-  #acknowledge(incoming: Incoming): void {
+  private acknowledge(incoming: Incoming): void {
     if (!isBehind(incoming)) incoming.acknowledged = incoming.nextSequence;
     const { leader: from, term, stream, acknowledged: nextSequence } = incoming;
-    this.#respond(
-      { from, term, stream },
-      { nextSequence, state: incoming.state === "ready" ? "durable" : "receiving" },
-    );
+    this.respond({ from, term, stream }, { nextSequence, state: incoming.state === "ready" ? "durable" : "receiving" });
   }
 
-  #respond(
+  private respond(
     { from: to, term, stream }: Pick<StoreChunk, "from" | "term" | "stream">,
     answer: Pick<StoreChunkResponse, "nextSequence" | "state">,
   ): void {
-    this.#outbox.messages.push({ type: "StoreChunkResponse", from: this.#self, to, term, stream, ...answer });
+    this.outbox.messages.push({ type: "StoreChunkResponse", from: this.self, to, term, stream, ...answer });
   }
 }
 

@@ -47,40 +47,40 @@ interface Stream extends StoreStream {
 }
 
 export class SnapshotSender {
-  readonly #node: RaftNode;
-  readonly #self: NodeId;
-  readonly #outbox: Outbox;
-  readonly #openStore: () => StoreStream;
-  readonly #chunksInFlightMax: number;
-  readonly #streams = new Map<NodeId, Stream>();
-  #lastNumber = 0;
+  private readonly node: RaftNode;
+  private readonly self: NodeId;
+  private readonly outbox: Outbox;
+  private readonly openStore: () => StoreStream;
+  private readonly chunksInFlightMax: number;
+  private readonly streams = new Map<NodeId, Stream>();
+  private lastNumber = 0;
 
   constructor(
     self: NodeId,
     parts: { readonly node: RaftNode; readonly outbox: Outbox; readonly openStore: () => StoreStream },
     { chunksInFlightMax }: { readonly chunksInFlightMax: number },
   ) {
-    this.#self = self;
-    this.#node = parts.node;
-    this.#outbox = parts.outbox;
-    this.#openStore = parts.openStore;
-    this.#chunksInFlightMax = chunksInFlightMax;
+    this.self = self;
+    this.node = parts.node;
+    this.outbox = parts.outbox;
+    this.openStore = parts.openStore;
+    this.chunksInFlightMax = chunksInFlightMax;
   }
 
   /** Raft's message as it may be sent now: as a heartbeat, without its ticket, until the follower has the store. */
   pass(message: InstallSnapshot): InstallSnapshot {
     if (message.chunk.length === 0) return message;
-    const stream = this.#streamFor(message);
+    const stream = this.streamFor(message);
     if (stream.isDurable) return message;
     stream.held = message;
     return { ...message, chunk: NO_BYTES };
   }
 
   receive({ from, term, stream: number, nextSequence, state }: StoreChunkResponse): void {
-    const stream = this.#streams.get(from);
+    const stream = this.streams.get(from);
     if (stream?.number !== number || stream.term !== term) return;
     if (state === "failed") {
-      this.#close(from);
+      this.close(from);
       return;
     }
     const arrived = nextSequence - stream.acknowledged;
@@ -90,7 +90,7 @@ export class SnapshotSender {
       stream.staleAnswers = 0;
     }
     // On a stream, only a question or a chunk behind a gap is answered without progress.
-    if (arrived === 0) this.#resendAfterGap(from, stream);
+    if (arrived === 0) this.resendAfterGap(from, stream);
     // A follower that began anew with a late copy of the first chunk wants chunks that are gone: then the stream has to end.
     stream.isAstray = arrived < 0;
     if (!stream.isAstray) {
@@ -99,42 +99,42 @@ export class SnapshotSender {
     }
     if (state === "durable" && !stream.isDurable) {
       stream.isDurable = true;
-      if (stream.held !== undefined) this.#outbox.messages.push(stream.held);
+      if (stream.held !== undefined) this.outbox.messages.push(stream.held);
       stream.held = undefined;
     }
-    this.#sendWhatFits(from, stream);
+    this.sendWhatFits(from, stream);
   }
 
   /** The follower has installed the snapshot, or doesn't need one. */
   installed(follower: NodeId): void {
-    this.#close(follower);
+    this.close(follower);
   }
 
   tick(): void {
-    for (const [follower, stream] of this.#streams) {
+    for (const [follower, stream] of this.streams) {
       stream.silentTicks++;
-      if (this.#mayBeQueued(follower, stream)) stream.queuedTicks = stream.silentTicks;
-      if (this.#node.role !== "leader" || stream.term !== this.#node.term) this.#close(follower);
-      else if (stream.silentTicks - stream.queuedTicks >= GIVE_UP_TICKS) this.#close(follower);
-      else if (stream.silentTicks % RESEND_TICKS === 0) this.#retry(follower, stream);
+      if (this.mayBeQueued(follower, stream)) stream.queuedTicks = stream.silentTicks;
+      if (this.node.role !== "leader" || stream.term !== this.node.term) this.close(follower);
+      else if (stream.silentTicks - stream.queuedTicks >= GIVE_UP_TICKS) this.close(follower);
+      else if (stream.silentTicks % RESEND_TICKS === 0) this.retry(follower, stream);
     }
   }
 
-  #mayBeQueued(follower: NodeId, { underway, isAstray, silentTicks }: Stream): boolean {
-    if (this.#node.transport !== "stream" || underway.length === 0 || isAstray) return false;
-    return silentTicks < QUEUED_TICKS_MAX && this.#node.hasJustHeardFrom(follower);
+  private mayBeQueued(follower: NodeId, { underway, isAstray, silentTicks }: Stream): boolean {
+    if (this.node.transport !== "stream" || underway.length === 0 || isAstray) return false;
+    return silentTicks < QUEUED_TICKS_MAX && this.node.hasJustHeardFrom(follower);
   }
 
-  #streamFor({ to, lastIncludedIndex }: InstallSnapshot): Stream {
-    const present = this.#streams.get(to);
-    if (present?.term === this.#node.term && present.appliedIndex >= lastIncludedIndex) return present;
-    this.#close(to);
-    const { appliedIndex, chunks } = this.#openStore();
+  private streamFor({ to, lastIncludedIndex }: InstallSnapshot): Stream {
+    const present = this.streams.get(to);
+    if (present?.term === this.node.term && present.appliedIndex >= lastIncludedIndex) return present;
+    this.close(to);
+    const { appliedIndex, chunks } = this.openStore();
     const stream: Stream = {
       appliedIndex,
       chunks,
-      number: ++this.#lastNumber,
-      term: this.#node.term,
+      number: ++this.lastNumber,
+      term: this.node.term,
       underway: [],
       acknowledged: 0,
       questions: [],
@@ -147,69 +147,69 @@ export class SnapshotSender {
       isAstray: false,
     };
     stream.next = nextOf(chunks);
-    this.#streams.set(to, stream);
-    this.#sendWhatFits(to, stream);
+    this.streams.set(to, stream);
+    this.sendWhatFits(to, stream);
     return stream;
   }
 
-  #sendWhatFits(to: NodeId, stream: Stream): void {
-    while (stream.next !== undefined && stream.underway.length < this.#chunksInFlightMax) {
+  private sendWhatFits(to: NodeId, stream: Stream): void {
+    while (stream.next !== undefined && stream.underway.length < this.chunksInFlightMax) {
       const chunk = stream.next;
       stream.next = nextOf(stream.chunks);
       stream.underway.push({ chunk, isLast: stream.next === undefined });
-      this.#send(to, stream, stream.underway.length - 1);
+      this.send(to, stream, stream.underway.length - 1);
     }
   }
 
-  #retry(to: NodeId, stream: Stream): void {
+  private retry(to: NodeId, stream: Stream): void {
     if (stream.underway.length === 0) {
       // Every chunk has arrived: this asks whether the store is durable.
-      if (!stream.isDurable) this.#ask(to, stream);
-    } else if (this.#node.transport === "stream") {
+      if (!stream.isDurable) this.ask(to, stream);
+    } else if (this.node.transport === "stream") {
       stream.questions.push(stream.acknowledged + stream.underway.length);
-      this.#ask(to, stream);
+      this.ask(to, stream);
     } else {
-      this.#resend(to, stream);
+      this.resend(to, stream);
     }
   }
 
-  #resendAfterGap(to: NodeId, stream: Stream): void {
+  private resendAfterGap(to: NodeId, stream: Stream): void {
     if (stream.staleAnswers > 0) {
       stream.staleAnswers--;
     } else if (stream.acknowledged < (stream.questions.shift() ?? 0)) {
       // The first chunk is lost. The others, and the questions, may still be answered.
       stream.staleAnswers = stream.underway.length - 1 + stream.questions.length;
       stream.questions = [];
-      this.#resend(to, stream);
+      this.resend(to, stream);
     }
   }
 
-  #resend(to: NodeId, stream: Stream): void {
-    for (const at of stream.underway.keys()) this.#send(to, stream, at);
+  private resend(to: NodeId, stream: Stream): void {
+    for (const at of stream.underway.keys()) this.send(to, stream, at);
   }
 
-  #send(to: NodeId, stream: Stream, at: number): void {
+  private send(to: NodeId, stream: Stream, at: number): void {
     const sent = stream.underway[at];
     if (sent === undefined) return;
-    this.#push(to, stream, { sequence: stream.acknowledged + at, ...sent });
+    this.push(to, stream, { sequence: stream.acknowledged + at, ...sent });
   }
 
   /** An empty chunk: only the answer matters. */
-  #ask(to: NodeId, stream: Stream): void {
-    this.#push(to, stream, { sequence: stream.acknowledged, chunk: NO_BYTES, isLast: false });
+  private ask(to: NodeId, stream: Stream): void {
+    this.push(to, stream, { sequence: stream.acknowledged, chunk: NO_BYTES, isLast: false });
   }
 
-  #push(
+  private push(
     to: NodeId,
     { term, number: stream, appliedIndex }: Stream,
     piece: { readonly sequence: number; readonly chunk: Uint8Array; readonly isLast: boolean },
   ): void {
-    this.#outbox.messages.push({ type: "StoreChunk", from: this.#self, to, term, stream, appliedIndex, ...piece });
+    this.outbox.messages.push({ type: "StoreChunk", from: this.self, to, term, stream, appliedIndex, ...piece });
   }
 
-  #close(follower: NodeId): void {
-    this.#streams.get(follower)?.chunks.return();
-    this.#streams.delete(follower);
+  private close(follower: NodeId): void {
+    this.streams.get(follower)?.chunks.return();
+    this.streams.delete(follower);
   }
 }
 

@@ -13,104 +13,104 @@ import type { Shared } from "../shared.ts";
 export type Appended = { readonly term: Term } | { readonly refused: RefusedBy };
 
 export class LeaderLog {
-  readonly #self: NodeId;
-  readonly #node: RaftNode;
-  readonly #rules: MembershipRules;
-  readonly #authOf: () => AuthState;
-  readonly #outbox: Outbox;
+  private readonly self: NodeId;
+  private readonly node: RaftNode;
+  private readonly rules: MembershipRules;
+  private readonly authOf: () => AuthState;
+  private readonly outbox: Outbox;
   /** The last batch that was accepted in #term, for each follower and start of it. */
-  readonly #lastBatch = new Map<string, number>();
-  #term: Term = 0;
+  private readonly lastBatch = new Map<string, number>();
+  private term: Term = 0;
   /** The terms in which this process has accepted batches, and what it knows of earlier processes of this member. */
-  readonly #acceptedIn = new Set<Term>();
-  readonly #began: { readonly term: Term; readonly votedFor: NodeId | undefined };
+  private readonly acceptedIn = new Set<Term>();
+  private readonly began: { readonly term: Term; readonly votedFor: NodeId | undefined };
 
   constructor({ self, node, cluster, auth, outbox, limits }: Shared) {
-    this.#self = self.node;
-    this.#node = node;
-    this.#rules = new MembershipRules(node, cluster, limits);
-    this.#authOf = auth;
-    this.#outbox = outbox;
-    this.#began = { term: node.term, votedFor: node.votedFor };
+    this.self = self.node;
+    this.node = node;
+    this.rules = new MembershipRules(node, cluster, limits);
+    this.authOf = auth;
+    this.outbox = outbox;
+    this.began = { term: node.term, votedFor: node.votedFor };
   }
 
   /** Appends a command if this replica leads. A change of the membership is two entries: the command, and Raft's own. */
   append(bytes: Uint8Array, command: MemberCommand, now: number): Appended {
-    const changes = this.#rules.changeOf(command);
-    if (changes !== undefined) return this.#appendChange(bytes, command, { changes, now });
-    const result = this.#node.propose(bytes, now);
+    const changes = this.rules.changeOf(command);
+    if (changes !== undefined) return this.appendChange(bytes, command, { changes, now });
+    const result = this.node.propose(bytes, now);
     return result.accepted ? { term: result.term } : { refused: reasonOf(result.reason) };
   }
 
   /** Appends what a follower forwarded, if this replica leads in the term that the follower meant. */
   appendForwarded({ from, term, incarnation, batch, proposals }: ProposalsForwarded, now: number): void {
-    this.#enterTerm(this.#node.term);
+    this.enterTerm(this.node.term);
     const life = `${from} ${incarnation}`;
-    const repeated = batch <= (this.#lastBatch.get(life) ?? 0);
+    const repeated = batch <= (this.lastBatch.get(life) ?? 0);
     // A batch that arrives twice gets no second answer.
-    if (repeated && term === this.#term) return;
-    const leads = this.#node.role === "leader" && term === this.#term;
+    if (repeated && term === this.term) return;
+    const leads = this.node.role === "leader" && term === this.term;
     if (leads) {
-      this.#lastBatch.set(life, batch);
-      this.#acceptedIn.add(term);
-    } else if (this.#mayHaveAccepted(term)) {
+      this.lastBatch.set(life, batch);
+      this.acceptedIn.add(term);
+    } else if (this.mayHaveAccepted(term)) {
       // This may be a copy of a batch that is in the log. The origin learns its fate from the first entry of a later term.
       return;
     }
     const refusals: { id: number; reason: RefusedBy }[] = [];
     for (const bytes of proposals) {
-      const refused = leads ? this.#appendOne(bytes, now) : "not-leader";
+      const refused = leads ? this.appendOne(bytes, now) : "not-leader";
       const id = refused === undefined ? undefined : proposalIdOf(bytes)?.number;
       if (refused !== undefined && id !== undefined) refusals.push({ id, reason: refused });
     }
-    if (refusals.length > 0) this.#refuse(from, { term, incarnation, batch, refusals });
+    if (refusals.length > 0) this.refuse(from, { term, incarnation, batch, refusals });
   }
 
   /** Whether this member, perhaps before a restart, may have appended batches that were meant for the leader of this term. */
-  #mayHaveAccepted(term: Term): boolean {
-    const { term: first, votedFor } = this.#began;
-    if (term > first) return this.#acceptedIn.has(term);
-    return term < first || votedFor === this.#self;
+  private mayHaveAccepted(term: Term): boolean {
+    const { term: first, votedFor } = this.began;
+    if (term > first) return this.acceptedIn.has(term);
+    return term < first || votedFor === this.self;
   }
 
-  #appendOne(bytes: Uint8Array, now: number): RefusedBy | undefined {
+  private appendOne(bytes: Uint8Array, now: number): RefusedBy | undefined {
     const command = decodeProposal(bytes);
     if (command === undefined) return "invalid-change";
     const appended = this.append(bytes, command, now);
     return "refused" in appended ? appended.refused : undefined;
   }
 
-  #appendChange(
+  private appendChange(
     bytes: Uint8Array,
     command: MemberCommand,
     { changes, now }: { changes: readonly MembershipChange[]; now: number },
   ): Appended {
-    const refused = this.#rules.refusalOf(command) ?? this.#refusedByRaft(changes);
+    const refused = this.rules.refusalOf(command) ?? this.refusedByRaft(changes);
     if (refused !== undefined) return { refused };
-    const first = this.#node.propose(bytes, now);
+    const first = this.node.propose(bytes, now);
     if (!first.accepted) return { refused: reasonOf(first.reason) };
     // Raft's membership changes as soon as its entry is appended. So a user who isn't root gets none: the command alone is refused when applied.
-    if (this.#authOf().refusalOfRootWork(command.by) !== undefined) return { term: first.term };
-    const second = this.#node.proposeMembership(changes, now);
+    if (this.authOf().refusalOfRootWork(command.by) !== undefined) return { term: first.term };
+    const second = this.node.proposeMembership(changes, now);
     return second.accepted ? { term: second.term } : { refused: reasonOf(second.reason) };
   }
 
-  #refusedByRaft(changes: readonly MembershipChange[]): RefusedBy | undefined {
-    const refusal = this.#node.refusalOfMembership(changes);
+  private refusedByRaft(changes: readonly MembershipChange[]): RefusedBy | undefined {
+    const refusal = this.node.refusalOfMembership(changes);
     return refusal && reasonOf(refusal.reason);
   }
 
-  #refuse(
+  private refuse(
     to: NodeId,
     answer: { term: Term; incarnation: number; batch: number; refusals: readonly { id: number; reason: RefusedBy }[] },
   ): void {
-    this.#outbox.messages.push({ type: "ProposalsRefused", from: this.#self, to, ...answer });
+    this.outbox.messages.push({ type: "ProposalsRefused", from: this.self, to, ...answer });
   }
 
-  #enterTerm(term: Term): void {
-    if (this.#term === term) return;
-    this.#term = term;
-    this.#lastBatch.clear();
+  private enterTerm(term: Term): void {
+    if (this.term === term) return;
+    this.term = term;
+    this.lastBatch.clear();
   }
 }
 

@@ -45,90 +45,87 @@ interface Pending extends Claim {
 }
 
 export class Proposals {
-  readonly #shared: Shared;
-  readonly #log: LeaderLog;
-  readonly #pending = new TransientMap<RequestId, Pending>();
-  #pendingBytes = 0;
-  #waiting: Pending[] = [];
-  #lastNumber = 0;
-  #lastBatch = 0;
+  private readonly shared: Shared;
+  private readonly log: LeaderLog;
+  private readonly pending = new TransientMap<RequestId, Pending>();
+  private pendingBytes = 0;
+  private waiting: Pending[] = [];
+  private lastNumber = 0;
+  private lastBatch = 0;
   /** The leader refused. Nothing is sent until the next tick, or a new leader. */
-  #isHeldBack = false;
+  private isHeldBack = false;
   /** The leader at the last turn. */
-  #leader: NodeId | undefined;
-  #leaderTerm: Term = 0;
+  private leader: NodeId | undefined;
+  private leaderTerm: Term = 0;
   /** The bytes that all proposals of this replica share. */
-  readonly #origin: Uint8Array;
+  private readonly origin: Uint8Array;
 
   constructor(shared: Shared, log: LeaderLog) {
-    this.#shared = shared;
-    this.#log = log;
-    this.#origin = this.#encode({ type: "lease-revoke", id: 0n }).bytes.slice(ORIGIN_FROM, ORIGIN_TO);
+    this.shared = shared;
+    this.log = log;
+    this.origin = this.encode({ type: "lease-revoke", id: 0n }).bytes.slice(ORIGIN_FROM, ORIGIN_TO);
   }
 
   /** Proposals without an outcome. */
   get count(): number {
-    return this.#pending.size;
+    return this.pending.size;
   }
 
   /** Encodes a command and queues it for the leader. `isSilent`: no one waits for its outcome. */
   enqueue(requested: MemberCommand, { isSilent = false } = {}): ProposeResult {
-    const { config, limits, cluster } = this.#shared;
+    const { config, limits, cluster } = this.shared;
     const command = commandAt(cluster().version, requested);
     if (command === undefined) return { accepted: false, reason: "unsupported-by-members" };
-    const { number: id, bytes } = this.#encode(command);
+    const { number: id, bytes } = this.encode(command);
     if (bytes.length > config.commandBytesMax) return { accepted: false, reason: "too-large" };
-    if (
-      this.#pending.size >= limits.pendingProposalsMax ||
-      this.#pendingBytes + bytes.length > limits.pendingBytesMax
-    ) {
+    if (this.pending.size >= limits.pendingProposalsMax || this.pendingBytes + bytes.length > limits.pendingBytesMax) {
       return { accepted: false, reason: "too-many-requests" };
     }
     const pending: Pending = { id, command, bytes, term: 0, batch: 0, isSilent };
-    this.#pending.set(id, pending);
-    this.#pendingBytes += bytes.length;
-    this.#waiting.push(pending);
+    this.pending.set(id, pending);
+    this.pendingBytes += bytes.length;
+    this.waiting.push(pending);
     return { accepted: true, id };
   }
 
   /** For the leader's own commands: appends immediately, or not at all. `version`: what all members support. */
-  appendOwn(requested: MemberCommand, now: number, { version = this.#shared.cluster().version } = {}): boolean {
+  appendOwn(requested: MemberCommand, now: number, { version = this.shared.cluster().version } = {}): boolean {
     const command = commandAt(version, requested);
-    return command !== undefined && !("refused" in this.#log.append(this.#encode(command).bytes, command, now));
+    return command !== undefined && !("refused" in this.log.append(this.encode(command).bytes, command, now));
   }
 
   abandon(id: RequestId): "withdrawn" | "unknown" {
-    const pending = this.#pending.get(id);
+    const pending = this.pending.get(id);
     if (pending === undefined) return "unknown";
-    this.#forget(pending);
+    this.forget(pending);
     if (pending.term !== 0) return "unknown";
-    this.#waiting = this.#waiting.filter((other) => other !== pending);
+    this.waiting = this.waiting.filter((other) => other !== pending);
     return "withdrawn";
   }
 
   /** Gives the queue to the leader, if one is known and this member has its final place in the cluster. Called once per turn. */
   giveToLeader(now: number): void {
-    const { self, node, cluster, watchable, limits } = this.#shared;
+    const { self, node, cluster, watchable, limits } = this.shared;
     const { role, leader, term } = node;
-    if (leader !== this.#leader || term !== this.#leaderTerm) this.#isHeldBack = false;
-    this.#leader = leader;
-    this.#leaderTerm = term;
-    if (this.#waiting.length === 0 || this.#isHeldBack || !cluster().hasPlace(self.node)) return;
+    if (leader !== this.leader || term !== this.leaderTerm) this.isHeldBack = false;
+    this.leader = leader;
+    this.leaderTerm = term;
+    if (this.waiting.length === 0 || this.isHeldBack || !cluster().hasPlace(self.node)) return;
     // The log is quicker than the engine. Without this wait, their difference would fill the memory.
     if (watchable.store.unflushedBytes > limits.unflushedBytesMax) return;
-    if (role === "leader") this.#appendToLog(now);
-    else if (leader !== undefined) this.#forwardToLeader(leader);
+    if (role === "leader") this.appendToLog(now);
+    else if (leader !== undefined) this.forwardToLeader(leader);
   }
 
   tick(): void {
-    this.#isHeldBack = false;
+    this.isHeldBack = false;
   }
 
   /** Removes and returns the pending proposal that has these bytes; undefined if they aren't this replica's own. */
   claim(bytes: Uint8Array): Claim | undefined {
-    if (this.#pending.size === 0 || !this.#isOwn(bytes)) return undefined;
-    const pending = this.#pending.get(uint64(viewOf(bytes), ORIGIN_TO));
-    if (pending !== undefined) this.#forget(pending);
+    if (this.pending.size === 0 || !this.isOwn(bytes)) return undefined;
+    const pending = this.pending.get(uint64(viewOf(bytes), ORIGIN_TO));
+    if (pending !== undefined) this.forget(pending);
     return pending;
   }
 
@@ -137,53 +134,53 @@ export class Proposals {
    * applied by now, or never will be. Those are proposed again.
    */
   termBegan(term: Term): void {
-    for (const pending of this.#pending.values()) {
+    for (const pending of this.pending.values()) {
       if (pending.term === 0 || pending.term >= term) continue;
       pending.term = 0;
-      this.#waiting.push(pending);
+      this.waiting.push(pending);
     }
   }
 
   /** The leader of a term did not append these. */
   refusedByLeader({ term, incarnation, batch, refusals }: ProposalsRefused): void {
-    if (incarnation !== this.#shared.self.incarnation) return;
+    if (incarnation !== this.shared.self.incarnation) return;
     for (const { id, reason } of refusals) {
-      const pending = this.#pending.get(id);
+      const pending = this.pending.get(id);
       if (pending?.term !== term || pending.batch !== batch) continue;
-      if (reason === "not-leader") this.#requeue(pending);
-      else this.#refuse(pending, reason);
+      if (reason === "not-leader") this.requeue(pending);
+      else this.refuse(pending, reason);
     }
   }
 
   /** A snapshot has replaced a part of the log. It may contain the proposals that a leader had received. */
   snapshotInstalled(): void {
-    for (const pending of [...this.#pending.values()].filter(({ term }) => term !== 0)) {
-      this.#forget(pending);
-      if (!pending.isSilent) this.#shared.outbox.outcomes.push({ type: "indeterminate", id: pending.id });
+    for (const pending of [...this.pending.values()].filter(({ term }) => term !== 0)) {
+      this.forget(pending);
+      if (!pending.isSilent) this.shared.outbox.outcomes.push({ type: "indeterminate", id: pending.id });
     }
   }
 
-  #appendToLog(now: number): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
+  private appendToLog(now: number): void {
+    const waiting = this.waiting;
+    this.waiting = [];
     for (const pending of waiting) {
-      if (!this.#pending.has(pending.id)) continue;
-      const appended = this.#log.append(pending.bytes, pending.command, now);
+      if (!this.pending.has(pending.id)) continue;
+      const appended = this.log.append(pending.bytes, pending.command, now);
       if (!("refused" in appended)) pending.term = appended.term;
-      else if (appended.refused === "not-leader") this.#requeue(pending);
-      else this.#refuse(pending, appended.refused);
+      else if (appended.refused === "not-leader") this.requeue(pending);
+      else this.refuse(pending, appended.refused);
     }
   }
 
-  #forwardToLeader(to: NodeId): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    const { self, node, outbox } = this.#shared;
+  private forwardToLeader(to: NodeId): void {
+    const waiting = this.waiting;
+    this.waiting = [];
+    const { self, node, outbox } = this.shared;
     const { node: from, incarnation } = self;
     const { term } = node;
     for (let at = 0; at < waiting.length; ) {
       const proposals: Uint8Array[] = [];
-      const batch = ++this.#lastBatch;
+      const batch = ++this.lastBatch;
       for (let bytes = 0; at < waiting.length && bytes < FORWARDED_BYTES_MAX; at++) {
         const pending = waiting[at];
         if (pending === undefined) break;
@@ -196,30 +193,30 @@ export class Proposals {
     }
   }
 
-  #requeue(pending: Pending): void {
+  private requeue(pending: Pending): void {
     pending.term = 0;
-    this.#waiting.push(pending);
-    this.#isHeldBack = true;
+    this.waiting.push(pending);
+    this.isHeldBack = true;
   }
 
-  #refuse(pending: Pending, reason: ProposalRefusal): void {
-    this.#forget(pending);
-    if (!pending.isSilent) this.#shared.outbox.outcomes.push({ type: "refused", id: pending.id, reason });
+  private refuse(pending: Pending, reason: ProposalRefusal): void {
+    this.forget(pending);
+    if (!pending.isSilent) this.shared.outbox.outcomes.push({ type: "refused", id: pending.id, reason });
   }
 
-  #forget(pending: Pending): void {
-    this.#pending.delete(pending.id);
-    this.#pendingBytes -= pending.bytes.length;
+  private forget(pending: Pending): void {
+    this.pending.delete(pending.id);
+    this.pendingBytes -= pending.bytes.length;
   }
 
-  #isOwn(bytes: Uint8Array): boolean {
-    for (let at = ORIGIN_FROM; at < ORIGIN_TO; at++) if (bytes[at] !== this.#origin[at - ORIGIN_FROM]) return false;
+  private isOwn(bytes: Uint8Array): boolean {
+    for (let at = ORIGIN_FROM; at < ORIGIN_TO; at++) if (bytes[at] !== this.origin[at - ORIGIN_FROM]) return false;
     return true;
   }
 
-  #encode(command: MemberCommand): { readonly number: number; readonly bytes: Uint8Array } {
-    const number = ++this.#lastNumber;
-    const { member, incarnation } = this.#shared.self;
+  private encode(command: MemberCommand): { readonly number: number; readonly bytes: Uint8Array } {
+    const number = ++this.lastNumber;
+    const { member, incarnation } = this.shared.self;
     return { number, bytes: encodeProposal({ member, incarnation, number }, command) };
   }
 }

@@ -23,25 +23,25 @@ const RETRY_TICKS = 10;
  * other members use up its memory: it can't refuse what is committed.
  */
 export class Space {
-  readonly #shared: Shared;
-  readonly #proposals: Proposals;
-  #ticksUntilRetry = 0;
+  private readonly shared: Shared;
+  private readonly proposals: Proposals;
+  private ticksUntilRetry = 0;
 
   constructor(shared: Shared, proposals: Proposals) {
-    this.#shared = shared;
-    this.#proposals = proposals;
+    this.shared = shared;
+    this.proposals = proposals;
   }
 
   tick(): void {
-    if (this.#ticksUntilRetry > 0) this.#ticksUntilRetry--;
-    if (this.#isMemoryFull && !this.awaitsCompaction) this.#raiseAlarm();
+    if (this.ticksUntilRetry > 0) this.ticksUntilRetry--;
+    if (this.isMemoryFull && !this.awaitsCompaction) this.raiseAlarm();
   }
 
   /** The memory that is left for a second store, received from the leader. */
   get spareBytes(): number {
-    const { memoryBytesMax } = this.#shared.limits;
+    const { memoryBytesMax } = this.shared.limits;
     if (memoryBytesMax === 0) return Number.POSITIVE_INFINITY;
-    return STORE_SHARE * memoryBytesMax - this.#shared.watchable.store.memoryBytes;
+    return STORE_SHARE * memoryBytesMax - this.shared.watchable.store.memoryBytes;
   }
 
   /**
@@ -49,9 +49,9 @@ export class Space {
    * would hold the old keys and the new ones together, which the leader never did. Under the alarm no entry adds keys.
    */
   get awaitsCompaction(): boolean {
-    const { store } = this.#shared.watchable;
+    const { store } = this.shared.watchable;
     if (!store.isCompacting || store.isCompactionHeld) return false;
-    return this.#isMemoryFull && !this.#shared.cluster().hasAlarm("nospace");
+    return this.isMemoryFull && !this.shared.cluster().hasAlarm("nospace");
   }
 
   /**
@@ -59,41 +59,41 @@ export class Space {
    * any number of keys, and deletions that fit one at a time may follow each other in the log.
    */
   get hasTooManyRows(): boolean {
-    const { memoryBytesMax } = this.#shared.limits;
-    const { pendingWrites, memoryBytes } = this.#shared.watchable.store;
+    const { memoryBytesMax } = this.shared.limits;
+    const { pendingWrites, memoryBytes } = this.shared.watchable.store;
     return memoryBytesMax > 0 && pendingWrites * DELETION_BYTES > ROWS_SHARE * (memoryBytesMax - memoryBytes);
   }
 
   /** Why a command isn't proposed. */
   refusalOf(command: MemberCommand): "no-space" | "too-many-deletions" | undefined {
-    if (this.#areTooMany(rangesDeletedBy(command))) return "too-many-deletions";
+    if (this.areTooMany(rangesDeletedBy(command))) return "too-many-deletions";
     const needed = spaceFor(command);
     if (needed === 0) return undefined;
-    const { quotaBytes } = this.#shared.limits;
-    const isQuotaReached = quotaBytes > 0 && this.#shared.watchable.store.sizeBytes + needed >= quotaBytes;
-    if (!isQuotaReached && !this.#isMemoryFull) return undefined;
-    this.#raiseAlarm();
+    const { quotaBytes } = this.shared.limits;
+    const isQuotaReached = quotaBytes > 0 && this.shared.watchable.store.sizeBytes + needed >= quotaBytes;
+    if (!isQuotaReached && !this.isMemoryFull) return undefined;
+    this.raiseAlarm();
     return "no-space";
   }
 
   /** Counts the keys only if there may be too many. */
-  #areTooMany(ranges: readonly DeleteRangeRequest[]): boolean {
-    const { memoryBytesMax } = this.#shared.limits;
-    const { store } = this.#shared.watchable;
+  private areTooMany(ranges: readonly DeleteRangeRequest[]): boolean {
+    const { memoryBytesMax } = this.shared.limits;
+    const { store } = this.shared.watchable;
     const deletionsMax = (memoryBytesMax - store.memoryBytes) / DELETION_BYTES;
     if (ranges.length === 0 || memoryBytesMax === 0 || store.liveKeys <= deletionsMax) return false;
     return ranges.reduce((sum, range) => sum + store.countKeys(range), 0) > Math.max(1, deletionsMax);
   }
 
-  get #isMemoryFull(): boolean {
+  private get isMemoryFull(): boolean {
     return this.spareBytes <= 0;
   }
 
-  #raiseAlarm(): void {
-    if (this.#ticksUntilRetry > 0 || this.#shared.cluster().hasAlarm("nospace")) return;
-    this.#ticksUntilRetry = RETRY_TICKS;
-    const alarm = { memberId: this.#shared.self.member, type: "nospace" } as const;
-    this.#proposals.enqueue({ type: "alarm", action: "activate", alarm, by: "cluster" }, { isSilent: true });
+  private raiseAlarm(): void {
+    if (this.ticksUntilRetry > 0 || this.shared.cluster().hasAlarm("nospace")) return;
+    this.ticksUntilRetry = RETRY_TICKS;
+    const alarm = { memberId: this.shared.self.member, type: "nospace" } as const;
+    this.proposals.enqueue({ type: "alarm", action: "activate", alarm, by: "cluster" }, { isSilent: true });
   }
 }
 

@@ -18,19 +18,19 @@ export class HeaderBlockError extends Error {
 
 /** The decoder of one direction of one connection. */
 export class HeaderDecoder {
-  readonly #listBytesMax: number;
+  private readonly listBytesMax: number;
   /** Newest first. */
-  #dynamic: ReceivedField[] = [];
-  #dynamicBytes = 0;
-  #tableBytesMax = TABLE_BYTES_MAX;
-  #bytes: Uint8Array = new Uint8Array(0);
-  #at = 0;
+  private dynamic: ReceivedField[] = [];
+  private dynamicBytes = 0;
+  private tableBytesMax = TABLE_BYTES_MAX;
+  private bytes: Uint8Array = new Uint8Array(0);
+  private at = 0;
   /** The last block, unless it changed the table. Clients that don't use the table send the same one for call after call. */
-  #last: { readonly block: Uint8Array; readonly fields: readonly ReceivedField[] } | undefined;
-  #isTableChanged = false;
+  private last: { readonly block: Uint8Array; readonly fields: readonly ReceivedField[] } | undefined;
+  private isTableChanged = false;
 
   constructor({ listBytesMax }: { readonly listBytesMax: number }) {
-    this.#listBytesMax = listBytesMax;
+    this.listBytesMax = listBytesMax;
   }
 
   /**
@@ -38,80 +38,80 @@ export class HeaderDecoder {
    * Throws HeaderBlockError.
    */
   decode(block: Uint8Array): readonly ReceivedField[] | undefined {
-    if (this.#last !== undefined && isSameBytes(this.#last.block, block)) return this.#last.fields;
-    this.#last = undefined;
-    this.#isTableChanged = false;
-    const fields = this.#fieldsOf(block);
-    if (fields !== undefined && !this.#isTableChanged) this.#last = { block: new Uint8Array(block), fields };
+    if (this.last !== undefined && isSameBytes(this.last.block, block)) return this.last.fields;
+    this.last = undefined;
+    this.isTableChanged = false;
+    const fields = this.fieldsOf(block);
+    if (fields !== undefined && !this.isTableChanged) this.last = { block: new Uint8Array(block), fields };
     return fields;
   }
 
-  #fieldsOf(block: Uint8Array): readonly ReceivedField[] | undefined {
-    this.#bytes = block;
-    this.#at = 0;
+  private fieldsOf(block: Uint8Array): readonly ReceivedField[] | undefined {
+    this.bytes = block;
+    this.at = 0;
     const fields: ReceivedField[] = [];
     let listBytes = 0;
-    while (this.#at < block.length) {
-      const field = this.#representation(listBytes === 0);
+    while (this.at < block.length) {
+      const field = this.representation(listBytes === 0);
       if (field === undefined) continue;
       listBytes += sizeOf(field);
-      if (listBytes <= this.#listBytesMax) fields.push(field);
+      if (listBytes <= this.listBytesMax) fields.push(field);
     }
-    return listBytes <= this.#listBytesMax ? fields : undefined;
+    return listBytes <= this.listBytesMax ? fields : undefined;
   }
 
   /** One representation (§6); undefined when it only changed the size of the table. */
-  #representation(isFirst: boolean): ReceivedField | undefined {
-    const first = this.#bytes[this.#at] ?? 0;
-    if (first >= 0x80) return this.#field(this.#integer(7));
-    if (first >= 0x40) return this.#remember(this.#literal(6));
-    if (first < 0x20) return this.#literal(4);
+  private representation(isFirst: boolean): ReceivedField | undefined {
+    const first = this.bytes[this.at] ?? 0;
+    if (first >= 0x80) return this.field(this.integer(7));
+    if (first >= 0x40) return this.remember(this.literal(6));
+    if (first < 0x20) return this.literal(4);
     if (!isFirst) throw new HeaderBlockError("the size of the table changes within a block");
-    this.#resize(this.#integer(5));
+    this.resize(this.integer(5));
     return undefined;
   }
 
-  #literal(prefixBits: number): ReceivedField {
-    const index = this.#integer(prefixBits);
-    const name = index === 0 ? this.#text() : this.#field(index).name;
-    return receivedField(name, this.#text());
+  private literal(prefixBits: number): ReceivedField {
+    const index = this.integer(prefixBits);
+    const name = index === 0 ? this.text() : this.field(index).name;
+    return receivedField(name, this.text());
   }
 
-  #field(index: number): ReceivedField {
-    const field = STATIC_FIELDS[index - 1] ?? this.#dynamic[index - STATIC_FIELDS.length - 1];
+  private field(index: number): ReceivedField {
+    const field = STATIC_FIELDS[index - 1] ?? this.dynamic[index - STATIC_FIELDS.length - 1];
     if (field === undefined) throw new HeaderBlockError(`there is no header field ${index}`);
     return field;
   }
 
-  #remember(field: ReceivedField): ReceivedField {
-    this.#dynamic.unshift(field);
-    this.#dynamicBytes += sizeOf(field);
-    this.#evict();
+  private remember(field: ReceivedField): ReceivedField {
+    this.dynamic.unshift(field);
+    this.dynamicBytes += sizeOf(field);
+    this.evict();
     return field;
   }
 
-  #resize(bytesMax: number): void {
+  private resize(bytesMax: number): void {
     if (bytesMax > TABLE_BYTES_MAX) throw new HeaderBlockError(`a table of ${bytesMax} bytes was not allowed`);
-    this.#tableBytesMax = bytesMax;
-    this.#evict();
+    this.tableBytesMax = bytesMax;
+    this.evict();
   }
 
-  #evict(): void {
-    this.#isTableChanged = true;
-    while (this.#dynamicBytes > this.#tableBytesMax) {
-      const oldest = this.#dynamic.pop();
-      if (oldest !== undefined) this.#dynamicBytes -= sizeOf(oldest);
+  private evict(): void {
+    this.isTableChanged = true;
+    while (this.dynamicBytes > this.tableBytesMax) {
+      const oldest = this.dynamic.pop();
+      if (oldest !== undefined) this.dynamicBytes -= sizeOf(oldest);
     }
   }
 
   /** §5.1: a number of which the first `prefixBits` bits are in the present byte. */
-  #integer(prefixBits: number): number {
+  private integer(prefixBits: number): number {
     const mask = (1 << prefixBits) - 1;
-    const prefix = this.#byte() & mask;
+    const prefix = this.byte() & mask;
     if (prefix < mask) return prefix;
     let value = mask;
     for (let shift = 0; shift <= 21; shift += 7) {
-      const byte = this.#byte();
+      const byte = this.byte();
       value += (byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }
@@ -119,22 +119,22 @@ export class HeaderDecoder {
   }
 
   /** §5.2. */
-  #text(): string {
-    const isHuffman = (this.#bytes[this.#at] ?? 0) >= 0x80;
-    const length = this.#integer(7);
-    const from = this.#at;
+  private text(): string {
+    const isHuffman = (this.bytes[this.at] ?? 0) >= 0x80;
+    const length = this.integer(7);
+    const from = this.at;
     const to = from + length;
-    if (to > this.#bytes.length) throw new HeaderBlockError("a text reaches beyond its block");
-    this.#at = to;
-    const text = isHuffman ? decodeHuffman(this.#bytes, { from, to }) : latin1(this.#bytes, { from, to });
+    if (to > this.bytes.length) throw new HeaderBlockError("a text reaches beyond its block");
+    this.at = to;
+    const text = isHuffman ? decodeHuffman(this.bytes, { from, to }) : latin1(this.bytes, { from, to });
     if (text === undefined) throw new HeaderBlockError("a text is not in the Huffman code");
     return text;
   }
 
-  #byte(): number {
-    const byte = this.#bytes[this.#at];
+  private byte(): number {
+    const byte = this.bytes[this.at];
     if (byte === undefined) throw new HeaderBlockError("the block ends within a field");
-    this.#at++;
+    this.at++;
     return byte;
   }
 }

@@ -66,46 +66,46 @@ export interface WatchSessionOptions extends Pick<ApiOptions, "requestBytesMax" 
 
 /** Serves the watchers of one stream. Events that the client hasn't read stay in the datastore, so a slow client needs no memory here. */
 export class WatchSession {
-  readonly #member: Member;
-  readonly #options: WatchSessionOptions;
-  readonly #stream: WatchStream;
-  readonly #byStoreId = new Map<number, Watched>();
-  readonly #storeIds = new Map<bigint, number>();
-  #nextId = 0n;
-  #flushing = false;
-  #closed = false;
-  #progressTimer: NodeJS.Timeout | undefined;
-  readonly #stopListening: () => void;
+  private readonly member: Member;
+  private readonly options: WatchSessionOptions;
+  private readonly stream: WatchStream;
+  private readonly byStoreId = new Map<number, Watched>();
+  private readonly storeIds = new Map<bigint, number>();
+  private nextId = 0n;
+  private flushing = false;
+  private closed = false;
+  private progressTimer: NodeJS.Timeout | undefined;
+  private readonly stopListening: () => void;
 
   constructor(member: Member, options: WatchSessionOptions) {
-    this.#member = member;
-    this.#options = options;
-    this.#stream = member.watchable.openStream({
-      onResponses: () => void this.#flush(),
+    this.member = member;
+    this.options = options;
+    this.stream = member.watchable.openStream({
+      onResponses: () => void this.flush(),
       encode: encodeChunks,
     });
-    this.#stopListening = member.onUsersChange(() => this.#endForbidden());
+    this.stopListening = member.onUsersChange(() => this.endForbidden());
   }
 
   /** Ends the session when the call is cancelled, and then resolves. */
   endWith(call: Call): Promise<void> {
     return new Promise((resolve) => {
       call.onCancel(() => {
-        this.#closed = true;
-        this.#stream.close();
-        clearInterval(this.#progressTimer);
-        this.#stopListening();
+        this.closed = true;
+        this.stream.close();
+        clearInterval(this.progressTimer);
+        this.stopListening();
         resolve();
       });
     });
   }
 
   create(request: WatchCreateRequest): void {
-    if (this.#closed) return;
-    const refusal = this.#refusalOf(request); // from this turn on, #endForbidden sees every change
+    if (this.closed) return;
+    const refusal = this.refusalOf(request); // from this turn on, #endForbidden sees every change
     if (refusal !== undefined) return this.refuse(watchRefusalText(refusal));
     const { watchId, startRevision, filters, prevKv, key, rangeEnd } = request;
-    const watcher = this.#stream.watch({
+    const watcher = this.stream.watch({
       key,
       rangeEnd,
       startRevision: Number(startRevision),
@@ -114,163 +114,163 @@ export class WatchSession {
       noDelete: filters.includes(NODELETE),
     });
     // As in etcd, an empty range is reported before a duplicate id.
-    const created = "refused" in watcher || !this.#isTaken(watchId) ? watcher : this.#refuseDuplicate(watcher.watchId);
+    const created = "refused" in watcher || !this.isTaken(watchId) ? watcher : this.refuseDuplicate(watcher.watchId);
     if ("refused" in created) return this.refuse(CREATE_REFUSALS[created.refused as keyof typeof CREATE_REFUSALS]);
-    const id = watchId !== 0n ? watchId : this.#freeId();
+    const id = watchId !== 0n ? watchId : this.freeId();
     const { fragment, progressNotify } = request;
-    this.#byStoreId.set(created.watchId, {
+    this.byStoreId.set(created.watchId, {
       id: watchIdOf(id),
       fragment,
       progressNotify,
       watches: { key, rangeEnd },
       isQuiet: true,
     });
-    this.#storeIds.set(id, created.watchId);
-    if (progressNotify) this.#progressTimer ??= this.#startProgress();
-    this.#options.responses.send({ header: headerOf(this.#member), watchId: id, created: true });
+    this.storeIds.set(id, created.watchId);
+    if (progressNotify) this.progressTimer ??= this.startProgress();
+    this.options.responses.send({ header: headerOf(this.member), watchId: id, created: true });
   }
 
   /** The watcher isn't created. */
   refuse(cancelReason: string): void {
-    const header = headerOf(this.#member);
-    this.#options.responses.send({ header, watchId: NO_WATCHER, created: true, canceled: true, cancelReason });
+    const header = headerOf(this.member);
+    this.options.responses.send({ header, watchId: NO_WATCHER, created: true, canceled: true, cancelReason });
   }
 
   /** An unknown id is ignored, as in etcd. */
   cancel(watchId: bigint): void {
-    const storeId = this.#storeIds.get(watchId);
+    const storeId = this.storeIds.get(watchId);
     if (storeId === undefined) return;
-    this.#stream.cancel(storeId);
-    this.#byStoreId.delete(storeId);
-    this.#storeIds.delete(watchId);
-    this.#options.responses.send({ header: headerOf(this.#member), watchId, canceled: true });
+    this.stream.cancel(storeId);
+    this.byStoreId.delete(storeId);
+    this.storeIds.delete(watchId);
+    this.options.responses.send({ header: headerOf(this.member), watchId, canceled: true });
   }
 
   /** Notifies the client of its progress, if all its watchers are synced. */
   progress(): void {
-    this.#stream.progress();
+    this.stream.progress();
   }
 
   /** Permissions have changed: ends the watchers whose keys the client may not read any more. */
-  #endForbidden(): void {
-    const { responses } = this.#options;
-    for (const [storeId, { id, watches }] of this.#byStoreId) {
-      const refusal = this.#refusalOf(watches);
+  private endForbidden(): void {
+    const { responses } = this.options;
+    for (const [storeId, { id, watches }] of this.byStoreId) {
+      const refusal = this.refusalOf(watches);
       if (refusal === undefined) continue;
-      this.#stream.cancel(storeId);
-      this.#byStoreId.delete(storeId);
+      this.stream.cancel(storeId);
+      this.byStoreId.delete(storeId);
       const cancelReason = watchRefusalText(refusal);
-      responses.send({ header: headerOf(this.#member), watchId: id.value, canceled: true, cancelReason });
+      responses.send({ header: headerOf(this.member), watchId: id.value, canceled: true, cancelReason });
     }
   }
 
-  #refusalOf(watches: Watched["watches"]): AuthRefusal | undefined {
-    const { auth } = this.#member;
-    return auth.refusalOf(currentSigner(this.#options.call, auth), readOf(watches));
+  private refusalOf(watches: Watched["watches"]): AuthRefusal | undefined {
+    const { auth } = this.member;
+    return auth.refusalOf(currentSigner(this.options.call, auth), readOf(watches));
   }
 
-  #isTaken(watchId: bigint): boolean {
-    return watchId !== 0n && this.#storeIds.has(watchId);
+  private isTaken(watchId: bigint): boolean {
+    return watchId !== 0n && this.storeIds.has(watchId);
   }
 
-  #refuseDuplicate(storeId: number): WatchCreated {
-    this.#stream.cancel(storeId);
+  private refuseDuplicate(storeId: number): WatchCreated {
+    this.stream.cancel(storeId);
     return { refused: "duplicate-watch-id" };
   }
 
-  #freeId(): bigint {
-    while (this.#storeIds.has(this.#nextId)) this.#nextId++;
-    return this.#nextId++;
+  private freeId(): bigint {
+    while (this.storeIds.has(this.nextId)) this.nextId++;
+    return this.nextId++;
   }
 
-  #startProgress(): NodeJS.Timeout {
-    const { progressNotifyMs } = this.#options;
+  private startProgress(): NodeJS.Timeout {
+    const { progressNotifyMs } = this.options;
     const everyMs = Math.min(progressNotifyMs * (1 + Math.random() / 10), TIMER_MS_MAX);
-    const timer = setInterval(() => this.#notifyProgress(), everyMs);
+    const timer = setInterval(() => this.notifyProgress(), everyMs);
     timer.unref();
     return timer;
   }
 
-  #notifyProgress(): void {
-    for (const [storeId, watched] of this.#byStoreId) {
+  private notifyProgress(): void {
+    for (const [storeId, watched] of this.byStoreId) {
       if (!watched.progressNotify) continue;
-      if (watched.isQuiet) this.#stream.progress(storeId);
+      if (watched.isQuiet) this.stream.progress(storeId);
       watched.isQuiet = true;
     }
   }
 
   /** Sends what the datastore has queued, as fast as the client reads. */
-  async #flush(): Promise<void> {
-    if (this.#flushing) return;
-    this.#flushing = true;
+  private async flush(): Promise<void> {
+    if (this.flushing) return;
+    this.flushing = true;
     await undefined; // everything that one turn brings goes together
-    const { responses } = this.#options;
-    while (!this.#closed && this.#stream.hasResponses) {
+    const { responses } = this.options;
+    while (!this.closed && this.stream.hasResponses) {
       if (!responses.hasRoom) await responses.room();
-      if (this.#closed) break;
-      for (const next of inSeries(batched(this.#stream.take()))) {
+      if (this.closed) break;
+      for (const next of inSeries(batched(this.stream.take()))) {
         // What was taken waits here: at most one stream's worth of bytes.
         if (!responses.hasRoom) await responses.room();
         if (!("type" in next)) {
           if (next.some(({ events }) => events.length > EVENTS_AT_ONCE)) await inTurns(encodeAhead(next));
-          this.#tellEvents(next);
+          this.tellEvents(next);
         } else if (next.type === "events") {
           await inTurns(encodeAhead([next]));
-          this.#tellLong(next);
-        } else this.#tell(next);
+          this.tellLong(next);
+        } else this.tell(next);
       }
     }
-    this.#flushing = false;
+    this.flushing = false;
   }
 
-  #tell(response: Exclude<WatchResponse, EventsResponse>): void {
-    const { responses } = this.#options;
-    const watched = this.#byStoreId.get(response.watchId);
+  private tell(response: Exclude<WatchResponse, EventsResponse>): void {
+    const { responses } = this.options;
+    const watched = this.byStoreId.get(response.watchId);
     if (response.type === "progress") {
       // Without an id it would speak for all watchers, including unsynced ones.
       const watchId = response.watchId === ALL_WATCHERS ? NO_WATCHER : watched?.id.value;
-      if (watchId !== undefined) responses.send({ header: headerOf(this.#member, response.revision), watchId });
+      if (watchId !== undefined) responses.send({ header: headerOf(this.member, response.revision), watchId });
       return;
     }
     if (watched === undefined) return; // cancelled while its response waited
     // As in etcd, the id stays in use until the client cancels the watcher.
-    this.#byStoreId.delete(response.watchId);
+    this.byStoreId.delete(response.watchId);
     const compactRevision = BigInt(response.compactRevision);
-    responses.send({ header: headerOf(this.#member, 0), watchId: watched.id.value, canceled: true, compactRevision });
+    responses.send({ header: headerOf(this.member, 0), watchId: watched.id.value, canceled: true, compactRevision });
   }
 
   /** Sends all fragments in one turn: etcd's Go client drops those that it has when another response comes between them. */
-  #tellLong(response: EventsResponse): void {
-    const watched = this.#byStoreId.get(response.watchId);
+  private tellLong(response: EventsResponse): void {
+    const watched = this.byStoreId.get(response.watchId);
     if (watched === undefined) return; // cancelled while its response waited
     watched.isQuiet = false;
-    const header = headerNumbers(this.#member, response.storeRevision);
-    const parts = watched.fragment ? fragmentResponse(response, this.#fragmentBytesMax) : [response];
+    const header = headerNumbers(this.member, response.storeRevision);
+    const parts = watched.fragment ? fragmentResponse(response, this.fragmentBytesMax) : [response];
     for (const { fragment, events, rest = [] } of parts)
-      this.#options.responses.send(encodeWithChunks({ header, watchId: watched.id, fragment, events }, rest));
+      this.options.responses.send(encodeWithChunks({ header, watchId: watched.id, fragment, events }, rest));
   }
 
-  get #fragmentBytesMax(): number {
-    return this.#options.requestBytesMax + OVERHEAD_BYTES;
+  private get fragmentBytesMax(): number {
+    return this.options.requestBytesMax + OVERHEAD_BYTES;
   }
 
-  #tellEvents(series: readonly EventsResponse[]): void {
+  private tellEvents(series: readonly EventsResponse[]): void {
     const told: EventsMessage[] = [];
-    let header = headerNumbers(this.#member, 0);
+    let header = headerNumbers(this.member, 0);
     for (const response of series) {
-      const watched = this.#byStoreId.get(response.watchId);
+      const watched = this.byStoreId.get(response.watchId);
       if (watched === undefined) continue; // cancelled while its response waited
       watched.isQuiet = false;
       if (header.revision !== response.storeRevision) header = { ...header, revision: response.storeRevision };
       const watchId = watched.id;
       if (!watched.fragment) told.push({ header, watchId, fragment: false, events: response.events });
       else {
-        for (const { fragment, events } of fragmentResponse(response, this.#fragmentBytesMax))
+        for (const { fragment, events } of fragmentResponse(response, this.fragmentBytesMax))
           told.push({ header, watchId, fragment, events });
       }
     }
     if (told.length === 0) return;
-    this.#options.responses.sendSeries(
+    this.options.responses.sendSeries(
       new PreparedSeries<Message>({
         messages: () => told.map(eventsMessage),
         delimited: () => encodeEvents(told),
