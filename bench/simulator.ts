@@ -4,8 +4,6 @@ import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
 
-// @ts-expect-error: the bundler is plain JavaScript
-
 const root = path.dirname(import.meta.dirname);
 const outfile = path.join(root, "node_modules", ".cache", "simulator-rows.mjs");
 await build({

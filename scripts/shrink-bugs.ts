@@ -7,6 +7,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
+import { messageOf } from "../src/base/index.ts";
 import { packageVersion } from "../src/cli/package.ts";
 import { formatScenarioFile } from "../src/lab/simulator/scenario-file/index.ts";
 import { plantedBugs } from "../test/mutations/catalogue/index.ts";
@@ -85,7 +86,7 @@ async function measure(bug: PlantedBug): Promise<Row> {
       if (values.keep !== undefined) keep(values.keep, bug, shrunk);
     }
   } catch (error) {
-    return best ?? { bug: bug.name, problem: error instanceof Error ? error.message : String(error) };
+    return best ?? { bug: bug.name, problem: messageOf(error) };
   }
   return best ?? { bug: bug.name, problem: `not found with ${seeds.length} seeds` };
 }

@@ -4,9 +4,9 @@ import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import type { Command } from "commander";
+import { messageOf } from "../base/index.ts";
 import { loadConfig } from "../server/index.ts";
 import { COMMAND_GROUPS } from "./command-groups.ts";
-import { messageOf } from "./flags.ts";
 import { PACKAGE_ROOT } from "./package.ts";
 import { programFor } from "./program.ts";
 

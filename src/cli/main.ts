@@ -11,7 +11,7 @@
 //    output short), 2 a mistake in flags, values or a config, 3 a bug of ours. What the system refuses (a full disk) is one line and 1, too.
 // 5. Results go to stdout, progress and warnings to stderr.
 import { CommanderError } from "commander";
-import { isSystemError, printable, printableLines } from "../base/index.ts";
+import { isSystemError, printable, printableLines, stackOf } from "../base/index.ts";
 import { InputError } from "../platform/input/index.ts";
 import { withBooleanValues, withFlagsBehind } from "./db/leading-flags.ts";
 import { ConfigError } from "./flags.ts";
@@ -45,7 +45,7 @@ function reportError(error: unknown): void {
     process.stderr.write(`keelson: ${printable(error.message)}\n`);
     process.exitCode = 1;
   } else {
-    const trace = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    const trace = stackOf(error);
     process.stderr.write(`keelson: a bug in keelson, please report it:\n${printableLines(trace)}\n`);
     process.exitCode = 3;
   }

@@ -1,7 +1,9 @@
 // A run in this process with a trace file beside it, if one is wanted.
+
+import { messageOf } from "../base/index.ts";
 import { TraceFile } from "../course/log/index.ts";
 import type { FailedCheck, TraceEvent } from "../lab/trace/index.ts";
-import { ConfigError, messageOf } from "./flags.ts";
+import { ConfigError } from "./flags.ts";
 
 /**
  * Runs with a writer of trace events, or without one where `file` is undefined. Throws ConfigError when the file cannot be written at

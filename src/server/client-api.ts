@@ -1,4 +1,6 @@
 // What a member serves on its client ports and on --listen-metrics-urls.
+
+import { stackOf } from "../base/index.ts";
 import {
   type AccessEvent,
   type ApiOptions,
@@ -163,7 +165,7 @@ export class ClientApi {
 function reportClosed(log: Logger): Pick<ClientObserver, "failed" | "closedUnread" | "closedUnfinished"> {
   return {
     failed(error, client) {
-      const text = error instanceof Error ? error.stack : String(error);
+      const text = stackOf(error);
       log.error(
         { client, error: text },
         "internal error while serving a client; its connection was closed. Please report this",

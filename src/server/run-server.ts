@@ -1,5 +1,6 @@
 // Runs a member until a signal or a fatal error ends it.
 import { flushCompileCache } from "node:module";
+import { stackOf } from "../base/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { writeLastLinesAtExit } from "./log/last-lines.ts";
 import { type Logger, openLog } from "./log/log.ts";
@@ -92,7 +93,7 @@ function firstSignal(log: Logger): Promise<void> {
 /** Node would print the error itself, and block if no one reads standard error. */
 function exitAfterBug({ logOutputs }: ServerConfig, log: Logger): void {
   process.on("uncaughtException", (error) => {
-    const trace = error instanceof Error ? error.stack : String(error);
+    const trace = stackOf(error);
     log.fatal({ error: trace }, "internal error, shutting down; please report it");
     if (!logOutputs.some((output) => output === "default" || output === "stderr")) process.stderr.write(`${trace}\n`);
     process.exit(1);

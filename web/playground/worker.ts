@@ -1,4 +1,6 @@
 // Runs the simulator beside the page, so that the page never waits for it.
+
+import { messageOf } from "../../src/base/index.ts";
 import { type Reading, runScenario, SteppedRun } from "../../src/lab/simulator/index.ts";
 import { formatScenarioFile, parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
@@ -60,7 +62,7 @@ function begin({ run, scenario, untilMs, bug }: Extract<Order, { type: "run" }>)
     current = { run, simulated, bug, reachedMs: 0, untilMs };
     plan();
   } catch (error) {
-    tell({ type: "failed", run, reason: error instanceof Error ? error.message : String(error) });
+    tell({ type: "failed", run, reason: messageOf(error) });
   }
 }
 
@@ -85,7 +87,7 @@ function read({ text, file }: Extract<Order, { type: "read" }>): void {
     const { scenario } = parseScenarioFile(text, file);
     tell({ type: "read", scenario, remark: /^\/\/ (.*)/.exec(text)?.[1] ?? "" });
   } catch (error) {
-    tell({ type: "unreadable", reason: error instanceof Error ? error.message : String(error) });
+    tell({ type: "unreadable", reason: messageOf(error) });
   }
 }
 

@@ -1,9 +1,10 @@
 // Finds and reads the configs that a user names: files, the course's own by their names, or all of them.
 import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
+import { messageOf } from "../../base/index.ts";
 import { type LoadedConfig, parseConfig } from "../../course/runner/index.ts";
 import { readTextFile } from "../../platform/input/index.ts";
-import { ConfigError, messageOf } from "../flags.ts";
+import { ConfigError } from "../flags.ts";
 import { PACKAGE_ROOT } from "../package.ts";
 
 /** The course's own configs, in the order in which `all` runs them. */

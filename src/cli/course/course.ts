@@ -3,6 +3,7 @@ import { randomInt } from "node:crypto";
 import { accessSync, constants, existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
+import { messageOf } from "../../base/index.ts";
 import { formatRun, formatSummary, REPORT_FORMATS, type ReportFormat } from "../../course/report/index.ts";
 import {
   buildReplica,
@@ -18,7 +19,7 @@ import {
   seedsFrom,
 } from "../../course/runner/index.ts";
 import { wantsColors } from "../../course/terminal/index.ts";
-import { ConfigError, integer, messageOf } from "../flags.ts";
+import { ConfigError, integer } from "../flags.ts";
 import { manualPage, PACKAGE_ROOT, packageVersion, programName } from "../package.ts";
 import { shellWords } from "../shell-words.ts";
 import { showSite, tracesIn } from "../site/index.ts";

@@ -1,7 +1,8 @@
 // Finds the members of a cluster by the SRV records of a domain, as etcdctl does.
 import { resolveSrv } from "node:dns/promises";
 import { Option } from "commander";
-import { ConfigError, messageOf } from "../flags.ts";
+import { messageOf } from "../../base/index.ts";
+import { ConfigError } from "../flags.ts";
 import { booleanOf } from "./tls-flags.ts";
 
 export interface DiscoveryFlags {

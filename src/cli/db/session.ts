@@ -1,8 +1,8 @@
 // What all commands on a database share: the flags that say where it is and how to print, and the connection while a command runs.
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { printable } from "../../base/index.ts";
+import { messageOf, printable } from "../../base/index.ts";
 import { addressOf, type Connection, EndpointError, IndeterminateError, RpcError } from "../../client/index.ts";
-import { ConfigError, messageOf } from "../flags.ts";
+import { ConfigError } from "../flags.ts";
 import { type ConnectionFlags, connectTo } from "./connect.ts";
 import { cureOfUnreachable, hintLine } from "./cures.ts";
 import { type DiscoveryFlags, discover, discoveryOptions } from "./discovery.ts";

@@ -9,9 +9,10 @@
 //   get greeting --print-value-only
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type Command, CommanderError } from "commander";
+import { messageOf } from "../../base/index.ts";
 import { type Comparison, compare, type Operation, type Relation } from "../../client/index.ts";
 import type { TxnRequestSchema } from "../../protocol/etcd/proto/index.ts";
-import { ConfigError, messageOf } from "../flags.ts";
+import { ConfigError } from "../flags.ts";
 import {
   type DeleteFlags,
   deleteRequestOf,

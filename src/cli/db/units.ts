@@ -1,23 +1,12 @@
 // Durations and sizes as etcdctl reads and prints them.
 import { InvalidArgumentError } from "commander";
-
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-};
-const DURATION = /^(?:\d+(?:\.\d+)?(?:ns|us|µs|ms|s|m|h))+$/;
+import { parseDurationMs } from "../../base/index.ts";
 
 /** Milliseconds from a duration such as 500ms, 5s or 1m30s. */
 export function duration(text: string): number {
-  if (text === "0") return 0;
-  if (!DURATION.test(text)) throw new InvalidArgumentError("Allowed: a duration like 500ms, 5s or 1m30s.");
-  const parts = text.matchAll(/(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h)/g);
-  return [...parts].reduce((sum, [, count, unit]) => sum + Number(count) * (UNIT_MS[unit ?? ""] ?? 0), 0);
+  const ms = parseDurationMs(text);
+  if (ms === undefined) throw new InvalidArgumentError("Allowed: a duration like 500ms, 5s or 1m30s.");
+  return ms;
 }
 
 /** 872.377µs, 1.5ms, 5.000319189s: as Go prints a duration. */

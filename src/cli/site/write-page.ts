@@ -1,8 +1,9 @@
 // Saves what the trace viewer shows as one HTML file.
 import { writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
+import { messageOf } from "../../base/index.ts";
 import { savedPage } from "../../lab/trace/index.ts";
-import { ConfigError, messageOf } from "../flags.ts";
+import { ConfigError } from "../flags.ts";
 import { readSite } from "./site-files.ts";
 
 export interface PageToWrite {

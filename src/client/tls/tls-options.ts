@@ -1,6 +1,7 @@
 // The option `tls` of a client: whom it trusts, and how it proves who it is.
 import { readFileSync } from "node:fs";
 import type { SecureContext } from "node:tls";
+import { messageOf } from "../../base/index.ts";
 import {
   type Certificate,
   CertificateError,
@@ -80,7 +81,7 @@ export function materialOf({ ca, cert, key }: TlsOptions): TlsMaterial {
     });
     return { secureContext, trusted, warnings };
   } catch (error) {
-    const problem = weaknessIn(error) ?? `cannot be used: ${reasonOf(error)}`;
+    const problem = weaknessIn(error) ?? `cannot be used: ${messageOf(error)}`;
     throw new TlsOptionsError("cert", `${subjectOf(cert)} ${problem}`, error);
   }
 }
@@ -102,7 +103,7 @@ function read<T>(option: PemOption, source: PemSource, parse: (text: PemText) =>
   try {
     return parse(typeof source === "string" || source instanceof Uint8Array ? source : readFileSync(source.file));
   } catch (error) {
-    if (!(error instanceof CertificateError)) throw new TlsOptionsError(option, reasonOf(error), error); // it names the file
+    if (!(error instanceof CertificateError)) throw new TlsOptionsError(option, messageOf(error), error); // it names the file
     throw new TlsOptionsError(option, `${subjectOf(source)} ${error.message}${hintFor(source)}`, error);
   }
 }
@@ -115,8 +116,4 @@ function hintFor(source: PemSource): string {
 
 function subjectOf(source: PemSource | undefined): string {
   return typeof source === "object" && "file" in source ? source.file : "the text";
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -3,6 +3,7 @@
 
 import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
+import { messageOf } from "../../base/index.ts";
 import { DEFAULT_FLOOD_LIMITS, FloodGate, type FloodLimits } from "./flood-gate.ts";
 import { LineSplitter } from "./line-splitter.ts";
 import { formatLogLine, LOG_HEADER, type LogLine, type LogRole, type LogSource } from "./log-line.ts";
@@ -179,7 +180,7 @@ export class RunLogWriter {
     try {
       action();
     } catch (error) {
-      this.#failure = error instanceof Error ? error.message : String(error);
+      this.#failure = messageOf(error);
     }
   }
 }

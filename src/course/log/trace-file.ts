@@ -2,6 +2,7 @@
 import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
 import path from "node:path";
 import { gzipSync } from "node:zlib";
+import { messageOf } from "../../base/index.ts";
 import {
   type Keyframe,
   type KeyframePlace,
@@ -84,7 +85,7 @@ export class TraceFile {
       for (let done = 0; done < bytes.length; ) done += writeSync(this.#descriptor, bytes, done);
       this.#written += bytes.length;
     } catch (error) {
-      this.#failure = `${this.#path}: ${error instanceof Error ? error.message : String(error)}`;
+      this.#failure = `${this.#path}: ${messageOf(error)}`;
     }
   }
 }

@@ -4,6 +4,7 @@ import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from "no
 import { hostname } from "node:os";
 import path from "node:path";
 import type { DatabaseSync } from "node:sqlite";
+import { messageOf } from "../../base/index.ts";
 import { StorageError } from "../wal/index.ts";
 import { makeDirectory } from "./directories.ts";
 import { type OlderLock, takeOlderLock } from "./older-lock.ts";
@@ -131,6 +132,6 @@ function holderOf(file: string): string {
 }
 
 function cannotLock(directory: string, cause: unknown): StorageError {
-  const why = cause instanceof Error ? cause.message : String(cause);
+  const why = messageOf(cause);
   return new StorageError(`cannot lock ${directory}: ${why}`, { cause });
 }

@@ -1,7 +1,7 @@
 // The storage engines of a member, by name: a directory of lmdb engines, marked with the member that it belongs to.
 import { readdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
-import { assert } from "../../base/index.ts";
+import { assert, messageOf } from "../../base/index.ts";
 import type { Engines } from "../replica/index.ts";
 import { CorruptionError, type Identity, IncompatibleError, StorageError } from "../wal/index.ts";
 import { makeDirectory, syncNow } from "./directories.ts";
@@ -93,7 +93,7 @@ function attempt<T>(doing: string, act: () => T): T {
   } catch (error) {
     if (error instanceof IncompatibleError || error instanceof CorruptionError || error instanceof StorageError)
       throw error;
-    throw new StorageError(`cannot ${doing}: ${error instanceof Error ? error.message : String(error)}`, {
+    throw new StorageError(`cannot ${doing}: ${messageOf(error)}`, {
       cause: error,
     });
   }

@@ -2,7 +2,7 @@
 import { readdirSync, rmSync } from "node:fs";
 import { rename } from "node:fs/promises";
 import path from "node:path";
-import { assert } from "../../base/index.ts";
+import { assert, messageOf } from "../../base/index.ts";
 import type { Bounds, Engine, EngineView, Row, Table, Write } from "../mvcc/index.ts";
 import { CorruptionError, StorageError } from "../wal/index.ts";
 import { makeDirectory, sync, syncNow } from "./directories.ts";
@@ -249,5 +249,5 @@ function removeOthers(directory: string, generation: number): void {
 
 function storageError(doing: string, cause: unknown): StorageError | CorruptionError {
   if (cause instanceof StorageError || cause instanceof CorruptionError) return cause;
-  return new StorageError(`cannot ${doing}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+  return new StorageError(`cannot ${doing}: ${messageOf(cause)}`, { cause });
 }

@@ -3,7 +3,7 @@ import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from "
 import { dirname } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { type Database, type DatabaseOptions, open, type RootDatabase } from "lmdb";
-import { assert } from "../../base/index.ts";
+import { assert, messageOf } from "../../base/index.ts";
 import type { Bounds, Row, Table, Write } from "../mvcc/index.ts";
 import { CorruptionError, StorageError } from "../wal/index.ts";
 import { mapBytes, requireAddressSpace } from "./address-space.ts";
@@ -86,7 +86,7 @@ export class LmdbFile {
       };
     } catch (error) {
       if (error instanceof CorruptionError) throw error;
-      throw new StorageError(`cannot open ${path}: ${error instanceof Error ? error.message : String(error)}`, {
+      throw new StorageError(`cannot open ${path}: ${messageOf(error)}`, {
         cause: error,
       });
     }

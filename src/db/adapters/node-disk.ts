@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import path from "node:path";
+import { messageOf } from "../../base/index.ts";
 import { type DiskOperation, type DiskReader, StorageError, type Work } from "../wal/index.ts";
 import { makeDirectory, sync } from "./directories.ts";
 
@@ -239,6 +240,6 @@ function attempt<T>(doing: string, file: string, act: () => T): T {
 }
 
 function storageError(doing: string, file: string, cause: unknown): StorageError {
-  const why = cause instanceof Error ? cause.message : String(cause);
+  const why = messageOf(cause);
   return new StorageError(`cannot ${doing} ${file}: ${why}`, { cause });
 }

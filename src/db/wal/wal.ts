@@ -11,7 +11,7 @@
 //   13 is intact                     12 was synced, and may hold an entry that is committed: member 2 refuses to start
 //   12 is the last, the mark is 12   the same
 //   12 is the last, the mark is 11   12 was being written when the power failed: it is cut off, and member 1 sends its entries again
-import { assert, finish, type Steps } from "../../base/index.ts";
+import { assert, finish, messageOf, type Steps } from "../../base/index.ts";
 import type { Entry, HardState, LogIndex, Snapshot } from "../../raft/index.ts";
 import type { DiskOperation, DiskReader } from "./disk.ts";
 import { StorageError } from "./errors.ts";
@@ -190,7 +190,7 @@ export class Wal {
 
   /** The disk has failed: it isn't known what is durable, so nothing more is written. Returns the error to stop with. */
   fail(cause: unknown): StorageError {
-    this.failure ??= cause instanceof Error ? cause.message : String(cause);
+    this.failure ??= messageOf(cause);
     return new StorageError(this.failure, { cause });
   }
 

@@ -3,6 +3,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, rmSync } from "node:fs";
 import path from "node:path";
 import { pino } from "pino";
+import { messageOf } from "../../base/index.ts";
 import { EngineDirectory, type LmdbEngine, NodeDisk } from "../../db/adapters/index.ts";
 import { restoreUsers } from "../../db/auth/index.ts";
 import { BoltError, BoltFile, finish, restoreBackup, type Store } from "../../db/mvcc/index.ts";
@@ -183,7 +184,7 @@ function openStore(engine: LmdbEngine, file: string): Store {
     return finish(openingStore(engine, memoryBudget().capacityBytes));
   } catch (error) {
     if (error instanceof StoreTooLargeError) throw cannotRestore(file, explainTooLarge(error));
-    throw cannotRestore(file, error instanceof Error ? error.message : String(error));
+    throw cannotRestore(file, messageOf(error));
   }
 }
 
@@ -228,7 +229,7 @@ function openFile(file: string): number {
   try {
     return openSync(file, "r");
   } catch (error) {
-    throw new ServerConfigError(`cannot read ${file}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new ServerConfigError(`cannot read ${file}: ${messageOf(error)}`);
   }
 }
 

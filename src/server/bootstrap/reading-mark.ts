@@ -1,6 +1,7 @@
 // Records that the data files are being read. lmdb trusts its pages, and some kinds of damage crash the process before it can report them.
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { messageOf } from "../../base/index.ts";
 import { StorageError } from "../../db/wal/index.ts";
 import type { DataLayout } from "./bootstrap.ts";
 
@@ -18,7 +19,7 @@ export function beginReading({ member }: Pick<DataLayout, "member">): Reading {
   try {
     writeFileSync(mark, "");
   } catch (error) {
-    throw new StorageError(`cannot write ${mark}: ${error instanceof Error ? error.message : String(error)}`, {
+    throw new StorageError(`cannot write ${mark}: ${messageOf(error)}`, {
       cause: error,
     });
   }

@@ -1,9 +1,10 @@
 // The flags for users' passwords and tokens: etcd's names and meanings.
 import { readFileSync } from "node:fs";
+import { messageOf, parseDurationMs } from "../../base/index.ts";
 import { JWT_ALGORITHMS, type JwtOptions, jwtKeys } from "../../db/api/index.ts";
 import { CertificateError, pemOf, privateKeyIn, publicKeyIn } from "../../platform/pki/index.ts";
 import { ServerConfigError } from "./config-error.ts";
-import { durationMs, integer, parsed } from "./values.ts";
+import { integer, parsed } from "./values.ts";
 
 const ALLOWED = `simple, or jwt,sign-method=METHOD,priv-key=FILE,pub-key=FILE,ttl=5m, where METHOD is one of ${JWT_ALGORITHMS.join(" ")}`;
 
@@ -44,7 +45,7 @@ export const AUTH_FLAGS = {
 export function jwtOf(given: "simple" | ReadonlyMap<string, string>): JwtOptions | undefined {
   if (given === "simple") return undefined;
   const algorithm = given.get("sign-method") ?? "";
-  const ttlMs = durationMs(given.get("ttl") ?? "5m");
+  const ttlMs = parseDurationMs(given.get("ttl") ?? "5m");
   const isAlgorithm = JWT_ALGORITHMS.some((known) => known === algorithm);
   if (!isAlgorithm || ttlMs === undefined || ttlMs === 0)
     throw new ServerConfigError(`--auth-token: allowed: ${ALLOWED}`);
@@ -61,7 +62,7 @@ export function jwtOf(given: "simple" | ReadonlyMap<string, string>): JwtOptions
     });
     return { algorithm, ttlSeconds: ttlMs / 1000, ...keys };
   } catch (error) {
-    throw new ServerConfigError(`--auth-token: ${error instanceof Error ? error.message : String(error)}`);
+    throw new ServerConfigError(`--auth-token: ${messageOf(error)}`);
   }
 }
 

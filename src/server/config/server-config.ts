@@ -1,5 +1,6 @@
 // The configuration of a member: all settings parsed and checked against each other, with etcd's defaults.
 import * as z from "zod";
+import { parseDurationMs } from "../../base/index.ts";
 import type { JwtOptions } from "../../db/api/index.ts";
 import { jwtOf } from "./auth-flags.ts";
 import { ServerConfigError } from "./config-error.ts";
@@ -8,7 +9,7 @@ import { FLAG_NAMES, FLAGS, type FlagName, type FlagValues } from "./flags.ts";
 import { type GatheredSettings, quoted, type Setting } from "./setting.ts";
 import { gatherSettings } from "./sources.ts";
 import { type SecuritySettings, securityOf } from "./tls-flags.ts";
-import { advertisedUrls, durationMs, type Endpoint, type InitialMember } from "./values.ts";
+import { advertisedUrls, type Endpoint, type InitialMember } from "./values.ts";
 
 /** The mode of automatic compaction. */
 export type AutoCompaction =
@@ -214,7 +215,7 @@ function autoCompactionOf(values: FlagValues, { settings }: GatheredSettings): A
   const { "auto-compaction-mode": mode, "auto-compaction-retention": retention } = values;
   const count = /^\d+$/.test(retention) ? Number(retention) : undefined;
   if (count === 0) return { mode: "off" };
-  const periodMs = count === undefined ? durationMs(retention) : count * 3_600_000;
+  const periodMs = count === undefined ? parseDurationMs(retention) : count * 3_600_000;
   if (mode === "revision" && count !== undefined) return { mode, revisions: count };
   if (mode === "periodic" && periodMs === 0) return { mode: "off" };
   if (mode === "periodic" && periodMs !== undefined) return { mode, periodMs };

@@ -1,6 +1,7 @@
 // Parses the texts of flags: a zod type for each kind of value. The message of an issue says what is allowed.
 import { isIP } from "node:net";
 import * as z from "zod";
+import { parseDurationMs } from "../../base/index.ts";
 
 /** A type that parses `text` to a value. Undefined is refused; `allowed` says what is correct. */
 export function parsed<T>(allowed: string, parse: (text: string) => T | undefined): z.ZodType<T, string> {
@@ -55,31 +56,11 @@ export function truth(text: string): boolean | undefined {
   return ["0", "f", "F", "false", "FALSE", "False"].includes(text) ? false : undefined;
 }
 
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  μs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-};
-
-/** Milliseconds of a duration in Go's syntax ("1h30m", "100ms", "0"), undefined if it is none. Negative ones are none. */
-export function durationMs(text: string): number | undefined {
-  if (text === "0") return 0;
-  // Escaped, because one Greek letter would make V8 hold the whole bundle at two bytes a character.
-  if (!/^((\d+(\.\d*)?|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(text)) return undefined;
-  const parts = [...text.matchAll(/([\d.]+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)];
-  return parts.reduce((sum, [, count, unit]) => sum + Number(count) * (UNIT_MS[unit ?? ""] ?? 0), 0);
-}
-
 /** Milliseconds, `from` at least. */
 export function duration({ from = 0 }: { readonly from?: number } = {}): z.ZodType<number, string> {
   const least = from > 0 ? `, at least ${from}ms` : "";
   return parsed(`a duration such as 100ms, 30s, 5m or 1h30m${least}`, (text) => {
-    const ms = durationMs(text);
+    const ms = parseDurationMs(text);
     return ms !== undefined && ms >= from ? ms : undefined;
   });
 }

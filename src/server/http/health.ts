@@ -1,4 +1,6 @@
 // A member's health, with etcd's endpoints: /health for load balancers and etcdctl, /livez and /readyz for Kubernetes.
+
+import { messageOf } from "../../base/index.ts";
 import type { Member } from "../../db/api/index.ts";
 import type { AlarmType } from "../../db/replica/index.ts";
 
@@ -121,6 +123,6 @@ async function failureOf(promise: Promise<unknown>): Promise<string | undefined>
     await promise;
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }

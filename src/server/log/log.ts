@@ -1,6 +1,6 @@
 // The log of a member: JSON lines, or lines for people.
 import { type DestinationStream, type Logger, multistream, pino, type StreamEntry } from "pino";
-import { printable } from "../../base/index.ts";
+import { messageOf, printable } from "../../base/index.ts";
 import type { AccessEvent } from "../../db/api/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
@@ -39,9 +39,7 @@ export function openLog({
     try {
       return openOutput(placeOf(name, fileMode), { recovered });
     } catch (error) {
-      throw new ServerConfigError(
-        `--${flag}: cannot write to ${name}: ${error instanceof Error ? error.message : String(error)}`,
-      );
+      throw new ServerConfigError(`--${flag}: cannot write to ${name}: ${messageOf(error)}`);
     }
   };
   const logs = logOutputs.map((name) => open(name, "log-outputs", 0o666));

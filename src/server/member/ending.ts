@@ -2,7 +2,7 @@
 //
 // kubeadm deletes the data directory as soon as `member remove` has returned. The member may then miss its files before or after it learns
 // of its removal. Neither is a failure: the cluster doesn't need the data any more.
-import { isSystemError } from "../../base/index.ts";
+import { isSystemError, messageOf } from "../../base/index.ts";
 import { StoreTooLargeError } from "../../db/replica/index.ts";
 import { StorageError } from "../../db/wal/index.ts";
 import type { Logger } from "../log/log.ts";
@@ -71,5 +71,5 @@ function isMissingFile(error: unknown): boolean {
 
 function textOf(error: unknown): string {
   if (error instanceof StoreTooLargeError) return explainTooLarge(error);
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }

@@ -1,5 +1,6 @@
 // A leader that shuts down transfers leadership first: the cluster then does not have to wait for an election timeout.
 import { setTimeout as delay } from "node:timers/promises";
+import { messageOf } from "../../base/index.ts";
 import { memberIdOf } from "../../db/replica/index.ts";
 import type { Connections } from "./cluster-requests.ts";
 
@@ -42,7 +43,7 @@ export async function handOver({ replica, connections, moveLeader, log }: HandOv
     await Promise.race([moveLeader(memberIdOf(to)), disconnected()]);
     log.info({ to }, "transferred leadership");
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     log.warn({ to, error: why }, "cannot transfer leadership; shutting down without it");
   } finally {
     over.abort();

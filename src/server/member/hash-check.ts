@@ -1,5 +1,6 @@
 // Finds members whose data differs from the cluster's, as etcd's corruption checks do, and raises the alarm CORRUPT for them.
 import { setTimeout as sleep } from "node:timers/promises";
+import { messageOf } from "../../base/index.ts";
 import type { StateHash } from "../../db/replica/index.ts";
 import type { AskPeers } from "../bootstrap/index.ts";
 import { idText } from "../ids.ts";
@@ -81,7 +82,7 @@ async function raiseAlarm({ alarms }: ReplicatedMember, memberId: bigint, log: L
   try {
     await alarms.activate({ memberId, type: "corrupt" }, "cluster");
   } catch (error) {
-    const cause = error instanceof Error ? error.message : String(error);
+    const cause = messageOf(error);
     log.error({ member: idText(memberId), cause }, "found different data, but could not raise the CORRUPT alarm");
   }
 }

@@ -1,6 +1,7 @@
 // A value made of files, which is made again when they change. Files are read again every few seconds: watching them fails for links that are
 // replaced, as those of a Kubernetes secret, and on network file systems.
 import { readFile } from "node:fs/promises";
+import { asError } from "../../base/index.ts";
 import type { Logger } from "../log/log.ts";
 import type { FileContents } from "./tls-context.ts";
 
@@ -51,7 +52,7 @@ export class Reloaded<T> {
 
   /** Reads the files, and uses them at once if they have changed. If one can't be used, the value stays as it is, and the log says why. */
   async reload(): Promise<void> {
-    const contents = await readFiles(this.#options.files).catch(errorOf);
+    const contents = await readFiles(this.#options.files).catch(asError);
     if (!isSame(contents, this.#used)) this.#use(contents);
   }
 
@@ -63,7 +64,7 @@ export class Reloaded<T> {
   async #look(): Promise<void> {
     if (this.#isLooking) return; // the disk hangs
     this.#isLooking = true;
-    const found = await readFiles(this.#options.files).catch(errorOf);
+    const found = await readFiles(this.#options.files).catch(asError);
     if (!isSame(found, this.#used) && this.#seen !== undefined && isSame(found, this.#seen)) this.#use(found);
     this.#seen = found;
     this.#isLooking = false;
@@ -77,7 +78,7 @@ export class Reloaded<T> {
       this.#value = make(contents);
     } catch (error) {
       log.error(
-        { error: errorOf(error).message },
+        { error: asError(error).message },
         "cannot use the changed files; what they contained before stays in use",
       );
       return;
@@ -89,10 +90,6 @@ export class Reloaded<T> {
 
 async function readFiles(files: readonly string[]): Promise<FileContents> {
   return new Map(await Promise.all([...new Set(files)].map(async (file) => [file, await readFile(file)] as const)));
-}
-
-function errorOf(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
 }
 
 function isSame(one: Found, other: Found): boolean {

@@ -1,4 +1,6 @@
 // What secures a running member: TLS for its clients and its peers, and the secret that peers share. All of it is made of files, which may change.
+
+import { messageOf } from "../../base/index.ts";
 import type { ClusterSecret } from "../../db/adapters/index.ts";
 import type { PeerAccess } from "../bootstrap/index.ts";
 import { loadTrustedPemWriter } from "../certificates/index.ts";
@@ -135,6 +137,6 @@ async function openFiles<T>(what: string, options: ReloadedOptions<T>): Promise<
   try {
     return await Reloaded.open(options);
   } catch (error) {
-    throw new ServerConfigError(`${what}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new ServerConfigError(`${what}: ${messageOf(error)}`);
   }
 }

@@ -2,6 +2,7 @@
 // it dies with the lock in its hands, and starts again.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../../src/base/index.ts";
+import { stackOf } from "../../../src/base/index.ts";
 import { Client, CompactedError, IndeterminateError, type Lock, op, RpcError } from "../../../src/client/index.ts";
 import { ACCOUNT, COUNTER, GUARDED, numberOf, OWN } from "./contents.ts";
 import type { Writes } from "./writes.ts";
@@ -57,7 +58,7 @@ export class Program {
 
   start(): void {
     this.#running = Promise.all([this.#work(), this.#watch()]).catch((error: unknown) => {
-      const text = error instanceof Error ? error.stack : String(error);
+      const text = stackOf(error);
       this.#common.onViolation(`${this.doing} threw ${text}`);
     });
   }

@@ -1,6 +1,6 @@
 // One soak: programs that use the typed client for a long time, while members are killed, paused, cut off and replaced, and the history is compacted.
 import { setTimeout as delay } from "node:timers/promises";
-import { Prng } from "../../../src/base/index.ts";
+import { Prng, stackOf } from "../../../src/base/index.ts";
 import { Client, RpcError, type Watcher } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { Product } from "../../support/cluster/member-process.ts";
@@ -189,5 +189,5 @@ async function begun(watch: () => Watcher): Promise<Watcher> {
 }
 
 function inspected(error: unknown): string {
-  return error instanceof Error ? (error.stack ?? error.message) : String(error);
+  return stackOf(error);
 }

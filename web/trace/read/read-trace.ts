@@ -1,4 +1,6 @@
 // Reads a trace in portions, so that the page stays usable while its lanes fill up.
+
+import { messageOf } from "../../../src/base/index.ts";
 import { Recording } from "../../../src/lab/explain/index.ts";
 import { TraceReader } from "../../../src/lab/trace/index.ts";
 import { gunzip, isGzip, piecesOf } from "./gunzip.ts";
@@ -54,7 +56,7 @@ class Reading {
     try {
       content = await source.open();
     } catch (error) {
-      const problem = error instanceof Error ? error.message : String(error);
+      const problem = messageOf(error);
       return this.#onProgress({ state: "unavailable", part: undefined, problem });
     }
     this.#bytes = content.bytes ?? 0;

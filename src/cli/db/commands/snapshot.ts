@@ -1,11 +1,11 @@
 // `keelson snapshot`: backups.
 import { createHash } from "node:crypto";
 import { Command } from "commander";
-import { isSystemError, printable } from "../../../base/index.ts";
+import { isSystemError, messageOf, printable } from "../../../base/index.ts";
 import { MaintenanceCalls } from "../../../client/index.ts";
 import { Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { loadConfig, restoreSnapshot, ServerConfigError, withOfflineBackup } from "../../../server/index.ts";
-import { ConfigError, integer, messageOf } from "../../flags.ts";
+import { ConfigError, integer } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { restoreAdvice } from "../../server/serve/start-advice.ts";
 import { TransferDisplay } from "../output/transfer-display.ts";

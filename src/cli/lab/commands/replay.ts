@@ -1,6 +1,7 @@
 // The command `keelson replay`: runs scenario files, tells what happens, and says whether each ends as it is to end.
 import path from "node:path";
 import { Command } from "commander";
+import { messageOf } from "../../../base/index.ts";
 import { runScenario, type SeedReport } from "../../../lab/simulator/index.ts";
 import {
   type Expectation,
@@ -10,7 +11,7 @@ import {
   ScenarioFileError,
 } from "../../../lab/simulator/scenario-file/index.ts";
 import { readTextFile } from "../../../platform/input/index.ts";
-import { ConfigError, existingFile, messageOf } from "../../flags.ts";
+import { ConfigError, existingFile } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { viewRun } from "../../site/index.ts";
 import { traced } from "../../traced-run.ts";

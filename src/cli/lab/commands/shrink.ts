@@ -2,6 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Command } from "commander";
+import { messageOf } from "../../../base/index.ts";
 import {
   drawSettings,
   type Sameness,
@@ -14,7 +15,7 @@ import {
   simulateSeed,
 } from "../../../lab/simulator/index.ts";
 import { formatScenarioFile, parseScenarioFile } from "../../../lab/simulator/scenario-file/index.ts";
-import { ConfigError, integer, messageOf } from "../../flags.ts";
+import { ConfigError, integer } from "../../flags.ts";
 import { packageVersion, programName } from "../../package.ts";
 import { SEED_MAX } from "../simulate/seed-ranges.ts";
 import { systemOption } from "../simulate/system-option.ts";

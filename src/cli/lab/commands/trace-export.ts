@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createWriteStream } from "node:fs";
 import { Command } from "commander";
+import { messageOf } from "../../../base/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import type { Exporter } from "../trace/export/exporter.ts";
 import { MermaidExporter } from "../trace/export/mermaid.ts";
@@ -95,7 +96,7 @@ async function openOutput(file: string): Promise<NodeJS.WritableStream> {
   try {
     await once(output, "open");
   } catch (error) {
-    throw new ConfigError(`--out ${file}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new ConfigError(`--out ${file}: ${messageOf(error)}`);
   }
   return output;
 }

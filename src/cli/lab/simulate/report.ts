@@ -1,8 +1,9 @@
 // The result of a campaign as one JSON file: written now and then and in the end, read again to continue. docs/simulator.md describes it.
 import { existsSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { messageOf } from "../../../base/index.ts";
 import { type ConfigDistribution, distributionsOf } from "../../../course/distribution/index.ts";
 import { readTextFile } from "../../../platform/input/index.ts";
-import { ConfigError, messageOf } from "../../flags.ts";
+import { ConfigError } from "../../flags.ts";
 import type { CampaignState } from "./campaign.ts";
 import type { Job } from "./job.ts";
 import type { Provenance } from "./provenance.ts";

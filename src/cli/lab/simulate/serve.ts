@@ -1,4 +1,6 @@
 // A worker's loop: takes tasks from the process that started it, and ends when that process does.
+
+import { stackOf } from "../../../base/index.ts";
 import { type Answer, failedReport, type Job, type Order, type RunTask, type TaskReport } from "./job.ts";
 
 /** Serves tasks over the channel of a forked process; `prepare` makes a job ready to run its tasks. */
@@ -27,7 +29,7 @@ function runSafely(run: () => TaskReport): TaskReport {
   try {
     return run();
   } catch (error) {
-    const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    const detail = stackOf(error);
     return failedReport({ oracle: "exception", rule: "a run throws nothing", detail });
   }
 }

@@ -2,6 +2,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
+import { asError } from "../../../base/index.ts";
 import { type Answer, failedReport, type Job, type Order, type Task, type TaskReport } from "./job.ts";
 
 /** Beside the task in hand a worker has one waiting, so that it never waits itself. */
@@ -93,7 +94,7 @@ export class WorkerPool {
     try {
       react();
     } catch (error) {
-      this.#problem ??= error instanceof Error ? error : new Error(String(error));
+      this.#problem ??= asError(error);
       this.stop();
     }
   }

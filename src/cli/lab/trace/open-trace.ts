@@ -2,10 +2,11 @@
 import { existsSync, statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import path from "node:path";
+import { messageOf } from "../../../base/index.ts";
 import { GZIPPED_TRACE_FILE, TRACE_FILE } from "../../../course/log/index.ts";
 import { TraceReader, type TraceReadResult } from "../../../lab/trace/index.ts";
 import { InputError, textPieces } from "../../../platform/input/index.ts";
-import { ConfigError, messageOf } from "../../flags.ts";
+import { ConfigError } from "../../flags.ts";
 import { findSeekPoint } from "./seek-point.ts";
 
 /** What reading a trace gives, in order. */

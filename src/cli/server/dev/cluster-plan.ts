@@ -3,7 +3,8 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import path from "node:path";
 import * as z from "zod";
-import { ConfigError, messageOf } from "../../flags.ts";
+import { messageOf } from "../../../base/index.ts";
+import { ConfigError } from "../../flags.ts";
 import { certificateFiles } from "./dev-certificates.ts";
 
 export interface PlannedMember {

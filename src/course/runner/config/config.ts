@@ -1,5 +1,6 @@
 // Reads a config: from the text of a file to values in ms that the runner trusts, or to problems that name their place.
 import type * as z from "zod";
+import { messageOf } from "../../../base/index.ts";
 import { type Address, isReplicaId } from "../../protocol.ts";
 import type { Metric } from "../result/result.ts";
 import { type ConfigFile, configSchema, type EventFile } from "./config-schema.ts";
@@ -75,7 +76,7 @@ export function parseConfig(text: string, { file }: { file: string }): ConfigRes
   try {
     value = JSON.parse(text.replace(/^\ufeff/, ""));
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     return { ok: false, problems: [`${file}: not JSON: ${why.replace(/\p{Cc}/gu, "?")}`] };
   }
   const { value: cleaned, warnings } = setAsideKnownMisplacement(value, file);

@@ -4,6 +4,7 @@ import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { Writable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
+import { messageOf } from "../../../base/index.ts";
 import type { Address } from "../../protocol.ts";
 import { addGroup, dissolveGroup, signalGroup } from "./process-groups.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
@@ -104,7 +105,7 @@ export class ReplicaProcess {
     try {
       this.#attend(this.#spawn());
     } catch (error) {
-      this.#options.listener.died(`cannot be started: ${error instanceof Error ? error.message : String(error)}`);
+      this.#options.listener.died(`cannot be started: ${messageOf(error)}`);
     }
   }
 

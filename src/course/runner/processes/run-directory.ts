@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { messageOf } from "../../../base/index.ts";
 import { GZIPPED_TRACE_FILE, LOG_FILE, REPLICA_LOG, TRACE_FILE } from "../../log/index.ts";
 
 /** Where replicas keep what is to outlive a restart, one folder each. */
@@ -72,7 +73,7 @@ export function inDirectory<T>(action: () => T): T {
 
 /** Throws an error of the file system as RunDirectoryError. */
 export function throwAsDirectoryError(error: unknown): never {
-  throw new RunDirectoryError(error instanceof Error ? error.message : String(error), { cause: error });
+  throw new RunDirectoryError(messageOf(error), { cause: error });
 }
 
 /** Gives a claimed directory free. */

@@ -1,4 +1,6 @@
 // The HTTP statuses for gRPC's.
+
+import { messageOf } from "../../../base/index.ts";
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 
 const HTTP_STATUSES: Readonly<Record<RpcCode, readonly [status: number, text: string]>> = {
@@ -27,10 +29,7 @@ export interface HttpError {
 
 /** The error that a client receives for whatever a handler has thrown. */
 export function httpErrorOf(thrown: unknown): HttpError {
-  const error =
-    thrown instanceof RpcError
-      ? thrown
-      : new RpcError("unknown", thrown instanceof Error ? thrown.message : String(thrown));
+  const error = thrown instanceof RpcError ? thrown : new RpcError("unknown", messageOf(thrown));
   const [httpStatus, httpText] = HTTP_STATUSES[error.code];
   return { error, httpStatus, httpText };
 }

@@ -10,6 +10,7 @@ import {
   ScalarType,
 } from "@bufbuild/protobuf";
 import { isReflectList, isReflectMessage, type ReflectMessage, reflect } from "@bufbuild/protobuf/reflect";
+import { messageOf } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 
 /** A number with so many digits may not fit into a double. */
@@ -23,7 +24,7 @@ export function fromJsonText<Schema extends DescMessage>(schema: Schema, text: s
     const value = text.trim() === "" ? {} : (parsed(text) ?? {});
     return fromJson(schema, withKnownFields(schema, value));
   } catch (error) {
-    throw new RpcError("invalid-argument", error instanceof Error ? error.message : String(error));
+    throw new RpcError("invalid-argument", messageOf(error));
   }
 }
 

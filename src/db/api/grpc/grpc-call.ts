@@ -1,7 +1,7 @@
 // One gRPC call on one stream: decodes its messages, calls the handler, and sends the answers and the status.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { create, toBinary } from "@bufbuild/protobuf";
-import { AssertionError } from "../../../base/index.ts";
+import { AssertionError, messageOf } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import {
   type HeaderField,
@@ -353,7 +353,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     try {
       return decodeRequest(this.method.input, message);
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       const what =
         this.method.kind === "unary" ? "error unmarshalling request:" : "failed to unmarshal the received message";
       this.fail(new RpcError("internal", `grpc: ${what} ${why}`));
@@ -383,5 +383,5 @@ function tooLarge(bytes: number): RpcError {
 }
 
 function unexpected(error: unknown): RpcError {
-  return new RpcError("unknown", error instanceof Error ? error.message : String(error));
+  return new RpcError("unknown", messageOf(error));
 }

@@ -1,5 +1,6 @@
 // Opens a member's store and checks that it fits the log.
 
+import { messageOf } from "../../../base/index.ts";
 import { type HardState, type InitialState, type LogIndex, membershipOf } from "../../../raft/index.ts";
 import type { Steps, Store } from "../../mvcc/index.ts";
 import { CorruptionError, type Recovered, StorageError } from "../../wal/index.ts";
@@ -51,7 +52,7 @@ function* openingIntact(engines: Engines, name: string, capacityBytes: number | 
   } catch (error) {
     if (error instanceof StorageError || error instanceof CorruptionError || error instanceof StoreTooLargeError)
       throw error;
-    throw new CorruptionError(name, `the store is damaged: ${error instanceof Error ? error.message : String(error)}`);
+    throw new CorruptionError(name, `the store is damaged: ${messageOf(error)}`);
   }
 }
 

@@ -1,6 +1,7 @@
 // What each replica was, from when to when.
+
+import { countWhile } from "../../../base/index.ts";
 import type { TraceRole } from "../../trace/index.ts";
-import { countUntil } from "../search.ts";
 
 /** A time in which a replica's role and term stayed the same. */
 export interface LaneSpan {
@@ -30,7 +31,7 @@ export class Lane {
 
   /** The place of the span that a time is in; -1 before the first. */
   placeAt(ms: number): number {
-    return countUntil(this.#spans, ({ from }) => from <= ms) - 1;
+    return countWhile(this.#spans, ({ from }) => from <= ms) - 1;
   }
 
   /** Takes the replica's role and term after an event. */

@@ -1,5 +1,5 @@
 // A whole run, to be looked at: every event, and the way to any moment. Events are added as they come, and what is there can be used at once.
-import { finish, type Steps } from "../../../base/index.ts";
+import { countWhile, finish, type Steps } from "../../../base/index.ts";
 import {
   type RunEvent,
   RunState,
@@ -10,7 +10,6 @@ import {
   type VerdictEvent,
   type ViolationEvent,
 } from "../../trace/index.ts";
-import { countUntil } from "../search.ts";
 import { Cuts } from "./cuts.ts";
 import { learnDialect } from "./dialect.ts";
 import { Entries } from "./entries.ts";
@@ -113,7 +112,7 @@ export class Recording {
   eventAt(ms: number): number {
     return Math.max(
       1,
-      countUntil(this.#events, ({ at }) => at <= ms),
+      countWhile(this.#events, ({ at }) => at <= ms),
     );
   }
 
@@ -144,14 +143,14 @@ export class Recording {
 
   /** The peer messages sent after one event and before another. */
   peersBetween(after: number, before: number): readonly PeerMessage[] {
-    const until = (last: number): number => countUntil(this.#peers, ({ event }) => event <= last);
+    const until = (last: number): number => countWhile(this.#peers, ({ event }) => event <= last);
     return this.#peers.slice(until(after), until(before - 1));
   }
 
   /** The meaning of a message: in the run's dialect once that is learned, else by its names. */
   meaningOf(send: SendEvent): MessageMeaning {
     const sent = this.messages.sent.values[this.messages.rowOf(send.id) ?? -1] ?? 0;
-    const peer = this.#peers[countUntil(this.#peers, ({ event }) => event < sent)];
+    const peer = this.#peers[countWhile(this.#peers, ({ event }) => event < sent)];
     return peer?.event === sent ? peer : meaningOf(send);
   }
 

@@ -1,6 +1,7 @@
 // The moments at which a replica's role, term or leader changed: what most questions are about.
+
+import { countWhile } from "../../../base/index.ts";
 import type { TraceNodeId, TraceRole, VisibleReplica } from "../../trace/index.ts";
-import { countUntil } from "../search.ts";
 
 /** What a replica is, as far as the trace has told. "dead" and "paused" are roles here. */
 export interface Standing {
@@ -74,5 +75,5 @@ export class Turns {
 
 /** The place of the last turn at or before an event; -1 without one. */
 function placeOf(turns: readonly Turn[], event: number): number {
-  return countUntil(turns, (turn) => turn.event <= event) - 1;
+  return countWhile(turns, (turn) => turn.event <= event) - 1;
 }

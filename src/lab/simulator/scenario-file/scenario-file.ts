@@ -1,4 +1,6 @@
 // Scenario files: JSON with a decision on each line, and comments. docs/scenarios.md describes the format.
+
+import { messageOf } from "../../../base/index.ts";
 import { raftConfig } from "../../../raft/index.ts";
 import type { Settings } from "../settings.ts";
 import { defaultDatabase, defaultSettings, type Scenario } from "../shrink/scenario.ts";
@@ -170,10 +172,6 @@ function withoutAbsent<Fields extends object>(fields: Fields): Present<Fields> {
 type Present<Fields> = Fields extends object
   ? { [Name in keyof Fields]: Present<Exclude<Fields[Name], undefined>> }
   : Fields;
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
 
 function block(name: string, empty: string, lines: readonly string[]): string {
   if (lines.length === 0) return `  "${name}": ${empty},`;

@@ -1,0 +1,21 @@
+// Functions on caught values. JavaScript can throw anything, not only an Error.
+
+/** The message of an Error, or any other value as text. */
+export function messageOf(thrown: unknown): string {
+  return thrown instanceof Error ? thrown.message : String(thrown);
+}
+
+/** Like `messageOf`, with the stack trace if there is one. For reports of bugs. */
+export function stackOf(thrown: unknown): string {
+  return (thrown instanceof Error ? thrown.stack : undefined) ?? messageOf(thrown);
+}
+
+/** The value itself if it is an Error, otherwise an Error with its text. */
+export function asError(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown));
+}
+
+/** Whether a system call failed (disk full, permission denied, no such file): a fault of the environment, not of the program. */
+export function isSystemError(error: unknown): error is Error {
+  return error instanceof Error && "syscall" in error;
+}
