@@ -4,6 +4,7 @@ export { countWhile, partitionPoint } from "./binary-search.ts";
 export { ByteReader } from "./byte-reader.ts";
 export { ByteWriter } from "./byte-writer.ts";
 export { concatBytes, isSameBytes, setUint64, uint64, viewOf } from "./bytes.ts";
+export type { Clock, Timer } from "./clock.ts";
 export type { Alarm, AlarmType, ClusterMember, MemberAttributes, MemberId } from "./cluster.ts";
 export { crc32c } from "./crc32c.ts";
 export { parseDurationMs } from "./duration.ts";

@@ -12,4 +12,5 @@ export type { Refusal } from "./peers/hello.ts";
 export { dismissCaller } from "./peers/incoming-connection.ts";
 export { type Address, addressOf, ListenError, type PeerSockets, TCP_OPTIONS, TCP_SOCKETS } from "./peers/sockets.ts";
 export type { PeerStatistics } from "./peers/statistics.ts";
+export { monotonicMs, systemClock } from "./system-clock.ts";
 export { TcpTransport, type TransportOptions } from "./tcp-transport.ts";

@@ -1,10 +1,11 @@
 // Changes of the cluster's members, with etcd's checks: no change may cost the quorum, unless --strict-reconfig-check=false.
+
+import { monotonicMs } from "../../db/adapters/index.ts";
 import type { Member } from "../../db/api/index.ts";
 import type { Signed, Signer } from "../../db/auth/index.ts";
 import type { ClusterCommand, ClusterMember, Replica } from "../../db/replica/index.ts";
 import { memberIdOf as idOfNewMember } from "../ids.ts";
 import type { TransferOutcome } from "../peers/leader-question.ts";
-import { monotonicMs } from "./clock.ts";
 import { badTransferee, notLeader, timedOut, unhealthy } from "./errors.ts";
 import type { LeaderWatch } from "./leader-watch.ts";
 import type { ReplicaLoop } from "./replica-loop.ts";

@@ -5,8 +5,8 @@
 //
 // So calls wait until the member has applied every entry that its log knows to be committed. That needs no other member.
 import { setTimeout as delay } from "node:timers/promises";
+import { monotonicMs } from "../../db/adapters/index.ts";
 import type { Replica } from "../../db/replica/index.ts";
-import { monotonicMs } from "./clock.ts";
 
 const POLL_MS = 2;
 

@@ -1,7 +1,6 @@
 // Drives a replica from Node's event loop: gathers the events of one turn, then has their effects carried out.
-import { DiskShell, type NodeDisk } from "../../db/adapters/index.ts";
+import { DiskShell, monotonicMs, type NodeDisk } from "../../db/adapters/index.ts";
 import { Driver, type Effects, type PeerMessage, type Replica } from "../../db/replica/index.ts";
-import { monotonicMs } from "./clock.ts";
 
 /** What the effects are carried out on. */
 export interface LoopPorts {

@@ -1,5 +1,6 @@
 // The member that the API's services use: requests become events of the replica, outcomes become answers with etcd's texts.
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
+import { monotonicMs } from "../../db/adapters/index.ts";
 import { authError, isAuthRefusal, type Member, type MemberStatus } from "../../db/api/index.ts";
 import type { AuthCommand, AuthState, Signed } from "../../db/auth/index.ts";
 import type { Command, CommandResult, LeaseId, LeaseTime, Refused, WatchableStore } from "../../db/mvcc/index.ts";
@@ -13,7 +14,6 @@ import {
   type Replica,
 } from "../../db/replica/index.ts";
 import type { RpcError } from "../../protocol/etcd/index.ts";
-import { monotonicMs } from "./clock.ts";
 import { ClusterRequests, type ClusterSettings, type Connections } from "./cluster-requests.ts";
 import {
   diskFull,

@@ -1,13 +1,12 @@
 // Opens a member's files: the log, the engines, and the replica on top of them.
 import { randomBytes } from "node:crypto";
-import { EngineDirectory, NodeDisk } from "../../db/adapters/index.ts";
+import { EngineDirectory, monotonicMs, NodeDisk } from "../../db/adapters/index.ts";
 import { inTurns } from "../../db/api/index.ts";
 import { leftAlone, nodeIdOf, openingPast, Replica, StoreTooLargeError } from "../../db/replica/index.ts";
 import { type Recovered, type StorageError, Wal } from "../../db/wal/index.ts";
 import { type DataLayout, type MemberIdentity, noteStart } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
-import { monotonicMs } from "../member/clock.ts";
 import { explainTooLarge, memoryBudget } from "../process/memory-limit.ts";
 import { requireRoom } from "./disk-full.ts";
 

@@ -1,6 +1,7 @@
 // What a member remembers of its last minutes for the cluster page. Requests only add to counters; once a second they are put aside.
+
+import { monotonicMs } from "../../db/adapters/index.ts";
 import type { Method } from "../../db/api/index.ts";
-import { monotonicMs } from "../member/clock.ts";
 import type { Link, Second, Standing } from "./status.ts";
 
 /** As far back as the page looks, and a little more. */

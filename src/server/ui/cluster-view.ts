@@ -2,14 +2,13 @@
 // other, by certificates or their secret, whatever their clients need.
 import { randomUUID } from "node:crypto";
 import * as z from "zod";
-import { addressOf } from "../../db/adapters/index.ts";
+import { addressOf, monotonicMs } from "../../db/adapters/index.ts";
 import { inTurns } from "../../db/api/index.ts";
 import type { Signer } from "../../db/auth/index.ts";
 import type { Replica } from "../../db/replica/index.ts";
 import { ask, type PeerAccess } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { idText } from "../ids.ts";
-import { monotonicMs } from "../member/clock.ts";
 import type { ReplicatedMember } from "../member/replicated-member.ts";
 import type { Activity } from "./activity.ts";
 import { type Recorded, traceOf } from "./cluster-trace.ts";

@@ -1,9 +1,10 @@
 // A member's last half minute, for a trace: what it was, the messages of Raft, and how long requests took. It is always on, so it must cost next to
 // nothing. Of frequent messages it keeps a part: those that the leader sent in certain milliseconds. The other members choose the same ones, so each
 // message that is kept here as sent is kept there as received.
+
+import { monotonicMs } from "../../db/adapters/index.ts";
 import type { Method } from "../../db/api/index.ts";
 import type { PeerMessage } from "../../db/replica/index.ts";
-import { monotonicMs } from "../member/clock.ts";
 import type { ObservedReplica } from "./activity.ts";
 
 /** Half of the notes are dropped when the other half is so old. */

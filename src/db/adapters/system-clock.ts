@@ -1,4 +1,4 @@
-// A member's clock: monotonic, and it includes the time that the machine is suspended.
+// The clock of a member on Node. Its time is monotonic, and includes the time that the machine is suspended.
 //
 // Problem: performance.now() stops during a suspension. A leader that wakes up would believe that a quorum has just answered it, and that its
 // leases haven't aged, although another leader may have been elected hours ago.
@@ -6,6 +6,7 @@
 // Idea: the machine's uptime includes suspensions, but it is coarse and slow to read. So it is read only when the wall clock has jumped, and then
 // tells whether the machine was suspended or the wall clock was set.
 import { uptime } from "node:os";
+import type { Clock } from "../../base/index.ts";
 
 /** Shorter suspensions don't matter; the uptime is exact to 10 ms. */
 const JUMP_MS = 100;
@@ -17,7 +18,7 @@ export interface TimeSources {
   uptime(): number;
 }
 
-export class MemberClock {
+export class UptimeClock {
   private readonly sources: TimeSources;
   private readonly startOfUptime: number;
   private startOfWall: number;
@@ -41,11 +42,26 @@ export class MemberClock {
   }
 }
 
-const clock = new MemberClock({
+const clock = new UptimeClock({
   monotonic: () => performance.now(),
   wall: () => Date.now(),
   uptime: () => uptime() * 1000,
 });
 
-/** The clock for all events of a replica, in ms. */
+/** The time of all events of a replica in this process, in ms. */
 export const monotonicMs = (): number => clock.now();
+
+/** Node's timers, and the time of `monotonicMs`. Pending timers keep the process alive. */
+export const systemClock: Clock = {
+  now: monotonicMs,
+  wallMs: () => Date.now(),
+  after(ms, act) {
+    const timer = setTimeout(act, ms);
+    return { cancel: () => clearTimeout(timer) };
+  },
+  every(ms, act) {
+    const timer = setInterval(act, ms);
+    return { cancel: () => clearInterval(timer) };
+  },
+  nextTurn: (act) => void setImmediate(act),
+};

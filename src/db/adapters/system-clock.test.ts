@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemberClock } from "./clock.ts";
+import { UptimeClock } from "./system-clock.ts";
 
 test("the clock counts the time of suspensions, whatever the wall clock is set to", () => {
   const times = { monotonic: 50, wall: 1_000_000, uptime: 7000 };
   const pass = (ms: number, clocks: readonly (keyof typeof times)[]): void => {
     for (const name of clocks) times[name] += ms;
   };
-  const clock = new MemberClock({
+  const clock = new UptimeClock({
     monotonic: () => times.monotonic,
     wall: () => times.wall,
     uptime: () => Math.floor(times.uptime / 10) * 10,
