@@ -15,7 +15,7 @@ import { Explanations } from "./panels/explanations.tsx";
 import { HeadlineBar } from "./panels/headline-bar.tsx";
 import { hasLogs, Logs } from "./panels/logs.tsx";
 import { MessagePanel } from "./panels/message-panel.tsx";
-import { WorthALook } from "./panels/worth-a-look.tsx";
+import { WorthALook } from "./panels/notable-moments.tsx";
 import { probingOf } from "./probes.ts";
 import type { Progress } from "./read/read-trace.ts";
 import { sceneOf } from "./scene.ts";
@@ -24,7 +24,7 @@ import type { Found } from "./search/search.ts";
 import { type Target, Timeline } from "./timeline.tsx";
 import { usePanels } from "./use-panels.tsx";
 import type { Reading } from "./use-reading.ts";
-import { useRoom } from "./use-room.ts";
+import { useRoom } from "./use-timeline-size.ts";
 import { useView } from "./use-view.ts";
 import { WholeRun } from "./whole-run.tsx";
 

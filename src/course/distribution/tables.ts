@@ -1,6 +1,6 @@
 // Distributions for people. Pure: distributions in, text out.
 import Table from "cli-table3";
-import { formatCount, formatMs, formatShare } from "../report/figures.ts";
+import { formatCount, formatMs, formatShare } from "../report/number-format.ts";
 import { type Paint, paintFor, type Style } from "../terminal/index.ts";
 import type { ConfigDistribution, MeasureDistribution } from "./distribution.ts";
 

@@ -1,5 +1,5 @@
 // The logs of a course run: written by the runner, shown by `keelson course log`. See docs/course-runner.md.
-export type { FloodLimits } from "./flood-gate.ts";
+export type { FloodLimits } from "./output-limiter.ts";
 export {
   escapeControls,
   formatLogLine,

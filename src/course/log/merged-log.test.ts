@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import fc from "fast-check";
 import type { TraceEvent } from "../../lab/trace/index.ts";
-import { DEFAULT_FLOOD_LIMITS, FloodGate, type FloodLimits } from "./flood-gate.ts";
+import { DEFAULT_FLOOD_LIMITS, FloodGate, type FloodLimits } from "./output-limiter.ts";
 import { formatLogLine, type LogLine, logEventOf, parseLogLine, RunLogWriter } from "./index.ts";
 import { LINE_CHARACTERS_MAX, LineSplitter } from "./line-splitter.ts";
 

@@ -4,7 +4,7 @@
 import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../base/index.ts";
-import { DEFAULT_FLOOD_LIMITS, FloodGate, type FloodLimits } from "./flood-gate.ts";
+import { DEFAULT_FLOOD_LIMITS, FloodGate, type FloodLimits } from "./output-limiter.ts";
 import { LineSplitter } from "./line-splitter.ts";
 import { formatLogLine, LOG_HEADER, type LogLine, type LogRole, type LogSource } from "./log-line.ts";
 import { type LogEvent, lineOf } from "./runner-events.ts";

@@ -19,7 +19,7 @@ import {
 import { type Answered, Answers } from "./answers.ts";
 import { LeaderSearch } from "./leader-search.ts";
 import { decodePeerMessage, encodePeerMessage, type Outgoing, type PeerMessage } from "./peer-messages.ts";
-import { Proposals } from "./proposals.ts";
+import { Proposals } from "./proposed-puts.ts";
 import { courseSettings, type ReplicaSettings } from "./settings.ts";
 import { decodeCommand, encodeCommand, Store } from "./store.ts";
 import { WaitingRequests } from "./waiting-requests.ts";

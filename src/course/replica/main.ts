@@ -3,7 +3,7 @@ import { createSocket, type Socket } from "node:dgram";
 import { flushCompileCache } from "node:module";
 import { isAddress, type JsonObject } from "../protocol.ts";
 import { CourseReplica } from "./course-replica.ts";
-import { ReplicaLog } from "./replica-log.ts";
+import { ReplicaLog } from "./debug-log.ts";
 import { StateFile, StateFileError } from "./state-file.ts";
 import { monotonicMs, Ticks } from "./ticks.ts";
 

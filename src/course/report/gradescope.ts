@@ -2,7 +2,7 @@
 
 import type { Metric, RunResult, Tier } from "../runner/result/result.ts";
 import { labelledLines } from "./diagnosis-lines.ts";
-import { formatMetric, METRIC_NAMES } from "./figures.ts";
+import { formatMetric, METRIC_NAMES } from "./number-format.ts";
 import { failureReason } from "./summary.ts";
 
 /** Points for passing every check of a config. */

@@ -2,7 +2,7 @@
 
 import type { Check, RunResult, Score } from "../runner/result/result.ts";
 import { labelledLines } from "./diagnosis-lines.ts";
-import { formatMetric, formatThreshold, METRIC_NAMES } from "./figures.ts";
+import { formatMetric, formatThreshold, METRIC_NAMES } from "./number-format.ts";
 
 /**
  * The JUnit report as text. A failed check is a failure. A metric that reached no tier is marked as skipped, with the reason: it costs

@@ -13,7 +13,7 @@ import {
   METRIC_NAMES,
   NO_FIGURE,
   paintTier,
-} from "./figures.ts";
+} from "./number-format.ts";
 import { type ConfigSummary, summarize } from "./summary.ts";
 
 /** Keeps the tables of one run within 80 columns. */

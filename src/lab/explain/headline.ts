@@ -7,7 +7,7 @@ import { canDecide, majorityOf, sideOf, votersOf } from "./recording/reach.ts";
 import type { Recording } from "./recording/recording.ts";
 import { code, type Phrase, say } from "./text/phrase.ts";
 import { count, duration, entryName, list, seconds } from "./text/words.ts";
-import { endingBefore, endingOf } from "./why/endings.ts";
+import { endingBefore, endingOf } from "./why/leadership-end.ts";
 
 /** An entry that waits for longer than this is worth a word: messages and disks take milliseconds. */
 const LONG_MS = 1000;

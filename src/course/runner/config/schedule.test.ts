@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import fc from "fast-check";
-import { LinkFates } from "../world/link-fates.ts";
+import { LinkFates } from "../world/fault-injector.ts";
 import { type CourseConfig, parseConfig } from "./config.ts";
 import { makeSchedule, type ScheduledRequest } from "./schedule.ts";
 

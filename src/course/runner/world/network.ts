@@ -3,7 +3,7 @@ import type { DropReason, TraceEvent } from "../../../lab/trace/index.ts";
 import { type Address, BROADCAST, type PeerMessage } from "../../protocol.ts";
 import type { CourseConfig } from "../config/config.ts";
 import type { Fleet } from "./fleet.ts";
-import { LinkFates } from "./link-fates.ts";
+import { LinkFates } from "./fault-injector.ts";
 import type { Counts } from "./statistics.ts";
 import { TimedQueue } from "./timed-queue.ts";
 

@@ -10,7 +10,7 @@ import {
   type VerdictEvent,
   type ViolationEvent,
 } from "../../trace/index.ts";
-import { Cuts } from "./cuts.ts";
+import { Cuts } from "./partition-spans.ts";
 import { learnDialect } from "./dialect.ts";
 import { Entries } from "./entries.ts";
 import { inferLanes, type LifeEvent } from "./inferred-lanes.ts";

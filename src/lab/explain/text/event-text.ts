@@ -2,7 +2,7 @@
 import type { DeliverEvent, DropEvent, PersistEvent, StateEvent, TraceEvent } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { heardAt } from "../why/election.ts";
-import { cutWords } from "./cut-words.ts";
+import { cutWords } from "./partition-words.ts";
 import { cargoOf } from "./message-words.ts";
 import { code, type Phrase, say } from "./phrase.ts";
 import { entryNames, requestText, valueText } from "./words.ts";

@@ -4,7 +4,7 @@ import type { Recording } from "../recording/recording.ts";
 import { code, say, strong } from "../text/phrase.ts";
 import { entryName, valueText } from "../text/words.ts";
 import { whyOperation } from "../why/why-operation.ts";
-import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./told.ts";
+import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./story-draft.ts";
 
 export function answerStory(recording: Recording, { event }: Broken): Told | undefined {
   const misfit = legalOrder(recording)?.misfit;

@@ -6,7 +6,7 @@ import type { Recording } from "../recording/recording.ts";
 import { type Phrase, say, strong } from "../text/phrase.ts";
 import { entryName, list } from "../text/words.ts";
 import { electionOf } from "../why/election.ts";
-import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./told.ts";
+import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./story-draft.ts";
 
 /** The rules that say that an entry committed without enough copies. */
 const TOO_EARLY = /^R(?:9|10)\b/;

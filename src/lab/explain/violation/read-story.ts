@@ -5,11 +5,11 @@ import type { Operation } from "../recording/operations.ts";
 import { majorityOf, reachesMajority } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { Turn } from "../recording/role-transitions.ts";
-import { cutWords } from "../text/cut-words.ts";
+import { cutWords } from "../text/partition-words.ts";
 import { code, type Phrase, say, strong } from "../text/phrase.ts";
 import { duration, entryName, list, seconds } from "../text/words.ts";
 import { electionOf, heardAt } from "../why/election.ts";
-import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./told.ts";
+import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./story-draft.ts";
 
 /** How the simulator words it. */
 const DETAIL =

@@ -5,7 +5,7 @@ import type { Recording } from "../recording/recording.ts";
 import { say, strong } from "../text/phrase.ts";
 import { duration, entryName, list } from "../text/words.ts";
 import { heardAt } from "../why/election.ts";
-import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./told.ts";
+import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./story-draft.ts";
 
 export function stallStory(recording: Recording, broken: Broken): Told {
   const { event, violation } = broken;

@@ -12,7 +12,7 @@ import { entryStory } from "./entry-story.ts";
 import { readStory } from "./read-story.ts";
 import { ruleWords } from "./rules.ts";
 import { stallStory } from "./stall-story.ts";
-import { type Broken, brokenStep, type Told, type ToldStep } from "./told.ts";
+import { type Broken, brokenStep, type Told, type ToldStep } from "./story-draft.ts";
 import { voteStory } from "./vote-story.ts";
 
 const STEPS_MAX = 5;

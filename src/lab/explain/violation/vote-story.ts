@@ -4,7 +4,7 @@ import type { Recording } from "../recording/recording.ts";
 import { say, strong } from "../text/phrase.ts";
 import { list } from "../text/words.ts";
 import { electionOf } from "../why/election.ts";
-import { type Broken, brokenStep, inOrder, type Told } from "./told.ts";
+import { type Broken, brokenStep, inOrder, type Told } from "./story-draft.ts";
 
 export function voteStory(recording: Recording, broken: Broken): Told | undefined {
   const { violation, event, replicas } = broken;

@@ -5,7 +5,7 @@ import { eventText } from "../text/event-text.ts";
 import { say } from "../text/phrase.ts";
 import { chainOf } from "./causes.ts";
 import { heardAt } from "./election.ts";
-import { endingOf } from "./endings.ts";
+import { endingOf } from "./leadership-end.ts";
 import type { Explanation, Step } from "./question.ts";
 import { whyOperation } from "./why-operation.ts";
 import { whyRole } from "./why-role.ts";

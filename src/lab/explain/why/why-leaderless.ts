@@ -4,7 +4,7 @@ import type { Recording } from "../recording/recording.ts";
 import type { Turn } from "../recording/role-transitions.ts";
 import { say } from "../text/phrase.ts";
 import { heardAt } from "./election.ts";
-import { endingOf } from "./endings.ts";
+import { endingOf } from "./leadership-end.ts";
 import type { Explanation, Step } from "./question.ts";
 
 export function whyLeaderless(

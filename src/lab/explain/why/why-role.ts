@@ -7,7 +7,7 @@ import type { Turn } from "../recording/role-transitions.ts";
 import { type Phrase, say, strong } from "../text/phrase.ts";
 import { duration, list } from "../text/words.ts";
 import { type Election, electionOf, type Heard } from "./election.ts";
-import { endingBefore, endingOf } from "./endings.ts";
+import { endingBefore, endingOf } from "./leadership-end.ts";
 import type { Explanation, Step } from "./question.ts";
 import { whyLeaderless } from "./why-leaderless.ts";
 

@@ -1,6 +1,6 @@
 // Times worth a look in a long run.
 import type { TraceNodeId } from "../trace/index.ts";
-import type { Happening } from "./happenings.ts";
+import type { Happening } from "./narration.ts";
 import type { Recording } from "./recording/recording.ts";
 import { code, say, strong } from "./text/phrase.ts";
 import { duration } from "./text/words.ts";
