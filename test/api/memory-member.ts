@@ -9,7 +9,7 @@ import {
   type Member,
   type MemberStatus,
 } from "../../src/db/api/index.ts";
-import { type AuthCommand, AuthState, type Signed, type Signer } from "../../src/db/auth/index.ts";
+import { type Attributed, type AuthCommand, AuthState, type Principal } from "../../src/db/auth/index.ts";
 import {
   type Command,
   type CommandResult,
@@ -87,7 +87,7 @@ export class MemoryMember implements Member {
     return () => this.#leaderListeners.delete(listener);
   }
 
-  async execute(command: Command & Signed): Promise<CommandResult | Refused> {
+  async execute(command: Command & Attributed): Promise<CommandResult | Refused> {
     await Promise.resolve();
     this.#raftIndex++;
     const refusal = this.auth.refusalOfCommand(command);
@@ -95,7 +95,7 @@ export class MemoryMember implements Member {
     return this.watchable.apply(command).result;
   }
 
-  async changeUsers(command: AuthCommand & Signed): Promise<void> {
+  async changeUsers(command: AuthCommand & Attributed): Promise<void> {
     await Promise.resolve();
     const result = this.auth.apply(command);
     if ("refused" in result) throw authError(result.refused);
@@ -133,7 +133,7 @@ export class MemoryMember implements Member {
     members: (): readonly ClusterMember[] => this.#members,
     add: async (
       { peerUrls, isLearner }: Pick<ClusterMember, "peerUrls" | "isLearner">,
-      by: Signer | undefined,
+      by: Principal | undefined,
     ): Promise<ClusterMember> => {
       this.#requireRoot(by);
       if (this.#members.some((other) => other.peerUrls.some((url) => peerUrls.includes(url)))) {
@@ -143,16 +143,16 @@ export class MemoryMember implements Member {
       this.#members = [...this.#members, added].sort((a, b) => (a.id < b.id ? -1 : 1));
       return added;
     },
-    remove: async (id: bigint, by: Signer | undefined): Promise<void> => {
+    remove: async (id: bigint, by: Principal | undefined): Promise<void> => {
       this.#requireRoot(by);
       this.#find(id);
       this.#members = this.#members.filter((member) => member.id !== id);
     },
-    update: async (id: bigint, peerUrls: readonly string[], by: Signer | undefined): Promise<void> => {
+    update: async (id: bigint, peerUrls: readonly string[], by: Principal | undefined): Promise<void> => {
       this.#requireRoot(by);
       this.#replace({ ...this.#find(id), peerUrls });
     },
-    promote: async (id: bigint, by: Signer | undefined): Promise<void> => {
+    promote: async (id: bigint, by: Principal | undefined): Promise<void> => {
       this.#requireRoot(by);
       const member = this.#find(id);
       if (!member.isLearner) {
@@ -169,11 +169,11 @@ export class MemoryMember implements Member {
 
   readonly alarms = {
     list: (): readonly Alarm[] => this.#alarms,
-    activate: async (alarm: Alarm, by: Signer | undefined): Promise<void> => {
+    activate: async (alarm: Alarm, by: Principal | undefined): Promise<void> => {
       this.#requireRoot(by);
       this.#alarms = [...this.#alarms, alarm];
     },
-    deactivate: async ({ memberId, type }: Alarm, by: Signer | undefined): Promise<void> => {
+    deactivate: async ({ memberId, type }: Alarm, by: Principal | undefined): Promise<void> => {
       this.#requireRoot(by);
       this.#alarms = this.#alarms.filter((alarm) => alarm.memberId !== memberId || alarm.type !== type);
     },
@@ -187,7 +187,7 @@ export class MemoryMember implements Member {
     },
   };
 
-  #requireRoot(by: Signer | undefined): void {
+  #requireRoot(by: Principal | undefined): void {
     const refusal = this.auth.refusalOfRootWork(by);
     if (refusal !== undefined) throw authError(refusal);
   }

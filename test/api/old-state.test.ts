@@ -27,17 +27,17 @@ interface Calling {
   readonly request?: object;
   readonly headers?: Readonly<Record<string, string>>;
   /** A stream waits for this after each response. */
-  readonly room?: () => Promise<void>;
+  readonly drain?: () => Promise<void>;
 }
 
 /** Calls handlers without a transport, so that a test decides when a stream may go on. */
 function callerOf(member: MemoryMember): (name: string, calling?: Calling) => Promise<unknown> {
   const methods = [...createApi(member, apiOptions()).values()];
-  return async (name, { request = {}, headers = {}, room = async () => {} } = {}) => {
+  return async (name, { request = {}, headers = {}, drain = async () => {} } = {}) => {
     const method = methods.find(({ path }) => path.endsWith(name)) ?? assert.fail(name);
     const message = create(method.input, request as MessageInitShape<DescMessage>);
     const call: Call = { requestBytes: 0, metadata: (header) => headers[header], onCancel: () => undefined };
-    const responses: Responses<unknown> = { hasRoom: false, send() {}, sendSeries() {}, room };
+    const responses: Responses<unknown> = { writable: false, send() {}, sendSeries() {}, drain };
     if (method.kind === "unary") return method.handle(message, call);
     if (method.kind === "server_stream") return method.handle(message, responses, call);
     return method.handle(ReadableStream.from([message]), responses, call);
@@ -125,8 +125,8 @@ test("a queued backup sends nothing once its user has lost the role root", async
   apply(member, { type: "user-grant", user: "ann", role: "root" });
   const call = callerOf(member);
   const read = Promise.withResolvers<void>();
-  const running = [1, 2, 3, 4].map(() => call("/Snapshot", { headers: root.metadata, room: () => read.promise }));
-  const queued = call("/Snapshot", { headers: ann.metadata, room: () => assert.fail("a chunk was sent") });
+  const running = [1, 2, 3, 4].map(() => call("/Snapshot", { headers: root.metadata, drain: () => read.promise }));
+  const queued = call("/Snapshot", { headers: ann.metadata, drain: () => assert.fail("a chunk was sent") });
   await users.client.call(Auth, "userRevokeRole", { name: "ann", role: "root" }, root);
   read.resolve();
   await Promise.all([...running, assert.rejects(queued, /permission denied/)]);
@@ -140,11 +140,11 @@ test("a backup and a range in chunks end at the chunk after a revocation", async
   for (const name of ["/Snapshot", "/RangeStream"]) {
     apply(member, { type: "user-grant", user: "ann", role: "root" });
     let chunks = 0;
-    const room = async (): Promise<void> => {
+    const drain = async (): Promise<void> => {
       chunks++;
       apply(member, { type: "user-revoke", user: "ann", role: "root" });
     };
-    await assert.rejects(callerOf(member)(name, { request: EVERY_KEY, headers: ann.metadata, room }), /denied/, name);
+    await assert.rejects(callerOf(member)(name, { request: EVERY_KEY, headers: ann.metadata, drain }), /denied/, name);
     assert.equal(chunks, 1, name);
   }
 });

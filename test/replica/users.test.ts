@@ -1,7 +1,7 @@
 // Permissions in a cluster whose members don't all know the same yet.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { AuthChange, Signer } from "../../src/db/auth/index.ts";
+import type { AuthChange, Principal } from "../../src/db/auth/index.ts";
 import type { MemberCommand, Outcome } from "../../src/db/replica/index.ts";
 import type { Cluster, Host } from "./cluster.ts";
 import { bytes, followerOf, leaderOf, put, resultOf, started, valueAt } from "./scenario.ts";
@@ -27,8 +27,8 @@ function change(cluster: Cluster, host: Host, changed: AuthChange): void {
 const LOSSES: readonly (readonly [loss: AuthChange, refused: string])[] = [
   [{ type: "user-revoke", user: "ann", role: "writer" }, "permission-denied"],
   [{ type: "role-delete", role: "writer" }, "permission-denied"],
-  [{ type: "user-password", user: "ann", passwordHash: "another hash" }, "signature-old"],
-  [{ type: "user-delete", user: "ann" }, "signature-old"],
+  [{ type: "user-password", user: "ann", passwordHash: "another hash" }, "principal-stale"],
+  [{ type: "user-delete", user: "ann" }, "principal-stale"],
 ];
 
 for (const [loss, refused] of LOSSES) {
@@ -37,7 +37,7 @@ for (const [loss, refused] of LOSSES) {
     const [leader, follower] = [leaderOf(cluster), followerOf(cluster)];
     for (const each of USERS) change(cluster, leader, each);
     cluster.converge();
-    const by: Signer = { name: "ann", since: follower.replica.auth.user("ann")?.since ?? 0 };
+    const by: Principal = { name: "ann", since: follower.replica.auth.user("ann")?.since ?? 0 };
     assert.ok(!("refused" in resultOf(cluster.propose(follower, { ...put("k", "allowed"), by }))));
 
     cluster.cutOff(follower.id);
@@ -67,7 +67,7 @@ const ROOT_WORK: readonly MemberCommand[] = [
 ];
 
 /** A cluster in which ben, too, has the role root. */
-function withSecondRoot(): { readonly cluster: Cluster; readonly leader: Host; readonly ben: Signer } {
+function withSecondRoot(): { readonly cluster: Cluster; readonly leader: Host; readonly ben: Principal } {
   const cluster = started();
   const leader = leaderOf(cluster);
   for (const each of USERS) change(cluster, leader, each);
@@ -115,6 +115,6 @@ test("a change of the members is refused while the leader has not applied a chan
   cluster.converge();
   assert.equal(leader.replica.voters().length, 3);
   const removal = { type: "member-remove", id: followerOf(cluster).id } as const;
-  const root: Signer = { name: "root", since: leader.replica.auth.user("root")?.since ?? 0 };
+  const root: Principal = { name: "root", since: leader.replica.auth.user("root")?.since ?? 0 };
   assert.ok(!("refused" in resultOf(cluster.propose(leader, { ...removal, by: root }))));
 });

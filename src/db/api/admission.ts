@@ -181,7 +181,7 @@ class LeaderDemand {
     call.onCancel(cancel);
     const watched: Call = {
       requestBytes: call.requestBytes,
-      signer: call.signer,
+      principal: call.principal,
       client: call.client,
       certificateUser: () => call.certificateUser?.(),
       metadata: (name) => call.metadata(name),

@@ -1,7 +1,7 @@
 // The member that the services use. The server implements it with a replica.
 
 import type { Alarm, ClusterMember } from "../../base/index.ts";
-import type { AuthCommand, AuthState, Signed, Signer } from "../auth/index.ts";
+import type { Attributed, AuthCommand, AuthState, Principal } from "../auth/index.ts";
 import type { Command, CommandResult, LeaseId, LeaseTime, Refused, WatchableStore } from "../mvcc/index.ts";
 
 /** The fields of Status besides leader and term. Indexes are integers below 2^53. */
@@ -39,9 +39,9 @@ export interface Member {
   status(): MemberStatus;
 
   /** Executes a command in the cluster, and resolves when this member has applied it. check-request.ts must have accepted the command. */
-  execute(command: Command & Signed): Promise<CommandResult | Refused>;
+  execute(command: Command & Attributed): Promise<CommandResult | Refused>;
   /** The same for users, roles and permissions. */
-  changeUsers(command: AuthCommand & Signed): Promise<void>;
+  changeUsers(command: AuthCommand & Attributed): Promise<void>;
   /** Calls `listener` when users or permissions have changed. Returns a function that removes the listener. */
   onUsersChange(listener: () => void): () => void;
   /** Resolves when this member has applied everything that was committed at the time of the call. */
@@ -61,11 +61,11 @@ export interface Member {
     members(): readonly ClusterMember[];
     add(
       member: { readonly peerUrls: readonly string[]; readonly isLearner: boolean },
-      by: Signer | undefined,
+      by: Principal | undefined,
     ): Promise<ClusterMember>;
-    remove(id: bigint, by: Signer | undefined): Promise<void>;
-    update(id: bigint, peerUrls: readonly string[], by: Signer | undefined): Promise<void>;
-    promote(id: bigint, by: Signer | undefined): Promise<void>;
+    remove(id: bigint, by: Principal | undefined): Promise<void>;
+    update(id: bigint, peerUrls: readonly string[], by: Principal | undefined): Promise<void>;
+    promote(id: bigint, by: Principal | undefined): Promise<void>;
     /** Resolves when `target` leads. Any member may be asked. */
     moveLeader(target: bigint): Promise<void>;
   };
@@ -73,8 +73,8 @@ export interface Member {
   /** The same holds for alarms. */
   alarms: {
     list(): readonly Alarm[];
-    activate(alarm: Alarm, by: Signer | undefined): Promise<void>;
-    deactivate(alarm: Alarm, by: Signer | undefined): Promise<void>;
+    activate(alarm: Alarm, by: Principal | undefined): Promise<void>;
+    deactivate(alarm: Alarm, by: Principal | undefined): Promise<void>;
   };
 
   maintenance: {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { Turns } from "./semaphore.ts";
+import { Semaphore } from "./semaphore.ts";
 
 const never = { onCancel: () => undefined };
 const settled = () => new Promise((resolve) => setImmediate(resolve));
 
 test("a few calls go on at once, the others in their order when one has ended, however it did", async () => {
-  const turns = new Turns({ atOnce: 2 });
+  const turns = new Semaphore({ permits: 2 });
   const log: string[] = [];
   const ends = new Map<string, { readonly resolve: () => void; readonly reject: (error: Error) => void }>();
   const runs = ["a", "b", "c", "d"].map((name) =>
@@ -30,7 +30,7 @@ test("a few calls go on at once, the others in their order when one has ended, h
 });
 
 test("a call that is cancelled while it waits never begins, and takes nobody's turn", async () => {
-  const turns = new Turns({ atOnce: 1 });
+  const turns = new Semaphore({ permits: 1 });
   const log: string[] = [];
   let end = (): void => undefined;
   const first = turns.run(never, () => {

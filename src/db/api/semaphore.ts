@@ -1,13 +1,13 @@
 // Limits how many calls of one kind run at once; the others wait.
 import type { Call } from "./service.ts";
 
-/** Runs at most `atOnce` calls. */
-export class Turns {
+/** Runs at most `permits` calls. */
+export class Semaphore {
   private free: number;
   private readonly waiting: (() => void)[] = [];
 
-  constructor({ atOnce }: { readonly atOnce: number }) {
-    this.free = atOnce;
+  constructor({ permits }: { readonly permits: number }) {
+    this.free = permits;
   }
 
   /** Runs `work` when it is its turn; not at all if the call is cancelled before. */

@@ -9,14 +9,14 @@ import type {
   MessageInitShape,
   MessageShape,
 } from "@bufbuild/protobuf";
-import type { Signer } from "../auth/index.ts";
+import type { Principal } from "../auth/index.ts";
 
 /** A call, as its handler sees it. */
 export interface Call {
   /** Bytes of the request on the wire; of the first one if there are several. */
   readonly requestBytes: number;
   /** Who has signed in; undefined: nobody, or authentication is off. Commands carry it, and it is checked when keys are read. */
-  signer?: Signer | undefined;
+  principal?: Principal | undefined;
   /** Its address and port, for the logs. */
   readonly client?: string | undefined;
   /** The user that the client's certificate stands for, if it has shown a valid one. Not over JSON, as in etcd. */
@@ -27,29 +27,29 @@ export interface Call {
   onCancel(listener: () => void): void;
 }
 
-/** Larger answers are sent in portions as the client reads them. If they can be made in portions, they are never in memory as a whole. */
+/** Larger answers are sent in chunks as the client reads them. If they can be made in chunks, they are never in memory as a whole. */
 export const WHOLE_BYTES_MAX = 4_194_304;
 
 /**
- * An encoded answer in portions, which together are the message. The portions of a large answer are made when they are taken, so that it never
+ * An encoded answer in chunks, which together are the message. The chunks of a large answer are made when they are taken, so that it never
  * fills the memory. The receiver must call `release` in the end, even if the answer wasn't sent.
  */
 export class Encoded {
-  readonly portions: Iterable<Uint8Array>;
+  readonly chunks: Iterable<Uint8Array>;
   /** Bytes of the message. */
   readonly length: number;
   readonly release: () => void;
 
-  constructor(portions: Iterable<Uint8Array>, { length, release }: { length: number; release: () => void }) {
-    this.portions = portions;
+  constructor(chunks: Iterable<Uint8Array>, { length, release }: { length: number; release: () => void }) {
+    this.chunks = chunks;
     this.length = length;
     this.release = release;
   }
 
   /** An answer that is already in memory. */
-  static whole(portions: readonly Uint8Array[]): Encoded {
-    const length = portions.reduce((sum, portion) => sum + portion.length, 0);
-    return new Encoded(portions, { length, release: nothing });
+  static whole(chunks: readonly Uint8Array[]): Encoded {
+    const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+    return new Encoded(chunks, { length, release: nothing });
   }
 }
 
@@ -72,11 +72,11 @@ export type Answer<Response> = Response | Encoded;
 /** The answers of a streaming method. */
 export interface Responses<Response> {
   /** Whether most of what was sent has left the process. Sending without room fills the memory. */
-  readonly hasRoom: boolean;
+  readonly writable: boolean;
   send(response: Answer<Response>): void;
   sendSeries(series: PreparedSeries<Response>): void;
   /** Resolves when there is room, or when the call is cancelled. */
-  room(): Promise<void>;
+  drain(): Promise<void>;
 }
 
 export type Unary<Request, Response> = (request: Request, call: Call) => Promise<Answer<Response>> | Answer<Response>;

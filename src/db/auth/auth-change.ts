@@ -27,14 +27,14 @@ export interface User {
 }
 
 /** Who wants a command. "cluster": the cluster itself, such as the leader that revokes an expired lease. */
-export type Signer = "cluster" | Pick<User, "name" | "since">;
+export type Principal = "cluster" | Pick<User, "name" | "since">;
 
 /** `since` of one who claims to be a user that doesn't exist: no revision gets there. */
 export const NO_SUCH_USER = Number.MAX_SAFE_INTEGER;
 
 /** A command with the one who wants it; undefined: nobody signed in. */
-export interface Signed {
-  readonly by?: Signer | undefined;
+export interface Attributed {
+  readonly by?: Principal | undefined;
 }
 
 export type AuthChange =
@@ -70,7 +70,7 @@ export type AuthRefusal =
   | "root-is-needed"
   | "not-signed-in"
   /** The user, or its password, has changed since it signed in. */
-  | "signature-old"
+  | "principal-stale"
   | "permission-denied";
 
 /** Changes users, roles or permissions; only root may do so. */

@@ -4,8 +4,8 @@ import {
   type AuthChange,
   PERMISSION_TYPES,
   type Permission,
+  type Principal,
   type Role,
-  type Signer,
   type User,
 } from "./auth-change.ts";
 
@@ -143,13 +143,13 @@ export function readChange(reader: ByteReader): AuthChange {
 }
 
 /** A revision of 0 stands for the cluster. */
-export function writeSigner(writer: ByteWriter, signer: Signer): void {
-  assert(signer === "cluster" || signer.since > 0, "no user is taken for the cluster");
-  writer.varint(signer === "cluster" ? 0 : signer.since);
-  if (signer !== "cluster") writer.text(signer.name);
+export function writePrincipal(writer: ByteWriter, principal: Principal): void {
+  assert(principal === "cluster" || principal.since > 0, "no user is taken for the cluster");
+  writer.varint(principal === "cluster" ? 0 : principal.since);
+  if (principal !== "cluster") writer.text(principal.name);
 }
 
-export function readSigner(reader: ByteReader): Signer {
+export function readPrincipal(reader: ByteReader): Principal {
   const since = reader.varint();
   return since === 0 ? "cluster" : { since, name: reader.text() };
 }

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ByteReader, ByteWriter } from "../../base/index.ts";
 import { BoltFile, MemoryEngine, Store } from "../mvcc/index.ts";
-import { type AuthChange, NO_SUCH_USER, type Signer } from "./auth-change.ts";
-import { readSigner, writeSigner } from "./auth-codec.ts";
+import { type AuthChange, NO_SUCH_USER, type Principal } from "./auth-change.ts";
+import { readPrincipal, writePrincipal } from "./auth-codec.ts";
 import { AuthState } from "./auth-state.ts";
 import { bucketsOf, restoreUsers } from "./backup.ts";
 
@@ -108,12 +108,16 @@ test("a change that is refused, or changes nothing, leaves the revision", () => 
 });
 
 test("in the log no user can be taken for the cluster", () => {
-  const written = (signer: Signer): ByteReader => {
+  const written = (principal: Principal): ByteReader => {
     const writer = new ByteWriter(16);
-    writeSigner(writer, signer);
+    writePrincipal(writer, principal);
     return new ByteReader(writer.finish());
   };
-  const signers: readonly Signer[] = ["cluster", { name: "", since: 1 }, { name: "cluster", since: NO_SUCH_USER }];
-  for (const signer of signers) assert.deepEqual(readSigner(written(signer)), signer);
+  const principals: readonly Principal[] = [
+    "cluster",
+    { name: "", since: 1 },
+    { name: "cluster", since: NO_SUCH_USER },
+  ];
+  for (const principal of principals) assert.deepEqual(readPrincipal(written(principal)), principal);
   assert.throws(() => written({ name: "root", since: 0 }));
 });

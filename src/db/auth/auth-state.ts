@@ -3,15 +3,15 @@ import { assert } from "../../base/index.ts";
 import { keyRange, type Store } from "../mvcc/index.ts";
 import { type Access, accessesOf } from "./accesses.ts";
 import {
+  type Attributed,
   type AuthChange,
   type AuthCommand,
   type AuthRefusal,
   type AuthResult,
   NO_SUCH_USER,
   type Permission,
+  type Principal,
   type Role,
-  type Signed,
-  type Signer,
   type User,
 } from "./auth-change.ts";
 import { type AuthRecord, NO_USERS, readRecord, writeRecord } from "./auth-codec.ts";
@@ -84,13 +84,13 @@ export class AuthState {
   }
 
   /** Why this user may not do what only root may; undefined: it may, or authentication is off. */
-  refusalOfRootWork(signer: Signer | undefined): AuthRefusal | undefined {
-    return this.refusalUnless(signer, () => false);
+  refusalOfRootWork(principal: Principal | undefined): AuthRefusal | undefined {
+    return this.refusalUnless(principal, () => false);
   }
 
   /** Why this user may not do this with keys; undefined: it may, or authentication is off. */
-  refusalOf(signer: Signer | undefined, accesses: Iterable<Access>): AuthRefusal | undefined {
-    return this.refusalUnless(signer, (user) => {
+  refusalOf(principal: Principal | undefined, accesses: Iterable<Access>): AuthRefusal | undefined {
+    return this.refusalUnless(principal, (user) => {
       const grants = this.grantsOf(user);
       for (const access of accesses) if (!this.isWithin(grants[access.mode], access)) return false;
       return true;
@@ -98,12 +98,12 @@ export class AuthState {
   }
 
   /** Why a command is not carried out. It is decided when the command is applied, so a permission that was revoked before never counts. */
-  refusalOfCommand(command: Parameters<typeof accessesOf>[0] & Signed): AuthRefusal | undefined {
+  refusalOfCommand(command: Parameters<typeof accessesOf>[0] & Attributed): AuthRefusal | undefined {
     if (!this.isEnabled || command.type === "lease-checkpoint") return undefined;
     return this.refusalOf(command.by, accessesOf(command));
   }
 
-  apply({ change, by }: AuthCommand & Signed): AuthResult | Refused {
+  apply({ change, by }: AuthCommand & Attributed): AuthResult | Refused {
     const refused = this.refusalOfRootWork(by);
     if (refused !== undefined) return refuse(refused);
     const changed = this.changed(change);
@@ -133,12 +133,12 @@ export class AuthState {
     return grants;
   }
 
-  private refusalUnless(signer: Signer | undefined, isAllowed: (user: User) => boolean): AuthRefusal | undefined {
-    if (!this.isEnabled || signer === "cluster") return undefined;
-    if (signer === undefined) return "not-signed-in";
-    const user = this._users.get(signer.name);
-    if (user === undefined && signer.since === NO_SUCH_USER) return "permission-denied";
-    if (user?.since !== signer.since) return "signature-old";
+  private refusalUnless(principal: Principal | undefined, isAllowed: (user: User) => boolean): AuthRefusal | undefined {
+    if (!this.isEnabled || principal === "cluster") return undefined;
+    if (principal === undefined) return "not-signed-in";
+    const user = this._users.get(principal.name);
+    if (user === undefined && principal.since === NO_SUCH_USER) return "permission-denied";
+    if (user?.since !== principal.since) return "principal-stale";
     return user.roles.includes(ROOT) || isAllowed(user) ? undefined : "permission-denied";
   }
 

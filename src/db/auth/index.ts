@@ -1,6 +1,7 @@
 // Users, roles and permissions, as a pure function of the log: who may do what is decided where a command is applied.
 export { type Access, accessesOf, readOf } from "./accesses.ts";
 export {
+  type Attributed,
   type AuthChange,
   type AuthCommand,
   type AuthRefusal,
@@ -9,11 +10,10 @@ export {
   PERMISSION_TYPES,
   type Permission,
   type PermissionType,
+  type Principal,
   type Role,
-  type Signed,
-  type Signer,
   type User,
 } from "./auth-change.ts";
-export { readChange, readSigner, writeChange, writeSigner } from "./auth-codec.ts";
+export { readChange, readPrincipal, writeChange, writePrincipal } from "./auth-codec.ts";
 export { AuthState, ROOT } from "./auth-state.ts";
 export { bucketsOf, restoreUsers } from "./backup.ts";

@@ -3,7 +3,7 @@
 
 import { assert } from "../../base/index.ts";
 import type { Entry, LogIndex, Membership, Term } from "../../raft/index.ts";
-import type { Signed } from "../auth/index.ts";
+import type { Attributed } from "../auth/index.ts";
 import { type Command, Pace, type Steps } from "../mvcc/index.ts";
 import { IncompatibleError } from "../wal/index.ts";
 import { decodeProposal } from "./commands/command-codec.ts";
@@ -150,7 +150,7 @@ export class Applier {
   }
 
   /** For a change of the membership, the leader has come to the same decision (leader-log.ts). */
-  private changeCluster(command: ClusterCommand & Signed): MemberCommandResult {
+  private changeCluster(command: ClusterCommand & Attributed): MemberCommandResult {
     const refused = isForRoot(command) ? this.shared.auth().refusalOfRootWork(command.by) : undefined;
     return refused === undefined ? this.shared.cluster().apply(command) : { refused };
   }
@@ -196,7 +196,7 @@ function isForRoot(command: ClusterCommand): boolean {
   return isMembershipCommand(command) || command.type === "member-update" || command.type === "alarm";
 }
 
-function isClusterCommand(command: MemberCommand): command is ClusterCommand & Signed {
+function isClusterCommand(command: MemberCommand): command is ClusterCommand & Attributed {
   switch (command.type) {
     case "member-add":
     case "member-remove":

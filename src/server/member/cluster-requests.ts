@@ -2,7 +2,7 @@
 
 import { monotonicMs } from "../../db/adapters/index.ts";
 import type { Member } from "../../db/api/index.ts";
-import type { Signed, Signer } from "../../db/auth/index.ts";
+import type { Attributed, Principal } from "../../db/auth/index.ts";
 import type { ClusterCommand, ClusterMember, Replica } from "../../db/replica/index.ts";
 import { memberIdOf as idOfNewMember } from "../ids.ts";
 import type { TransferOutcome } from "../peers/leader-question.ts";
@@ -33,7 +33,7 @@ interface Parts {
 }
 
 /** See ReplicatedMember.execute. */
-type Execute = (command: ClusterCommand & Signed) => Promise<unknown>;
+type Execute = (command: ClusterCommand & Attributed) => Promise<unknown>;
 
 /** A member is healthy when it has been connected for this long, a cluster when it has had a leader for this long. */
 const HEALTHY_MS = 5000;
@@ -53,7 +53,7 @@ export class ClusterRequests {
 
   async add(
     { peerUrls, isLearner }: Parameters<Member["cluster"]["add"]>[0],
-    by: Signer | undefined,
+    by: Principal | undefined,
   ): Promise<ClusterMember> {
     const { settings } = this.parts;
     const addedAtSeconds = Math.floor(Date.now() / 1000);
@@ -63,16 +63,16 @@ export class ClusterRequests {
     return this.members().find((member) => member.id === id) ?? { id, name: "", peerUrls, clientUrls: [], isLearner };
   }
 
-  async remove(id: bigint, by: Signer | undefined): Promise<void> {
+  async remove(id: bigint, by: Principal | undefined): Promise<void> {
     if (this.parts.settings.strictReconfigCheck) this.requireSafeToRemove(id);
     await this.execute({ type: "member-remove", id, by });
   }
 
-  async update(id: bigint, peerUrls: readonly string[], by: Signer | undefined): Promise<void> {
+  async update(id: bigint, peerUrls: readonly string[], by: Principal | undefined): Promise<void> {
     await this.execute({ type: "member-update", id, peerUrls, by });
   }
 
-  async promote(id: bigint, by: Signer | undefined): Promise<void> {
+  async promote(id: bigint, by: Principal | undefined): Promise<void> {
     await this.execute({ type: "member-promote", id, by });
   }
 

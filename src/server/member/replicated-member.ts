@@ -2,7 +2,7 @@
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
 import { monotonicMs } from "../../db/adapters/index.ts";
 import { authError, isAuthRefusal, type Member, type MemberStatus } from "../../db/api/index.ts";
-import type { AuthCommand, AuthState, Signed } from "../../db/auth/index.ts";
+import type { Attributed, AuthCommand, AuthState } from "../../db/auth/index.ts";
 import type { Command, CommandResult, LeaseId, LeaseTime, Refused, WatchableStore } from "../../db/mvcc/index.ts";
 import {
   type Effects,
@@ -180,7 +180,7 @@ export class ReplicatedMember implements Member {
   }
 
   /** Proposes a command, and waits for its outcome. Rejects with RpcError if the cluster refuses it, or if the outcome is unknown. */
-  execute(command: Command & Signed): Promise<CommandResult | Refused>;
+  execute(command: Command & Attributed): Promise<CommandResult | Refused>;
   execute(command: MemberCommand): Promise<MemberCommandResult>;
   execute(command: MemberCommand): Promise<MemberCommandResult> {
     if (this.stopped) return Promise.reject(stopped());
@@ -192,7 +192,7 @@ export class ReplicatedMember implements Member {
     return Promise.reject(refusalError(answer.reason));
   }
 
-  async changeUsers(command: AuthCommand & Signed): Promise<void> {
+  async changeUsers(command: AuthCommand & Attributed): Promise<void> {
     await this.execute(command);
   }
 

@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import * as z from "zod";
 import { addressOf, monotonicMs } from "../../db/adapters/index.ts";
 import { inTurns } from "../../db/api/index.ts";
-import type { Signer } from "../../db/auth/index.ts";
+import type { Principal } from "../../db/auth/index.ts";
 import type { Replica } from "../../db/replica/index.ts";
 import { ask, type PeerAccess } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
@@ -65,10 +65,10 @@ export class ClusterView {
     return this.#parts.config.jsonGateway ? this.#leases : undefined;
   }
 
-  rightsOf(signer: Signer | undefined): Rights {
+  rightsOf(principal: Principal | undefined): Rights {
     const { auth } = this.#parts.member;
-    if (auth.refusalOfRootWork(signer) === undefined) return { isRoot: true, read: [], write: [] };
-    const user = typeof signer === "object" ? auth.user(signer.name) : undefined;
+    if (auth.refusalOfRootWork(principal) === undefined) return { isRoot: true, read: [], write: [] };
+    const user = typeof principal === "object" ? auth.user(principal.name) : undefined;
     const grants = user && auth.grantsOf(user);
     return { isRoot: false, read: grants?.read.spans ?? [], write: grants?.write.spans ?? [] };
   }

@@ -4,7 +4,7 @@
 // peer port which leases expire next, and through the replica how long the listed ones have left.
 import * as z from "zod";
 import { authError, inTurns, type Member } from "../../db/api/index.ts";
-import type { Signer } from "../../db/auth/index.ts";
+import type { Principal } from "../../db/auth/index.ts";
 import { keyRange, type LeaseId } from "../../db/mvcc/index.ts";
 import type { Replica } from "../../db/replica/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
@@ -37,13 +37,14 @@ export class LeaseView {
   }
 
   /** `timed`: more leases whose time is wanted. As with LeaseTimeToLive, any user may ask for that. Rejects with RpcError. */
-  async figures(signer: Signer | undefined, timed: readonly LeaseId[]): Promise<LeaseFigures> {
+  async figures(principal: Principal | undefined, timed: readonly LeaseId[]): Promise<LeaseFigures> {
     const { member } = this.#parts;
     const isCurrent = member.leader !== 0n && (await inTime(member.linearize().then(() => true))) === true;
     const users = versionOf(member.auth);
     const { store } = member.watchable;
-    const user = JSON.stringify([signer, users, isCurrent]);
-    const shared = this.#surveys.get(user) ?? this.#survey(signer, isCurrent).finally(() => this.#surveys.delete(user));
+    const user = JSON.stringify([principal, users, isCurrent]);
+    const shared =
+      this.#surveys.get(user) ?? this.#survey(principal, isCurrent).finally(() => this.#surveys.delete(user));
     this.#surveys.set(user, shared);
     const survey = await shared;
     const listed = [
@@ -51,7 +52,7 @@ export class LeaseView {
       ...survey.contests.flatMap(({ holder }) => holder?.lease ?? []),
     ];
     const times = isCurrent ? await this.#timesOf(new Set([...listed.flatMap(leaseIdOf), ...timed])) : {};
-    const refusal = member.auth.refusalOf(signer, []);
+    const refusal = member.auth.refusalOf(principal, []);
     if (refusal !== undefined) throw authError(refusal);
     // Permissions were checked over many turns.
     if (store.isReplaced || versionOf(member.auth) !== users)
@@ -64,17 +65,17 @@ export class LeaseView {
     const { member, replica } = this.#parts;
     const expiries = replica.leaseExpiries;
     if (expiries === undefined) return null;
-    const signer = user === undefined ? "cluster" : { name: user, since: member.auth.user(user)?.since ?? 0 };
+    const principal = user === undefined ? "cluster" : { name: user, since: member.auth.user(user)?.since ?? 0 };
     // A lease without an expiry is being revoked.
-    const ranking = { isShown: this.#sightOf(signer).isShown, rankOf: (id: LeaseId) => expiries.expiryOf(id) ?? 0 };
+    const ranking = { isShown: this.#sightOf(principal).isShown, rankOf: (id: LeaseId) => expiries.expiryOf(id) ?? 0 };
     const { ids } = await inTurns(rankLeases(member.watchable.store, ranking));
     return ids.map((id) => id.toString(16));
   }
 
-  async #survey(signer: Signer | undefined, isCurrent: boolean): Promise<Survey> {
+  async #survey(principal: Principal | undefined, isCurrent: boolean): Promise<Survey> {
     const { store } = this.#parts.member.watchable;
-    const { mayRead, isShown, isRestricted } = this.#sightOf(signer);
-    const user = isRestricted && typeof signer === "object" ? signer.name : undefined;
+    const { mayRead, isShown, isRestricted } = this.#sightOf(principal);
+    const user = isRestricted && typeof principal === "object" ? principal.name : undefined;
     const expiring = isCurrent ? await this.#expiringAtLeader(user) : undefined;
     const contests = await inTurns(surveyContests(store, mayRead));
     const rankOf = (id: LeaseId): number => store.lease(id)?.ttlSeconds ?? 0;
@@ -92,10 +93,10 @@ export class LeaseView {
   }
 
   /** A restricted user sees a lease if it has keys, and the user may read all of them. */
-  #sightOf(signer: Signer | undefined) {
+  #sightOf(principal: Principal | undefined) {
     const { auth, watchable } = this.#parts.member;
     const { store } = watchable;
-    const isPermitted: MayRead = (what) => auth.refusalOf(signer, [{ mode: "read", ...what }]) === undefined;
+    const isPermitted: MayRead = (what) => auth.refusalOf(principal, [{ mode: "read", ...what }]) === undefined;
     const isRestricted = !isPermitted({ keys: EVERY_KEY });
     const mayRead: MayRead = isRestricted ? isPermitted : () => true;
     const isShown = (lease: LeaseId): boolean =>

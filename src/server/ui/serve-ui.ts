@@ -1,7 +1,7 @@
 // GET /ui and all below it: the pages, and the figures that they show.
 
 import { type AccessEvent, type HttpRequest, type HttpResponse, routeEvent } from "../../db/api/index.ts";
-import type { Signer } from "../../db/auth/index.ts";
+import type { Principal } from "../../db/auth/index.ts";
 import { type RpcCode, RpcError } from "../../protocol/etcd/index.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import { leaseIdOf } from "./lease-view.ts";
@@ -24,7 +24,7 @@ const STATUS_BY_CODE: Partial<Record<RpcCode, number>> = { "out-of-range": 400, 
 export interface UiOptions {
   readonly view: ClusterView;
   /** Rejects with RpcError if the cluster has users, and the request is of none. */
-  readonly requireUser: (request: HttpRequest) => Promise<Signer | undefined>;
+  readonly requireUser: (request: HttpRequest) => Promise<Principal | undefined>;
   /** The access log. It gets the requests that read keys. */
   readonly accessed: ((event: AccessEvent) => void) | undefined;
 }
@@ -39,14 +39,14 @@ export async function serveUi(
   if (!UI_DATA_PATHS.includes(url.pathname)) return servePage(url.pathname, request, response);
   const { view, accessed } = options;
   const startedAt = performance.now();
-  let signer: Signer | undefined;
+  let principal: Principal | undefined;
   let failure: unknown;
   try {
-    signer = await options.requireUser(request);
+    principal = await options.requireUser(request);
     if (url.pathname === TRACE_PATH)
       send(response, { status: 200, type: "application/jsonl", text: await view.trace() });
-    else if (url.pathname === RIGHTS_PATH) json(response, 200, view.rightsOf(signer));
-    else if (url.pathname === LEASES_PATH) json(response, 200, await leasesFor(signer, view, url));
+    else if (url.pathname === RIGHTS_PATH) json(response, 200, view.rightsOf(principal));
+    else if (url.pathname === LEASES_PATH) json(response, 200, await leasesFor(principal, view, url));
     else json(response, 200, await view.clusterFigures(secondsIn(url)));
   } catch (error) {
     failure = error;
@@ -54,17 +54,17 @@ export async function serveUi(
     json(response, STATUS_BY_CODE[error.code] ?? 401, { error: error.message });
   } finally {
     if (url.pathname === LEASES_PATH)
-      accessed?.(routeEvent(LEASES_PATH, request, { signer, startedAt, error: failure }));
+      accessed?.(routeEvent(LEASES_PATH, request, { principal, startedAt, error: failure }));
   }
 }
 
-function leasesFor(signer: Signer | undefined, { leases }: ClusterView, { searchParams }: URL): Promise<object> {
+function leasesFor(principal: Principal | undefined, { leases }: ClusterView, { searchParams }: URL): Promise<object> {
   if (leases === undefined) throw new RpcError("not-found", "this member runs with --enable-grpc-gateway=false");
   const asked = searchParams.getAll("time");
   const timed = asked.flatMap(leaseIdOf);
   if (timed.length < asked.length || timed.length > TIMED_MAX)
     throw new RpcError("out-of-range", `"time" takes a hexadecimal lease id, at most ${TIMED_MAX} times`);
-  return leases.figures(signer, timed);
+  return leases.figures(principal, timed);
 }
 
 /** The number of seconds that a question asks for. */

@@ -1,7 +1,7 @@
 // The events of the access log: one for each call and each watcher, with its user, its keys and its outcome.
 
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
-import type { Signer } from "../../auth/index.ts";
+import type { Principal } from "../../auth/index.ts";
 import { clientOf } from "../connection-failure.ts";
 import type { HttpRequest } from "../http/http-exchange.ts";
 import type { BoundMethod, Call } from "../service.ts";
@@ -55,7 +55,7 @@ export function recorded(method: BoundMethod, record: (event: AccessEvent) => vo
     const isWrite = canWrite && !REFUSALS.includes(outcome);
     record({
       call: name,
-      user: nameOf(call.signer),
+      user: nameOf(call.principal),
       client: call.client,
       outcome,
       ms: msSince(startedAt),
@@ -71,16 +71,16 @@ export function routeEvent(
   path: string,
   { socket }: HttpRequest,
   {
-    signer,
+    principal,
     startedAt,
     error,
-  }: { readonly signer: Signer | undefined; readonly startedAt: number; readonly error: unknown },
+  }: { readonly principal: Principal | undefined; readonly startedAt: number; readonly error: unknown },
 ): AccessEvent {
   const outcome = outcomeOf(error, { canWrite: false });
   const client = socket && clientOf(socket);
   return {
     call: path,
-    user: nameOf(signer),
+    user: nameOf(principal),
     client,
     outcome,
     ms: msSince(startedAt),
@@ -146,8 +146,8 @@ function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, no
       }
     };
     const answers: typeof responses = {
-      get hasRoom() {
-        return responses.hasRoom;
+      get writable() {
+        return responses.writable;
       },
       send: (response) => {
         const { created, cancelReason } = response as { readonly created?: boolean; readonly cancelReason?: string };
@@ -156,7 +156,7 @@ function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, no
         responses.send(response);
       },
       sendSeries: (series) => responses.sendSeries(series),
-      room: () => responses.room(),
+      drain: () => responses.drain(),
     };
     try {
       await method.handle(noted(), answers, call);
@@ -175,8 +175,8 @@ function refusalOfWatcher(reason = ""): RpcError | undefined {
   return new RpcError(code, reason);
 }
 
-function nameOf(signer: Signer | undefined): string | undefined {
-  return signer === undefined || signer === "cluster" || signer.name === "" ? undefined : signer.name;
+function nameOf(principal: Principal | undefined): string | undefined {
+  return principal === undefined || principal === "cluster" || principal.name === "" ? undefined : principal.name;
 }
 
 function outcomeOf(error: unknown, { canWrite }: { readonly canWrite: boolean }): AccessEvent["outcome"] {

@@ -1,17 +1,24 @@
 // Decides whether a caller may make a call (requirements.ts), once authentication is on.
 //
 // Users can change during every `await`. So the check before a handler only keeps strangers out. A command is checked again when it is applied,
-// and a handler that reads calls `requirePermission` or `requireNeed` in the turn in which it reads.
+// and a handler that reads calls `requirePermission` or `requireAuth` in the turn in which it reads.
 
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import { Health } from "../../../protocol/etcd/proto/index.ts";
-import type { Access, AuthRefusal, Signer } from "../../auth/index.ts";
+import type { Access, AuthRefusal, Principal } from "../../auth/index.ts";
 import { requireCaughtUp } from "../admission.ts";
 import type { Member } from "../member.ts";
 import type { BoundMethod, Call } from "../service.ts";
 import { tooWide } from "../wide-requests.ts";
-import { type Caller, type CallerOptions, currentSigner, INVALID_TOKEN, identify, isByCertificate } from "./caller.ts";
-import { type Need, needOf } from "./requirements.ts";
+import {
+  type Caller,
+  type CallerOptions,
+  currentPrincipal,
+  INVALID_TOKEN,
+  identify,
+  isByCertificate,
+} from "./caller.ts";
+import { type AuthRequirement, requirementOf } from "./requirements.ts";
 
 const REFUSALS: Readonly<Record<AuthRefusal, readonly [code: RpcCode, text: string]>> = {
   "not-enabled": ["failed-precondition", "etcdserver: authentication is not enabled"],
@@ -25,7 +32,7 @@ const REFUSALS: Readonly<Record<AuthRefusal, readonly [code: RpcCode, text: stri
   "permission-not-granted": ["failed-precondition", "etcdserver: permission is not granted to the role"],
   "root-is-needed": ["invalid-argument", "etcdserver: invalid auth management"],
   "not-signed-in": ["invalid-argument", "etcdserver: user name is empty"],
-  "signature-old": ["unauthenticated", "etcdserver: invalid auth token"],
+  "principal-stale": ["unauthenticated", "etcdserver: invalid auth token"],
   "permission-denied": ["permission-denied", "etcdserver: permission denied"],
 };
 
@@ -46,13 +53,13 @@ export function watchRefusalText(refusal: AuthRefusal): string {
 
 /** Throws RpcError if the caller may not do this with keys. */
 export function requirePermission({ auth }: Member, caller: Caller, accesses: Iterable<Access>): void {
-  const refusal = auth.refusalOf(currentSigner(caller, auth), accesses);
+  const refusal = auth.refusalOf(currentPrincipal(caller, auth), accesses);
   if (refusal !== undefined) throw authError(refusal);
 }
 
 /** Throws RpcError if the caller doesn't meet this need, by the users that the member has applied. */
-export function requireNeed(member: Member, caller: Caller, need: Need): void {
-  const refusal = refusalOfNeed(member, caller, need);
+export function requireAuth(member: Member, caller: Caller, requirement: AuthRequirement): void {
+  const refusal = refusalOfRequirement(member, caller, requirement);
   if (refusal !== undefined) throw authError(refusal);
 }
 
@@ -67,45 +74,45 @@ export async function refusalOnStream(
 ): Promise<AuthRefusal | undefined> {
   const { member } = options;
   return confirmed(member, async () => {
-    const signer = await identify(call, options);
-    if (signer !== INVALID_TOKEN) call.signer = signer; // as in etcd, running watchers outlive an expired token
-    return member.auth.refusalOf(signer, accesses);
+    const principal = await identify(call, options);
+    if (principal !== INVALID_TOKEN) call.principal = principal; // as in etcd, running watchers outlive an expired token
+    return member.auth.refusalOf(principal, accesses);
   });
 }
 
 /** The method, restricted to callers that meet its need. */
 export function authorized(method: BoundMethod, options: CallerOptions): BoundMethod {
-  const need = needOf(method);
+  const requirement = requirementOf(method);
   // Also without users, so that the first call of a new service shows that its entry is missing.
-  if (need === undefined) return { ...method, handle: () => Promise.reject(authError("permission-denied")) };
+  if (requirement === undefined) return { ...method, handle: () => Promise.reject(authError("permission-denied")) };
   const isProbe = method.service === Health.typeName; // answered in every state of the member
-  const checkCaller = (call: Call): Promise<void> => authorizeWide(call, need, options);
-  return { ...(isProbe ? method : requiring(method, need, options)), checkCaller };
+  const checkCaller = (call: Call): Promise<void> => authorizeWide(call, requirement, options);
+  return { ...(isProbe ? method : requiring(method, requirement, options)), checkCaller };
 }
 
-function requiring(method: BoundMethod, need: Need, options: CallerOptions): BoundMethod {
+function requiring(method: BoundMethod, requirement: AuthRequirement, options: CallerOptions): BoundMethod {
   const { member } = options;
   // These calls never reach the log, where a member that has missed the first user would be corrected.
-  const isUnchecked = (): boolean => need !== "root of this member" && isOpen(member);
+  const isUnchecked = (): boolean => requirement !== "root of this member" && isOpen(member);
   switch (method.kind) {
     case "unary": {
       // Without users this costs nothing: the handler runs in the same turn.
       const handle: typeof method.handle = (request, call) =>
         isUnchecked()
           ? method.handle(request, call)
-          : authorize(call, need, options).then(() => method.handle(request, call));
+          : authorize(call, requirement, options).then(() => method.handle(request, call));
       return { ...method, handle };
     }
     case "server_stream": {
       const handle: typeof method.handle = async (request, responses, call) => {
-        if (!isUnchecked()) await authorize(call, need, options);
+        if (!isUnchecked()) await authorize(call, requirement, options);
         return method.handle(request, responses, call);
       };
       return { ...method, handle };
     }
     default: {
       const handle: typeof method.handle = async (requests, responses, call) => {
-        if (!isUnchecked()) await authorize(call, need, options);
+        if (!isUnchecked()) await authorize(call, requirement, options);
         return method.handle(requests, responses, call);
       };
       return { ...method, handle };
@@ -117,17 +124,17 @@ function requiring(method: BoundMethod, need: Need, options: CallerOptions): Bou
 export async function requireUser(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,
   options: CallerOptions,
-): Promise<Signer | undefined> {
+): Promise<Principal | undefined> {
   const { member } = options;
   if (isOpen(member)) return undefined;
   const metadata = (name: string): string | undefined => headers[name]?.toString();
   const call: Call = { requestBytes: 0, metadata, onCancel: () => undefined };
-  if (member.leader !== 0n || member.isCatchingUp) return authorize(call, "user", options).then(() => call.signer);
+  if (member.leader !== 0n || member.isCatchingUp) return authorize(call, "user", options).then(() => call.principal);
   // Nothing newer can be learned now: a refusal must not wait until that has taken too long.
-  const signer = await identify(call, options);
-  const refusal = member.auth.refusalOf(signer, []);
+  const principal = await identify(call, options);
+  const refusal = member.auth.refusalOf(principal, []);
   if (refusal !== undefined) throw authError(refusal);
-  return signer;
+  return principal;
 }
 
 /** Whether calls need no check. Once there are users, authentication may be on before this member has applied that. */
@@ -135,23 +142,23 @@ function isOpen({ isCatchingUp, auth }: Member): boolean {
   return !isCatchingUp && !auth.isEnabled && auth.users.length === 0;
 }
 
-async function authorize(call: Call, need: Need, options: CallerOptions): Promise<void> {
+async function authorize(call: Call, requirement: AuthRequirement, options: CallerOptions): Promise<void> {
   const { member } = options;
   if (member.isCatchingUp) await requireCaughtUp(member, call);
   // Only what root does needs the newest state here; all else is checked again where it happens.
-  if (need === "root") await member.linearize();
-  if (need === "root of this member") await linearizeIfPossible(member);
+  if (requirement === "root") await member.linearize();
+  if (requirement === "root of this member") await linearizeIfPossible(member);
   const refusal = await confirmed(member, async () => {
-    call.signer = await identify(call, options);
-    return refusalOfNeed(member, call, need);
+    call.principal = await identify(call, options);
+    return refusalOfRequirement(member, call, requirement);
   });
   if (refusal !== undefined) throw authError(refusal);
 }
 
 /** See BoundMethod.checkCaller. Even a method that needs no user needs one for a wide request. */
-async function authorizeWide(call: Call, need: Need, options: CallerOptions): Promise<void> {
+async function authorizeWide(call: Call, requirement: AuthRequirement, options: CallerOptions): Promise<void> {
   if (isOpen(options.member)) return;
-  if (need !== "nothing") return authorize(call, need, options);
+  if (requirement !== "nothing") return authorize(call, requirement, options);
   await authorize(call, "user or certificate", options).catch((error: unknown) => {
     throw error instanceof RpcError && error.code === "invalid-argument" ? tooWide() : error;
   });
@@ -167,12 +174,12 @@ async function confirmed(
   return check();
 }
 
-function refusalOfNeed({ auth }: Member, caller: Caller, need: Need): AuthRefusal | undefined {
-  if (need === "nothing" || (need === "user or certificate" && isByCertificate(caller))) return undefined;
-  const signer = currentSigner(caller, auth);
-  return need === "user" || need === "user or certificate"
-    ? auth.refusalOf(signer, [])
-    : auth.refusalOfRootWork(signer);
+function refusalOfRequirement({ auth }: Member, caller: Caller, requirement: AuthRequirement): AuthRefusal | undefined {
+  if (requirement === "nothing" || (requirement === "user or certificate" && isByCertificate(caller))) return undefined;
+  const principal = currentPrincipal(caller, auth);
+  return requirement === "user" || requirement === "user or certificate"
+    ? auth.refusalOf(principal, [])
+    : auth.refusalOfRootWork(principal);
 }
 
 /** Gives up when there is no leader: the data of a member can be saved without a majority. */

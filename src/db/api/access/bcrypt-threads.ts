@@ -5,7 +5,7 @@ import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
 import type * as bcrypt from "@node-rs/bcrypt";
-import { Turns } from "../semaphore.ts";
+import { Semaphore } from "../semaphore.ts";
 
 /** One core is left for the event loop. */
 export const BCRYPT_THREADS = Math.min(4, Math.max(1, availableParallelism() - 1));
@@ -30,7 +30,7 @@ interface IdleThread {
 
 /** Threads start when they are needed. Idle ones don't keep the process alive. */
 export class BcryptThreads {
-  private readonly turns = new Turns({ atOnce: BCRYPT_THREADS });
+  private readonly turns = new Semaphore({ permits: BCRYPT_THREADS });
   private readonly idle: IdleThread[] = [];
 
   hash(password: string, cost: number): Promise<string> {

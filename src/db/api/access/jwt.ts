@@ -4,7 +4,7 @@
 // cluster that has issued it. Other issuers leave that out.
 import { createHmac, createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { RpcError } from "../../../protocol/etcd/index.ts";
-import type { AuthState, Signer, User } from "../../auth/index.ts";
+import type { AuthState, Principal, User } from "../../auth/index.ts";
 import { withPoolShare } from "../pool-share.ts";
 
 export const JWT_ALGORITHMS = [
@@ -95,7 +95,7 @@ export async function holderOfJwt(
   token: string,
   auth: Pick<AuthState, "user" | "tokenKey">,
   { algorithm, verifyingKey }: JwtOptions,
-): Promise<Signer | undefined> {
+): Promise<Principal | undefined> {
   const { errors, jwtVerify } = await import("jose");
   try {
     const rules = { algorithms: [algorithm], requiredClaims: ["exp"] };

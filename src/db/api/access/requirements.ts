@@ -14,9 +14,9 @@ import {
 } from "../../../protocol/etcd/proto/index.ts";
 import type { BoundMethod } from "../service.ts";
 
-export type Need =
+export type AuthRequirement =
   | "nothing"
-  /** To be signed in. Whether the user may read or write these keys is decided where that happens: see Call.signer. */
+  /** To be signed in. Whether the user may read or write these keys is decided where that happens: see Call.principal. */
   | "user"
   /**
    * To be signed in, or to have a valid certificate, even if it names no user. As in etcd, the health checks and monitoring of a cluster can use any
@@ -28,29 +28,36 @@ export type Need =
   /** The role root, by what this member knows if there is no majority: the call concerns only this member, and may have to save its data. */
   | "root of this member";
 
-type Needs<Service extends DescService> = { readonly [Method in keyof Service["method"]]: Need };
+type Requirements<Service extends DescService> = { readonly [Method in keyof Service["method"]]: AuthRequirement };
 
-type Entry = readonly [path: string, need: Need | undefined];
+type Entry = readonly [path: string, requirement: AuthRequirement | undefined];
 
 const TABLE: readonly Entry[] = [
-  ...needs(KV, { range: "user", rangeStream: "user", put: "user", deleteRange: "user", txn: "user", compact: "user" }),
+  ...entriesOf(KV, {
+    range: "user",
+    rangeStream: "user",
+    put: "user",
+    deleteRange: "user",
+    txn: "user",
+    compact: "user",
+  }),
   // Each watcher is checked when it is created, and its client is told why.
-  ...needs(Watch, { watch: "nothing" }),
-  ...needs(Lease, {
+  ...entriesOf(Watch, { watch: "nothing" }),
+  ...entriesOf(Lease, {
     leaseGrant: "user",
     leaseRevoke: "user",
     leaseKeepAlive: "user",
     leaseTimeToLive: "user",
     leaseLeases: "user",
   }),
-  ...needs(Cluster, {
+  ...entriesOf(Cluster, {
     memberAdd: "root",
     memberRemove: "root",
     memberUpdate: "root",
     memberList: "user or certificate",
     memberPromote: "root",
   }),
-  ...needs(Maintenance, {
+  ...entriesOf(Maintenance, {
     // Reading them; changing them needs root.
     alarm: "user or certificate",
     status: "user or certificate",
@@ -61,7 +68,7 @@ const TABLE: readonly Entry[] = [
     moveLeader: "root",
     downgrade: "root",
   }),
-  ...needs(Auth, {
+  ...entriesOf(Auth, {
     authEnable: "root",
     authDisable: "root",
     // Tells a client whether it has to sign in.
@@ -82,20 +89,20 @@ const TABLE: readonly Entry[] = [
     roleGrantPermission: "root",
     roleRevokePermission: "root",
   }),
-  ...needs(Tokens, { rotateKey: "root" }),
-  ...needs(Lock, { lock: "user", unlock: "user" }),
-  ...needs(Election, { campaign: "user", proclaim: "user", leader: "user", observe: "user", resign: "user" }),
-  ...needs(Health, { check: "nothing", watch: "nothing" }),
+  ...entriesOf(Tokens, { rotateKey: "root" }),
+  ...entriesOf(Lock, { lock: "user", unlock: "user" }),
+  ...entriesOf(Election, { campaign: "user", proclaim: "user", leader: "user", observe: "user", resign: "user" }),
+  ...entriesOf(Health, { check: "nothing", watch: "nothing" }),
 ];
 
-const BY_PATH: ReadonlyMap<string, Need | undefined> = new Map(TABLE);
+const BY_PATH: ReadonlyMap<string, AuthRequirement | undefined> = new Map(TABLE);
 
 /** Undefined: the method is not in the table, and is denied to every caller. */
-export function needOf({ path }: Pick<BoundMethod, "path">): Need | undefined {
+export function requirementOf({ path }: Pick<BoundMethod, "path">): AuthRequirement | undefined {
   return BY_PATH.get(path);
 }
 
-function needs<Service extends DescService>(service: Service, needed: Needs<Service>): Entry[] {
-  const byName = new Map<string, Need>(Object.entries(needed));
+function entriesOf<Service extends DescService>(service: Service, requirements: Requirements<Service>): Entry[] {
+  const byName = new Map<string, AuthRequirement>(Object.entries(requirements));
   return service.methods.map(({ name, localName }) => [`/${service.typeName}/${name}`, byName.get(localName)]);
 }

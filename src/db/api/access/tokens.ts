@@ -5,11 +5,11 @@
 //
 // `since` is User.since, so a token is void once its user or the password changes. A new key voids all tokens.
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
-import type { Signer, User } from "../../auth/index.ts";
+import type { Principal, User } from "../../auth/index.ts";
 import type { Member } from "../member.ts";
 import type { TokenExpiry } from "./token-expiry.ts";
 
-type SignedIn = Exclude<Signer, "cluster">;
+type SignedIn = Exclude<Principal, "cluster">;
 type Issuer = Pick<Member, "auth" | "clusterVersion">;
 
 /** Members of an earlier cluster version refuse tokens that have a time. */

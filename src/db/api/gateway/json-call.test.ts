@@ -57,9 +57,9 @@ test("on a stream, an answer waits for the large one that is being written", asy
   const kvs = Array.from({ length: 10 }, () => ({ value: new Uint8Array(100_000) }));
   call.send(Encoded.whole([toBinary(RangeResponseSchema, create(RangeResponseSchema, { kvs }))]));
   await new Promise(setImmediate);
-  assert.ok(write.callCount() <= 2 && !call.hasRoom);
+  assert.ok(write.callCount() <= 2 && !call.writable);
   call.send(create(RangeResponseSchema, { more: true }));
-  await call.room();
+  await call.drain();
   const lines = write.calls
     .map(({ arguments: [piece] }) => piece)
     .join("")

@@ -16,7 +16,7 @@ import {
   type PreparedSeries,
   type Responses,
 } from "../service.ts";
-import { roomInTime } from "../services/drain-timeout.ts";
+import { drainInTime } from "../services/drain-timeout.ts";
 import { jsonPieces } from "./json-pieces.ts";
 import { ObjectCutter } from "./json-scanner.ts";
 import { toJsonText } from "./json-text.ts";
@@ -100,7 +100,7 @@ export class JsonCall implements Call, Responses<Init> {
     else this.cancelListeners.push(listener);
   }
 
-  get hasRoom(): boolean {
+  get writable(): boolean {
     return this.writing === undefined && !this.response.writableNeedDrain;
   }
 
@@ -111,7 +111,7 @@ export class JsonCall implements Call, Responses<Init> {
       this.response.flushHeaders();
     }
     const { output } = this.method;
-    if (message instanceof Encoded) this.queueLine(jsonPieces(output, message.portions), message.release);
+    if (message instanceof Encoded) this.queueLine(jsonPieces(output, message.chunks), message.release);
     else if (this.writing !== undefined) this.queueLine([toJsonText(output, message)]);
     else this.response.write(`{"result":${toJsonText(output, message)}}\n`);
   }
@@ -151,7 +151,7 @@ export class JsonCall implements Call, Responses<Init> {
     for (const piece of pieces) {
       this.response.write(piece);
       await nextTurn();
-      await roomInTime(this);
+      await drainInTime(this);
       if (this.isCancelled) return;
     }
   }
@@ -160,7 +160,7 @@ export class JsonCall implements Call, Responses<Init> {
     for (const message of series.messages()) this.send(message);
   }
 
-  async room(): Promise<void> {
+  async drain(): Promise<void> {
     await this.written();
     await this.drained();
   }

@@ -4,7 +4,7 @@ import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { AssertionError } from "../../../base/index.ts";
 import type { ConnectionObserver } from "../connection-observer.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
-import { Turns } from "../semaphore.ts";
+import { Semaphore } from "../semaphore.ts";
 import { type BoundMethod, Encoded } from "../service.ts";
 import { hasTime } from "../time-slice.ts";
 import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
@@ -33,12 +33,12 @@ interface Exchange {
 export class JsonGateway {
   private readonly methods: ReadonlyMap<string, BoundMethod>;
   private readonly options: JsonGatewayOptions;
-  private readonly calls: Turns;
+  private readonly calls: Semaphore;
 
   constructor(methods: ReadonlyMap<string, BoundMethod>, options: JsonGatewayOptions) {
     this.methods = methods;
     this.options = options;
-    this.calls = new Turns({ atOnce: options.callsMax ?? Number.POSITIVE_INFINITY });
+    this.calls = new Semaphore({ permits: options.callsMax ?? Number.POSITIVE_INFINITY });
   }
 
   /** Undefined: the path isn't the gateway's. */
@@ -97,7 +97,7 @@ export class JsonGateway {
       if (call.isCancelled) return;
       response.writeHead(200, { "content-type": "application/json" });
       if (answered instanceof Encoded) {
-        await call.write(jsonPieces(method.output, answered.portions));
+        await call.write(jsonPieces(method.output, answered.chunks));
       } else response.write(toJsonText(method.output, answered));
       response.end();
     } finally {

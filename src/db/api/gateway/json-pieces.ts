@@ -5,10 +5,10 @@ import { assert } from "../../../base/index.ts";
 /** A piece ends with the first field after so many characters. */
 const PIECE_CHARACTERS = 131_072;
 
-/** The same text as toJsonText, in pieces. `portions` are one message that this program has encoded: the elements of a list are adjacent. */
-export function* jsonPieces(schema: DescMessage, portions: Iterable<Uint8Array>): Generator<string, void, undefined> {
+/** The same text as toJsonText, in pieces. `chunks` are one message that this program has encoded: the elements of a list are adjacent. */
+export function* jsonPieces(schema: DescMessage, chunks: Iterable<Uint8Array>): Generator<string, void, undefined> {
   const text = { pending: "" };
-  yield* writeMessage(schema, { bytes: new Cursor(portions), end: Number.POSITIVE_INFINITY, text });
+  yield* writeMessage(schema, { bytes: new Cursor(chunks), end: Number.POSITIVE_INFINITY, text });
   yield text.pending;
 }
 
@@ -62,23 +62,23 @@ function scalarText(field: DescField, bytes: Cursor): string {
   }
 }
 
-/** Reads portions as if they were one array. */
+/** Reads chunks as if they were one array. */
 class Cursor {
-  private readonly portions: Iterator<Uint8Array>;
-  private portion: Uint8Array = new Uint8Array(0);
+  private readonly chunks: Iterator<Uint8Array>;
+  private chunk: Uint8Array = new Uint8Array(0);
   private offset = 0;
   /** Bytes read so far. */
   at = 0;
 
-  constructor(portions: Iterable<Uint8Array>) {
-    this.portions = portions[Symbol.iterator]();
+  constructor(chunks: Iterable<Uint8Array>) {
+    this.chunks = chunks[Symbol.iterator]();
   }
 
   get isAtEnd(): boolean {
-    while (this.offset === this.portion.length) {
-      const next = this.portions.next();
+    while (this.offset === this.chunk.length) {
+      const next = this.chunks.next();
       if (next.done === true) return true;
-      this.portion = next.value;
+      this.chunk = next.value;
       this.offset = 0;
     }
     return false;
@@ -102,7 +102,7 @@ class Cursor {
   take(length: number): Buffer {
     const parts: Uint8Array[] = [];
     for (let left = length; left > 0 && !this.isAtEnd; ) {
-      const part = this.portion.subarray(this.offset, this.offset + left);
+      const part = this.chunk.subarray(this.offset, this.offset + left);
       parts.push(part);
       left -= part.length;
       this.offset += part.length;
@@ -116,6 +116,6 @@ class Cursor {
   private byte(): number {
     assert(!this.isAtEnd, "a message ends with a whole field");
     this.at++;
-    return this.portion[this.offset++] ?? 0;
+    return this.chunk[this.offset++] ?? 0;
   }
 }

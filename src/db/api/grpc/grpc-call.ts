@@ -20,7 +20,7 @@ import {
   type Responses,
   WHOLE_BYTES_MAX,
 } from "../service.ts";
-import { roomInTime } from "../services/drain-timeout.ts";
+import { drainInTime } from "../services/drain-timeout.ts";
 import { hasTime } from "../time-slice.ts";
 import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
 import { decodeRequest, hasMoreFields } from "./decode-request.ts";
@@ -28,7 +28,7 @@ import { OK_TRAILERS, RESPONSE_HEADERS, statusTrailers } from "./header-blocks.t
 import { RequestQueue } from "./request-queue.ts";
 
 /** A stream with more queued bytes has no room. */
-const ROOM_BYTES = 65_536;
+const HIGH_WATER_BYTES = 65_536;
 /** The largest message that gRPC allows. */
 const MESSAGE_BYTES_LIMIT = 2 ** 31 - 1;
 
@@ -74,7 +74,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   private single: Uint8Array | undefined;
   private heldBytes = 0;
   private cancelListeners: (() => void)[] = [];
-  private roomListeners: (() => void)[] = [];
+  private drainListeners: (() => void)[] = [];
   private state: "receiving" | "responding" | "over" = "receiving";
   requestBytes = 0;
 
@@ -150,16 +150,16 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   }
 
   drained(): void {
-    const listeners = this.roomListeners;
+    const listeners = this.drainListeners;
     if (listeners.length === 0) return;
-    this.roomListeners = [];
+    this.drainListeners = [];
     for (const listener of listeners) listener();
   }
 
   // ---- Responses
 
-  get hasRoom(): boolean {
-    return this.stream.queuedBytes < ROOM_BYTES;
+  get writable(): boolean {
+    return this.stream.queuedBytes < HIGH_WATER_BYTES;
   }
 
   send(response: Answer<Init>): void {
@@ -175,9 +175,9 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     this.connection.answered();
   }
 
-  room(): Promise<void> {
-    if (this.hasRoom || this.state === "over") return Promise.resolve();
-    return new Promise((resolve) => this.roomListeners.push(resolve));
+  drain(): Promise<void> {
+    if (this.writable || this.state === "over") return Promise.resolve();
+    return new Promise((resolve) => this.drainListeners.push(resolve));
   }
 
   // ---- the call
@@ -281,7 +281,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   private succeed(response: Answer<Init>, message: Uint8Array): void {
     try {
       const answer = this.encoded(response);
-      if (answer.length > WHOLE_BYTES_MAX) void this.answerStream(() => this.sendPortions(answer));
+      if (answer.length > WHOLE_BYTES_MAX) void this.answerStream(() => this.sendChunks(answer));
       else this.sendWhole(answer, message);
     } catch (error) {
       this.fail(error); // an answer that cannot be encoded
@@ -297,17 +297,17 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     this.finish(0);
   }
 
-  /** Makes and sends the portions of a large answer as the client reads them. */
-  private async sendPortions(answer: Encoded): Promise<void> {
+  /** Makes and sends the chunks of a large answer as the client reads them. */
+  private async sendChunks(answer: Encoded): Promise<void> {
     try {
       if (answer.length > MESSAGE_BYTES_LIMIT) throw tooLarge(answer.length);
       this.begin();
       this.stream.sendData(prefixOf(answer));
-      for (const portion of answer.portions) {
+      for (const chunk of answer.chunks) {
         if (this.isOver) return;
-        this.stream.sendData(portion);
+        this.stream.sendData(chunk);
         this.connection.answered();
-        await roomInTime(this);
+        await drainInTime(this);
       }
     } finally {
       answer.release();
@@ -368,7 +368,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
 
   private sendMessage(answer: Encoded): void {
     this.stream.sendData(prefixOf(answer));
-    for (const portion of answer.portions) this.stream.sendData(portion);
+    for (const chunk of answer.chunks) this.stream.sendData(chunk);
     answer.release();
     this.connection.answered();
   }

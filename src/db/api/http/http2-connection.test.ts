@@ -68,8 +68,8 @@ const count = {
   handle: async (request, responses) => {
     const { limit } = request as unknown as { limit: bigint };
     for (let at = 1n; at <= limit; at++) {
-      if (!responses.hasRoom) log.push("full");
-      await responses.room();
+      if (!responses.writable) log.push("full");
+      await responses.drain();
       responses.send({ count: at, kvs: [{ value: new Uint8Array(10_000) }] });
     }
   },

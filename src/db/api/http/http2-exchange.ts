@@ -13,7 +13,7 @@ import type { CallConnection } from "../grpc/index.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 
 /** A stream with more queued bytes has no room. */
-const ROOM_BYTES = 65_536;
+const HIGH_WATER_BYTES = 65_536;
 /** The rest of a request that is received, and dropped, after its response. */
 const DROPPED_BYTES_MAX = 16_777_216;
 const CONTINUE = encodeHeaders([{ name: ":status", value: "100" }]);
@@ -179,7 +179,7 @@ class Http2Response extends Writable implements HttpResponse {
     this.flushHeaders();
     this.stream.sendData(bytes);
     this.connection.answered();
-    if (this.stream.queuedBytes < ROOM_BYTES) callback();
+    if (this.stream.queuedBytes < HIGH_WATER_BYTES) callback();
     else this.written = callback;
   }
 

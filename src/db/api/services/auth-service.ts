@@ -11,8 +11,8 @@ import {
 } from "../../../protocol/etcd/proto/index.ts";
 import { type AuthChange, PERMISSION_TYPES, type Permission, ROOT, type User } from "../../auth/index.ts";
 import { keyRange, spanOf } from "../../mvcc/index.ts";
-import { authError, requireNeed } from "../access/authorization.ts";
-import { currentSigner } from "../access/caller.ts";
+import { authError, requireAuth } from "../access/authorization.ts";
+import { currentPrincipal } from "../access/caller.ts";
 import { issueJwt } from "../access/jwt.ts";
 import { givenHash, Passwords } from "../access/passwords.ts";
 import { tokenFor } from "../access/tokens.ts";
@@ -34,12 +34,12 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
   const passwords = new Passwords({ cost: bcryptCost });
   const answer = (): { readonly header: Header } => ({ header: headerOf(member) });
   const change = async (changed: AuthChange, call: Call) => {
-    await member.changeUsers({ type: "auth", change: changed, by: currentSigner(call, member.auth) });
+    await member.changeUsers({ type: "auth", change: changed, by: currentPrincipal(call, member.auth) });
     return answer();
   };
   const userOf = (call: Call): User | undefined => {
-    const signer = currentSigner(call, member.auth);
-    return typeof signer === "object" ? member.auth.user(signer.name) : undefined;
+    const principal = currentPrincipal(call, member.auth);
+    return typeof principal === "object" ? member.auth.user(principal.name) : undefined;
   };
   /** As in etcd, a password takes precedence over a hash. */
   const hashOf = async ({ password, hashedPassword }: NewPassword): Promise<string> =>
@@ -65,12 +65,12 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
     },
     async userGet({ name }, call) {
       await member.linearize();
-      requireNeed(member, call, userOf(call)?.name === name ? "user" : "root");
+      requireAuth(member, call, userOf(call)?.name === name ? "user" : "root");
       return { ...answer(), roles: [...known(member.auth.user(name), "user").roles] };
     },
     async userList(_request, call) {
       await member.linearize();
-      requireNeed(member, call, "root");
+      requireAuth(member, call, "root");
       return { ...answer(), users: member.auth.users.map(({ name }) => name) };
     },
     userDelete: ({ name }, call) => change({ type: "user-delete", user: name }, call),
@@ -86,13 +86,13 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
     },
     async roleGet({ role: name }, call) {
       await member.linearize();
-      requireNeed(member, call, userOf(call)?.roles.includes(name) === true ? "user" : "root");
+      requireAuth(member, call, userOf(call)?.roles.includes(name) === true ? "user" : "root");
       const { permissions } = known(member.auth.role(name), "role");
       return { ...answer(), perm: (name === ROOT ? [ALL_KEYS] : permissions).map(permissionMessage) };
     },
     async roleList(_request, call) {
       await member.linearize();
-      requireNeed(member, call, "root");
+      requireAuth(member, call, "root");
       return { ...answer(), roles: member.auth.roles.map(({ name }) => name) };
     },
     roleDelete: ({ role }, call) => change({ type: "role-delete", role }, call),

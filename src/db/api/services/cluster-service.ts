@@ -3,7 +3,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { ClusterMember } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { Cluster, type MemberSchema } from "../../../protocol/etcd/proto/index.ts";
-import { requireNeed } from "../access/authorization.ts";
+import { requireAuth } from "../access/authorization.ts";
 import type { Member } from "../member.ts";
 import { type BoundMethod, bind } from "../service.ts";
 import { headerOf } from "./headers.ts";
@@ -12,27 +12,27 @@ export function clusterService(member: Member): readonly BoundMethod[] {
   // etcd's answers about members have no revision.
   const members = () => ({ header: headerOf(member, 0), members: member.cluster.members().map(memberMessage) });
   return bind(Cluster, {
-    async memberAdd({ peerURLs, isLearner }, { signer }) {
+    async memberAdd({ peerURLs, isLearner }, { principal }) {
       checkUrls(peerURLs);
-      const added = await member.cluster.add({ peerUrls: peerURLs, isLearner }, signer);
+      const added = await member.cluster.add({ peerUrls: peerURLs, isLearner }, principal);
       return { ...members(), member: memberMessage(added) };
     },
-    async memberRemove({ ID }, { signer }) {
-      await member.cluster.remove(ID, signer);
+    async memberRemove({ ID }, { principal }) {
+      await member.cluster.remove(ID, principal);
       return members();
     },
-    async memberUpdate({ ID, peerURLs }, { signer }) {
+    async memberUpdate({ ID, peerURLs }, { principal }) {
       checkUrls(peerURLs);
-      await member.cluster.update(ID, peerURLs, signer);
+      await member.cluster.update(ID, peerURLs, principal);
       return members();
     },
     async memberList({ linearizable }, call) {
       if (linearizable) await member.linearize();
-      requireNeed(member, call, "user or certificate");
+      requireAuth(member, call, "user or certificate");
       return members();
     },
-    async memberPromote({ ID }, { signer }) {
-      await member.cluster.promote(ID, signer);
+    async memberPromote({ ID }, { principal }) {
+      await member.cluster.promote(ID, principal);
       return members();
     },
   });

@@ -5,8 +5,8 @@ import type { Responses } from "../service.ts";
 const STALLED_MS_MAX = 60_000;
 
 /** Resolves when there is room to send more. Rejects with RpcError if the client reads nothing for a minute. */
-export async function roomInTime(responses: Pick<Responses<unknown>, "hasRoom" | "room">): Promise<void> {
-  if (responses.hasRoom) return;
+export async function drainInTime(responses: Pick<Responses<unknown>, "writable" | "drain">): Promise<void> {
+  if (responses.writable) return;
   let timer: NodeJS.Timeout | undefined;
   const stalled = new Promise<never>((_, reject) => {
     const giveUp = (): void => reject(new RpcError("deadline-exceeded", "the client reads nothing of the response"));
@@ -14,7 +14,7 @@ export async function roomInTime(responses: Pick<Responses<unknown>, "hasRoom" |
     timer.unref();
   });
   try {
-    await Promise.race([responses.room(), stalled]);
+    await Promise.race([responses.drain(), stalled]);
   } finally {
     clearTimeout(timer);
   }

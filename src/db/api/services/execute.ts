@@ -2,7 +2,7 @@
 import { assert } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
-import { type Caller, currentSigner } from "../access/caller.ts";
+import { type Caller, currentPrincipal } from "../access/caller.ts";
 import type { Member } from "../member.ts";
 import { accepted } from "./refusals.ts";
 
@@ -36,11 +36,11 @@ export async function tryExecute<Type extends CommandResult["type"]>(
 
 /** A command is refused if its user got a new password, or the cluster a new key, while it was in flight. Neither concerns a certificate. */
 function submit(member: Member, command: Command, caller: Caller): Promise<CommandResult | Refused> {
-  const by = currentSigner(caller, member.auth);
+  const by = currentPrincipal(caller, member.auth);
   if (typeof by !== "object") return member.execute(command);
   return member.execute({ ...command, by }).catch((error: unknown) => {
     const isOld = error instanceof RpcError && error.code === "unauthenticated";
-    const renewed = currentSigner(caller, member.auth);
+    const renewed = currentPrincipal(caller, member.auth);
     if (isOld && typeof renewed === "object" && renewed.since !== by.since) return submit(member, command, caller);
     throw error;
   });

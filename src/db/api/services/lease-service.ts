@@ -4,7 +4,7 @@ import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { MessageWriter } from "../../../base/index.ts";
 import { Lease, LeaseTimeToLiveResponseSchema } from "../../../protocol/etcd/proto/index.ts";
 import { checkLeaseGrant, isRefused, type Steps } from "../../mvcc/index.ts";
-import { authError, refusalOnStream, requireNeed, requirePermission } from "../access/authorization.ts";
+import { authError, refusalOnStream, requireAuth, requirePermission } from "../access/authorization.ts";
 import type { Caller } from "../access/caller.ts";
 import type { Member } from "../member.ts";
 import type { ApiOptions } from "../options.ts";
@@ -41,12 +41,12 @@ export function leaseService(member: Member, options: ApiOptions): readonly Boun
         const header = headerOf(member);
         const ttlSeconds = await member.leases.keepAlive(ID);
         responses.send({ header, ID, TTL: BigInt(ttlSeconds) });
-        if (!responses.hasRoom) await responses.room();
+        if (!responses.writable) await responses.drain();
       }
     },
     async leaseTimeToLive({ ID, keys }, call) {
       const time = await member.leases.timeToLive(ID);
-      requireNeed(member, call, "user");
+      requireAuth(member, call, "user");
       if (time === undefined) return { header: headerOf(member), ID, TTL: -1n };
       if (keys) await member.linearize();
       if (keys) requirePermission(member, call, [{ mode: "read", lease: ID }]);
@@ -91,17 +91,15 @@ function* encodeWithKeys(
   answer: MessageInitShape<typeof LeaseTimeToLiveResponseSchema>,
   keys: Iterable<Uint8Array>,
 ): Steps<Encoded> {
-  const portions: Uint8Array[] = [
-    toBinary(LeaseTimeToLiveResponseSchema, create(LeaseTimeToLiveResponseSchema, answer)),
-  ];
+  const chunks: Uint8Array[] = [toBinary(LeaseTimeToLiveResponseSchema, create(LeaseTimeToLiveResponseSchema, answer))];
   let part: Uint8Array[] = [];
   for (const key of keys) {
     if (part.push(key) < KEYS_PER_STEP) continue;
-    portions.push(encodeKeys(part));
+    chunks.push(encodeKeys(part));
     part = [];
     yield;
   }
-  return Encoded.whole([...portions, encodeKeys(part)]);
+  return Encoded.whole([...chunks, encodeKeys(part)]);
 }
 
 function encodeKeys(keys: readonly Uint8Array[]): Uint8Array {

@@ -9,9 +9,9 @@ import {
   AlarmRequest_AlarmAction,
   Maintenance,
 } from "../../../protocol/etcd/proto/index.ts";
-import { requireNeed } from "../access/authorization.ts";
+import { requireAuth } from "../access/authorization.ts";
 import type { Member } from "../member.ts";
-import { Turns } from "../semaphore.ts";
+import { Semaphore } from "../semaphore.ts";
 import { type BoundMethod, bind, type Call } from "../service.ts";
 import { ETCD_VERSION, STORAGE_VERSION } from "../versions.ts";
 import { headerOf } from "./headers.ts";
@@ -28,7 +28,7 @@ const SNAPSHOTS_AT_ONCE = 4;
 const FORWARD = "keelson-forward";
 
 export function maintenanceService(member: Member): readonly BoundMethod[] {
-  const snapshots = new Turns({ atOnce: SNAPSHOTS_AT_ONCE });
+  const snapshots = new Semaphore({ permits: SNAPSHOTS_AT_ONCE });
   return bind(Maintenance, {
     async alarm(request, call) {
       const alarms = await alarm(member, request, call);
@@ -42,12 +42,12 @@ export function maintenanceService(member: Member): readonly BoundMethod[] {
     async hash(_request, call) {
       await member.compacted(); // it would be finished in one turn otherwise
       const hashed = await reading(member, (store) => store.hashing(), call);
-      requireNeed(member, call, "root of this member");
+      requireAuth(member, call, "root of this member");
       return { header: headerOf(member), hash: accepted(hashed).hash };
     },
     async hashKV({ revision }, call) {
       const hashed = await reading(member, (store) => store.hashKv(Number(revision)), call);
-      requireNeed(member, call, "root of this member");
+      requireAuth(member, call, "root of this member");
       const { hash, compactRevision, hashRevision } = accepted(hashed);
       return {
         header: headerOf(member),
@@ -64,7 +64,7 @@ export function maintenanceService(member: Member): readonly BoundMethod[] {
       }
       // It doesn't go through the log, and this member may have missed that authentication is on.
       if (member.leader !== 0n) await member.linearize();
-      requireNeed(member, call, "root");
+      requireAuth(member, call, "root");
       await member.cluster.moveLeader(targetID);
       return {};
     },
@@ -103,7 +103,7 @@ async function alarm(
   const type = typeOf(number);
   if (action === GET) {
     await member.linearize();
-    requireNeed(member, call, "user or certificate");
+    requireAuth(member, call, "user or certificate");
     return member.alarms.list().filter((raised) => type === undefined || raised.type === type);
   }
   if (action === DEACTIVATE && type === undefined) return [];
@@ -112,11 +112,11 @@ async function alarm(
   }
   const meant = { memberId: memberID, type };
   if (action === ACTIVATE) {
-    await member.alarms.activate(meant, call.signer);
+    await member.alarms.activate(meant, call.principal);
     return [meant];
   }
   const wasRaised = member.alarms.list().some((raised) => raised.memberId === memberID && raised.type === type);
-  await member.alarms.deactivate(meant, call.signer);
+  await member.alarms.deactivate(meant, call.principal);
   return wasRaised ? [meant] : [];
 }
 

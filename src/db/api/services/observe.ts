@@ -28,7 +28,7 @@ export async function observe(
   const tell = async (kv: KeyValue, revision: number): Promise<void> => {
     requirePermission(member, call, readOf(kv)); // it may have been revoked meanwhile
     responses.send({ header: headerOf(member, revision), kv: keyValueMessage(kv) });
-    await responses.room();
+    await responses.drain();
   };
   await member.linearize();
   while (!events.isCancelled) {

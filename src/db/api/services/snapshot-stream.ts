@@ -2,11 +2,11 @@
 import { createHash } from "node:crypto";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { SnapshotResponseSchema } from "../../../protocol/etcd/proto/index.ts";
-import { requireNeed } from "../access/authorization.ts";
+import { requireAuth } from "../access/authorization.ts";
 import type { Member } from "../member.ts";
 import type { Call, Responses } from "../service.ts";
 import { STORAGE_VERSION } from "../versions.ts";
-import { roomInTime } from "./drain-timeout.ts";
+import { drainInTime } from "./drain-timeout.ts";
 import { wholeStore } from "./reading.ts";
 
 const BLOB_BYTES = 32_768;
@@ -24,7 +24,7 @@ export async function streamSnapshot(
     cancelled = true;
   });
   await wholeStore(member);
-  requireNeed(member, call, "root of this member");
+  requireAuth(member, call, "root of this member");
   const { totalBytes, chunks } = member.maintenance.snapshot();
   const hash = createHash("sha256");
   let remaining = totalBytes;
@@ -32,9 +32,9 @@ export async function streamSnapshot(
     remaining -= blob.length;
     hash.update(blob);
     responses.send({ remainingBytes: BigInt(remaining), blob, version: STORAGE_VERSION });
-    if (!responses.hasRoom) await roomInTime(responses);
+    if (!responses.writable) await drainInTime(responses);
     if (cancelled) return;
-    requireNeed(member, call, "root of this member");
+    requireAuth(member, call, "root of this member");
   }
   responses.send({ remainingBytes: 0n, blob: hash.digest(), version: STORAGE_VERSION });
 }

@@ -9,7 +9,7 @@ import {
   unreachable,
   unshared,
 } from "../../../base/index.ts";
-import { readChange, readSigner, writeChange, writeSigner } from "../../auth/index.ts";
+import { readChange, readPrincipal, writeChange, writePrincipal } from "../../auth/index.ts";
 import type { LeaseCheckpoint } from "../../mvcc/index.ts";
 import type { MemberCommand } from "./member-command.ts";
 import { readDeleteRange, readPut, readTxn, writeDeleteRange, writePut, writeTxn } from "./request-codec.ts";
@@ -64,7 +64,7 @@ export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Arr
   writer.uint32(id.incarnation);
   writer.uint64(id.number);
   writeCommand(writer, command);
-  if (command.by !== undefined) writeSigner(writer, command.by);
+  if (command.by !== undefined) writePrincipal(writer, command.by);
   return unshared(writer.finish());
 }
 
@@ -85,7 +85,7 @@ export function decodeProposal(bytes: Uint8Array): MemberCommand | undefined {
   const reader = new ByteReader(bytes);
   reader.skip(HEADER_BYTES);
   const command = readCommand(reader, type);
-  const signed = reader.isWhole ? command : { ...command, by: readSigner(reader) };
+  const signed = reader.isWhole ? command : { ...command, by: readPrincipal(reader) };
   return reader.isWhole ? signed : undefined;
 }
 

@@ -1,7 +1,7 @@
 // The commands in the log: those of the datastore, and those that change the cluster state.
 
 import type { Alarm, ClusterMember, MemberAttributes, MemberId } from "../../../base/index.ts";
-import type { AuthCommand, AuthRefusal, AuthResult, Signed } from "../../auth/index.ts";
+import type { Attributed, AuthCommand, AuthRefusal, AuthResult } from "../../auth/index.ts";
 import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
 
 /** Adds, removes or promotes a member. Checked by the leader, and followed by the change of Raft's membership. */
@@ -34,7 +34,7 @@ export type ClusterCommand =
   | { readonly type: "alarm"; readonly action: "activate" | "deactivate"; readonly alarm: Alarm };
 
 /** Everything that can be proposed. */
-export type MemberCommand = (Command | ClusterCommand | AuthCommand) & Signed;
+export type MemberCommand = (Command | ClusterCommand | AuthCommand) & Attributed;
 
 /** Why the cluster refuses a command, when it is proposed or applied. The command then changed nothing. */
 export const CLUSTER_REFUSALS = [

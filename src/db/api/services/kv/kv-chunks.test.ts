@@ -1,4 +1,4 @@
-// Large answers: whatever portions they are made in, they are the messages of etcd's contract.
+// Large answers: whatever chunks they are made in, they are the messages of etcd's contract.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { create, type DescMessage, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
@@ -27,7 +27,7 @@ import { type HeaderNumbers, headerMessage } from "../headers.ts";
 import { encodeDeletion, encodeTxn, readRange } from "./kv-chunks.ts";
 import { keyValueMessage } from "./kv-messages.ts";
 
-/** Mostly short lists, sometimes one that takes several portions. */
+/** Mostly short lists, sometimes one that takes several chunks. */
 const records = fc
   .tuple(fc.array(keyValue, { maxLength: 3 }), fc.constantFrom(1, 1, 1, 1, 400))
   .map(([kvs, times]): readonly KeyValue[] => Array.from({ length: times }, () => kvs).flat());
@@ -38,9 +38,9 @@ function assertEncodes<Schema extends DescMessage>(
   message: MessageInitShape<Schema>,
 ): void {
   const expected = toBinary(schema, create(schema, message));
-  assert.ok(Buffer.concat([...encoded.portions]).equals(expected), "the bytes that protobuf gives it");
+  assert.ok(Buffer.concat([...encoded.chunks]).equals(expected), "the bytes that protobuf gives it");
   assert.equal(encoded.length, expected.length);
-  assert.equal([...jsonPieces(schema, encoded.portions)].join(""), toJsonText(schema, message));
+  assert.equal([...jsonPieces(schema, encoded.chunks)].join(""), toJsonText(schema, message));
 }
 
 const { txn } = fc.letrec<{ op: ResponseOp; txn: TxnResult }>((tie) => ({
@@ -154,15 +154,15 @@ test("a range that is too large for the memory is made while it is sent, all of 
   for (let at = 0; at < count; at++) store.apply({ type: "delete-range", request: { key: key(at) } });
   store.apply({ type: "compact", revision: store.revision });
   assert.equal(store.continueCompaction(10 * count), false, "compaction leaves the records until they are sent");
-  const portions: Uint8Array[] = [];
-  for (const portion of answer.portions) {
-    assert.ok(portion.length < 200_000);
-    portions.push(portion);
+  const chunks: Uint8Array[] = [];
+  for (const chunk of answer.chunks) {
+    assert.ok(chunk.length < 200_000);
+    chunks.push(chunk);
   }
   const kvs = before.kvs.map(keyValueMessage);
   const message = { header: headerMessage(numbers), kvs, count: BigInt(count) };
   const expected = toBinary(RangeResponseSchema, create(RangeResponseSchema, message));
-  assert.ok(Buffer.concat(portions).equals(expected));
+  assert.ok(Buffer.concat(chunks).equals(expected));
   assert.equal(answer.length, expected.length);
   answer.release();
   assert.equal(store.continueCompaction(10 * count), true);

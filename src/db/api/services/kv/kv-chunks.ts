@@ -26,11 +26,11 @@ import {
   lengthOfRangeResponse,
 } from "./kv-encoding.ts";
 
-/** How much is encoded at once; also about the size of a portion. */
-const PORTION: Portion = { keysMax: 500, bytesMax: 131_072 };
+/** How much is encoded at once; also about the size of a chunk. */
+const CHUNK: Portion = { keysMax: 500, bytesMax: 131_072 };
 /** The cost of encoding a record, in the units of Pace. */
 const RECORD_COST = 10;
-/** Smaller portions are joined. */
+/** Smaller chunks are joined. */
 const JOINED_BYTES_MAX = 16_384;
 
 /**
@@ -49,20 +49,20 @@ export function* readRange(
   try {
     yield* reading.prepare(pace);
     const header = headerAt(reading.revision);
-    const portions: Uint8Array[] = [];
+    const chunks: Uint8Array[] = [];
     let length = 0;
     do {
       const part = nextOf(reading);
       if (isRefused(part)) return part;
       if (length > WHOLE_BYTES_MAX) length += lengthOfRangeResponse(part);
       else {
-        const portion = encodeRangeResponse(part, length === 0 ? header : undefined);
-        portions.push(portion);
-        length += portion.length;
+        const chunk = encodeRangeResponse(part, length === 0 ? header : undefined);
+        chunks.push(chunk);
+        length += chunk.length;
       }
       if (pace.spend(costOf(part.kvs))) yield;
     } while (!reading.isDone);
-    if (length <= WHOLE_BYTES_MAX) return Encoded.whole(portions);
+    if (length <= WHOLE_BYTES_MAX) return Encoded.whole(chunks);
     isKept = true;
     return new Encoded(readAgain(reading, header), { length, release: () => reading.release() });
   } finally {
@@ -70,7 +70,7 @@ export function* readRange(
   }
 }
 
-/** The portions of the answer, from the start. */
+/** The chunks of the answer, from the start. */
 function* readAgain(reading: RangeReading, header: HeaderNumbers): Generator<Uint8Array, void, undefined> {
   reading.rewind();
   yield encodeRangeResponse(accepted(nextOf(reading)), header);
@@ -79,7 +79,7 @@ function* readAgain(reading: RangeReading, header: HeaderNumbers): Generator<Uin
 
 /** The next part of the answer. The last one has `more` and `count`. */
 function nextOf(reading: RangeReading): RangeResult | Refused {
-  const kvs = reading.next(PORTION);
+  const kvs = reading.next(CHUNK);
   if (isRefused(kvs)) return kvs;
   const { revision, more, count } = reading;
   return reading.isDone ? { revision, kvs, more, count } : { revision, kvs, more: false, count: 0 };
@@ -87,47 +87,47 @@ function nextOf(reading: RangeReading): RangeResult | Refused {
 
 /** etcdserverpb.DeleteRangeResponse. */
 export function* encodeDeletion(result: DeleteRangeResult, header: HeaderNumbers): Steps<Encoded> {
-  return Encoded.whole(yield* deletionPortions(result, header, new Pace()));
+  return Encoded.whole(yield* deletionChunks(result, header, new Pace()));
 }
 
 /** etcdserverpb.TxnResponse. */
 export function* encodeTxn(result: TxnResult, header: HeaderNumbers): Steps<Encoded> {
-  return Encoded.whole(joined(yield* txnPortions(result, header, new Pace())));
+  return Encoded.whole(joined(yield* txnChunks(result, header, new Pace())));
 }
 
-function* rangePortions(result: RangeResult, header: HeaderNumbers, pace: Pace): Steps<readonly Uint8Array[]> {
-  const portions: Uint8Array[] = [];
+function* rangeChunks(result: RangeResult, header: HeaderNumbers, pace: Pace): Steps<readonly Uint8Array[]> {
+  const chunks: Uint8Array[] = [];
   for (const { kvs, isLast } of cut(result.kvs)) {
     const { revision, more, count } = isLast ? result : { revision: 0, more: false, count: 0 };
-    portions.push(encodeRangeResponse({ revision, kvs, more, count }, portions.length === 0 ? header : undefined));
+    chunks.push(encodeRangeResponse({ revision, kvs, more, count }, chunks.length === 0 ? header : undefined));
     if (pace.spend(costOf(kvs))) yield;
   }
-  return portions;
+  return chunks;
 }
 
-function* deletionPortions(result: DeleteRangeResult, header: HeaderNumbers, pace: Pace): Steps<readonly Uint8Array[]> {
-  const portions: Uint8Array[] = [];
+function* deletionChunks(result: DeleteRangeResult, header: HeaderNumbers, pace: Pace): Steps<readonly Uint8Array[]> {
+  const chunks: Uint8Array[] = [];
   for (const { kvs: prevKvs } of cut(result.prevKvs)) {
-    const isFirst = portions.length === 0;
+    const isFirst = chunks.length === 0;
     const numbers = isFirst ? result : { revision: 0, deleted: 0 };
-    portions.push(encodeDeleteRangeResponse({ ...numbers, prevKvs }, isFirst ? header : undefined));
+    chunks.push(encodeDeleteRangeResponse({ ...numbers, prevKvs }, isFirst ? header : undefined));
     if (pace.spend(costOf(prevKvs))) yield;
   }
-  return portions;
+  return chunks;
 }
 
-function* txnPortions(
+function* txnChunks(
   { succeeded, responses }: TxnResult,
   header: HeaderNumbers,
   pace: Pace,
 ): Steps<readonly Uint8Array[]> {
-  const portions: Uint8Array[] = [encodeTxnFields(succeeded, header)];
+  const chunks: Uint8Array[] = [encodeTxnFields(succeeded, header)];
   for (const op of responses) {
-    const answer = op.type === "put" ? [encodePutResponse(op.response, headerOfOp(op))] : yield* opPortions(op, pace);
-    portions.push(headOfOp(op.type, lengthOf(answer)));
-    for (const portion of answer) portions.push(portion);
+    const answer = op.type === "put" ? [encodePutResponse(op.response, headerOfOp(op))] : yield* opChunks(op, pace);
+    chunks.push(headOfOp(op.type, lengthOf(answer)));
+    for (const chunk of answer) chunks.push(chunk);
   }
-  return portions;
+  return chunks;
 }
 
 /** Within a transaction, a header has only the revision, so that no answer is empty. */
@@ -136,16 +136,16 @@ function headerOfOp({ response }: ResponseOp): HeaderNumbers {
 }
 
 /** The answers that may be large. */
-function* opPortions(op: Exclude<ResponseOp, { type: "put" }>, pace: Pace): Steps<readonly Uint8Array[]> {
+function* opChunks(op: Exclude<ResponseOp, { type: "put" }>, pace: Pace): Steps<readonly Uint8Array[]> {
   const { type, response } = op;
   const header = headerOfOp(op);
   switch (type) {
     case "range":
-      return yield* rangePortions(response, header, pace);
+      return yield* rangeChunks(response, header, pace);
     case "delete-range":
-      return yield* deletionPortions(response, header, pace);
+      return yield* deletionChunks(response, header, pace);
     default:
-      return yield* txnPortions(response, header, pace);
+      return yield* txnChunks(response, header, pace);
   }
 }
 
@@ -165,7 +165,7 @@ function* cut(kvs: readonly KeyValue[]): Generator<{ readonly kvs: readonly KeyV
   let from = 0;
   do {
     let to = from;
-    for (let bytes = 0; to < kvs.length && to - from < PORTION.keysMax && bytes < PORTION.bytesMax; to++)
+    for (let bytes = 0; to < kvs.length && to - from < CHUNK.keysMax && bytes < CHUNK.bytesMax; to++)
       bytes += kvs[to]?.value.length ?? 0;
     yield { kvs: from === 0 && to === kvs.length ? kvs : kvs.slice(from, to), isLast: to === kvs.length };
     from = to;
@@ -176,19 +176,19 @@ function costOf(kvs: readonly KeyValue[]): number {
   return kvs.reduce((sum, { value }) => sum + RECORD_COST + value.length / 1000, 0);
 }
 
-function lengthOf(portions: readonly Uint8Array[]): number {
-  return portions.reduce((sum, { length }) => sum + length, 0);
+function lengthOf(chunks: readonly Uint8Array[]): number {
+  return chunks.reduce((sum, { length }) => sum + length, 0);
 }
 
-/** The same bytes, with small portions joined. */
-function joined(portions: readonly Uint8Array[]): readonly Uint8Array[] {
+/** The same bytes, with small chunks joined. */
+function joined(chunks: readonly Uint8Array[]): readonly Uint8Array[] {
   const result: Uint8Array[] = [];
   let small: Uint8Array[] = [];
-  for (const portion of portions) {
-    if (portion.length <= JOINED_BYTES_MAX) small.push(portion);
+  for (const chunk of chunks) {
+    if (chunk.length <= JOINED_BYTES_MAX) small.push(chunk);
     else {
       if (small.length > 0) result.push(Buffer.concat(small));
-      result.push(portion);
+      result.push(chunk);
       small = [];
     }
   }

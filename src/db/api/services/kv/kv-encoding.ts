@@ -1,5 +1,5 @@
 // Encodes the answers of KV directly from the datastore's results, which is several times faster than creating messages. Encodings without a
-// header are later portions of a large answer: in protobuf, concatenated messages are one message with all elements of their lists.
+// header are later chunks of a large answer: in protobuf, concatenated messages are one message with all elements of their lists.
 import { MessageWriter } from "../../../../base/index.ts";
 import type { DeleteRangeResult, KeyValue, PutResult, RangeResult } from "../../../mvcc/index.ts";
 import type { HeaderNumbers } from "../headers.ts";

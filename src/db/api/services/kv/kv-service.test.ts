@@ -40,8 +40,8 @@ test("a read that a snapshot interrupts needs the permission that the snapshot h
     Object.assign(member, { auth: before.auth });
     const method = kvService(member, apiOptions()).find((one) => one.name === name);
     assert.ok(method?.kind === "unary");
-    const signer = { name: "ann", since: before.auth.user("ann")?.since ?? 0 };
-    const call: Call = { requestBytes: 0, signer, metadata: () => undefined, onCancel: () => undefined };
+    const principal = { name: "ann", since: before.auth.user("ann")?.since ?? 0 };
+    const call: Call = { requestBytes: 0, principal, metadata: () => undefined, onCancel: () => undefined };
     const answer = method.handle(request, call);
     const revoked = storeAfter([...CHANGES, { type: "user-revoke", user: "ann", role: "app" }]);
     member.watchable.replaceStore(revoked.store);

@@ -49,7 +49,7 @@ export async function streamRange(member: Member, { message, responses, call }: 
     const kvs = accepted(reading.next(CHUNK)).map(keyValueMessage);
     const end = reading.isDone && { header: headerOf(member, revision), more, count: BigInt(count) };
     responses.send({ rangeResponse: { kvs, ...end } });
-    await responses.room();
+    await responses.drain();
     if (cancelled) return;
   } while (!reading.isDone);
 }

@@ -64,7 +64,7 @@ function* joinedByWatcher(responses: readonly WatchResponse[]): Generator<WatchR
     const { watchId } = response;
     const bytes = watchResponseBytes(response);
     const batch = batches.get(watchId);
-    if (batch !== undefined && hasRoom(batch, bytes)) {
+    if (batch !== undefined && fits(batch, bytes)) {
       batch.events.push(...response.events);
       batch.bytes += bytes;
       batch.revisions++;
@@ -78,7 +78,7 @@ function* joinedByWatcher(responses: readonly WatchResponse[]): Generator<WatchR
 }
 
 /** Nothing can follow a `rest`: it is sent after all `events`. */
-function hasRoom({ bytes, revisions, last }: Batch, addedBytes: number): boolean {
+function fits({ bytes, revisions, last }: Batch, addedBytes: number): boolean {
   return bytes + addedBytes <= BATCH_BYTES && revisions < BATCH_REVISIONS && last.rest === undefined;
 }
 

@@ -24,7 +24,7 @@ export function watchService(member: Member, options: ApiOptions): readonly Boun
         }
         if (request.case === "cancelRequest") session.cancel(request.value.watchId);
         else if (request.case === "progressRequest") session.progress();
-        if (!responses.hasRoom) await responses.room();
+        if (!responses.writable) await responses.drain();
       }
       // A client that has ended its side still receives events.
       await cancelled;

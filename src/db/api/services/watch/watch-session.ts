@@ -15,7 +15,7 @@ import {
   type WatchStream,
 } from "../../../mvcc/index.ts";
 import { watchRefusalText } from "../../access/authorization.ts";
-import { currentSigner } from "../../access/caller.ts";
+import { currentPrincipal } from "../../access/caller.ts";
 import type { Member } from "../../member.ts";
 import { type ApiOptions, OVERHEAD_BYTES } from "../../options.ts";
 import { type Call, PreparedSeries, type Responses } from "../../service.ts";
@@ -166,7 +166,7 @@ export class WatchSession {
 
   private refusalOf(watches: Watched["watches"]): AuthRefusal | undefined {
     const { auth } = this.member;
-    return auth.refusalOf(currentSigner(this.options.call, auth), readOf(watches));
+    return auth.refusalOf(currentPrincipal(this.options.call, auth), readOf(watches));
   }
 
   private isTaken(watchId: bigint): boolean {
@@ -206,11 +206,11 @@ export class WatchSession {
     await undefined; // everything that one turn brings goes together
     const { responses } = this.options;
     while (!this.closed && this.stream.hasResponses) {
-      if (!responses.hasRoom) await responses.room();
+      if (!responses.writable) await responses.drain();
       if (this.closed) break;
       for (const next of inSeries(batched(this.stream.take()))) {
         // What was taken waits here: at most one stream's worth of bytes.
-        if (!responses.hasRoom) await responses.room();
+        if (!responses.writable) await responses.drain();
         if (!("type" in next)) {
           if (next.some(({ events }) => events.length > EVENTS_AT_ONCE)) await inTurns(encodeAhead(next));
           this.tellEvents(next);
