@@ -1,4 +1,4 @@
-// Hunts the planted bugs with the general swarm: `npm run mutate -- --help`. docs/testing.md explains.
+// Hunts the planted bugs with the general swarm: `npm run mutate -- --help`. test/mutations/README.md explains.
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
