@@ -15,7 +15,7 @@ function temporaryDirectory(t: TestContext): string {
 
 const LOCK = 'const { lockDirectory } = await import(source + "directory-lock.ts"); await lockDirectory(directory);';
 /** What a version does that knows only the old locks. */
-const OLDER_LOCK = `const { takeOlderLock } = await import(source + "older-lock.ts");
+const OLDER_LOCK = `const { takeOlderLock } = await import(source + "legacy-lock.ts");
   if (await takeOlderLock(directory + "/lock", "exclusive") === "held") process.exit(1);`;
 
 /** A process that takes the lock, says so and keeps it; `PATH` decides whether it finds flock(1). */

@@ -7,7 +7,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { messageOf } from "../../base/index.ts";
 import { StorageError } from "../wal/index.ts";
 import { makeDirectory } from "./directories.ts";
-import { type OlderLock, takeOlderLock } from "./older-lock.ts";
+import { type OlderLock, takeOlderLock } from "./legacy-lock.ts";
 
 /**
  * The lock: a database of SQLite that stays empty, with a transaction that never ends. Node has no call for locks of its own, and SQLite

@@ -1,6 +1,6 @@
 // Performs the log's disk operations in two lanes: appends, and background work.
 import { type DiskOperation, StorageError } from "../wal/index.ts";
-import { AppendPace, type LoopTime } from "./append-pace.ts";
+import { AppendPace, type LoopTime } from "./blocking-policy.ts";
 import type { NodeDisk } from "./node-disk.ts";
 
 /** The work of one turn. The replica calls the `done` of the log's Work, not this shell. */

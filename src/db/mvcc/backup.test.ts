@@ -5,7 +5,7 @@ import { backupOf, restoreBackup } from "./backup.ts";
 import { PAGE_BYTES } from "./bolt/pages.ts";
 import { BoltError, BoltFile } from "./bolt/reader.ts";
 import { bytesOf } from "./bytes.ts";
-import { finish } from "./steps.ts";
+import { finish } from "./step-budget.ts";
 import { MemoryEngine } from "./storage/memory-engine.ts";
 import { Store } from "./store.ts";
 

@@ -6,7 +6,7 @@ import { keyRange } from "./key-index.ts";
 import { decodeKeyValue } from "./key-value.ts";
 import { type Refused, refuse } from "./requests.ts";
 import { revisionKey, revisionOf } from "./revision.ts";
-import { COST, Pace, type Steps } from "./steps.ts";
+import { COST, Pace, type Steps } from "./step-budget.ts";
 import type { Row } from "./storage/engine.ts";
 import type { StoreNumber, StoreState } from "./store-state.ts";
 

@@ -20,7 +20,7 @@ export type { Lease, LeaseTime } from "./lessor.ts";
 export type { Portion, RangeReading } from "./range.ts";
 export * from "./requests.ts";
 export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
-export { finish, Pace, STEP_UNITS, type Steps } from "./steps.ts";
+export { finish, Pace, STEP_UNITS, type Steps } from "./step-budget.ts";
 export type { Bounds, Engine, EngineReader, EngineView, Row, Table, Write } from "./storage/engine.ts";
 export { MemoryEngine } from "./storage/memory-engine.ts";
 export { findWrite, rowsWithin } from "./storage/sorted-writes.ts";

@@ -1,12 +1,13 @@
 // Reads a range of keys at a revision: filters, order, limit. It is read in portions, so that a large range blocks nothing else.
-import type { AnswerRecords } from "./answer.ts";
+
 import { compareBytes, type KeyText, NO_BYTES } from "./bytes.ts";
 import type { KeyHistory, Version } from "./key-history.ts";
 import { type KeyRange, keyRange } from "./key-index.ts";
 import type { KeyValue } from "./key-value.ts";
 import { isRefused, type RangeRequest, type RangeResult, type Refused, refuse, type SortTarget } from "./requests.ts";
+import type { AnswerRecords } from "./response-records.ts";
 import { sortInSteps } from "./sort-in-steps.ts";
-import { COST, type Pace, type Steps } from "./steps.ts";
+import { COST, type Pace, type Steps } from "./step-budget.ts";
 import { fetch, type StoreState } from "./store-state.ts";
 
 /** How many versions are kept while keys are counted in order. Later ones are looked up when they are read. */

@@ -1,5 +1,5 @@
 // Sorting without holding up others: Array.sort takes a second for a million elements.
-import type { Pace, Steps } from "./steps.ts";
+import type { Pace, Steps } from "./step-budget.ts";
 
 /** Elements that are sorted at once. */
 const RUN = 1024;

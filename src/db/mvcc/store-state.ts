@@ -6,7 +6,7 @@ import { HISTORY_BYTES, KeyIndex } from "./key-index.ts";
 import { decodeKeyValue, type KeyValue } from "./key-value.ts";
 import { ATTACHED_KEY_BYTES, LEASE_BYTES, Lessor } from "./lessor.ts";
 import { isTombstone, revisionKey, revisionOf } from "./revision.ts";
-import { Pace, type Steps } from "./steps.ts";
+import { Pace, type Steps } from "./step-budget.ts";
 import type { Engine, EngineReader, Row, Write } from "./storage/engine.ts";
 import { RecordCache } from "./storage/record-cache.ts";
 import { WriteBuffer } from "./storage/write-buffer.ts";

@@ -1,6 +1,5 @@
 // The datastore of a member: a function from a state and a command to the next state, a result and events.
 import { assert } from "../../base/index.ts";
-import { AnswerRecords } from "./answer.ts";
 import { type Backup, backupOf } from "./backup.ts";
 import type { BucketRows } from "./bolt/writer.ts";
 import { bytesOf, END_OF_KEYS, type KeyText } from "./bytes.ts";
@@ -24,9 +23,10 @@ import {
   type TxnRequest,
   type TxnResult,
 } from "./requests.ts";
+import { AnswerRecords } from "./response-records.ts";
 import { revisionKey } from "./revision.ts";
 import { writeSnapshot } from "./snapshot.ts";
-import { finish, Pace, type Steps } from "./steps.ts";
+import { finish, Pace, type Steps } from "./step-budget.ts";
 import type { Engine } from "./storage/engine.ts";
 import {
   measuringState,

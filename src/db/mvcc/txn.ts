@@ -1,6 +1,5 @@
 // Transactions: chooses the branches, checks that they can be executed, and executes them.
 import { assert } from "../../base/index.ts";
-import type { AnswerRecords } from "./answer.ts";
 import { compareBytes, type KeyText, textOf } from "./bytes.ts";
 import type { Version } from "./key-history.ts";
 import { keyRange } from "./key-index.ts";
@@ -18,7 +17,8 @@ import {
   type TxnRequest,
   type TxnResult,
 } from "./requests.ts";
-import { COST, type Pace, type Steps } from "./steps.ts";
+import type { AnswerRecords } from "./response-records.ts";
+import { COST, type Pace, type Steps } from "./step-budget.ts";
 import { fetch, type StoreState } from "./store-state.ts";
 import type { WriteTxn } from "./write-txn.ts";
 

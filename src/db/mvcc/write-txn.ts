@@ -1,6 +1,5 @@
 // The changes of one revision, which become visible together.
 import { assert } from "../../base/index.ts";
-import type { AnswerRecords } from "./answer.ts";
 import { bytesOf, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
 import { keyRange } from "./key-index.ts";
 import { ABSENT, encodeKeyValue, type KeyValue } from "./key-value.ts";
@@ -13,8 +12,9 @@ import {
   type Refused,
   refuse,
 } from "./requests.ts";
+import type { AnswerRecords } from "./response-records.ts";
 import { revisionKey } from "./revision.ts";
-import { COST, type Pace, type Steps } from "./steps.ts";
+import { COST, type Pace, type Steps } from "./step-budget.ts";
 import { fetch, type StoreState } from "./store-state.ts";
 
 /** A larger revision keeps no events: watchers read them from the history. */

@@ -6,11 +6,11 @@ import { type Membership, members as nodesOf, type RaftNode } from "../../raft/i
 import { AuthState } from "../auth/index.ts";
 import { type Engine, type Steps, type Store, WatchableStore } from "../mvcc/index.ts";
 import { ClusterState } from "./cluster/cluster-state.ts";
+import type { Self } from "./context.ts";
 import type { Engines } from "./engines.ts";
 import type { ReplicaPast } from "./options.ts";
-import type { OpenedPast } from "./recovery/open-past.ts";
 import { openingStore } from "./recovery/open-store.ts";
-import type { Self } from "./shared.ts";
+import type { OpenedPast } from "./recovery/recover-store.ts";
 import { StateHashes } from "./state-hashes.ts";
 
 interface Parts extends Pick<ReplicaPast, "engines" | "firstMembers" | "capacityBytes"> {

@@ -8,7 +8,7 @@ import { type Command, Pace, type Steps } from "../mvcc/index.ts";
 import { IncompatibleError } from "../wal/index.ts";
 import { decodeProposal } from "./commands/command-codec.ts";
 import type { ClusterCommand, ClusterRefusal, MemberCommand, MemberCommandResult } from "./commands/member-command.ts";
-import type { Shared } from "./shared.ts";
+import type { Shared } from "./context.ts";
 import type { Claim } from "./writes/proposals.ts";
 import { spaceFor } from "./writes/space.ts";
 import type { Writes } from "./writes/writes.ts";

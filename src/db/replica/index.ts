@@ -36,10 +36,10 @@ export {
   type StoreChunk,
   type StoreChunkResponse,
 } from "./peer-message.ts";
-export { openingPast } from "./recovery/open-past.ts";
+export { committed, isOnlyVoter, leftAlone } from "./recovery/force-new-cluster.ts";
 export { openingStore, StoreTooLargeError } from "./recovery/open-store.ts";
+export { openingPast } from "./recovery/recover-store.ts";
 export { beginRestoredLog, RESTORED } from "./recovery/restored-log.ts";
-export { committed, isOnlyVoter, leftAlone } from "./recovery/whole-log.ts";
 export { Replica } from "./replica.ts";
 export { FIRST_ENGINE } from "./snapshots/snapshot-ref.ts";
 export type { StateHash } from "./state-hashes.ts";

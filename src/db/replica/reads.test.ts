@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { RaftNode } from "../../raft/index.ts";
+import type { Shared } from "./context.ts";
 import { Outbox } from "./effects.ts";
 import { Reads } from "./reads.ts";
-import type { Shared } from "./shared.ts";
 
 const RETRY_MS = 100;
 

@@ -3,9 +3,9 @@
 // A question is sent after the reads of all older batches have arrived, so its answer confirms those, too. Only the newest is ever repeated. A
 // lagging follower gets its answers only when it has the entries: repeating each question would fill the link that it needs to catch up.
 import type { LogIndex, RaftNode, ReadState, Term } from "../../raft/index.ts";
+import type { Shared } from "./context.ts";
 import type { Outbox } from "./effects.ts";
 import type { RequestId } from "./outcome.ts";
-import type { Shared } from "./shared.ts";
 
 /** Pending batches; each holds the reads that share one question. */
 const BATCHES_MAX = 10_000;

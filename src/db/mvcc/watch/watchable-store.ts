@@ -10,7 +10,7 @@
 import { type KeyRange, keyRange } from "../key-index.ts";
 import type { Applied, Command, KeyEvent } from "../requests.ts";
 import type { Revision } from "../revision.ts";
-import type { Steps } from "../steps.ts";
+import type { Steps } from "../step-budget.ts";
 import type { ApplyingOptions, Store } from "../store.ts";
 import { GatheredEvents, LONG_REVISION_EVENTS } from "./gathered-events.ts";
 import type { RevisionEvents } from "./history.ts";

@@ -7,7 +7,7 @@
 //   add 2:            voters 1, learners 2, joining 2     member 1 continues alone, whether 2 ever starts or not
 //   2 has caught up:  voters 1 2                          one entry of Raft, which needs both to commit
 import { type LogIndex, members, type NodeId, type RaftNode, type Term } from "../../../raft/index.ts";
-import type { Shared } from "../shared.ts";
+import type { Shared } from "../context.ts";
 import type { Proposals } from "../writes/proposals.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { PeerVersions } from "./cluster-version.ts";

@@ -1,9 +1,9 @@
 // Renewing leases, and asking how long they have left. Only the leader knows, so every member asks the leader, which may be itself.
 import type { LogIndex } from "../../../raft/index.ts";
-import type { Shared } from "../shared.ts";
+import type { Shared } from "../context.ts";
 import type { Proposals } from "../writes/proposals.ts";
 import { LeaderLeases } from "./leader-leases.ts";
-import { LeaseQuestions } from "./lease-questions.ts";
+import { LeaseQuestions } from "./lease-requests.ts";
 
 export class Leases {
   /** The questions of this member's clients. */

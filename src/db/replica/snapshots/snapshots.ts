@@ -1,7 +1,7 @@
 // What replaces the beginning of the log: tickets that allow its compaction, and the whole store for followers that need compacted entries.
 import type { Wal } from "../../wal/index.ts";
+import type { Shared } from "../context.ts";
 import type { Engines } from "../engines.ts";
-import type { Shared } from "../shared.ts";
 import { LogCompactor } from "./log-compactor.ts";
 import { type OwnStore, SnapshotReceiver } from "./snapshot-receiver.ts";
 import { SnapshotSender, type StoreStream } from "./snapshot-sender.ts";

@@ -5,9 +5,9 @@ import type { AuthState } from "../../auth/index.ts";
 import { MembershipRules } from "../cluster/membership-rules.ts";
 import { decodeProposal, proposalIdOf } from "../commands/command-codec.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
+import type { Shared } from "../context.ts";
 import type { Outbox } from "../effects.ts";
 import type { ProposalsForwarded, RefusedBy } from "../peer-message.ts";
-import type { Shared } from "../shared.ts";
 
 /** Appended in this term, or certainly not appended. */
 export type Appended = { readonly term: Term } | { readonly refused: RefusedBy };

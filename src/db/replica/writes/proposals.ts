@@ -17,9 +17,9 @@ import type { NodeId, Term } from "../../../raft/index.ts";
 import { commandAt } from "../cluster/cluster-version.ts";
 import { encodeProposal } from "../commands/command-codec.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
+import type { Shared } from "../context.ts";
 import type { ProposalRefusal, ProposeResult, RequestId } from "../outcome.ts";
 import type { ProposalsRefused } from "../peer-message.ts";
-import type { Shared } from "../shared.ts";
 import type { LeaderLog } from "./leader-log.ts";
 
 /** In the header of a command, the version and the type come first, then member and incarnation, then the number. */

@@ -1,7 +1,7 @@
 // Refuses writes that exceed this member's quota or memory, before they are proposed (etcd: NOSPACE).
 import { type DeleteRangeRequest, partsOf, type RequestOp } from "../../mvcc/index.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
-import type { Shared } from "../shared.ts";
+import type { Shared } from "../context.ts";
 import type { Proposals } from "./proposals.ts";
 
 /** The rest is for deletions: until they are compacted, deleted keys take more memory than before … */

@@ -5,7 +5,7 @@
 //   member 2   applies the entry: proposals.claim finds that its own client waits for it
 
 import { LeaderMembership } from "../cluster/leader-membership.ts";
-import type { Shared } from "../shared.ts";
+import type { Shared } from "../context.ts";
 import { LeaderLog } from "./leader-log.ts";
 import { Proposals } from "./proposals.ts";
 import { Space } from "./space.ts";

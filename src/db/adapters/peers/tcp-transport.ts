@@ -1,19 +1,19 @@
 // Sends messages between members over TCP: at most once, bounded, never blocking. See docs/peer-protocol.md.
 import type net from "node:net";
-import type { NodeId } from "../../raft/index.ts";
-import type { PeerMessage } from "../replica/index.ts";
-import type { ClusterSecret } from "./peers/cluster-secret.ts";
-import { CommitNews } from "./peers/commit-news.ts";
-import { DeathWatch } from "./peers/death-watch.ts";
-import { FrameBudget } from "./peers/frame-budget.ts";
-import { LANES, type LaneName, type Refusal, tooOld } from "./peers/hello.ts";
-import { IncomingConnections } from "./peers/incoming-connections.ts";
-import { decodeMessage } from "./peers/message-codec.ts";
-import { OutgoingLane } from "./peers/outgoing-lane.ts";
-import { lanesReturningOn, ReturnPath } from "./peers/return-path.ts";
-import { PING_INTERVAL_MS, SILENT_PINGS_MAX } from "./peers/silence-watch.ts";
-import { type Address, addressOf, type PeerSockets, TCP_SOCKETS } from "./peers/sockets.ts";
-import { type PeerStatistics, StatisticsByPeer } from "./peers/statistics.ts";
+import type { NodeId } from "../../../raft/index.ts";
+import type { PeerMessage } from "../../replica/index.ts";
+import type { ClusterSecret } from "./cluster-secret.ts";
+import { CommitNews } from "./commit-updates.ts";
+import { DeathWatch } from "./death-watch.ts";
+import { FrameBudget } from "./frame-budget.ts";
+import { LANES, type LaneName, type Refusal, tooOld } from "./hello.ts";
+import { IncomingConnections } from "./incoming-connections.ts";
+import { decodeMessage } from "./message-codec.ts";
+import { OutgoingLane } from "./outgoing-lane.ts";
+import { lanesReturningOn, ReturnPath } from "./return-path.ts";
+import { PING_INTERVAL_MS, SILENT_PINGS_MAX } from "./silence-watch.ts";
+import { type Address, addressOf, type PeerSockets, TCP_SOCKETS } from "./sockets.ts";
+import { type PeerStatistics, StatisticsByPeer } from "./statistics.ts";
 
 /** Well above the bytes that Raft keeps in flight to a follower. */
 const BULK_QUEUE_BYTES_MAX = 64 * 1024 * 1024;

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connected, type Member, start, until } from "../../../test/adapters/transports.ts";
-import { NEWEST_VERSION } from "../replica/index.ts";
+import { connected, type Member, start, until } from "../../../../test/adapters/transports.ts";
+import { NEWEST_VERSION } from "../../replica/index.ts";
 
 test("another cluster, another member, a removed one: refused on both sides with one clear line", async (t) => {
   const [a, other] = [await start(t, "a"), await start(t, "b", { clusterId: 5n })];

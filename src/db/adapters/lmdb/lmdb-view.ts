@@ -1,6 +1,6 @@
 // What readers of an lmdb engine see: the rows of the file, with those of commits on top that are not visible in it yet.
-import { type Bounds, type EngineView, findWrite, type Row, rowsWithin, type Table } from "../mvcc/index.ts";
-import { StorageError } from "../wal/index.ts";
+import { type Bounds, type EngineView, findWrite, type Row, rowsWithin, type Table } from "../../mvcc/index.ts";
+import { StorageError } from "../../wal/index.ts";
 import type { LmdbFile, ReadTransaction } from "./lmdb-file.ts";
 import type { PendingRows } from "./pending-rows.ts";
 

@@ -12,8 +12,8 @@ import {
   start,
   until,
   VOTE,
-} from "../../../test/adapters/transports.ts";
-import { LANES } from "./peers/hello.ts";
+} from "../../../../test/adapters/transports.ts";
+import { LANES } from "./hello.ts";
 
 for (const isCallable of [true, false]) {
   const peer = isCallable ? "a peer" : "a peer that can't be called";

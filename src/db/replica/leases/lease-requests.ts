@@ -2,10 +2,10 @@
 
 import type { NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { LeaseId } from "../../mvcc/index.ts";
+import type { Self, Shared } from "../context.ts";
 import type { Outbox } from "../effects.ts";
 import type { RequestId } from "../outcome.ts";
 import type { LeaseAnswer, LeaseRequest } from "../peer-message.ts";
-import type { Self, Shared } from "../shared.ts";
 import type { LeaderLeases } from "./leader-leases.ts";
 
 const QUESTIONS_MAX = 100_000;

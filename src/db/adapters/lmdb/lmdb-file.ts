@@ -3,11 +3,11 @@ import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from "
 import { dirname } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { type Database, type DatabaseOptions, open, type RootDatabase } from "lmdb";
-import { assert, messageOf } from "../../base/index.ts";
-import type { Bounds, Row, Table, Write } from "../mvcc/index.ts";
-import { CorruptionError, StorageError } from "../wal/index.ts";
+import { assert, messageOf } from "../../../base/index.ts";
+import type { Bounds, Row, Table, Write } from "../../mvcc/index.ts";
+import { CorruptionError, StorageError } from "../../wal/index.ts";
+import { fullnessOf } from "../directories.ts";
 import { mapBytes, requireAddressSpace } from "./address-space.ts";
-import { fullnessOf } from "./directories.ts";
 import { RowCopies } from "./row-copies.ts";
 
 /** No key is below it. */

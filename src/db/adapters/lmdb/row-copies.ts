@@ -1,5 +1,5 @@
 // Copies what lmdb lends for a moment: each by itself, or during a range many into one piece of memory.
-import { Slab } from "../../base/index.ts";
+import { Slab } from "../../../base/index.ts";
 
 /** lmdb-js's codec for keys and for values. To allocate memory for every key and every value takes more time than reading them. */
 export class RowCopies {

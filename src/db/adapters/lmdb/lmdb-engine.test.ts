@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { describeEngine } from "../../../test/mvcc/engine-conformance.ts";
-import { Prng } from "../../base/index.ts";
-import { type Engine, MemoryEngine, SnapshotLoader, Store, type Write } from "../mvcc/index.ts";
+import { describeEngine } from "../../../../test/mvcc/engine-conformance.ts";
+import { Prng } from "../../../base/index.ts";
+import { type Engine, MemoryEngine, SnapshotLoader, Store, type Write } from "../../mvcc/index.ts";
 import { LmdbEngine } from "./lmdb-engine.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";

@@ -2,8 +2,8 @@
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import path from "node:path";
 import * as z from "zod";
-import { CorruptionError, type Identity, IncompatibleError } from "../wal/index.ts";
-import { syncNow } from "./directories.ts";
+import { CorruptionError, type Identity, IncompatibleError } from "../../wal/index.ts";
+import { syncNow } from "../directories.ts";
 
 const VERSION_FILE = "version";
 /** Version 1 had no checksum of all rows (src/db/mvcc/storage/write-buffer.ts). It is read, and becomes version 2. */

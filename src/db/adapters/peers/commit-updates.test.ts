@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import type { PeerMessage } from "../../replica/index.ts";
-import { CommitNews } from "./commit-news.ts";
+import { CommitNews } from "./commit-updates.ts";
 
 /** Without `entry` it only says what is committed. */
 function append({ commit, entry, term = 1 }: { commit: number; entry?: number; term?: number }): PeerMessage {

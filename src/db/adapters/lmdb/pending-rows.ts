@@ -1,5 +1,5 @@
 // The rows of commits that aren't visible in the storage engine's file yet. Reads see them on top of the file.
-import { compareBytes, type Table, type Write } from "../mvcc/index.ts";
+import { compareBytes, type Table, type Write } from "../../mvcc/index.ts";
 
 /** The writes of one commit. A table is sorted when it is first read, because most commits become visible before they are read. */
 export class PendingRows {

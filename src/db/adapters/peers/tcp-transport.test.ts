@@ -16,10 +16,10 @@ import {
   start,
   until,
   VOTE,
-} from "../../../test/adapters/transports.ts";
-import { frameOf } from "./peers/frames.ts";
-import { writeHelloAnswer } from "./peers/hello.ts";
-import { type PeerSockets, TCP_SOCKETS } from "./peers/sockets.ts";
+} from "../../../../test/adapters/transports.ts";
+import { frameOf } from "./frames.ts";
+import { writeHelloAnswer } from "./hello.ts";
+import { type PeerSockets, TCP_SOCKETS } from "./sockets.ts";
 
 test("messages arrive whole and in order, both ways, and are counted", async (t) => {
   const [a, b] = [await start(t, "a"), await start(t, "b")];

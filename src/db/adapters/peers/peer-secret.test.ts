@@ -4,7 +4,7 @@ import { once } from "node:events";
 import net from "node:net";
 import test, { type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ClusterSecret } from "./peers/cluster-secret.ts";
+import { ClusterSecret } from "./cluster-secret.ts";
 import { TcpTransport } from "./tcp-transport.ts";
 
 const LOCALHOST = "127.0.0.1";

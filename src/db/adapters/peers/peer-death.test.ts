@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import type net from "node:net";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { bothLanes, connected, heartbeat, narrowLinkTo, start, until } from "../../../test/adapters/transports.ts";
-import { type PeerSockets, TCP_SOCKETS } from "./peers/sockets.ts";
+import { bothLanes, connected, heartbeat, narrowLinkTo, start, until } from "../../../../test/adapters/transports.ts";
+import { type PeerSockets, TCP_SOCKETS } from "./sockets.ts";
 
 test("a peer that has ended is noticed", async (t) => {
   const died: string[] = [];

@@ -2,10 +2,10 @@
 import { readdirSync, rmSync } from "node:fs";
 import { rename } from "node:fs/promises";
 import path from "node:path";
-import { assert, messageOf } from "../../base/index.ts";
-import type { Bounds, Engine, EngineView, Row, Table, Write } from "../mvcc/index.ts";
-import { CorruptionError, StorageError } from "../wal/index.ts";
-import { makeDirectory, sync, syncNow } from "./directories.ts";
+import { assert, messageOf } from "../../../base/index.ts";
+import type { Bounds, Engine, EngineView, Row, Table, Write } from "../../mvcc/index.ts";
+import { CorruptionError, StorageError } from "../../wal/index.ts";
+import { makeDirectory, sync, syncNow } from "../directories.ts";
 import { copyRows } from "./lmdb-copy.ts";
 import { type EngineSizes, LmdbFile } from "./lmdb-file.ts";
 import { getFrom, LmdbView, rangeFrom } from "./lmdb-view.ts";

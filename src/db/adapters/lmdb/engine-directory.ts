@@ -1,10 +1,10 @@
 // The storage engines of a member, by name: a directory of lmdb engines, marked with the member that it belongs to.
 import { readdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
-import { assert, messageOf } from "../../base/index.ts";
-import type { Engines } from "../replica/index.ts";
-import { CorruptionError, type Identity, IncompatibleError, StorageError } from "../wal/index.ts";
-import { makeDirectory, syncNow } from "./directories.ts";
+import { assert, messageOf } from "../../../base/index.ts";
+import type { Engines } from "../../replica/index.ts";
+import { CorruptionError, type Identity, IncompatibleError, StorageError } from "../../wal/index.ts";
+import { makeDirectory, syncNow } from "../directories.ts";
 import { LmdbEngine, type LmdbEngineOptions } from "./lmdb-engine.ts";
 import type { EngineSizes } from "./lmdb-file.ts";
 import { claimDirectory, isVersionFile, requireOwner } from "./version-file.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { AppendPace } from "./append-pace.ts";
+import { AppendPace } from "./blocking-policy.ts";
 
 const KB = 1024;
 

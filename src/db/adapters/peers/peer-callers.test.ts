@@ -12,21 +12,13 @@ import {
   proxyTo,
   start,
   until,
-} from "../../../test/adapters/transports.ts";
-import { Prng } from "../../base/index.ts";
-import { NEWEST_VERSION } from "../replica/index.ts";
-import { ClusterSecret } from "./peers/cluster-secret.ts";
-import { bodyOf, FrameReader, frameOf } from "./peers/frames.ts";
-import {
-  type Opening,
-  PING,
-  PREAMBLE,
-  readChallenge,
-  writeHello,
-  writeHelloAnswer,
-  writeProof,
-} from "./peers/hello.ts";
-import { encodeMessage } from "./peers/message-codec.ts";
+} from "../../../../test/adapters/transports.ts";
+import { Prng } from "../../../base/index.ts";
+import { NEWEST_VERSION } from "../../replica/index.ts";
+import { ClusterSecret } from "./cluster-secret.ts";
+import { bodyOf, FrameReader, frameOf } from "./frames.ts";
+import { type Opening, PING, PREAMBLE, readChallenge, writeHello, writeHelloAnswer, writeProof } from "./hello.ts";
+import { encodeMessage } from "./message-codec.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
 

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import path from "node:path";
 import test, { type TestContext } from "node:test";
-import { CorruptionError, IncompatibleError } from "../wal/index.ts";
+import { CorruptionError, IncompatibleError } from "../../wal/index.ts";
 import { EngineDirectory } from "./engine-directory.ts";
 
 const identity = { clusterId: 0xcdf818194e3a8c32n, memberId: 0x8e9e05c52164694dn };
