@@ -1,6 +1,6 @@
 // Random headers and records, with the numbers where encodings change their length.
 import fc from "fast-check";
-import type { KeyValue } from "../../src/db/mvcc/index.ts";
+import type { StoredKeyValue } from "../../src/db/mvcc/index.ts";
 
 export const number = fc.oneof(fc.constantFrom(0, 1, 127, 128, 16_383, 2 ** 28, 2 ** 31, 2 ** 53 - 1), fc.maxSafeNat());
 export const id = fc.oneof(
@@ -9,7 +9,7 @@ export const id = fc.oneof(
 );
 const bytes = fc.uint8Array({ maxLength: 300 });
 export const header = fc.record({ clusterId: id, memberId: id, revision: number, raftTerm: number });
-export const keyValue: fc.Arbitrary<KeyValue> = fc.record({
+export const keyValue: fc.Arbitrary<StoredKeyValue> = fc.record({
   key: bytes,
   value: bytes,
   createRevision: number,

@@ -52,7 +52,7 @@ test("a watch of Keelson's client leaves a member without a leader immediately",
   await using client = new Client({ endpoints: [cutOff.address, healthy.address] });
   await using watcher = client.watch("a");
   await watcher.ready();
-  assert.equal(healthy.member.watchable.figures().watchers, 1);
+  assert.equal(healthy.member.watchable.metrics().watchers, 1);
 });
 
 test("a member that is catching up doesn't answer 'no leader' during an election, so that the client retries", async () => {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { encodeChunks } from "../../src/db/api/services/watch/watch-encoding.ts";
-import { MemoryEngine, Store, WatchableStore, type WatchEvent } from "../../src/db/mvcc/index.ts";
+import { MemoryEngine, Store, WatchableStore, type WatcherEvent } from "../../src/db/mvcc/index.ts";
 import { Lease, Watch, type WatchResponse } from "../../src/protocol/etcd/proto/index.ts";
 import { TestClient } from "./grpc-client.ts";
 import { serveMember } from "./memory-member.ts";
@@ -29,8 +29,8 @@ const EXPECTED = ["PUT k0000 value of k0000", ...KEYS.map((key) => `DELETE ${key
 test("no step reads or encodes more than a portion, and watchers of the same keys share the work", (t) => {
   const watchable = new WatchableStore(new Store(new MemoryEngine()));
   fill(watchable);
-  const encoded = new Set<readonly WatchEvent[]>();
-  const encode = (events: readonly WatchEvent[]) => {
+  const encoded = new Set<readonly WatcherEvent[]>();
+  const encode = (events: readonly WatcherEvent[]) => {
     encoded.add(events);
     return encodeChunks(events);
   };

@@ -14,7 +14,7 @@ import {
   type Command,
   type CommandResult,
   type LeaseId,
-  type LeaseTime,
+  type LeaseTtl,
   MemoryEngine,
   type Refused,
   Store,
@@ -123,7 +123,7 @@ export class MemoryMember implements Member {
       this.#renewed.push(id);
       return this.watchable.store.lease(id)?.ttlSeconds ?? 0;
     },
-    timeToLive: async (id: LeaseId): Promise<LeaseTime | undefined> => {
+    timeToLive: async (id: LeaseId): Promise<LeaseTtl | undefined> => {
       const lease = this.watchable.store.lease(id);
       return lease && { id, remainingSeconds: lease.ttlSeconds, grantedSeconds: lease.ttlSeconds };
     },

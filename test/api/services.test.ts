@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { finish, MemoryEngine, restoreBackup, Store } from "../../src/db/mvcc/index.ts";
+import { finish } from "../../src/base/index.ts";
+import { MemoryEngine, restoreBackup, Store } from "../../src/db/mvcc/index.ts";
 import { Auth, Cluster, Health, KV, Lease, Maintenance } from "../../src/protocol/etcd/proto/index.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
 import { serveMember } from "./memory-member.ts";

@@ -58,9 +58,9 @@ test("a watch: a message for each request, and for each response", async () => {
     await client.call(KV, "put", { key: bytes("b"), value: bytes("line\nline") });
     const event = JSON.stringify(await watch.next());
     assert.match(event, /"watch_id":"1".*"key":"Yg==".*"value":"bGluZQpsaW5l"/);
-    assert.equal(served.member.watchable.figures().watchers, 2);
+    assert.equal(served.member.watchable.metrics().watchers, 2);
   }
-  while (served.member.watchable.figures().watchers > 0) await new Promise(setImmediate);
+  while (served.member.watchable.metrics().watchers > 0) await new Promise(setImmediate);
 });
 
 test("a mistake ends the stream with its reason, as a message", async () => {

@@ -3,18 +3,18 @@ import type {
   Applied,
   Command,
   Compare,
-  DeleteRangeResult,
   KeyEvent,
-  KeyValue,
   PutRequest,
-  PutResult,
   RangeRequest,
-  RangeResult,
   Refused,
   RequestOp,
   ResponseOp,
+  StoreDeleteResult,
+  StoredKeyValue,
+  StorePutResult,
+  StoreRangeResult,
+  StoreTxnResult,
   TxnRequest,
-  TxnResult,
 } from "../../src/db/mvcc/index.ts";
 
 interface Change {
@@ -39,8 +39,8 @@ export class ModelStore {
   readonly leases = new Map<bigint, number>();
 
   /** The live keys that a reader at `at` sees, in order. */
-  seenAt(at: number): KeyValue[] {
-    const seen = new Map<string, KeyValue>();
+  seenAt(at: number): StoredKeyValue[] {
+    const seen = new Map<string, StoredKeyValue>();
     for (const { main, event } of this.changes) {
       if (main > at) continue;
       const name = Buffer.from(event.kv.key).toString("hex");
@@ -50,7 +50,7 @@ export class ModelStore {
     return [...seen.values()].sort((a, b) => order(a.key, b.key));
   }
 
-  range(request: RangeRequest, current = this.revision): RangeResult | Refused {
+  range(request: RangeRequest, current = this.revision): StoreRangeResult | Refused {
     const { revision = 0, limit = 0, sortOrder = "none", sortTarget = "key" } = request;
     if (revision > current) return { refused: "future-revision" };
     const at = revision <= 0 ? current : revision;
@@ -67,11 +67,11 @@ export class ModelStore {
     const filters = [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision];
     if (limit > 0 && sortOrder === "none" && filters.every((bound) => bound === 0)) kvs = kvs.slice(0, limit + 1);
     const field = {
-      key: (a: KeyValue, b: KeyValue) => order(a.key, b.key),
-      value: (a: KeyValue, b: KeyValue) => order(a.value, b.value),
-      version: (a: KeyValue, b: KeyValue) => a.version - b.version,
-      create: (a: KeyValue, b: KeyValue) => a.createRevision - b.createRevision,
-      mod: (a: KeyValue, b: KeyValue) => a.modRevision - b.modRevision,
+      key: (a: StoredKeyValue, b: StoredKeyValue) => order(a.key, b.key),
+      value: (a: StoredKeyValue, b: StoredKeyValue) => order(a.value, b.value),
+      version: (a: StoredKeyValue, b: StoredKeyValue) => a.version - b.version,
+      create: (a: StoredKeyValue, b: StoredKeyValue) => a.createRevision - b.createRevision,
+      mod: (a: StoredKeyValue, b: StoredKeyValue) => a.modRevision - b.modRevision,
     }[sortTarget];
     kvs = kvs.toSorted((a, b) => (sortOrder === "descend" ? field(b, a) : field(a, b)));
     const more = limit > 0 && kvs.length > limit;
@@ -127,10 +127,10 @@ export class ModelStore {
     return lease !== 0n && !this.leases.has(lease) ? { refused: "lease-not-found" } : undefined;
   }
 
-  #put(request: PutRequest): PutResult {
+  #put(request: PutRequest): StorePutResult {
     const main = this.revision + 1;
     const old = this.seenAt(main).find(({ key }) => order(key, request.key) === 0);
-    const kv: KeyValue = {
+    const kv: StoredKeyValue = {
       key: request.key,
       value: request.ignoreValue === true && old !== undefined ? old.value : request.value,
       createRevision: old?.createRevision ?? main,
@@ -151,7 +151,7 @@ export class ModelStore {
   #deleteRange(
     request: { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array; readonly prevKv?: boolean },
     begun: number,
-  ): DeleteRangeResult {
+  ): StoreDeleteResult {
     const doomed = this.seenAt(begun + 1).filter(({ key }) => covers(request, key));
     for (const { key } of doomed) this.#delete(key);
     const revision = this.changes.at(-1)?.main === begun + 1 ? begun + 1 : begun;
@@ -194,7 +194,7 @@ export class ModelStore {
     return revision !== 0 && revision < this.compactRevision ? { refused: "compacted" } : undefined;
   }
 
-  #execute(txn: TxnRequest, decisions: Map<TxnRequest, boolean>): TxnResult {
+  #execute(txn: TxnRequest, decisions: Map<TxnRequest, boolean>): StoreTxnResult {
     const responses = this.#branch(txn, decisions).map((op): ResponseOp => {
       const current = this.changes.at(-1)?.main === this.revision + 1 ? this.revision + 1 : this.revision;
       if (op.type === "txn") return { type: op.type, response: this.#execute(op.request, decisions) };
@@ -209,7 +209,7 @@ export class ModelStore {
 
   #holds(compare: Compare): boolean {
     const absent = { value: new Uint8Array(0), createRevision: 0, modRevision: 0, version: 0, lease: 0n };
-    const inRange: Omit<KeyValue, "key">[] = this.seenAt(this.revision).filter(({ key }) => covers(compare, key));
+    const inRange: Omit<StoredKeyValue, "key">[] = this.seenAt(this.revision).filter(({ key }) => covers(compare, key));
     if (inRange.length === 0 && compare.target === "value") return false;
     return (inRange.length === 0 ? [absent] : inRange).every((kv) => {
       const sign = this.#difference(compare, kv);
@@ -217,7 +217,7 @@ export class ModelStore {
     });
   }
 
-  #difference(compare: Compare, kv: Omit<KeyValue, "key">): number {
+  #difference(compare: Compare, kv: Omit<StoredKeyValue, "key">): number {
     if (compare.target === "value") return order(kv.value, compare.operand);
     if (compare.target === "lease") return Number(kv.lease - compare.operand);
     const field = { version: kv.version, create: kv.createRevision, mod: kv.modRevision }[compare.target];

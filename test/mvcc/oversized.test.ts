@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import "../support/seeded-properties.ts";
+import { finish } from "../../src/base/index.ts";
 import { reading } from "../../src/db/api/services/reading.ts";
-import { finish, MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
+import { MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
 import { MemoryMember } from "../api/memory-member.ts";
 import { command } from "./arbitraries.ts";
 
@@ -20,12 +21,12 @@ function filled(keys: number, engine = new MemoryEngine()): Store {
 }
 
 test("a store that doesn't fit names a limit under which it opens", () => {
-  const property = fc.property(fc.array(command, { maxLength: 40, size: "max" }), fc.nat(5), (commands, portion) => {
+  const property = fc.property(fc.array(command, { maxLength: 40, size: "max" }), fc.nat(5), (commands, chunk) => {
     const engine = new MemoryEngine();
     const store = filled(1, engine);
     for (const one of commands) {
       store.apply(one);
-      store.continueCompaction(portion);
+      store.continueCompaction(chunk);
     }
     store.commit(2);
     const oversized = finish(Store.opening(engine, 0));

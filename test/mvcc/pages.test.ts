@@ -6,11 +6,11 @@ import fc from "fast-check";
 import {
   type Command,
   isRefused,
-  type KeyValue,
   MemoryEngine,
-  Pace,
   type Refused,
+  StepBudget,
   Store,
+  type StoredKeyValue,
 } from "../../src/db/mvcc/index.ts";
 import { command, rangeRequest } from "./arbitraries.ts";
 
@@ -18,9 +18,9 @@ const seed = Number(process.env["KEELSON_SEED"] ?? 20261124);
 const replay = `KEELSON_SEED=${seed} node --test test/mvcc/pages.test.ts`;
 const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 
-function keysOf(portion: readonly KeyValue[] | Refused): readonly string[] {
-  assert.ok(!isRefused(portion));
-  return portion.map(({ key }) => Buffer.from(key).toString());
+function keysOf(chunk: readonly StoredKeyValue[] | Refused): readonly string[] {
+  assert.ok(!isRefused(chunk));
+  return chunk.map(({ key }) => Buffer.from(key).toString());
 }
 
 function storeAfter(commands: readonly Command[]): Store {
@@ -48,14 +48,14 @@ test(`a limit gives a part of the whole range, at every revision (${replay})`, (
   fc.assert(property, { seed, numRuns: 500 });
 });
 
-test(`portions are those of one revision, whatever is written, deleted and compacted between them (${replay})`, () => {
-  const seen = { portions: 0, compactedMeanwhile: 0 };
+test(`chunks are those of one revision, whatever is written, deleted and compacted between them (${replay})`, () => {
+  const seen = { chunks: 0, compactedMeanwhile: 0 };
   const property = fc.property(
     fc.array(command, { maxLength: 40, size: "max" }),
     fc.array(command, { maxLength: 40, size: "max" }),
     rangeRequest,
     fc.record({ keysMax: fc.integer({ min: 1, max: 3 }), bytesMax: fc.integer({ min: 1, max: 30 }) }),
-    (before, meanwhile, drawn, portion) => {
+    (before, meanwhile, drawn, chunk) => {
       const store = storeAfter(before);
       const request = { ...drawn, ...everything, revision: 0 };
       const expected = store.range(request);
@@ -68,13 +68,13 @@ test(`portions are those of one revision, whatever is written, deleted and compa
         store.apply({ type: "compact", revision: store.revision });
         store.continueCompaction(3);
       };
-      for (const _ of reading.prepare(new Pace(1))) disturb();
-      const kvs: KeyValue[] = [];
+      for (const _ of reading.prepare(new StepBudget(1))) disturb();
+      const kvs: StoredKeyValue[] = [];
       while (!reading.isDone) {
-        const next = reading.next(portion);
-        assert.ok(!isRefused(next) && next.length <= portion.keysMax);
+        const next = reading.next(chunk);
+        assert.ok(!isRefused(next) && next.length <= chunk.keysMax);
         kvs.push(...next);
-        seen.portions++;
+        seen.chunks++;
         disturb();
       }
       assert.deepEqual({ revision: reading.revision, kvs, more: reading.more, count: reading.count }, expected);
@@ -84,7 +84,7 @@ test(`portions are those of one revision, whatever is written, deleted and compa
     },
   );
   fc.assert(property, { seed, numRuns: 1000 });
-  assert.ok(seen.portions > 500 && seen.compactedMeanwhile > 50, JSON.stringify(seen));
+  assert.ok(seen.chunks > 500 && seen.compactedMeanwhile > 50, JSON.stringify(seen));
 });
 
 test("a range that was released is read on until compaction takes it", () => {
@@ -93,21 +93,21 @@ test("a range that was released is read on until compaction takes it", () => {
     store.apply({ type: "put", request: { key: Buffer.from(key), value: Buffer.from(key) } });
   const reading = store.openRange(everything);
   assert.ok(!isRefused(reading));
-  for (const _ of reading.prepare(new Pace()));
+  for (const _ of reading.prepare(new StepBudget()));
   reading.release();
-  const portion = { keysMax: 1, bytesMax: 1 };
-  assert.deepEqual(keysOf(reading.next(portion)), ["a"]);
+  const chunk = { keysMax: 1, bytesMax: 1 };
+  assert.deepEqual(keysOf(reading.next(chunk)), ["a"]);
   store.apply({ type: "put", request: { key: Buffer.from("b"), value: Buffer.from("2") } });
-  assert.deepEqual(keysOf(reading.next(portion)), ["b"]);
+  assert.deepEqual(keysOf(reading.next(chunk)), ["b"]);
   store.apply({ type: "compact", revision: store.revision });
-  assert.deepEqual(reading.next(portion), { refused: "compacted" });
+  assert.deepEqual(reading.next(chunk), { refused: "compacted" });
 });
 
 test("a reading ends when another store takes the place of its own", () => {
   const store = storeAfter([{ type: "put", request: { key: Buffer.from("a"), value: Buffer.from("1") } }]);
   const reading = store.openRange(everything);
   assert.ok(!isRefused(reading));
-  for (const _ of reading.prepare(new Pace()));
+  for (const _ of reading.prepare(new StepBudget()));
   store.replaced();
   assert.deepEqual(reading.next({ keysMax: 1, bytesMax: 1 }), { refused: "store-replaced" });
 });

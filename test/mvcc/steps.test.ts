@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type Command, MemoryEngine, Pace, SnapshotLoader, Store } from "../../src/db/mvcc/index.ts";
+import { type Command, MemoryEngine, SnapshotLoader, StepBudget, Store } from "../../src/db/mvcc/index.ts";
 import { command } from "./arbitraries.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20261218);
@@ -27,7 +27,7 @@ test(`a command in steps does the same as at once, and shows nothing before it i
     const [store, atOnce] = [new Store(new MemoryEngine()), new Store(new MemoryEngine())];
     for (const one of commands) {
       const before = readable(store);
-      const applying = store.applying(one, { pace: new Pace(1) });
+      const applying = store.applying(one, { budget: new StepBudget(1) });
       let step = applying.next();
       for (; step.done !== true; step = applying.next()) {
         steps++;
@@ -76,7 +76,7 @@ test("no portion of a compaction removes more than 1,000 records, even if all ar
   store.commit(1);
   for (const back of [count / 2, 1]) {
     store.apply({ type: "compact", revision: store.revision - back });
-    for (let portion = 0; portion < 5; portion++) {
+    for (let chunk = 0; chunk < 5; chunk++) {
       const before = store.pendingWrites;
       store.continueCompaction(1000);
       assert.ok(store.pendingWrites - before <= 1000, `${store.pendingWrites - before} records`);
@@ -103,12 +103,12 @@ test("a store that is opened after a crash removes what had gone ahead in few co
 });
 
 test("the hash of a store is the same whenever its compaction is interrupted", () => {
-  const hashes = Array.from({ length: 12 }, (_, portions) => {
+  const hashes = Array.from({ length: 12 }, (_, chunks) => {
     const store = new Store(new MemoryEngine());
     for (const key of ["a", "b", "c", "a", "b", "c", "a", "b", "c"])
       store.apply({ type: "put", request: { key: Buffer.from(key), value: Buffer.from("v") } });
     store.apply({ type: "compact", revision: store.revision });
-    for (let portion = 0; portion < portions; portion++) store.continueCompaction(1);
+    for (let chunk = 0; chunk < chunks; chunk++) store.continueCompaction(1);
     return store.hash();
   });
   assert.equal(new Set(hashes).size, 1);
@@ -122,9 +122,9 @@ test("a commit that goes ahead in portions is whole after a crash, or was never 
   store.commit(50);
   engine.flush();
   store.apply({ type: "delete-range", request: everything });
-  const portions = 4;
-  for (let portion = 0; portion < portions; portion++) store.commitAhead(10);
-  for (let survivors = 0; survivors <= portions; survivors++) {
+  const chunks = 4;
+  for (let chunk = 0; chunk < chunks; chunk++) store.commitAhead(10);
+  for (let survivors = 0; survivors <= chunks; survivors++) {
     const found = new Store(engine.crash({ survivors }));
     assert.deepEqual([found.liveKeys, found.revision, found.appliedIndex], [50, 51, 50]);
     assert.equal([...found.history({ from: 2, to: 51 })].length, 50);

@@ -4,14 +4,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import {
-  type Command,
-  finish,
-  MemoryEngine,
-  type RangeRequest,
-  SnapshotLoader,
-  Store,
-} from "../../src/db/mvcc/index.ts";
+import { finish } from "../../src/base/index.ts";
+import { type Command, MemoryEngine, type RangeRequest, SnapshotLoader, Store } from "../../src/db/mvcc/index.ts";
 import { command, rangeRequest } from "./arbitraries.ts";
 import { ModelStore } from "./model.ts";
 

@@ -51,7 +51,7 @@ test(`a watcher gets every event from its start on, in order, each revision whol
       const start = startRevision === 0 ? model.revision + 1 : startRevision;
       stream.watch({ key: Buffer.from("a"), rangeEnd: Buffer.from("b\xff", "latin1"), startRevision, noPut, noDelete });
       for (const one of after) perform(one);
-      for (let done = false; !done; got.push(...stream.take())) done = watchable.syncWatchers(2) && stream.hasRoom;
+      for (let done = false; !done; got.push(...stream.take())) done = watchable.syncWatchers(2) && stream.writable;
 
       const wanted = model.changes.filter(
         ({ main, event: { type, kv } }) =>
@@ -112,7 +112,7 @@ test("a revision with 20,000 changes is read in small portions, and told as a wh
     stream.take().map((response) => response.type === "events" && response.events.length),
   );
   assert.deepEqual(told, [[count], [1]]);
-  assert.ok(longest <= 501, `${longest} rows in one portion`);
+  assert.ok(longest <= 501, `${longest} rows in one chunk`);
 });
 
 test("a watcher whose stream is full for a part of a long revision still gets all of it", () => {

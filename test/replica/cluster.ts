@@ -9,7 +9,7 @@ import {
   type MemberId,
   memberIdOf,
   NEWEST_VERSION,
-  type Outcome,
+  type ProposalOutcome,
   type Replica,
   type ReplicaLimits,
 } from "../../src/db/replica/index.ts";
@@ -249,8 +249,8 @@ export class Cluster {
   }
 
   /** Proposes at a host and waits for the outcome. */
-  propose(host: Host, command: MemberCommand): Outcome {
-    let outcome: Outcome | undefined;
+  propose(host: Host, command: MemberCommand): ProposalOutcome {
+    let outcome: ProposalOutcome | undefined;
     if (command.type === "compact") this.#system.ledger.take(host.replica.watchable.store);
     host.turn((replica, now) => {
       const proposed = replica.propose(command, now);

@@ -1,7 +1,7 @@
 // Commands that take many turns of a member: the cluster goes on meanwhile, and nobody sees a part of one.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { MemberCommand, Outcome } from "../../src/db/replica/index.ts";
+import type { MemberCommand, ProposalOutcome } from "../../src/db/replica/index.ts";
 import type { Host } from "./cluster.ts";
 import { bytes, leaderOf, put, requireSameStores, resultOf, started, valueAt } from "./scenario.ts";
 
@@ -31,7 +31,7 @@ test("a large deletion costs no leader, and nobody looks between its portions", 
   const { term } = leader.replica;
   for (let at = 0; at < COUNT; at++) cluster.propose(leader, put(`k${at}`, "v"));
   cluster.converge();
-  const outcomes: Outcome[] = [];
+  const outcomes: ProposalOutcome[] = [];
   leader.turn((replica, now) => {
     for (const command of [{ type: "delete-range", request: range } as const, put("k", "after it")]) {
       const proposed = replica.propose(command, now);
@@ -100,7 +100,7 @@ test("a lease that is kept alive outlives a command that takes longer than its t
 test("no two members get the same peer URL while the first of them waits behind a long command", () => {
   const cluster = started({ limits: { stepUnits: 1 } });
   const leader = leaderOf(cluster);
-  const outcomes: Outcome[] = [];
+  const outcomes: ProposalOutcome[] = [];
   const propose = (command: MemberCommand): void =>
     leader.turn((replica, now) => {
       const proposed = replica.propose(command, now);

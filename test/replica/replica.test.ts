@@ -4,8 +4,8 @@ import { test } from "node:test";
 import {
   encodeProposal,
   nodeIdOf,
-  type Outcome,
   type PeerMessage,
+  type ProposalOutcome,
   type ProposalsForwarded,
   proposalIdOf,
 } from "../../src/db/replica/index.ts";
@@ -104,7 +104,7 @@ test("without a leader proposals and reads wait; what nobody took can be withdra
   two.crash();
   three.crash();
   cluster.run(5000);
-  const outcomes: Outcome[] = [];
+  const outcomes: ProposalOutcome[] = [];
   let served = false as boolean;
   let withdrawn: number | undefined;
   one.turn((replica, now) => {
@@ -131,7 +131,7 @@ test("what a lost leader did not pass on is proposed again, exactly once", () =>
   const leader = leaderOf(cluster);
   const follower = followerOf(cluster);
   cluster.cutOff(leader.id);
-  const outcomes: Outcome[] = [];
+  const outcomes: ProposalOutcome[] = [];
   follower.turn((replica, now) => {
     const proposed = replica.propose(put("a", "1"), now);
     assert.ok(proposed.accepted);

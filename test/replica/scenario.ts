@@ -1,6 +1,6 @@
 // What scenarios of small clusters have in common.
 import assert from "node:assert/strict";
-import type { MemberCommandResult, Outcome } from "../../src/db/replica/index.ts";
+import type { MemberCommandResult, ProposalOutcome } from "../../src/db/replica/index.ts";
 import { Cluster, type Host } from "./cluster.ts";
 
 export const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
@@ -36,7 +36,7 @@ export function leaderOf(cluster: Cluster): Host {
   return leader;
 }
 
-export function resultOf(outcome: Outcome): MemberCommandResult {
+export function resultOf(outcome: ProposalOutcome): MemberCommandResult {
   assert.equal(outcome.type, "applied");
   assert.ok(outcome.type === "applied");
   return outcome.result;

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AuthChange, Principal } from "../../src/db/auth/index.ts";
-import type { MemberCommand, Outcome } from "../../src/db/replica/index.ts";
+import type { MemberCommand, ProposalOutcome } from "../../src/db/replica/index.ts";
 import type { Cluster, Host } from "./cluster.ts";
 import { bytes, followerOf, leaderOf, put, resultOf, started, valueAt } from "./scenario.ts";
 
@@ -98,7 +98,7 @@ test("who has lost the role root changes no members and no alarms, also through 
 
 test("a change of the members is refused while the leader has not applied a change of users before it", () => {
   const { cluster, leader, ben } = withSecondRoot();
-  const outcomes: Outcome[] = [];
+  const outcomes: ProposalOutcome[] = [];
   const propose = (command: MemberCommand): void =>
     leader.turn((replica, now) => {
       const proposed = replica.propose(command, now);

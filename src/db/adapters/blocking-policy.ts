@@ -17,18 +17,18 @@ export interface LoopTime {
 }
 
 /** Decides by the duration of recent appends, and by the idle time of the event loop since the last one. */
-export class AppendPace {
-  private quickOnes = 0;
+export class BlockingPolicy {
+  private quickAppends = 0;
   private last: LoopTime = { now: 0, idleMs: 0 };
 
   mayBlock(bytes: number, { now, idleMs }: LoopTime): boolean {
     const isIdle = idleMs - this.last.idleMs >= IDLE_SHARE * (now - this.last.now);
-    return this.quickOnes >= QUICK_APPENDS && bytes <= BLOCKING_BYTES_MAX && isIdle;
+    return this.quickAppends >= QUICK_APPENDS && bytes <= BLOCKING_BYTES_MAX && isIdle;
   }
 
   /** An append has taken this long, blocking or not. */
   ended(ms: number, at: LoopTime): void {
-    this.quickOnes = ms <= QUICK_MS ? this.quickOnes + 1 : -ms;
+    this.quickAppends = ms <= QUICK_MS ? this.quickAppends + 1 : -ms;
     this.last = at;
   }
 }

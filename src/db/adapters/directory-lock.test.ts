@@ -15,8 +15,8 @@ function temporaryDirectory(t: TestContext): string {
 
 const LOCK = 'const { lockDirectory } = await import(source + "directory-lock.ts"); await lockDirectory(directory);';
 /** What a version does that knows only the old locks. */
-const OLDER_LOCK = `const { takeOlderLock } = await import(source + "legacy-lock.ts");
-  if (await takeOlderLock(directory + "/lock", "exclusive") === "held") process.exit(1);`;
+const OLDER_LOCK = `const { takeLegacyLock } = await import(source + "legacy-lock.ts");
+  if (await takeLegacyLock(directory + "/lock", "exclusive") === "held") process.exit(1);`;
 
 /** A process that takes the lock, says so and keeps it; `PATH` decides whether it finds flock(1). */
 async function holder(
@@ -73,9 +73,9 @@ test("a process of an older version and this one exclude each other", async (t) 
   makeDirectory(directory);
   writeFileSync(path.join(directory, "lock"), "");
   for (const PATH of [process.env["PATH"], "/nowhere"]) {
-    const older = await holder(t, directory, { lock: OLDER_LOCK, PATH });
+    const legacy = await holder(t, directory, { lock: OLDER_LOCK, PATH });
     await assert.rejects(lockDirectory(directory), /in use by/);
-    await kill(older);
+    await kill(legacy);
     const lock = await lockDirectory(directory);
     await assert.rejects(holder(t, directory, { lock: OLDER_LOCK, PATH }), /without the lock/);
     lock.release();

@@ -7,7 +7,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { messageOf } from "../../base/index.ts";
 import { StorageError } from "../wal/index.ts";
 import { makeDirectory } from "./directories.ts";
-import { type OlderLock, takeOlderLock } from "./legacy-lock.ts";
+import { type LegacyLock, takeLegacyLock } from "./legacy-lock.ts";
 
 /**
  * The lock: a database of SQLite that stays empty, with a transaction that never ends. Node has no call for locks of its own, and SQLite
@@ -45,16 +45,16 @@ export async function lockDirectory(directory: string): Promise<DirectoryLock> {
     throw cannotLock(directory, error);
   }
   const database = lockDatabase(directory, "exclusive");
-  let older: OlderLock;
+  let legacy: LegacyLock;
   try {
-    older = await takeOlderLock(holderFile, "exclusive");
-    if (older === "held") throw inUse(directory);
+    legacy = await takeLegacyLock(holderFile, "exclusive");
+    if (legacy === "held") throw inUse(directory);
   } catch (error) {
     unlock(database);
     throw error instanceof StorageError ? error : cannotLock(directory, error);
   }
   noteHolder(holderFile);
-  return lockOf(database, older);
+  return lockOf(database, legacy);
 }
 
 /**
@@ -65,16 +65,16 @@ export async function lockDirectoryForReading(directory: string): Promise<Direct
   const holderFile = path.join(directory, HOLDER_FILE);
   // Without the file no version that knows it has ever written here.
   const database = existsSync(path.join(directory, LOCK_FILE)) ? lockDatabase(directory, "shared") : undefined;
-  const older = existsSync(holderFile) ? await takeOlderLock(holderFile, "shared") : undefined;
-  if (older !== "held") return lockOf(database, older);
+  const legacy = existsSync(holderFile) ? await takeLegacyLock(holderFile, "shared") : undefined;
+  if (legacy !== "held") return lockOf(database, legacy);
   unlock(database);
   throw inUse(directory);
 }
 
-function lockOf(database: DatabaseSync | undefined, older: Exclude<OlderLock, "held"> | undefined): DirectoryLock {
+function lockOf(database: DatabaseSync | undefined, legacy: Exclude<LegacyLock, "held"> | undefined): DirectoryLock {
   return {
     release: () => {
-      older?.release();
+      legacy?.release();
       unlock(database);
     },
   };

@@ -83,20 +83,20 @@ for (const [type, code] of [
   ["write", "ENOSPC: no space left on device, write"],
   ["sync", "EIO: i/o error, fdatasync"],
 ] as const) {
-  test(`a ${type} that fails is told once, never tried again, and nothing that was told before is lost`, async (t) => {
+  test(`a ${type} that fails is reported once, never retried, and nothing that was acknowledged before is lost`, async (t) => {
     const directory = temporaryDirectory(t);
     const disk = new FailingDisk(directory, { type, after: 40, code });
     const { wal, repairs } = Wal.open(disk, OPTIONS);
     await disk.perform(repairs);
-    let told = 0;
+    let logged = 0;
     const failures: Error[] = [];
     await new Promise<void>((resolve) => {
       let append = wal.append([batch(1)]);
       const shell: DiskShell = new DiskShell(disk, {
         appended: () => {
-          told++;
+          logged++;
           append?.done();
-          append = wal.append([batch(told + 1)]);
+          append = wal.append([batch(logged + 1)]);
           shell.perform({ append, background: undefined });
         },
         backgroundDone: () => undefined,
@@ -114,8 +114,8 @@ for (const [type, code] of [
     assert.equal(disk.tries, 1);
     await disk.close();
     const { recovered } = Wal.open(new NodeDisk(directory), OPTIONS);
-    assert.ok(told > 20);
-    assert.ok(recovered.entries.length >= told, `${recovered.entries.length} of ${told} are left`);
+    assert.ok(logged > 20);
+    assert.ok(recovered.entries.length >= logged, `${recovered.entries.length} of ${logged} are left`);
   });
 }
 

@@ -1,6 +1,6 @@
 // Performs the log's disk operations in two lanes: appends, and background work.
 import { type DiskOperation, StorageError } from "../wal/index.ts";
-import { AppendPace, type LoopTime } from "./blocking-policy.ts";
+import { BlockingPolicy, type LoopTime } from "./blocking-policy.ts";
 import type { NodeDisk } from "./node-disk.ts";
 
 /** The work of one turn. The replica calls the `done` of the log's Work, not this shell. */
@@ -25,12 +25,16 @@ export interface DiskEvents {
 export class DiskShell {
   private readonly disk: NodeDisk;
   private readonly events: DiskEvents;
-  private readonly pace: Pick<AppendPace, "mayBlock" | "ended">;
+  private readonly policy: Pick<BlockingPolicy, "mayBlock" | "ended">;
   private hasFailed = false;
-  private readonly underWay = new Set<Promise<void>>();
+  private readonly inFlight = new Set<Promise<void>>();
 
-  constructor(disk: NodeDisk, events: DiskEvents, pace: Pick<AppendPace, "mayBlock" | "ended"> = new AppendPace()) {
-    this.pace = pace;
+  constructor(
+    disk: NodeDisk,
+    events: DiskEvents,
+    policy: Pick<BlockingPolicy, "mayBlock" | "ended"> = new BlockingPolicy(),
+  ) {
+    this.policy = policy;
     this.disk = disk;
     this.events = events;
   }
@@ -47,7 +51,7 @@ export class DiskShell {
       const began = performance.now();
       this.begin(append, () => {
         const ms = performance.now() - began;
-        this.pace.ended(ms, loopTime());
+        this.policy.ended(ms, loopTime());
         this.events.appended(ms);
       });
     }
@@ -60,7 +64,7 @@ export class DiskShell {
    */
   appendNow({ operations }: Operations): number | undefined {
     const write = this.hasFailed ? undefined : this.disk.durableWriteOf(operations);
-    if (write === undefined || !this.pace.mayBlock(write.bytes.length, loopTime())) return undefined;
+    if (write === undefined || !this.policy.mayBlock(write.bytes.length, loopTime())) return undefined;
     const began = performance.now();
     try {
       this.disk.writeNow(write);
@@ -69,24 +73,24 @@ export class DiskShell {
       throw error;
     }
     const ms = performance.now() - began;
-    this.pace.ended(ms, loopTime());
+    this.policy.ended(ms, loopTime());
     return ms;
   }
 
   /** Whether work is in flight. */
   get isWorking(): boolean {
-    return this.underWay.size > 0;
+    return this.inFlight.size > 0;
   }
 
   /** Resolves when no work is in flight, including work that is started meanwhile. */
   async idle(): Promise<void> {
-    while (this.underWay.size > 0) await Promise.all(this.underWay);
+    while (this.inFlight.size > 0) await Promise.all(this.inFlight);
   }
 
   private begin({ operations }: Operations, done: () => void): void {
     if (this.hasFailed) return;
-    const lane = this.run(operations, done).finally(() => this.underWay.delete(lane));
-    this.underWay.add(lane);
+    const lane = this.run(operations, done).finally(() => this.inFlight.delete(lane));
+    this.inFlight.add(lane);
   }
 
   private async run(operations: Iterable<DiskOperation>, done: () => void): Promise<void> {

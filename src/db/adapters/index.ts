@@ -15,9 +15,16 @@ export { LmdbEngine, type LmdbEngineOptions } from "./lmdb/lmdb-engine.ts";
 export type { EngineSizes } from "./lmdb/lmdb-file.ts";
 export { NodeDisk } from "./node-disk.ts";
 export { ClusterSecret, freshBytes, SECRET_CHARS_MIN } from "./peers/cluster-secret.ts";
-export type { Refusal } from "./peers/hello.ts";
-export { dismissCaller } from "./peers/incoming-connection.ts";
-export { type Address, addressOf, ListenError, type PeerSockets, TCP_OPTIONS, TCP_SOCKETS } from "./peers/sockets.ts";
+export type { HelloRefusal } from "./peers/hello.ts";
+export { rejectConnection } from "./peers/incoming-connection.ts";
+export {
+  type Address,
+  ListenError,
+  type PeerSockets,
+  peerAddressOf,
+  TCP_OPTIONS,
+  TCP_SOCKETS,
+} from "./peers/sockets.ts";
 export type { PeerStatistics } from "./peers/statistics.ts";
 export { TcpTransport, type TransportOptions } from "./peers/tcp-transport.ts";
 export { monotonicMs, systemClock } from "./system-clock.ts";

@@ -13,10 +13,10 @@ const HELD_BY_ANOTHER = 1;
 type Mode = "exclusive" | "shared";
 
 /** "held": an older version works in the directory. */
-export type OlderLock = "held" | { release(): void };
+export type LegacyLock = "held" | { release(): void };
 
 /** Takes every one of the old locks that can be had on `file`, which exists. Throws what the system says when the file cannot be opened. */
-export async function takeOlderLock(file: string, mode: Mode): Promise<OlderLock> {
+export async function takeLegacyLock(file: string, mode: Mode): Promise<LegacyLock> {
   const descriptor = openLocked(file, mode);
   if (descriptor === "held") return "held";
   const close = (): void => closeSync(descriptor);

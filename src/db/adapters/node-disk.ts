@@ -17,8 +17,8 @@ import { type DiskOperation, type DiskReader, StorageError, type Work } from "..
 import { makeDirectory, sync } from "./directories.ts";
 
 /** The size of pieces in which zeros are written and files are read. */
-const PIECE_BYTES = 1024 * 1024;
-const ZEROS = new Uint8Array(PIECE_BYTES);
+const CHUNK_BYTES = 1024 * 1024;
+const ZEROS = new Uint8Array(CHUNK_BYTES);
 /** Only the owner may read the data. */
 const FILE_MODE = 0o600;
 /**
@@ -133,8 +133,8 @@ export class NodeDisk implements DiskReader {
     this.files.set(name, { handle, isDurable: false });
     this.unsynced.add(name);
     // Zeros instead of a hole: later writes then change no metadata, and the space is reserved.
-    for (let at = 0; at < length; at += PIECE_BYTES) {
-      await writeWhole(handle, { at, bytes: ZEROS.subarray(0, Math.min(PIECE_BYTES, length - at)) });
+    for (let at = 0; at < length; at += CHUNK_BYTES) {
+      await writeWhole(handle, { at, bytes: ZEROS.subarray(0, Math.min(CHUNK_BYTES, length - at)) });
     }
   }
 
@@ -221,7 +221,7 @@ function readWhole(file: string): Uint8Array {
   try {
     const bytes = new Uint8Array(fstatSync(descriptor).size);
     for (let done = 0; done < bytes.length; ) {
-      const count = readSync(descriptor, bytes, done, Math.min(64 * PIECE_BYTES, bytes.length - done), done);
+      const count = readSync(descriptor, bytes, done, Math.min(64 * CHUNK_BYTES, bytes.length - done), done);
       if (count === 0) throw new Error("it became shorter while it was read");
       done += count;
     }

@@ -2,7 +2,7 @@
 
 import type { Alarm, ClusterMember } from "../../base/index.ts";
 import type { Attributed, AuthCommand, AuthState, Principal } from "../auth/index.ts";
-import type { Command, CommandResult, LeaseId, LeaseTime, Refused, WatchableStore } from "../mvcc/index.ts";
+import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableStore } from "../mvcc/index.ts";
 
 /** The fields of Status besides leader and term. Indexes are integers below 2^53. */
 export interface MemberStatus {
@@ -52,7 +52,7 @@ export interface Member {
   leases: {
     /** Renews a lease on the leader. Resolves with its TTL in seconds; 0: the lease doesn't exist. */
     keepAlive(id: LeaseId): Promise<number>;
-    timeToLive(id: LeaseId): Promise<LeaseTime | undefined>;
+    timeToLive(id: LeaseId): Promise<LeaseTtl | undefined>;
   };
 
   /** `by`: who wants the change. Only root may have it; that is decided by the permissions at its place in the log. */

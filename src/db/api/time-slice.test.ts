@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { Steps } from "../mvcc/index.ts";
+import type { Steps } from "../../base/index.ts";
 import { inTurns } from "./time-slice.ts";
 
 /** Work of one step that takes longer than all small work of a turn may. */

@@ -1,7 +1,7 @@
 // Runs long work in steps, so that the event loop can handle other events in between.
 
+import type { Steps } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
-import type { Steps } from "../mvcc/index.ts";
 import type { Call } from "./service.ts";
 
 /** All long work together may use this much of a turn. */

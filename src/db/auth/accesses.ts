@@ -1,10 +1,13 @@
 // What a command does to which keys: what its user must be allowed to do.
-import { type Command, type KeyRange, keyRange, type LeaseId, partsOf, type TxnPart } from "../mvcc/index.ts";
+import { type Command, type KeyInterval, keyInterval, type LeaseId, partsOf, type TxnPart } from "../mvcc/index.ts";
 
 /** To a key or a range; or to every key that is attached to a lease. */
-export type Access = { readonly mode: "read" | "write" } & ({ readonly keys: KeyRange } | { readonly lease: LeaseId });
+export type Access = { readonly mode: "read" | "write" } & (
+  | { readonly keys: KeyInterval }
+  | { readonly lease: LeaseId }
+);
 
-const EVERY_KEY = keyRange(new Uint8Array([0]), new Uint8Array([0]));
+const EVERY_KEY = keyInterval(new Uint8Array([0]), new Uint8Array([0]));
 
 /**
  * As in etcd, who attaches a key to a lease, or revokes one, must be allowed to write all keys of that lease: they are deleted together. A compaction
@@ -33,7 +36,7 @@ export function* readOf({
   readonly key: Uint8Array;
   readonly rangeEnd?: Uint8Array;
 }): Generator<Access, void, undefined> {
-  yield { mode: "read", keys: keyRange(key, rangeEnd) };
+  yield { mode: "read", keys: keyInterval(key, rangeEnd) };
 }
 
 function* accessesOfParts(parts: Iterable<TxnPart>): Generator<Access, void, undefined> {
@@ -43,7 +46,7 @@ function* accessesOfParts(parts: Iterable<TxnPart>): Generator<Access, void, und
       yield* readOf(part.request);
       continue;
     }
-    const keys = keyRange(part.request.key, part.type === "put" ? undefined : part.request.rangeEnd);
+    const keys = keyInterval(part.request.key, part.type === "put" ? undefined : part.request.rangeEnd);
     yield { mode: "write", keys };
     if (part.request.prevKv === true) yield { mode: "read", keys };
     if (part.type === "put") leases.add(part.request.lease ?? 0n);

@@ -1,6 +1,6 @@
 // Users, roles and permissions of a cluster, in its store. Only applying the log changes them, so they are the same on every member.
 import { assert } from "../../base/index.ts";
-import { keyRange, type Store } from "../mvcc/index.ts";
+import { keyInterval, type Store } from "../mvcc/index.ts";
 import { type Access, accessesOf } from "./accesses.ts";
 import {
   type Attributed,
@@ -126,7 +126,7 @@ export class AuthState {
       new KeySet(
         permissions
           .filter(({ type }) => type === mode || type === "readwrite")
-          .map(({ key, rangeEnd }) => keyRange(key, rangeEnd)),
+          .map(({ key, rangeEnd }) => keyInterval(key, rangeEnd)),
       );
     const grants = { read: setOf("read"), write: setOf("write") };
     this.grants.set(list, grants);
@@ -261,12 +261,12 @@ export class AuthState {
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1);
 
 const byKey = (a: Permission, b: Permission): number => {
-  const [one, other] = [keyRange(a.key, a.rangeEnd).from, keyRange(b.key, b.rangeEnd).from];
+  const [one, other] = [keyInterval(a.key, a.rangeEnd).from, keyInterval(b.key, b.rangeEnd).from];
   if (one === other) return 0;
   return one < other ? -1 : 1;
 };
 
 function isSameRange(one: Permission, other: Permission): boolean {
-  const [a, b] = [keyRange(one.key, one.rangeEnd), keyRange(other.key, other.rangeEnd)];
+  const [a, b] = [keyInterval(one.key, one.rangeEnd), keyInterval(other.key, other.rangeEnd)];
   return a.from === b.from && a.to === b.to;
 }

@@ -1,7 +1,7 @@
 // Users and roles in the form in which etcd keeps them in its file, so that they travel in backups both ways. The key that tokens are signed with
 // never does.
 import { assert, decodeText, encodeText, MessageReader, MessageWriter, viewOf } from "../../base/index.ts";
-import { type BucketRows, keyRange, type Row, type Store } from "../mvcc/index.ts";
+import { type BucketRows, keyInterval, type Row, type Store } from "../mvcc/index.ts";
 import { PERMISSION_TYPES, type Permission, type Role, type User } from "./auth-change.ts";
 import { type AuthRecord, NO_USERS, writeRecord } from "./auth-codec.ts";
 import { type AuthState, RECORD } from "./auth-state.ts";
@@ -30,7 +30,7 @@ export function bucketsOf({ isEnabled, revision, users, roles }: AuthState): rea
 }
 
 function sorted(rows: readonly Row[]): readonly Row[] {
-  const textOf = ([key]: Row) => keyRange(key, undefined).from; // its order is that of the bytes
+  const textOf = ([key]: Row) => keyInterval(key, undefined).from; // its order is that of the bytes
   return rows.toSorted((a, b) => (textOf(a) < textOf(b) ? -1 : 1));
 }
 

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import "../../../test/support/seeded-properties.ts";
-import { type KeyRange, keyRange } from "../mvcc/index.ts";
+import { type KeyInterval, keyInterval } from "../mvcc/index.ts";
 import { KeySet } from "./key-set.ts";
 
 const encode = (text: string): Uint8Array => Buffer.from(text, "latin1");
-const rangeOf = (key: string, end?: string): KeyRange =>
-  keyRange(encode(key), end === undefined ? undefined : encode(end));
+const rangeOf = (key: string, end?: string): KeyInterval =>
+  keyInterval(encode(key), end === undefined ? undefined : encode(end));
 
 test("ranges that overlap or touch count as one, others don't", () => {
   const keys = new KeySet([rangeOf("a", "c"), rangeOf("c", "e"), rangeOf("x"), rangeOf("m", "\0")]);

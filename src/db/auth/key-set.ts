@@ -1,5 +1,5 @@
 // The keys that a user may read, or write: many ranges as one set.
-import { type KeyRange, spanOf } from "../mvcc/index.ts";
+import { type KeyInterval, spanOf } from "../mvcc/index.ts";
 
 type Span = ReturnType<typeof spanOf>;
 
@@ -7,13 +7,13 @@ export class KeySet {
   /** Apart from each other, in order. */
   readonly spans: readonly Span[];
 
-  constructor(ranges: Iterable<KeyRange>) {
+  constructor(ranges: Iterable<KeyInterval>) {
     const spans = [...ranges].map(spanOf).filter(({ from, end }) => from < end);
     this.spans = joined(spans.sort((a, b) => (a.from < b.from ? -1 : 1)));
   }
 
   /** Whether every key of a range is in the set, also one that doesn't exist. */
-  includes(range: KeyRange): boolean {
+  includes(range: KeyInterval): boolean {
     const { from, end } = spanOf(range);
     const before = this.lastFrom(from);
     return before !== undefined && from < before.end && end <= before.end;

@@ -1,11 +1,11 @@
 // Backups: what comes back, whatever the sizes, and what is refused.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { finish } from "../../base/index.ts";
 import { backupOf, restoreBackup } from "./backup.ts";
 import { PAGE_BYTES } from "./bolt/pages.ts";
 import { BoltError, BoltFile } from "./bolt/reader.ts";
 import { bytesOf } from "./bytes.ts";
-import { finish } from "./step-budget.ts";
 import { MemoryEngine } from "./storage/memory-engine.ts";
 import { Store } from "./store.ts";
 

@@ -1,15 +1,15 @@
 // What is wrong with a request whatever the state is: checked before it is proposed, with etcd's rules and in etcd's order.
 import { type KeyText, textOf } from "./bytes.ts";
-import { inRange, type KeyRange, keyRange } from "./key-index.ts";
+import { inRange, type KeyInterval, keyInterval } from "./key-index.ts";
 import { TTL_SECONDS_MAX } from "./lessor.ts";
 import {
   type DeleteRangeRequest,
   type PutRequest,
   type RangeRequest,
-  type Refusal,
   type Refused,
   type RequestOp,
   refuse,
+  type StoreRefusal,
   type TxnRequest,
 } from "./requests.ts";
 import { partsOf } from "./txn-parts.ts";
@@ -83,10 +83,10 @@ function checkOperation(op: RequestOp, operationsMax: number): Refused | undefin
 interface Changes {
   /** Those that keep the value or the lease that is there need the key to be there. */
   readonly puts: Map<KeyText, { readonly keeps: boolean }>;
-  readonly deletes: { readonly range: KeyRange; readonly isOpen: boolean }[];
+  readonly deletes: { readonly range: KeyInterval; readonly isOpen: boolean }[];
 }
 
-const DUPLICATE: Refusal = "duplicate-key";
+const DUPLICATE: StoreRefusal = "duplicate-key";
 
 function checkOverlaps({ success, failure }: TxnRequest): Refused | undefined {
   return changesOf(success) === DUPLICATE || changesOf(failure) === DUPLICATE ? refuse(DUPLICATE) : undefined;
@@ -98,7 +98,7 @@ function changesOf(ops: readonly RequestOp[]): Changes | typeof DUPLICATE {
   for (const op of ops) {
     if (op.type !== "delete-range") continue;
     const { key, rangeEnd } = op.request;
-    changes.deletes.push({ range: keyRange(key, rangeEnd), isOpen: isOpenEnd(rangeEnd) });
+    changes.deletes.push({ range: keyInterval(key, rangeEnd), isOpen: isOpenEnd(rangeEnd) });
   }
   for (const op of ops) {
     if (op.type !== "txn") continue;

@@ -15,26 +15,26 @@ export function startCompaction(state: StoreState, revision: number): Refused | 
 }
 
 /** Whether a read in portions still needs what compaction is about to remove. */
-export function isCompactionHeld({ readings, compactRevision }: StoreState): boolean {
-  for (const { at } of readings) if (at < compactRevision) return true;
+export function isCompactionHeld({ openReads, compactRevision }: StoreState): boolean {
+  for (const { at } of openReads) if (at < compactRevision) return true;
   return false;
 }
 
 /**
- * Looks at no more than `portion` keys, and removes no more than so many records, unless it is held. Gives true when nothing is left to do.
+ * Looks at no more than `chunkSize` keys, and removes no more than so many records, unless it is held. Gives true when nothing is left to do.
  * Reads, and the hash, are the same before, meanwhile and after.
  */
-export function continueCompaction(state: StoreState, portion: number): boolean {
+export function continueCompaction(state: StoreState, chunkSize: number): boolean {
   if (state.compaction === undefined) return true;
   if (isCompactionHeld(state)) return false;
   let { from, dropped } = state.compaction;
   if (dropped.length === 0 && from !== undefined) {
-    ({ dropped, next: from } = state.index.compact(state.compactRevision, { from, portion }));
+    ({ dropped, next: from } = state.index.compact(state.compactRevision, { from, chunkSize }));
     // The oldest go first: were a tombstone gone before what it deleted, a store that is opened then, or sent to a follower, would hold the key again.
     dropped.reverse();
   }
   // One key may have a million revisions.
-  for (const revision of dropped.splice(-portion)) {
+  for (const revision of dropped.splice(-chunkSize)) {
     state.buffer.remove("key", revisionKey(revision, revision.tombstone ? "tombstone" : "put"));
   }
   const isDone = from === undefined && dropped.length === 0;

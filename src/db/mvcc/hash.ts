@@ -1,12 +1,12 @@
 // Hashes by which members compare what they hold.
-import { concatBytes, crc32c } from "../../base/index.ts";
+import { concatBytes, crc32c, type Steps } from "../../base/index.ts";
 import { bytesOf, NO_BYTES, textOf } from "./bytes.ts";
 import { continueCompaction } from "./compaction.ts";
-import { keyRange } from "./key-index.ts";
+import { keyInterval } from "./key-index.ts";
 import { decodeKeyValue } from "./key-value.ts";
 import { type Refused, refuse } from "./requests.ts";
 import { revisionKey, revisionOf } from "./revision.ts";
-import { COST, Pace, type Steps } from "./step-budget.ts";
+import { COST, StepBudget } from "./step-budget.ts";
 import type { Row } from "./storage/engine.ts";
 import type { StoreNumber, StoreState } from "./store-state.ts";
 
@@ -18,37 +18,37 @@ export interface HashKv {
   readonly hashRevision: number;
 }
 
-const EVERY_KEY = keyRange(bytesOf("\0"), bytesOf("\0"));
+const EVERY_KEY = keyInterval(bytesOf("\0"), bytesOf("\0"));
 const VISITED_KEYS = 1000;
 
 /**
  * etcd's HashKV, in steps: CRC-32C over the name of the bucket and all records up to `revision` (0: now). Of those that compaction has been through
  * only what a reader at `revision` still sees counts.
  */
-export function* hashKv(state: StoreState, revision: number, pace = new Pace()): Steps<HashKv | Refused> {
+export function* hashKv(state: StoreState, revision: number, budget = new StepBudget()): Steps<HashKv | Refused> {
   const { compactRevision } = state;
   if (revision > 0 && revision < compactRevision) return refuse("compacted");
   if (revision > state.revision) return refuse("future-revision");
   const hashRevision = revision > 0 ? revision : state.revision;
   const reading = { at: compactRevision };
-  state.readings.add(reading);
+  state.openReads.add(reading);
   try {
     // Where no key exists any more etcd counts all that compaction leaves, which is what was seen at its revision.
-    const seenAt = (yield* isAnyAlive(state, hashRevision, pace)) ? hashRevision : compactRevision;
-    const hash = yield* hashRecords(state, { hashRevision, compactRevision, seenAt }, pace);
+    const seenAt = (yield* isAnyAlive(state, hashRevision, budget)) ? hashRevision : compactRevision;
+    const hash = yield* hashRecords(state, { hashRevision, compactRevision, seenAt }, budget);
     return typeof hash === "number" ? { hash, compactRevision, hashRevision } : hash;
   } finally {
-    state.readings.delete(reading);
+    state.openReads.delete(reading);
   }
 }
 
-function* isAnyAlive({ index }: StoreState, revision: number, pace: Pace): Steps<boolean> {
+function* isAnyAlive({ index }: StoreState, revision: number, budget: StepBudget): Steps<boolean> {
   let isAny = false;
   for (let from: string | undefined = EVERY_KEY.from; from !== undefined && !isAny; ) {
     from = index.visit({ ...EVERY_KEY, from }, VISITED_KEYS, (history) => {
       isAny ||= history.existsAt(revision);
     });
-    if (pace.spend(VISITED_KEYS * COST.visitKey)) yield;
+    if (budget.spend(VISITED_KEYS * COST.visitKey)) yield;
   }
   return isAny;
 }
@@ -56,7 +56,7 @@ function* isAnyAlive({ index }: StoreState, revision: number, pace: Pace): Steps
 function* hashRecords(
   state: StoreState,
   at: { readonly hashRevision: number; readonly compactRevision: number; readonly seenAt: number },
-  pace: Pace,
+  budget: StepBudget,
 ): Steps<number | Refused> {
   const to = revisionKey({ main: at.hashRevision + 1, sub: 0 });
   let hash = crc32c(bytesOf("key"));
@@ -66,7 +66,7 @@ function* hashRecords(
     from = undefined;
     for (const [row, record] of rows) {
       if (isCounted(state, [row, record], at)) hash = crc32c(record, { before: crc32c(row, { before: hash }) });
-      if (!pace.spend(COST.readRecord + (record.length / 1024) * COST.perKilobyte)) continue;
+      if (!budget.spend(COST.readRecord + (record.length / 1024) * COST.perKilobyte)) continue;
       from = concatBytes([row, new Uint8Array(1)]); // the rows may change until the next step
       break;
     }

@@ -14,13 +14,13 @@ export {
   TXN_VISITS_MAX,
 } from "./check-request.ts";
 export type { HashKv } from "./hash.ts";
-export { type KeyRange, keyRange, spanOf } from "./key-index.ts";
-export type { KeyValue, LeaseId } from "./key-value.ts";
-export type { Lease, LeaseTime } from "./lessor.ts";
-export type { Portion, RangeReading } from "./range.ts";
+export { type KeyInterval, keyInterval, spanOf } from "./key-index.ts";
+export type { LeaseId, StoredKeyValue } from "./key-value.ts";
+export type { Lease, LeaseTtl } from "./lessor.ts";
+export type { ChunkLimits, RangeCursor } from "./range.ts";
 export * from "./requests.ts";
 export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
-export { finish, Pace, STEP_UNITS, type Steps } from "./step-budget.ts";
+export { STEP_UNITS, StepBudget } from "./step-budget.ts";
 export type { Bounds, Engine, EngineReader, EngineView, Row, Table, Write } from "./storage/engine.ts";
 export { MemoryEngine } from "./storage/memory-engine.ts";
 export { findWrite, rowsWithin } from "./storage/sorted-writes.ts";
@@ -32,7 +32,7 @@ export {
   type EventsResponse,
   fragmentResponse,
   type WatchCreated,
-  type WatchEvent,
+  type WatcherEvent,
   type WatchRequest,
   type WatchResponse,
   watchResponseBytes,
@@ -41,6 +41,6 @@ export {
   ALL_WATCHERS,
   type StreamOptions,
   WatchableStore,
-  type WatchFigures,
+  type WatchMetrics,
   WatchStream,
 } from "./watch/watchable-store.ts";

@@ -6,24 +6,24 @@ import type { Revision } from "./revision.ts";
 import { sortedByText } from "./sorted-map.ts";
 
 /** One key (`to` undefined), or the keys from `from` (included) to `to` (excluded). */
-export interface KeyRange {
+export interface KeyInterval {
   readonly from: KeyText;
   readonly to: KeyText | undefined;
 }
 
 /** etcd's ranges: no (or an empty) end is one key, an end of one zero byte is no end. */
-export function keyRange(key: Uint8Array, rangeEnd: Uint8Array | undefined): KeyRange {
+export function keyInterval(key: Uint8Array, rangeEnd: Uint8Array | undefined): KeyInterval {
   const from = textOf(key);
   if (rangeEnd === undefined || rangeEnd.length === 0) return { from, to: undefined };
   return { from, to: rangeEnd.length === 1 && rangeEnd[0] === 0 ? END_OF_KEYS : textOf(rangeEnd) };
 }
 
 /** The same from a first key to an end that is excluded, so that ranges can be compared. */
-export function spanOf({ from, to }: KeyRange): { readonly from: KeyText; readonly end: KeyText } {
+export function spanOf({ from, to }: KeyInterval): { readonly from: KeyText; readonly end: KeyText } {
   return { from, end: to ?? `${from}\0` };
 }
 
-export function inRange({ from, to }: KeyRange, key: KeyText): boolean {
+export function inRange({ from, to }: KeyInterval, key: KeyText): boolean {
   return to === undefined ? key === from : from <= key && key < to;
 }
 
@@ -57,7 +57,7 @@ export class KeyIndex {
    * Shows `act` the histories of at most `keysMax` keys of a range, in their order. Gives the key to go on with, undefined after the last
    * one; the index may change meanwhile.
    */
-  visit({ from, to }: KeyRange, keysMax: number, act: (history: KeyHistory) => void): KeyText | undefined {
+  visit({ from, to }: KeyInterval, keysMax: number, act: (history: KeyHistory) => void): KeyText | undefined {
     if (to === undefined) {
       const only = this.histories.get(from);
       if (only !== undefined) act(only);
@@ -119,21 +119,21 @@ export class KeyIndex {
   }
 
   /**
-   * Compacts the histories of at most `portion` keys from `from` on, fewer if so many revisions are dropped. Gives these, and the key to go
+   * Compacts the histories of at most `chunkSize` keys from `from` on, fewer if so many revisions are dropped. Gives these, and the key to go
    * on with, undefined after the last one.
    */
   compact(
     at: number,
-    { from, portion }: { readonly from: KeyText; readonly portion: number },
+    { from, chunkSize }: { readonly from: KeyText; readonly chunkSize: number },
   ): {
     readonly dropped: Dropped[];
     readonly next: KeyText | undefined;
   } {
     const dropped: Dropped[] = [];
     const empty: KeyText[] = [];
-    let [left, next] = [portion, undefined as KeyText | undefined];
+    let [left, next] = [chunkSize, undefined as KeyText | undefined];
     for (const [key, history] of this.histories.entries(from)) {
-      if (left-- === 0 || dropped.length >= portion) {
+      if (left-- === 0 || dropped.length >= chunkSize) {
         next = key;
         break;
       }

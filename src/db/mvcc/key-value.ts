@@ -1,4 +1,4 @@
-// One version of a key, and its record in the engine: protobuf's mvccpb.KeyValue, byte for byte as etcd writes it.
+// One version of a key, and its record in the engine: protobuf's mvccpb.StoredKeyValue, byte for byte as etcd writes it.
 import { MessageReader, MessageWriter, Slab } from "../../base/index.ts";
 import { NO_BYTES } from "./bytes.ts";
 
@@ -6,7 +6,7 @@ import { NO_BYTES } from "./bytes.ts";
 export type LeaseId = bigint;
 
 /** One version of a key. Invariant: createRevision <= modRevision, version >= 1; a deletion has all four numbers 0. */
-export interface KeyValue {
+export interface StoredKeyValue {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
   /** The revision that created the key; the same until it is deleted. */
@@ -19,7 +19,7 @@ export interface KeyValue {
 }
 
 /** What an absent key compares as. */
-export const ABSENT: KeyValue = {
+export const ABSENT: StoredKeyValue = {
   key: NO_BYTES,
   value: NO_BYTES,
   createRevision: 0,
@@ -31,7 +31,7 @@ export const ABSENT: KeyValue = {
 /** Records are dropped when they are committed. */
 const records = new Slab();
 
-export function encodeKeyValue(kv: KeyValue): Uint8Array {
+export function encodeKeyValue(kv: StoredKeyValue): Uint8Array {
   const length =
     MessageWriter.bytesLength(kv.key) +
     MessageWriter.numberLength(kv.createRevision) +
@@ -50,7 +50,7 @@ export function encodeKeyValue(kv: KeyValue): Uint8Array {
 }
 
 /** `key` and `value` are views of `record`. */
-export function decodeKeyValue(record: Uint8Array): KeyValue {
+export function decodeKeyValue(record: Uint8Array): StoredKeyValue {
   const reader = new MessageReader(record);
   const kv = { ...ABSENT };
   for (let field = reader.next(); field !== 0; field = reader.next()) {

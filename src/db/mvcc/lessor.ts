@@ -18,7 +18,7 @@ export interface Lease {
 }
 
 /** The time that a lease has left on the leader, in whole seconds. */
-export interface LeaseTime {
+export interface LeaseTtl {
   readonly id: LeaseId;
   readonly remainingSeconds: number;
   readonly grantedSeconds: number;

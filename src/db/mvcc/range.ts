@@ -1,13 +1,21 @@
 // Reads a range of keys at a revision: filters, order, limit. It is read in portions, so that a large range blocks nothing else.
 
+import type { Steps } from "../../base/index.ts";
 import { compareBytes, type KeyText, NO_BYTES } from "./bytes.ts";
 import type { KeyHistory, Version } from "./key-history.ts";
-import { type KeyRange, keyRange } from "./key-index.ts";
-import type { KeyValue } from "./key-value.ts";
-import { isRefused, type RangeRequest, type RangeResult, type Refused, refuse, type SortTarget } from "./requests.ts";
-import type { AnswerRecords } from "./response-records.ts";
+import { type KeyInterval, keyInterval } from "./key-index.ts";
+import type { StoredKeyValue } from "./key-value.ts";
+import {
+  isRefused,
+  type RangeRequest,
+  type Refused,
+  refuse,
+  type SortTarget,
+  type StoreRangeResult,
+} from "./requests.ts";
+import type { ResponseRecords } from "./response-records.ts";
 import { sortInSteps } from "./sort-in-steps.ts";
-import { COST, type Pace, type Steps } from "./step-budget.ts";
+import { COST, type StepBudget } from "./step-budget.ts";
 import { fetch, type StoreState } from "./store-state.ts";
 
 /** How many versions are kept while keys are counted in order. Later ones are looked up when they are read. */
@@ -15,25 +23,25 @@ const NOTED_MAX = 1000;
 /** Keys visited at once to find the next versions. */
 const VISITED_MAX = 500;
 /** How much `executeRange` reads at once. */
-const PORTION = { keysMax: 100, bytesMax: 131_072 };
+const CHUNK = { keysMax: 100, bytesMax: 131_072 };
 
 const START = { found: [], from: undefined };
 
 /** How much to read at once: at most so many keys, and no more after so many bytes. */
-export interface Portion {
+export interface ChunkLimits {
   readonly keysMax: number;
   readonly bytesMax: number;
 }
 
 /** The revisions of a store that a reader sees. */
-export interface Sight {
+export interface RevisionWindow {
   /** The newest revision; within a transaction, including its changes so far. */
   readonly revision: number;
   readonly compactRevision: number;
 }
 
 /** Reads the answer to a range request, all of one revision. After `prepare` its numbers are known; `next` returns the records. */
-export class RangeReading {
+export class RangeCursor {
   /** The store's revision when it was opened, for the header. */
   readonly revision: number;
   /** The revision to read. */
@@ -44,11 +52,11 @@ export class RangeReading {
   more = false;
   private readonly state: StoreState;
   private readonly request: RangeRequest;
-  private readonly range: KeyRange;
+  private readonly range: KeyInterval;
   /** The result of `prepare`: the beginning of the answer, and the key to continue from. */
-  private start: { readonly found: readonly (Version | KeyValue)[]; readonly from: KeyText | undefined } = START;
+  private start: { readonly found: readonly (Version | StoredKeyValue)[]; readonly from: KeyText | undefined } = START;
   /** The next part of the answer; #given of its elements were returned. */
-  private found: readonly (Version | KeyValue)[] = [];
+  private found: readonly (Version | StoredKeyValue)[] = [];
   private given = 0;
   /** The key to continue from. */
   private from: KeyText | undefined;
@@ -60,18 +68,22 @@ export class RangeReading {
     this.at = at;
     this.state = state;
     this.request = request;
-    this.range = keyRange(request.key, request.rangeEnd);
+    this.range = keyInterval(request.key, request.rangeEnd);
   }
 
-  static open(state: StoreState, request: RangeRequest, { revision, compactRevision }: Sight): RangeReading | Refused {
+  static open(
+    state: StoreState,
+    request: RangeRequest,
+    { revision, compactRevision }: RevisionWindow,
+  ): RangeCursor | Refused {
     const { revision: asked = 0 } = request;
     if (state.isReplaced) return refuse("store-replaced");
     if (asked > revision) return refuse("future-revision");
     const at = asked > 0 ? asked : revision;
     if (at < compactRevision) return refuse("compacted");
-    const reading = new RangeReading(state, request, { revision, at });
-    state.readings.add(reading);
-    return reading;
+    const cursor = new RangeCursor(state, request, { revision, at });
+    state.openReads.add(cursor);
+    return cursor;
   }
 
   /**
@@ -79,11 +91,11 @@ export class RangeReading {
    * after it was opened.
    */
   release(): void {
-    this.state.readings.delete(this);
+    this.state.openReads.delete(this);
   }
 
   /** Counts the keys, and sorts them as requested. */
-  *prepare(pace: Pace): Steps<void> {
+  *prepare(budget: StepBudget): Steps<void> {
     const { countOnly = false, limit = 0 } = this.request;
     const isInOrder = isInOrderOfKeys(this.request);
     const wanted = limit > 0 && !sortsAll(this.request) ? limit + 1 : Number.POSITIVE_INFINITY;
@@ -101,10 +113,10 @@ export class RangeReading {
     const { from, to } = this.range;
     for (let next: KeyText | undefined = from; next !== undefined; ) {
       next = this.state.index.visit({ from: next, to }, VISITED_MAX, note);
-      if (next !== undefined && pace.spend(VISITED_MAX * COST.visitKey)) yield;
+      if (next !== undefined && budget.spend(VISITED_MAX * COST.visitKey)) yield;
     }
     this.more = limit > 0 && !countOnly && (isInOrder ? this.count : noted.length) > limit;
-    const found = isInOrder ? noted : yield* this.sorted(noted, pace);
+    const found = isInOrder ? noted : yield* this.sorted(noted, budget);
     this.start = { found, from: countOnly || !isInOrder ? undefined : this.from };
     this.rewind();
   }
@@ -124,12 +136,12 @@ export class RangeReading {
   }
 
   /** The next records. There may be none before the end, if it finds only deleted keys. */
-  next({ keysMax, bytesMax }: Portion): readonly KeyValue[] | Refused {
-    const { isReplaced, compactRevision, readings } = this.state;
+  next({ keysMax, bytesMax }: ChunkLimits): readonly StoredKeyValue[] | Refused {
+    const { isReplaced, compactRevision, openReads } = this.state;
     if (isReplaced) return refuse("store-replaced");
-    if (this.at < compactRevision && !readings.has(this)) return refuse("compacted");
+    if (this.at < compactRevision && !openReads.has(this)) return refuse("compacted");
     if (this.given === this.found.length) this.findMore();
-    const kvs: KeyValue[] = [];
+    const kvs: StoredKeyValue[] = [];
     for (let bytes = 0; kvs.length < keysMax && bytes < bytesMax && this.left > 0; this.left--) {
       const found = this.found[this.given];
       if (found === undefined) break;
@@ -142,19 +154,19 @@ export class RangeReading {
   }
 
   /** The versions in the requested order. Records are read only to sort by value. */
-  private *sorted(versions: readonly Version[], pace: Pace): Steps<readonly (Version | KeyValue)[]> {
+  private *sorted(versions: readonly Version[], budget: StepBudget): Steps<readonly (Version | StoredKeyValue)[]> {
     const { sortOrder = "none", sortTarget = "key" } = this.request;
     if (sortTarget === "key") return sortOrder === "descend" ? versions.toReversed() : versions;
     const sign = sortOrder === "descend" ? -1 : 1;
     if (sortTarget !== "value")
-      return yield* sortInSteps(versions, (a, b) => sign * compareVersions(a, b, sortTarget), pace);
-    const kvs: KeyValue[] = [];
+      return yield* sortInSteps(versions, (a, b) => sign * compareVersions(a, b, sortTarget), budget);
+    const kvs: StoredKeyValue[] = [];
     for (const version of versions) {
       if (this.state.isReplaced) return [];
       kvs.push(fetch(this.state, version));
-      if (pace.spend(COST.readRecord)) yield;
+      if (budget.spend(COST.readRecord)) yield;
     }
-    return yield* sortInSteps(kvs, (a, b) => sign * compareBytes(a.value, b.value), pace);
+    return yield* sortInSteps(kvs, (a, b) => sign * compareBytes(a.value, b.value), budget);
   }
 
   private findMore(): void {
@@ -173,29 +185,33 @@ export class RangeReading {
 export function* executeRange(
   state: StoreState,
   request: RangeRequest,
-  { sight, pace, answer }: { readonly sight: Sight; readonly pace: Pace; readonly answer?: AnswerRecords },
-): Steps<RangeResult | Refused> {
-  const reading = RangeReading.open(state, request, sight);
-  if (isRefused(reading)) return reading;
+  {
+    window,
+    budget,
+    answer,
+  }: { readonly window: RevisionWindow; readonly budget: StepBudget; readonly answer?: ResponseRecords },
+): Steps<StoreRangeResult | Refused> {
+  const cursor = RangeCursor.open(state, request, window);
+  if (isRefused(cursor)) return cursor;
   try {
-    yield* reading.prepare(pace);
-    const kvs: KeyValue[] = [];
-    while (!reading.isDone && answer?.areWanted !== false) {
-      const portion = reading.next(PORTION);
-      if (isRefused(portion)) return portion;
+    yield* cursor.prepare(budget);
+    const kvs: StoredKeyValue[] = [];
+    while (!cursor.isDone && answer?.areWanted !== false) {
+      const chunk = cursor.next(CHUNK);
+      if (isRefused(chunk)) return chunk;
       let cost = 0;
-      for (const kv of portion) {
+      for (const kv of chunk) {
         kvs.push(kv);
         answer?.note(kv);
         cost += COST.readRecord + (COST.perKilobyte * kv.value.length) / 1024;
       }
-      if (pace.spend(cost)) yield;
+      if (budget.spend(cost)) yield;
     }
     if (state.isReplaced) return refuse("store-replaced");
-    const { revision, more, count } = reading;
+    const { revision, more, count } = cursor;
     return { revision, kvs, more, count };
   } finally {
-    reading.release();
+    cursor.release();
   }
 }
 
@@ -228,6 +244,6 @@ function passes({ main, createRevision }: Version, request: RangeRequest): boole
   );
 }
 
-function withoutValue(kv: KeyValue): KeyValue {
+function withoutValue(kv: StoredKeyValue): StoredKeyValue {
   return { ...kv, value: NO_BYTES };
 }

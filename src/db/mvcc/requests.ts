@@ -1,9 +1,9 @@
 // The requests and results of a store, as data. The names are etcd's; omitted fields have proto3's defaults.
-import type { KeyValue, LeaseId } from "./key-value.ts";
+import type { LeaseId, StoredKeyValue } from "./key-value.ts";
 
 export type SortTarget = "key" | "version" | "create" | "mod" | "value";
 
-/** Reads one key, or with `rangeEnd` a range: see keyRange. */
+/** Reads one key, or with `rangeEnd` a range: see keyInterval. */
 export interface RangeRequest {
   readonly key: Uint8Array;
   readonly rangeEnd?: Uint8Array;
@@ -21,10 +21,10 @@ export interface RangeRequest {
   readonly maxCreateRevision?: number;
 }
 
-export interface RangeResult {
+export interface StoreRangeResult {
   /** The store's revision when it was read, for the header. */
   readonly revision: number;
-  readonly kvs: readonly KeyValue[];
+  readonly kvs: readonly StoredKeyValue[];
   /** The limit cut keys off. */
   readonly more: boolean;
   /** All keys in the range, regardless of limit and filters. */
@@ -41,9 +41,9 @@ export interface PutRequest {
   readonly ignoreLease?: boolean;
 }
 
-export interface PutResult {
+export interface StorePutResult {
   readonly revision: number;
-  readonly prevKv?: KeyValue;
+  readonly prevKv?: StoredKeyValue;
 }
 
 export interface DeleteRangeRequest {
@@ -52,10 +52,10 @@ export interface DeleteRangeRequest {
   readonly prevKv?: boolean;
 }
 
-export interface DeleteRangeResult {
+export interface StoreDeleteResult {
   readonly revision: number;
   readonly deleted: number;
-  readonly prevKvs: readonly KeyValue[];
+  readonly prevKvs: readonly StoredKeyValue[];
 }
 
 /** A condition on one key, or with `rangeEnd` on all keys of a range. */
@@ -84,7 +84,7 @@ export type RequestOp =
   | { readonly type: "delete-range"; readonly request: DeleteRangeRequest }
   | { readonly type: "txn"; readonly request: TxnRequest };
 
-export interface TxnResult {
+export interface StoreTxnResult {
   /** For the header; 0 in a nested transaction, as in etcd. */
   readonly revision: number;
   readonly succeeded: boolean;
@@ -92,13 +92,13 @@ export interface TxnResult {
 }
 
 export type ResponseOp =
-  | { readonly type: "range"; readonly response: RangeResult }
-  | { readonly type: "put"; readonly response: PutResult }
-  | { readonly type: "delete-range"; readonly response: DeleteRangeResult }
-  | { readonly type: "txn"; readonly response: TxnResult };
+  | { readonly type: "range"; readonly response: StoreRangeResult }
+  | { readonly type: "put"; readonly response: StorePutResult }
+  | { readonly type: "delete-range"; readonly response: StoreDeleteResult }
+  | { readonly type: "txn"; readonly response: StoreTxnResult };
 
 /** Why a request was refused. It changed nothing. */
-export type Refusal =
+export type StoreRefusal =
   | "compacted"
   | "future-revision"
   | "key-not-found"
@@ -118,10 +118,10 @@ export type Refusal =
   | "store-replaced";
 
 export interface Refused {
-  readonly refused: Refusal;
+  readonly refused: StoreRefusal;
 }
 
-export const refuse = (refused: Refusal): Refused => ({ refused });
+export const refuse = (refused: StoreRefusal): Refused => ({ refused });
 
 /** Whether a result is a refusal. */
 export function isRefused(answer: object): answer is Refused {
@@ -153,9 +153,9 @@ export interface LeaseCheckpoint {
 
 /** The result of a command of the same type. */
 export type CommandResult =
-  | ({ readonly type: "put" } & PutResult)
-  | ({ readonly type: "delete-range" } & DeleteRangeResult & Cut)
-  | ({ readonly type: "txn" } & TxnResult & Cut)
+  | ({ readonly type: "put" } & StorePutResult)
+  | ({ readonly type: "delete-range" } & StoreDeleteResult & Cut)
+  | ({ readonly type: "txn" } & StoreTxnResult & Cut)
   | { readonly type: "compact" | "lease-revoke" | "lease-checkpoint"; readonly revision: number }
   | { readonly type: "lease-grant"; readonly revision: number; readonly id: LeaseId; readonly ttlSeconds: number };
 
@@ -167,7 +167,7 @@ interface Cut {
 /** One change of one key. A deletion's `kv` has only the key and, as modRevision, the revision of the deletion. */
 export interface KeyEvent {
   readonly type: "put" | "delete";
-  readonly kv: KeyValue;
+  readonly kv: StoredKeyValue;
 }
 
 /** What a command did: its result, and the changes of its revision, in order. */

@@ -1,5 +1,5 @@
 // The records that a response contains besides the result: those of ranges in a transaction, and previous values.
-import type { KeyValue } from "./key-value.ts";
+import type { StoredKeyValue } from "./key-value.ts";
 
 /** Memory of a record besides its key and value. */
 const RECORD_BYTES = 400;
@@ -9,7 +9,7 @@ const ANSWER_BYTES_MAX = 128 * 1024 * 1024;
  * Decides whether such records are read. They aren't if no client waits for the answer: on other members, and when the log is applied again. And
  * they aren't after the first 128 MiB: the command is then executed, but its answer `isCut`.
  */
-export class AnswerRecords {
+export class ResponseRecords {
   isCut = false;
   private bytesLeft: number;
 
@@ -24,7 +24,7 @@ export class AnswerRecords {
     return this.bytesLeft > 0;
   }
 
-  note({ key, value }: KeyValue): void {
+  note({ key, value }: StoredKeyValue): void {
     this.bytesLeft -= key.length + value.length + RECORD_BYTES;
     this.isCut ||= this.bytesLeft <= 0;
   }

@@ -1,5 +1,7 @@
 // Sorting without holding up others: Array.sort takes a second for a million elements.
-import type { Pace, Steps } from "./step-budget.ts";
+
+import type { Steps } from "../../base/index.ts";
+import type { StepBudget } from "./step-budget.ts";
 
 /** Elements that are sorted at once. */
 const RUN = 1024;
@@ -11,17 +13,17 @@ const MERGE_COST = 1;
 export function* sortInSteps<Element>(
   elements: readonly Element[],
   compare: (a: Element, b: Element) => number,
-  pace: Pace,
+  budget: StepBudget,
 ): Steps<readonly Element[]> {
   let runs: (readonly Element[])[] = [];
   for (let from = 0; from < elements.length; from += RUN) {
     runs.push(elements.slice(from, from + RUN).sort(compare));
-    if (pace.spend(RUN_COST)) yield;
+    if (budget.spend(RUN_COST)) yield;
   }
   while (runs.length > 1) {
     const merged: (readonly Element[])[] = [];
     for (let at = 0; at < runs.length; at += 2) {
-      merged.push(yield* merge(runs[at] ?? [], runs[at + 1] ?? [], { compare, pace }));
+      merged.push(yield* merge(runs[at] ?? [], runs[at + 1] ?? [], { compare, budget }));
     }
     runs = merged;
   }
@@ -31,7 +33,7 @@ export function* sortInSteps<Element>(
 function* merge<Element>(
   left: readonly Element[],
   right: readonly Element[],
-  { compare, pace }: { readonly compare: (a: Element, b: Element) => number; readonly pace: Pace },
+  { compare, budget }: { readonly compare: (a: Element, b: Element) => number; readonly budget: StepBudget },
 ): Steps<readonly Element[]> {
   if (right.length === 0) return left;
   const merged: Element[] = [];
@@ -42,7 +44,7 @@ function* merge<Element>(
     merged.push(isLeft ? a : b);
     if (isLeft) l++;
     else r++;
-    if (pace.spend(MERGE_COST)) yield;
+    if (budget.spend(MERGE_COST)) yield;
   }
   return merged;
 }

@@ -1,5 +1,4 @@
 // The size of the steps into which the store divides long work.
-export { finish, type Steps } from "../../base/index.ts";
 
 /** The costs of operations, in units of about 0.1 µs. */
 export const COST = { visitKey: 1, readRecord: 20, changeKey: 40, perKilobyte: 2 } as const;
@@ -10,7 +9,7 @@ export const STEP_UNITS = 30_000;
 const FIRST_STEP_UNITS = 5000;
 
 /** Divides work into steps, across any number of functions. */
-export class Pace {
+export class StepBudget {
   private readonly stepUnits: number;
   private left: number;
 

@@ -1,12 +1,12 @@
 // What a store consists of, how it is read back from the engine, and its numbers in the engine's table of single values.
-import { assert, MessageReader, MessageWriter, unshared } from "../../base/index.ts";
+import { assert, MessageReader, MessageWriter, type Steps, unshared } from "../../base/index.ts";
 import { bytesOf, type KeyText, textOf } from "./bytes.ts";
 import type { Dropped, Version } from "./key-history.ts";
 import { HISTORY_BYTES, KeyIndex } from "./key-index.ts";
-import { decodeKeyValue, type KeyValue } from "./key-value.ts";
+import { decodeKeyValue, type StoredKeyValue } from "./key-value.ts";
 import { ATTACHED_KEY_BYTES, LEASE_BYTES, Lessor } from "./lessor.ts";
 import { isTombstone, revisionKey, revisionOf } from "./revision.ts";
-import { Pace, type Steps } from "./step-budget.ts";
+import { StepBudget } from "./step-budget.ts";
 import type { Engine, EngineReader, Row, Write } from "./storage/engine.ts";
 import { RecordCache } from "./storage/record-cache.ts";
 import { WriteBuffer } from "./storage/write-buffer.ts";
@@ -24,7 +24,7 @@ export interface StoreState {
   /** A compaction that is not done: the key to go on with, and records that the index does not know any more. */
   compaction: { readonly from: KeyText | undefined; readonly dropped: Dropped[] } | undefined;
   /** Reads in portions that are not closed: compaction leaves what they need. */
-  readonly readings: Set<{ readonly at: number }>;
+  readonly openReads: Set<{ readonly at: number }>;
   /** Another store replaces it: index and lessor are empty, and the engine may be gone. */
   isReplaced: boolean;
 }
@@ -35,7 +35,7 @@ export type StoreNumber = "revision" | "scheduledCompactRev" | "finishedCompactR
 /** Memory of each revision of a key. */
 const REVISION_BYTES = 48;
 /** So many rows are read in one step of `openingState`: about a ms. */
-const ROWS_A_STEP = 500;
+const ROWS_PER_STEP = 500;
 /** A larger row counts as several. */
 const ROW_BYTES = 4096;
 /** So many are removed in one commit: a read-only engine keeps all commits in memory, and looks through each of them for every row. */
@@ -51,7 +51,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   const lessor = new Lessor(buffer);
   const leaseOf = new Map<KeyText, bigint>();
   let revision = 1;
-  const pace = new Pace(ROWS_A_STEP);
+  const budget = new StepBudget(ROWS_PER_STEP);
   const isTooLarge = (): boolean =>
     memoryBytesOf({ index, lessor, buffer }) + leaseOf.size * ATTACHED_KEY_BYTES > memoryBytesMax;
   /** Rows that were committed ahead of their revision, which never came: the log holds the command that made them. */
@@ -65,13 +65,13 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
       buffer.restored("lease", row);
       lessor.restore(row[1]);
       if (isTooLarge()) return undefined;
-      if (pace.spend(1)) yield;
+      if (budget.spend(1)) yield;
     }
     for (const row of view.range("key", {})) {
       const at = revisionOf(row[0]);
       if (at.main > committed) {
         ahead.push({ table: "key", key: row[0], value: undefined });
-        if (pace.spend(costOf(row))) yield;
+        if (budget.spend(costOf(row))) yield;
         continue;
       }
       buffer.restored("key", row);
@@ -83,7 +83,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
       else leaseOf.set(key, kv.lease);
       revision = at.main;
       if (isTooLarge()) return undefined;
-      if (pace.spend(costOf(row))) yield;
+      if (budget.spend(costOf(row))) yield;
     }
   } finally {
     view.close();
@@ -95,7 +95,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   requireChecksum(buffer);
   for (const [key, id] of leaseOf) {
     lessor.attach(key, id);
-    if (!pace.spend(1)) continue;
+    if (!budget.spend(1)) continue;
     lessor.reveal(); // otherwise it would keep a second entry for every key
     yield;
   }
@@ -107,7 +107,7 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   const compaction = scheduled > finished ? { from: "", dropped: [] } : undefined;
   const records = new RecordCache();
   const state = { buffer, index, records, lessor, revision: saved, compactRevision: scheduled, compaction };
-  return { ...state, readings: new Set(), isReplaced: false };
+  return { ...state, openReads: new Set(), isReplaced: false };
 }
 
 /** The estimated memory of keys, revisions and leases. */
@@ -121,7 +121,7 @@ export function memoryBytesOf({ index, lessor, buffer }: Pick<StoreState, "index
  */
 export function* measuringState(engine: Engine): Steps<number> {
   const buffer = new WriteBuffer(engine);
-  const pace = new Pace(ROWS_A_STEP);
+  const budget = new StepBudget(ROWS_PER_STEP);
   let bytes = 0;
   const view = engine.view();
   try {
@@ -129,7 +129,7 @@ export function* measuringState(engine: Engine): Steps<number> {
     for (const row of view.range("lease", {})) {
       buffer.restored("lease", row);
       bytes += LEASE_BYTES;
-      if (pace.spend(1)) yield;
+      if (budget.spend(1)) yield;
     }
     const compacted = readNumber(view, "scheduledCompactRev") ?? -1;
     const to = revisionKey({ main: (readNumber(view, "revision") ?? 1) + 1, sub: 0 });
@@ -139,7 +139,7 @@ export function* measuringState(engine: Engine): Steps<number> {
       // The oldest record of a key either created it, or is all that a compaction has left of its past.
       if (version === 1 || revisionOf(row[0]).main <= compacted) bytes += key.length + HISTORY_BYTES;
       if (lease !== 0n) bytes += ATTACHED_KEY_BYTES;
-      if (pace.spend(costOf(row))) yield;
+      if (budget.spend(costOf(row))) yield;
     }
   } finally {
     view.close();
@@ -159,7 +159,7 @@ function requireChecksum(buffer: WriteBuffer): void {
 }
 
 /** The record of a version that the index knows. */
-export function fetch({ buffer, records }: StoreState, version: Version): KeyValue {
+export function fetch({ buffer, records }: StoreState, version: Version): StoredKeyValue {
   const cached = records.get(version);
   if (cached !== undefined) return cached;
   const record = buffer.get("key", revisionKey(version));

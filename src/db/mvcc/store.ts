@@ -1,15 +1,15 @@
 // The datastore of a member: a function from a state and a command to the next state, a result and events.
-import { assert } from "../../base/index.ts";
+import { assert, finish, type Steps } from "../../base/index.ts";
 import { type Backup, backupOf } from "./backup.ts";
 import type { BucketRows } from "./bolt/writer.ts";
 import { bytesOf, END_OF_KEYS, type KeyText } from "./bytes.ts";
 import { isReadOnly, TXN_VISITS_MAX } from "./check-request.ts";
 import { continueCompaction, isCompactionHeld, startCompaction } from "./compaction.ts";
 import { type HashKv, hashKv, hashState } from "./hash.ts";
-import { type KeyRange, keyRange } from "./key-index.ts";
-import type { KeyValue, LeaseId } from "./key-value.ts";
+import { type KeyInterval, keyInterval } from "./key-index.ts";
+import type { LeaseId, StoredKeyValue } from "./key-value.ts";
 import { type Lease, TTL_SECONDS_MAX } from "./lessor.ts";
-import { executeRange, RangeReading } from "./range.ts";
+import { executeRange, RangeCursor } from "./range.ts";
 import {
   type Applied,
   type Command,
@@ -17,16 +17,16 @@ import {
   isRefused,
   type KeyEvent,
   type RangeRequest,
-  type RangeResult,
   type Refused,
   refuse,
+  type StoreRangeResult,
+  type StoreTxnResult,
   type TxnRequest,
-  type TxnResult,
 } from "./requests.ts";
-import { AnswerRecords } from "./response-records.ts";
+import { ResponseRecords } from "./response-records.ts";
 import { revisionKey } from "./revision.ts";
 import { writeSnapshot } from "./snapshot.ts";
-import { finish, Pace, type Steps } from "./step-budget.ts";
+import { StepBudget } from "./step-budget.ts";
 import type { Engine } from "./storage/engine.ts";
 import {
   measuringState,
@@ -37,7 +37,7 @@ import {
   writeNumber,
 } from "./store-state.ts";
 import { executeTxn, type TxnRun } from "./txn.ts";
-import { eventsBetween, type HistoryPortion, previousOf, type RevisionEvents, readHistory } from "./watch/history.ts";
+import { eventsBetween, type HistoryChunk, previousOf, type RevisionEvents, readHistory } from "./watch/history.ts";
 import { WriteTxn } from "./write-txn.ts";
 
 /** What a store has done since it was opened, for metrics. */
@@ -55,7 +55,7 @@ export interface OversizedStore {
 }
 
 export interface ApplyingOptions {
-  readonly pace?: Pace;
+  readonly budget?: StepBudget;
   /** Whether a client waits for the answer. If not, records that only the answer needs aren't read. */
   readonly isAnswered?: boolean;
 }
@@ -171,42 +171,42 @@ export class Store {
   /** How many keys exist in a range. */
   countKeys({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">): number {
     let count = 0;
-    this.state.index.visit(keyRange(key, rangeEnd), Number.POSITIVE_INFINITY, ({ isLive }) => {
+    this.state.index.visit(keyInterval(key, rangeEnd), Number.POSITIVE_INFINITY, ({ isLive }) => {
       if (isLive) count++;
     });
     return count;
   }
 
   /** Reads a small range at once. */
-  range(request: RangeRequest): RangeResult | Refused {
+  range(request: RangeRequest): StoreRangeResult | Refused {
     return finish(this.ranging(request));
   }
 
   /** Reads a whole range in steps. */
-  ranging(request: RangeRequest): Steps<RangeResult | Refused> {
+  ranging(request: RangeRequest): Steps<StoreRangeResult | Refused> {
     this.operations.ranges++;
-    return executeRange(this.state, request, { sight: this.state, pace: new Pace() });
+    return executeRange(this.state, request, { window: this.state, budget: new StepBudget() });
   }
 
   /** Opens a range of any size, to read it in portions. It must be released. */
-  openRange(request: RangeRequest): RangeReading | Refused {
+  openRange(request: RangeRequest): RangeCursor | Refused {
     this.operations.ranges++;
-    return RangeReading.open(this.state, request, this.state);
+    return RangeCursor.open(this.state, request, this.state);
   }
 
   /** A read-only transaction, which sees one revision. Transactions with writes go through the log. */
-  *readTxn(request: TxnRequest): Steps<TxnResult | Refused> {
+  *readTxn(request: TxnRequest): Steps<StoreTxnResult | Refused> {
     assert(isReadOnly(request), "a transaction that writes goes through the log");
-    const run = { pace: new Pace(), answer: new AnswerRecords({ isAnswered: true }) };
+    const run = { budget: new StepBudget(), answer: new ResponseRecords({ isAnswered: true }) };
     const reading = { at: this.state.compactRevision };
-    this.state.readings.add(reading);
+    this.state.openReads.add(reading);
     try {
       const bounded = { request, visitsMax: TXN_VISITS_MAX };
       const result = yield* executeTxn(this.state, bounded, { ...run, txn: new WriteTxn(this.state, run) });
       if (this.state.isReplaced) return refuse("store-replaced");
       return run.answer.isCut ? refuse("answer-too-large") : result;
     } finally {
-      this.state.readings.delete(reading);
+      this.state.openReads.delete(reading);
     }
   }
 
@@ -223,16 +223,16 @@ export class Store {
    */
   *applying(command: Command, options: ApplyingOptions = {}): Steps<Applied> {
     const run = this.begin(options);
-    const result = yield* this.carryOut(command, run);
+    const result = yield* this.execute(command, run);
     if (command.type === "txn") this.operations.txns++;
     return this.end(run, result);
   }
 
-  private begin({ pace = new Pace(), isAnswered = true }: ApplyingOptions): TxnRun {
+  private begin({ budget = new StepBudget(), isAnswered = true }: ApplyingOptions): TxnRun {
     assert(!this._isApplying, "commands are applied one after the other");
     this._isApplying = true;
-    const answer = new AnswerRecords({ isAnswered });
-    return { pace, answer, txn: new WriteTxn(this.state, { pace, answer }) };
+    const answer = new ResponseRecords({ isAnswered });
+    return { budget, answer, txn: new WriteTxn(this.state, { budget, answer }) };
   }
 
   private end({ txn, answer }: TxnRun, whole: CommandResult | Refused): Applied {
@@ -249,7 +249,7 @@ export class Store {
     return this._isApplying;
   }
 
-  private *carryOut(command: Command, run: TxnRun): Steps<CommandResult | Refused> {
+  private *execute(command: Command, run: TxnRun): Steps<CommandResult | Refused> {
     switch (command.type) {
       case "put":
         return answer(command.type, run.txn.put(command.request));
@@ -311,7 +311,7 @@ export class Store {
   }
 
   /** The first key of a lease that isn't below `from`. A replaced store doesn't know, and answers as if the lease had every key. */
-  leaseKeyFrom(id: LeaseId, from: KeyRange["from"]): KeyRange["from"] | undefined {
+  leaseKeyFrom(id: LeaseId, from: KeyInterval["from"]): KeyInterval["from"] | undefined {
     if (this.state.isReplaced) return from < END_OF_KEYS ? from : undefined;
     return this.state.lessor.keyFrom(id, from);
   }
@@ -336,9 +336,9 @@ export class Store {
     return isCompactionHeld(this.state);
   }
 
-  /** Visits at most `portion` keys and deletes at most as many records. True: nothing is left. Results of reads and hashes don't change. */
-  continueCompaction(portion: number): boolean {
-    return continueCompaction(this.state, portion);
+  /** Visits at most `chunk` keys and deletes at most as many records. True: nothing is left. Results of reads and hashes don't change. */
+  continueCompaction(chunk: number): boolean {
+    return continueCompaction(this.state, chunk);
   }
 
   /** The history from revision `from` to `to` (both included), one element per revision that changed something. */
@@ -348,13 +348,13 @@ export class Store {
   }
 
   /** A part of the history, to read it in steps. */
-  readHistory(portion: Parameters<typeof readHistory>[1]): HistoryPortion {
-    assert(portion.from.main >= this.compactRevision, "history is read where it was not compacted");
-    return readHistory(this.state, portion);
+  readHistory(chunk: Parameters<typeof readHistory>[1]): HistoryChunk {
+    assert(chunk.from.main >= this.compactRevision, "history is read where it was not compacted");
+    return readHistory(this.state, chunk);
   }
 
   /** The version before an event of this store; undefined if there was none, or if it was compacted. */
-  previousOf(event: KeyEvent): KeyValue | undefined {
+  previousOf(event: KeyEvent): StoredKeyValue | undefined {
     return previousOf(this.state, event);
   }
 

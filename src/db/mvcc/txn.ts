@@ -1,10 +1,10 @@
 // Transactions: chooses the branches, checks that they can be executed, and executes them.
-import { assert } from "../../base/index.ts";
+import { assert, type Steps } from "../../base/index.ts";
 import { compareBytes, type KeyText, textOf } from "./bytes.ts";
 import type { Version } from "./key-history.ts";
-import { keyRange } from "./key-index.ts";
+import { keyInterval } from "./key-index.ts";
 import { ABSENT } from "./key-value.ts";
-import { executeRange, type Sight } from "./range.ts";
+import { executeRange, type RevisionWindow } from "./range.ts";
 import {
   type Compare,
   isRefused,
@@ -13,12 +13,12 @@ import {
   type RequestOp,
   type ResponseOp,
   refuse,
+  type StoreTxnResult,
   type TxnCommand,
   type TxnRequest,
-  type TxnResult,
 } from "./requests.ts";
-import type { AnswerRecords } from "./response-records.ts";
-import { COST, type Pace, type Steps } from "./step-budget.ts";
+import type { ResponseRecords } from "./response-records.ts";
+import { COST, type StepBudget } from "./step-budget.ts";
 import { fetch, type StoreState } from "./store-state.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
@@ -38,8 +38,8 @@ interface Branch {
 /** What a transaction is carried out with. */
 export interface TxnRun {
   readonly txn: WriteTxn;
-  readonly pace: Pace;
-  readonly answer: AnswerRecords;
+  readonly budget: StepBudget;
+  readonly answer: ResponseRecords;
 }
 
 /** Keys that a transaction may still visit. Compacted ones don't count, because members drop them at different times. */
@@ -55,14 +55,14 @@ export function* executeTxn(
   state: StoreState,
   { request, visitsMax = Number.POSITIVE_INFINITY }: Pick<TxnCommand, "request" | "visitsMax">,
   run: TxnRun,
-): Steps<TxnResult | Refused> {
+): Steps<StoreTxnResult | Refused> {
   const { revision, compactRevision } = state;
-  const sight = { revision, compactRevision };
+  const window = { revision, compactRevision };
   const visits = { left: visitsMax };
-  const by = { sight, pace: run.pace, visits };
+  const by = { window, budget: run.budget, visits };
   const branch = yield* choose(state, request, by);
   const ops = operationsOf(branch);
-  const refused = check(state, ops, sight);
+  const refused = check(state, ops, window);
   if (refused !== undefined) return refused;
   if (visitsMax < Number.POSITIVE_INFINITY) yield* countVisits(state, ops, by);
   if (visits.left < 0) return refuse("txn-too-large");
@@ -71,14 +71,14 @@ export function* executeTxn(
   return { revision: run.txn.revision, succeeded: result.succeeded, responses: result.responses };
 }
 
-interface Look {
-  readonly sight: Sight;
-  readonly pace: Pace;
+interface Evaluation {
+  readonly window: RevisionWindow;
+  readonly budget: StepBudget;
   readonly visits: Visits;
 }
 
 /** All comparisons, nested ones too, see the state before the transaction. */
-function* choose(state: StoreState, { compare, success, failure }: TxnRequest, by: Look): Steps<Branch> {
+function* choose(state: StoreState, { compare, success, failure }: TxnRequest, by: Evaluation): Steps<Branch> {
   let succeeded = true;
   for (const condition of compare) {
     succeeded = yield* holds(state, condition, by);
@@ -92,18 +92,18 @@ function* choose(state: StoreState, { compare, success, failure }: TxnRequest, b
 }
 
 /** A condition on a range holds if it does for each of its keys. */
-function* holds(state: StoreState, compare: Compare, { sight, pace, visits }: Look): Steps<boolean> {
-  const { from, to } = keyRange(compare.key, compare.rangeEnd);
+function* holds(state: StoreState, compare: Compare, { window, budget, visits }: Evaluation): Steps<boolean> {
+  const { from, to } = keyInterval(compare.key, compare.rangeEnd);
   let [isEmpty, holdsForAll] = [true, true];
   for (let next: KeyText | undefined = from; next !== undefined && holdsForAll && visits.left >= 0; ) {
     next = state.index.visit({ from: next, to }, COMPARED_MAX, (history) => {
-      if (holdsForAll && history.outlives(sight.compactRevision)) visits.left--;
-      const version = holdsForAll ? history.at(sight.revision) : undefined;
+      if (holdsForAll && history.outlives(window.compactRevision)) visits.left--;
+      const version = holdsForAll ? history.at(window.revision) : undefined;
       if (version === undefined) return;
       isEmpty = false;
       holdsForAll = matches(difference(state, compare, version), compare);
     });
-    if (pace.spend(to === undefined ? COST.visitKey : COMPARED_MAX * COST.readRecord)) yield;
+    if (budget.spend(to === undefined ? COST.visitKey : COMPARED_MAX * COST.readRecord)) yield;
   }
   // A missing key compares as zero, but a value cannot be missing and empty at once: it compares as nothing at all.
   if (isEmpty) return compare.target !== "value" && matches(difference(state, compare, undefined), compare);
@@ -134,13 +134,13 @@ function matches(difference: number, { result }: Compare): boolean {
 }
 
 /** Why a branch can't be executed, found before anything is written. In etcd's order: all its puts first, then all its ranges. */
-function check(state: StoreState, ops: readonly Operation[], sight: Sight): Refused | undefined {
+function check(state: StoreState, ops: readonly Operation[], window: RevisionWindow): Refused | undefined {
   for (const op of ops) {
     const refused = op.type === "put" ? checkPut(state, op.request) : undefined;
     if (refused !== undefined) return refused;
   }
   for (const op of ops) {
-    const refused = op.type === "range" ? checkRevision(sight, op.request.revision ?? 0) : undefined;
+    const refused = op.type === "range" ? checkRevision(window, op.request.revision ?? 0) : undefined;
     if (refused !== undefined) return refused;
   }
   return undefined;
@@ -156,17 +156,21 @@ function operationsOf({ ops }: Branch, found: Operation[] = []): readonly Operat
 }
 
 /** Stops when there are none left. */
-function* countVisits(state: StoreState, ops: readonly Operation[], { sight, pace, visits }: Look): Steps<void> {
+function* countVisits(
+  state: StoreState,
+  ops: readonly Operation[],
+  { window, budget, visits }: Evaluation,
+): Steps<void> {
   for (const op of ops) {
     if (op.type === "put") continue;
-    const { from, to } = keyRange(op.request.key, op.request.rangeEnd);
+    const { from, to } = keyInterval(op.request.key, op.request.rangeEnd);
     for (let next: KeyText | undefined = from; next !== undefined && visits.left >= 0; ) {
       let visited = 0;
       next = state.index.visit({ from: next, to }, VISITED_MAX, (history) => {
         visited++;
-        if (history.outlives(sight.compactRevision)) visits.left--;
+        if (history.outlives(window.compactRevision)) visits.left--;
       });
-      if (pace.spend(visited * COST.visitKey)) yield;
+      if (budget.spend(visited * COST.visitKey)) yield;
     }
   }
 }
@@ -179,7 +183,7 @@ function checkPut({ index, lessor, revision }: StoreState, request: PutRequest):
 }
 
 /** Unlike a range of its own, one in a transaction takes only 0 as "now"; a negative revision is one that is gone. */
-function checkRevision({ revision, compactRevision }: Sight, asked: number): Refused | undefined {
+function checkRevision({ revision, compactRevision }: RevisionWindow, asked: number): Refused | undefined {
   if (asked === 0) return undefined;
   if (asked > revision) return refuse("future-revision");
   return asked < compactRevision ? refuse("compacted") : undefined;
@@ -189,29 +193,29 @@ function* execute(
   state: StoreState,
   { succeeded, ops }: Branch,
   { run, compactRevision }: { readonly run: TxnRun; readonly compactRevision: number },
-): Steps<TxnResult | Refused> {
-  const { txn, pace, answer } = run;
+): Steps<StoreTxnResult | Refused> {
+  const { txn, budget, answer } = run;
   const responses: ResponseOp[] = [];
   for (const op of ops) {
     if (op.type === "txn") {
       const response = yield* execute(state, op.branch, { run, compactRevision });
       if (isRefused(response)) return response;
       responses.push({ type: op.type, response });
-    } else if (op.type === "put") responses.push({ type: op.type, response: carriedOut(txn.put(op.request)) });
+    } else if (op.type === "put") responses.push({ type: op.type, response: requireAccepted(txn.put(op.request)) });
     else if (op.type === "delete-range")
       responses.push({ type: op.type, response: yield* txn.deleteRange(op.request) });
     else if (answer.areWanted) {
-      const sight = { revision: txn.revision, compactRevision };
-      const response = yield* executeRange(state, op.request, { sight, pace, answer });
+      const window = { revision: txn.revision, compactRevision };
+      const response = yield* executeRange(state, op.request, { window, budget, answer });
       if (isRefused(response) && response.refused === "store-replaced") return response;
-      responses.push({ type: op.type, response: carriedOut(response) });
+      responses.push({ type: op.type, response: requireAccepted(response) });
     }
-    if (pace.spend(COST.changeKey)) yield;
+    if (budget.spend(COST.changeKey)) yield;
   }
   return { revision: 0, succeeded, responses };
 }
 
-function carriedOut<T extends object>(answer: T | Refused): T {
+function requireAccepted<T extends object>(answer: T | Refused): T {
   assert(!isRefused(answer), "a transaction is checked before it is carried out");
   return answer;
 }

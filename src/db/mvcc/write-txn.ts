@@ -1,20 +1,20 @@
 // The changes of one revision, which become visible together.
-import { assert } from "../../base/index.ts";
+import { assert, type Steps } from "../../base/index.ts";
 import { bytesOf, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
-import { keyRange } from "./key-index.ts";
-import { ABSENT, encodeKeyValue, type KeyValue } from "./key-value.ts";
+import { keyInterval } from "./key-index.ts";
+import { ABSENT, encodeKeyValue, type StoredKeyValue } from "./key-value.ts";
 import {
   type DeleteRangeRequest,
-  type DeleteRangeResult,
   type KeyEvent,
   type PutRequest,
-  type PutResult,
   type Refused,
   refuse,
+  type StoreDeleteResult,
+  type StorePutResult,
 } from "./requests.ts";
-import type { AnswerRecords } from "./response-records.ts";
+import type { ResponseRecords } from "./response-records.ts";
 import { revisionKey } from "./revision.ts";
-import { COST, type Pace, type Steps } from "./step-budget.ts";
+import { COST, type StepBudget } from "./step-budget.ts";
 import { fetch, type StoreState } from "./store-state.ts";
 
 /** A larger revision keeps no events: watchers read them from the history. */
@@ -25,16 +25,19 @@ const DOOMED_MAX = 200;
 /** The changes of one command, made in steps. Readers see none of them until `finish`, which must always be called. */
 export class WriteTxn {
   private readonly state: StoreState;
-  private readonly pace: Pace;
-  private readonly answer: AnswerRecords;
+  private readonly budget: StepBudget;
+  private readonly answer: ResponseRecords;
   private readonly next: number;
   private events: KeyEvent[] = [];
   puts = 0;
   deletes = 0;
 
-  constructor(state: StoreState, { pace, answer }: { readonly pace: Pace; readonly answer: AnswerRecords }) {
+  constructor(
+    state: StoreState,
+    { budget, answer }: { readonly budget: StepBudget; readonly answer: ResponseRecords },
+  ) {
     this.state = state;
-    this.pace = pace;
+    this.budget = budget;
     this.answer = answer;
     this.next = state.revision + 1;
   }
@@ -49,7 +52,7 @@ export class WriteTxn {
   }
 
   /** Refused, without a change, if the lease doesn't exist, or if there is no key whose value or lease could be kept. */
-  put(request: PutRequest): PutResult | Refused {
+  put(request: PutRequest): StorePutResult | Refused {
     const { index, lessor } = this.state;
     const { ignoreValue = false, ignoreLease = false } = request;
     const prevKv = request.prevKv === true && this.answer.areWanted;
@@ -74,23 +77,23 @@ export class WriteTxn {
     return prevKv && previous !== undefined ? { revision: this.next, prevKv: previous } : { revision: this.next };
   }
 
-  *deleteRange(request: DeleteRangeRequest): Steps<DeleteRangeResult> {
-    const { from, to } = keyRange(request.key, request.rangeEnd);
-    const prevKvs: KeyValue[] = [];
+  *deleteRange(request: DeleteRangeRequest): Steps<StoreDeleteResult> {
+    const { from, to } = keyInterval(request.key, request.rangeEnd);
+    const prevKvs: StoredKeyValue[] = [];
     const before = this.deletes;
     for (let next: KeyText | undefined = from; next !== undefined; ) {
       const doomed: KeyText[] = [];
       next = this.state.index.visit({ from: next, to }, DOOMED_MAX, ({ isLive, key }) => {
         if (isLive) doomed.push(key);
       });
-      if (this.pace.spend(DOOMED_MAX * COST.visitKey)) yield;
+      if (this.budget.spend(DOOMED_MAX * COST.visitKey)) yield;
       yield* this.deleteAll(doomed, request.prevKv === true ? prevKvs : undefined);
     }
     return { revision: this.revision, deleted: this.deletes - before, prevKvs };
   }
 
   /** Deletes existing keys, and adds their versions to `prevKvs`. */
-  *deleteAll(keys: Iterable<KeyText>, prevKvs?: KeyValue[]): Steps<void> {
+  *deleteAll(keys: Iterable<KeyText>, prevKvs?: StoredKeyValue[]): Steps<void> {
     for (const key of keys) {
       const before = prevKvs && this.answer.areWanted ? this.state.index.at(key, this.next) : undefined;
       const previous = before && fetch(this.state, before);
@@ -100,7 +103,7 @@ export class WriteTxn {
       }
       this.change("delete", key, { ...ABSENT, key: bytesOf(key) });
       const readBytes = previous?.value.length ?? 0;
-      if (this.pace.spend(COST.changeKey + (readBytes / 1024) * COST.perKilobyte)) yield;
+      if (this.budget.spend(COST.changeKey + (readBytes / 1024) * COST.perKilobyte)) yield;
     }
   }
 
@@ -111,7 +114,7 @@ export class WriteTxn {
     return this.events;
   }
 
-  private change(type: KeyEvent["type"], key: KeyText, kv: KeyValue): void {
+  private change(type: KeyEvent["type"], key: KeyText, kv: StoredKeyValue): void {
     const { buffer, index, lessor } = this.state;
     assert(this.state.revision < this.next, "a finished transaction changes nothing");
     const revision = { main: this.next, sub: this.changes };

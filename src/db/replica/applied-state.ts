@@ -1,19 +1,19 @@
 // The state that results from applying the log: the store, and the cluster state and users that are kept in it. A snapshot replaces all of them
 // together.
 
-import type { MemberAttributes } from "../../base/index.ts";
+import type { MemberAttributes, Steps } from "../../base/index.ts";
 import { type Membership, members as nodesOf, type RaftNode } from "../../raft/index.ts";
 import { AuthState } from "../auth/index.ts";
-import { type Engine, type Steps, type Store, WatchableStore } from "../mvcc/index.ts";
+import { type Engine, type Store, WatchableStore } from "../mvcc/index.ts";
 import { ClusterState } from "./cluster/cluster-state.ts";
 import type { Self } from "./context.ts";
 import type { Engines } from "./engines.ts";
-import type { ReplicaPast } from "./options.ts";
+import type { ReplicaStorage } from "./options.ts";
 import { openingStore } from "./recovery/open-store.ts";
-import type { OpenedPast } from "./recovery/recover-store.ts";
+import type { RecoveredStore } from "./recovery/recover-store.ts";
 import { StateHashes } from "./state-hashes.ts";
 
-interface Parts extends Pick<ReplicaPast, "engines" | "firstMembers" | "capacityBytes"> {
+interface Parts extends Pick<ReplicaStorage, "engines" | "firstMembers" | "capacityBytes"> {
   readonly self: Self;
   readonly node: RaftNode;
   readonly watchStreamBytesMax: number;
@@ -33,7 +33,7 @@ export class AppliedState {
   private wasMember: boolean;
   private _isRemoved = false;
 
-  constructor({ engine, store }: OpenedPast, { self, node, firstMembers, ...parts }: Parts) {
+  constructor({ engine, store }: RecoveredStore, { self, node, firstMembers, ...parts }: Parts) {
     this.watchable = new WatchableStore(store, { streamBytesMax: parts.watchStreamBytesMax });
     this.self = self;
     this.node = node;

@@ -1,14 +1,14 @@
 // Applies the committed entries in order, each exactly once: to the datastore, or to the cluster state. A long command, such as the
 // deletion of a range, is applied in steps, between which the member answers its peers.
 
-import { assert } from "../../base/index.ts";
+import { assert, type Steps } from "../../base/index.ts";
 import type { Entry, LogIndex, Membership, Term } from "../../raft/index.ts";
 import type { Attributed } from "../auth/index.ts";
-import { type Command, Pace, type Steps } from "../mvcc/index.ts";
+import { type Command, StepBudget } from "../mvcc/index.ts";
 import { IncompatibleError } from "../wal/index.ts";
 import { decodeProposal } from "./commands/command-codec.ts";
 import type { ClusterCommand, ClusterRefusal, MemberCommand, MemberCommandResult } from "./commands/member-command.ts";
-import type { Shared } from "./context.ts";
+import type { ReplicaContext } from "./context.ts";
 import type { Claim } from "./writes/proposals.ts";
 import { spaceFor } from "./writes/space.ts";
 import type { Writes } from "./writes/writes.ts";
@@ -39,19 +39,19 @@ interface AppliedCommand {
 }
 
 export class Applier {
-  private readonly shared: Shared;
+  private readonly context: ReplicaContext;
   private readonly writes: Writes;
   private readonly listener: ApplyListener;
   private _appliedIndex: LogIndex;
   private appliedTerm: Term = 0;
   private pendingChange: PendingChange | undefined;
-  private underway: Steps<void> | undefined;
+  private inFlight: Steps<void> | undefined;
 
-  constructor(shared: Shared, writes: Writes, listener: ApplyListener) {
-    this.shared = shared;
+  constructor(context: ReplicaContext, writes: Writes, listener: ApplyListener) {
+    this.context = context;
     this.writes = writes;
     this.listener = listener;
-    this._appliedIndex = shared.watchable.store.appliedIndex;
+    this._appliedIndex = context.watchable.store.appliedIndex;
   }
 
   /** The last index whose entry is in the store. A store received from the leader may be ahead of the log that came with it. */
@@ -61,13 +61,13 @@ export class Applier {
 
   /** A snapshot has replaced the store. */
   storeReplaced(): void {
-    this._appliedIndex = this.shared.watchable.store.appliedIndex;
+    this._appliedIndex = this.context.watchable.store.appliedIndex;
     this.pendingChange = undefined;
   }
 
   /** An entry is being applied, or a snapshot installed; `proceed` continues it. Until it is done, nothing else may be applied, committed or installed. */
   get isBusy(): boolean {
-    return this.underway !== undefined;
+    return this.inFlight !== undefined;
   }
 
   /** Applies the next entry, or its first step. */
@@ -88,18 +88,18 @@ export class Applier {
   /** Does the first step of work that must end before the next entry is applied. */
   begin(steps: Steps<void>): void {
     assert(!this.isBusy, "one piece of work is under way at a time");
-    this.underway = steps;
+    this.inFlight = steps;
     this.proceed();
   }
 
   /** Takes the next step. */
   proceed(): void {
-    if (this.underway?.next().done === true) this.underway = undefined;
+    if (this.inFlight?.next().done === true) this.inFlight = undefined;
   }
 
   private execute(entry: CommandEntry): void {
     const { command: bytes, index } = entry;
-    const { auth, watchable } = this.shared;
+    const { auth, watchable } = this.context;
     const claim = this.writes.proposals.claim(bytes);
     const command = claim?.command ?? decodeProposal(bytes);
     if (command === undefined) {
@@ -119,8 +119,8 @@ export class Applier {
     command: Command,
     { isAnswered, end }: { isAnswered: boolean; end: (result: MemberCommandResult) => void },
   ): Steps<void> {
-    const pace = new Pace(this.shared.limits.stepUnits);
-    const { result } = yield* this.shared.watchable.applying(command, { isAnswered, pace });
+    const budget = new StepBudget(this.context.limits.stepUnits);
+    const { result } = yield* this.context.watchable.applying(command, { isAnswered, budget });
     end(result);
   }
 
@@ -151,12 +151,12 @@ export class Applier {
 
   /** For a change of the membership, the leader has come to the same decision (leader-log.ts). */
   private changeCluster(command: ClusterCommand & Attributed): MemberCommandResult {
-    const refused = isForRoot(command) ? this.shared.auth().refusalOfRootWork(command.by) : undefined;
-    return refused === undefined ? this.shared.cluster().apply(command) : { refused };
+    const refused = isForRoot(command) ? this.context.auth().refusalOfRootWork(command.by) : undefined;
+    return refused === undefined ? this.context.cluster().apply(command) : { refused };
   }
 
   private refusedByAlarm(command: Command): ClusterRefusal | undefined {
-    const cluster = this.shared.cluster();
+    const cluster = this.context.cluster();
     if (cluster.alarms().length === 0) return undefined;
     const spares = command.type === "lease-checkpoint";
     if (cluster.hasAlarm("corrupt") && !spares) return "corrupt";
@@ -164,7 +164,7 @@ export class Applier {
   }
 
   private changeMembership(membership: Membership): MemberCommandResult {
-    const result = this.shared.cluster().changeMembership(membership);
+    const result = this.context.cluster().changeMembership(membership);
     this.listener.membershipApplied(membership);
     return result;
   }
@@ -174,8 +174,8 @@ export class Applier {
     { index, term }: PendingChange,
     { claim, entry, result }: { claim: Claim; entry: Entry; result: MemberCommandResult | undefined },
   ): void {
-    const carriedOut = result !== undefined && entry.index === index && entry.term === term;
-    this.conclude(claim, { index, term }, carriedOut ? result : { refused: "change-in-progress" });
+    const isComplete = result !== undefined && entry.index === index && entry.term === term;
+    this.conclude(claim, { index, term }, isComplete ? result : { refused: "change-in-progress" });
   }
 
   private conclude(
@@ -183,7 +183,7 @@ export class Applier {
     { index, term }: { index: LogIndex; term: Term },
     result: MemberCommandResult,
   ): void {
-    if (!isSilent) this.shared.outbox.outcomes.push({ type: "applied", id, index, term, result });
+    if (!isSilent) this.context.outbox.outcomes.push({ type: "applied", id, index, term, result });
   }
 }
 

@@ -12,7 +12,7 @@ const MARK_INTERVAL_MS = 1000;
 export class Background {
   private readonly wal: Wal;
   private readonly compactor: LogCompactor;
-  private underway: { readonly work: Work; readonly done?: () => void } | undefined;
+  private inFlight: { readonly work: Work; readonly done?: () => void } | undefined;
   private markedAt: number;
 
   constructor(wal: Wal, compactor: LogCompactor, now: number) {
@@ -23,12 +23,12 @@ export class Background {
 
   /** The next piece of work, if none is in flight. `idle`: the disk has nothing more urgent to do. */
   start(state: StoreInUse, { idle, now }: { readonly idle: boolean; readonly now: number }): Work | undefined {
-    if (this.underway !== undefined) return undefined;
-    this.underway = this.compactor.start(state) ?? this.tidyUp(idle, now);
-    return this.underway?.work;
+    if (this.inFlight !== undefined) return undefined;
+    this.inFlight = this.compactor.start(state) ?? this.maintainLog(idle, now);
+    return this.inFlight?.work;
   }
 
-  private tidyUp(idle: boolean, now: number): { readonly work: Work } | undefined {
+  private maintainLog(idle: boolean, now: number): { readonly work: Work } | undefined {
     const isMarkDue = idle || now - this.markedAt >= MARK_INTERVAL_MS;
     const work = this.wal.background({ isMarkDue });
     if (isMarkDue) this.markedAt = now;
@@ -37,9 +37,9 @@ export class Background {
 
   /** The operations of the work are done. */
   done(): void {
-    assert(this.underway !== undefined, "only work that is under way ends");
-    const { work, done } = this.underway;
-    this.underway = undefined;
+    assert(this.inFlight !== undefined, "only work that is under way ends");
+    const { work, done } = this.inFlight;
+    this.inFlight = undefined;
     work.done();
     done?.();
   }

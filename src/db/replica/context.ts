@@ -5,7 +5,7 @@ import type { NodeId, RaftConfig, RaftNode } from "../../raft/index.ts";
 import type { AuthState } from "../auth/index.ts";
 import type { WatchableStore } from "../mvcc/index.ts";
 import type { ClusterState } from "./cluster/cluster-state.ts";
-import type { Outbox } from "./effects.ts";
+import type { ReplicaOutbox } from "./effects.ts";
 import type { ReplicaLimits } from "./options.ts";
 
 /** The ids of this replica. */
@@ -16,11 +16,11 @@ export interface Self {
   readonly incarnation: number;
 }
 
-export interface Shared {
+export interface ReplicaContext {
   readonly self: Self;
   readonly node: RaftNode;
   readonly watchable: WatchableStore;
-  readonly outbox: Outbox;
+  readonly outbox: ReplicaOutbox;
   readonly config: RaftConfig;
   readonly limits: ReplicaLimits;
   /** A question to the leader is repeated after this time without an answer. */

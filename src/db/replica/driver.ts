@@ -41,7 +41,7 @@ export class Driver {
 
   /** Takes the effects of all events since the last turn, and carries them out. */
   turn(): void {
-    while (!this.ended && this.carryOut(this.replica.takeEffects(this.ports.now()))) {
+    while (!this.ended && this.perform(this.replica.takeEffects(this.ports.now()))) {
       // What has become durable has effects of its own.
     }
   }
@@ -58,7 +58,7 @@ export class Driver {
   }
 
   /** Gives whether the append among the effects is done already. */
-  private carryOut(effects: Effects): boolean {
+  private perform(effects: Effects): boolean {
     const { messages, append, background, maintenanceDue } = effects;
     const { send, appendNow, now } = this.ports;
     if (messages.length > 0) send(messages);

@@ -1,14 +1,14 @@
 // What a replica wants done, as data. Its parts write it to the outbox, and the shell takes it once per turn of its event loop.
 import type { NodeId, Term } from "../../raft/index.ts";
 import type { Work } from "../wal/index.ts";
-import type { LeaseOutcome, Outcome, ReadOutcome } from "./outcome.ts";
+import type { LeaseOutcome, ProposalOutcome, ReadOutcome } from "./outcome.ts";
 import type { PeerMessage } from "./peer-message.ts";
 
 /**
  * The order doesn't matter, except that outcomes and reads must be answered from the store as it is when the effects are taken, so before
  * the next event. At most one `append` and one `background` are in flight at a time.
  */
-export interface Effects extends Readonly<Omit<Outbox, "take">>, TurnEffects {}
+export interface Effects extends Readonly<Omit<ReplicaOutbox, "take">>, TurnEffects {}
 
 /** The effects that a replica determines at the end of a turn. */
 interface TurnEffects {
@@ -33,10 +33,10 @@ const NO_TURN_EFFECTS: TurnEffects = {
 };
 
 /** What the parts of a replica have written since the last turn. */
-export class Outbox {
+export class ReplicaOutbox {
   /** To be sent now. They may be lost, duplicated, delayed and reordered. */
   messages: PeerMessage[] = [];
-  outcomes: Outcome[] = [];
+  outcomes: ProposalOutcome[] = [];
   reads: ReadOutcome[] = [];
   leases: LeaseOutcome[] = [];
   /** Members or their addresses have changed: see Replica.members. */
@@ -44,7 +44,7 @@ export class Outbox {
   /** See Replica.alarms. */
   alarmsChanged = false;
   /** A command was applied, or watchers caught up: watch streams may hold responses. */
-  watchersHaveNews = false;
+  watchersHaveResponses = false;
   /** A store received from the leader replaced the store. */
   storeReplaced = false;
   /** The last compaction has deleted its records. */
@@ -54,14 +54,14 @@ export class Outbox {
   take({ append, background, leaderChange, removed, maintenanceDue } = NO_TURN_EFFECTS): Effects {
     // Field by field: this happens in every turn, and copying by spread takes several times as long.
     const { messages, outcomes, reads, leases } = this;
-    const { membersChanged, alarmsChanged, watchersHaveNews, storeReplaced, compacted } = this;
+    const { membersChanged, alarmsChanged, watchersHaveResponses, storeReplaced, compacted } = this;
     this.messages = [];
     this.outcomes = [];
     this.reads = [];
     this.leases = [];
     this.membersChanged = false;
     this.alarmsChanged = false;
-    this.watchersHaveNews = false;
+    this.watchersHaveResponses = false;
     this.storeReplaced = false;
     this.compacted = false;
     return {
@@ -71,7 +71,7 @@ export class Outbox {
       leases,
       membersChanged,
       alarmsChanged,
-      watchersHaveNews,
+      watchersHaveResponses,
       storeReplaced,
       compacted,
       append,

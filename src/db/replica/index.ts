@@ -1,6 +1,6 @@
 // One member of a cluster as a state machine: a Raft node, its log on the disk and its store. See docs/replica.md.
 export type { Alarm, AlarmType, ClusterMember, MemberAttributes, MemberId } from "../../base/index.ts";
-export type { LeaseTime } from "../mvcc/index.ts";
+export type { LeaseTtl } from "../mvcc/index.ts";
 export { NEWEST_VERSION } from "./cluster/cluster-version.ts";
 export { decodeProposal, encodeProposal, type ProposalId, proposalIdOf } from "./commands/command-codec.ts";
 export type {
@@ -14,12 +14,12 @@ export type {
 export { Driver, type DriverPorts } from "./driver.ts";
 export type { Effects } from "./effects.ts";
 export type { Engines } from "./engines.ts";
-export { memberIdOf, nodeIdOf, type ReplicaLimits, type ReplicaOptions, type ReplicaPast } from "./options.ts";
+export { memberIdOf, nodeIdOf, type ReplicaLimits, type ReplicaOptions, type ReplicaStorage } from "./options.ts";
 export type {
+  EnqueueResult,
   LeaseOutcome,
-  Outcome,
+  ProposalOutcome,
   ProposalRefusal,
-  ProposeResult,
   ReadOutcome,
   RequestId,
 } from "./outcome.ts";
@@ -36,9 +36,9 @@ export {
   type StoreChunk,
   type StoreChunkResponse,
 } from "./peer-message.ts";
-export { committed, isOnlyVoter, leftAlone } from "./recovery/force-new-cluster.ts";
+export { asSoleMember, isOnlyVoter, withAllCommitted } from "./recovery/force-new-cluster.ts";
 export { openingStore, StoreTooLargeError } from "./recovery/open-store.ts";
-export { openingPast } from "./recovery/recover-store.ts";
+export { recoveringStore } from "./recovery/recover-store.ts";
 export { beginRestoredLog, RESTORED } from "./recovery/restored-log.ts";
 export { Replica } from "./replica.ts";
 export { FIRST_ENGINE } from "./snapshots/snapshot-ref.ts";

@@ -81,7 +81,7 @@ for (const isDiskStalled of [false, true]) {
       request: { key: Buffer.from("k"), rangeEnd: Buffer.from("l") },
     });
     let [turns, peak] = [0, 0];
-    while (maintenance.relieve({ isShortOfMemory: false }) || deletion.next().done !== true) {
+    while (maintenance.freeMemory({ isShortOfMemory: false }) || deletion.next().done !== true) {
       assert.ok(++turns < 100, "the deletion makes progress");
       peak = Math.max(peak, store.pendingWrites);
       if (!isDiskStalled) engine.flush();

@@ -81,15 +81,15 @@ export class Maintenance {
    * Frees memory between two steps of a long command, by writing some of its rows ahead. True: that was this turn's work. The command waits
    * for the disk only if it `isShortOfMemory`.
    */
-  relieve({ isShortOfMemory }: { readonly isShortOfMemory: boolean }): boolean {
+  freeMemory({ isShortOfMemory }: { readonly isShortOfMemory: boolean }): boolean {
     const { store } = this.watchable;
-    const rowsMax = isShortOfMemory ? this.portionRows : LONG_COMMAND_ROWS;
+    const rowsMax = isShortOfMemory ? this.chunkRows : LONG_COMMAND_ROWS;
     if (!store.isApplying || store.pendingWrites < rowsMax) return false;
     if (store.unflushedCommits > COMMITS_WAITING_MAX) return isShortOfMemory;
-    return store.commitAhead(this.portionRows);
+    return store.commitAhead(this.chunkRows);
   }
 
-  private get portionRows(): number {
+  private get chunkRows(): number {
     return Math.ceil(this.limits.commitRows / 5);
   }
 
@@ -115,7 +115,7 @@ export class Maintenance {
     if (pendingWrites <= rowsMax) return false;
     this.isCommitDue = true; // whatever is left, others wait for the end
     // Rows that arrive meanwhile are included: otherwise a member under load would never complete the commit.
-    this.leftRows = Math.min(this.leftRows, pendingWrites) - this.portionRows;
+    this.leftRows = Math.min(this.leftRows, pendingWrites) - this.chunkRows;
     return store.commitAhead(Math.min(pendingWrites - this.leftRows, rowsMax));
   }
 }

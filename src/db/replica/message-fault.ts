@@ -15,7 +15,7 @@ export interface Receiver {
 }
 
 /** What is wrong, in one line; undefined if nothing is. */
-export function faultOf(message: PeerMessage, receiver: Receiver): string | undefined {
+export function peerMessageFault(message: PeerMessage, receiver: Receiver): string | undefined {
   if ("term" in message && message.term > receiver.term + TERMS_AHEAD_MAX)
     return `term ${message.term} cannot be, this member is in term ${receiver.term}`;
   return message.type === "AppendEntries" ? faultOfEntries(message, receiver) : undefined;

@@ -88,7 +88,7 @@ export interface ReplicaOptions {
 }
 
 /** What a replica starts from. */
-export interface ReplicaPast {
+export interface ReplicaStorage {
   readonly wal: Wal;
   readonly recovered: Recovered;
   /** The first members of the cluster, the same on each of them. Empty on a member that joins later. */

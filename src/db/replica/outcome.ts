@@ -1,7 +1,7 @@
 // The ids, refusals and outcomes of requests to a replica.
 
 import type { LogIndex, Term } from "../../raft/index.ts";
-import type { LeaseTime } from "../mvcc/index.ts";
+import type { LeaseTtl } from "../mvcc/index.ts";
 import { CLUSTER_REFUSALS, type MemberCommandResult } from "./commands/member-command.ts";
 
 /** Identifies a proposal, a batch of reads or a question about a lease, since the replica started. */
@@ -21,12 +21,12 @@ export const PROPOSAL_REFUSALS = [
 
 export type ProposalRefusal = (typeof PROPOSAL_REFUSALS)[number];
 
-export type ProposeResult =
+export type EnqueueResult =
   | { readonly accepted: true; readonly id: RequestId }
   | { readonly accepted: false; readonly reason: ProposalRefusal | "too-many-deletions" };
 
 /** The outcome of a proposal. */
-export type Outcome =
+export type ProposalOutcome =
   /** Applied at this place of the log; `result` may be a refusal by the state machine. */
   | {
       readonly type: "applied";
@@ -50,5 +50,5 @@ export interface ReadOutcome {
 export interface LeaseOutcome {
   readonly id: RequestId;
   /** After a keep-alive, the lease's new time. Undefined: the lease doesn't exist. */
-  readonly time: LeaseTime | undefined;
+  readonly time: LeaseTtl | undefined;
 }

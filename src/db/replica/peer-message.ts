@@ -1,7 +1,7 @@
 // The messages between the replicas of a cluster: Raft's, and those for proposals, leases and stores. Flat: one `type`, `from`, `to`.
 
 import type { LogIndex, Message, NodeId, Term } from "../../raft/index.ts";
-import type { LeaseId, LeaseTime } from "../mvcc/index.ts";
+import type { LeaseId, LeaseTtl } from "../mvcc/index.ts";
 import { PROPOSAL_REFUSALS } from "./outcome.ts";
 
 interface Envelope {
@@ -54,7 +54,7 @@ export interface LeasesAnswered extends Envelope {
 export interface LeaseAnswer {
   readonly id: number;
   /** Undefined: the lease doesn't exist, or has expired. */
-  readonly time: LeaseTime | undefined;
+  readonly time: LeaseTtl | undefined;
 }
 
 /** A piece of the leader's store, for a follower that needs entries that were compacted. */

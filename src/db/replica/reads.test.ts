@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { RaftNode } from "../../raft/index.ts";
-import type { Shared } from "./context.ts";
-import { Outbox } from "./effects.ts";
+import type { ReplicaContext } from "./context.ts";
+import { ReplicaOutbox } from "./effects.ts";
 import { Reads } from "./reads.ts";
 
 const RETRY_MS = 100;
@@ -17,9 +17,9 @@ function readsOfBusyNode() {
     isBusy = true;
     return { accepted: true };
   };
-  const outbox = new Outbox();
+  const outbox = new ReplicaOutbox();
   const node = { term: 1, readIndex } as unknown as RaftNode;
-  const reads = new Reads({ node, outbox, retryMs: RETRY_MS } as unknown as Shared);
+  const reads = new Reads({ node, outbox, retryMs: RETRY_MS } as unknown as ReplicaContext);
   const answer = (context: string) => {
     isBusy = false;
     reads.confirm({ context, readIndex: 5 });
@@ -46,9 +46,9 @@ test("when Raft refuses the second of two batches, the first is asked for once, 
 
 test("late batches share one repeated question, and no answer confirms a newer batch", () => {
   const asked: string[] = [];
-  const outbox = new Outbox();
+  const outbox = new ReplicaOutbox();
   const node = { term: 1, readIndex: (context: string) => ({ accepted: asked.push(context) > 0 }) };
-  const reads = new Reads({ node, outbox, retryMs: RETRY_MS } as unknown as Shared);
+  const reads = new Reads({ node, outbox, retryMs: RETRY_MS } as unknown as ReplicaContext);
   const read = (now: number) => {
     const id = reads.join(now);
     reads.askLeader(now);

@@ -3,8 +3,8 @@
 // A question is sent after the reads of all older batches have arrived, so its answer confirms those, too. Only the newest is ever repeated. A
 // lagging follower gets its answers only when it has the entries: repeating each question would fill the link that it needs to catch up.
 import type { LogIndex, RaftNode, ReadState, Term } from "../../raft/index.ts";
-import type { Shared } from "./context.ts";
-import type { Outbox } from "./effects.ts";
+import type { ReplicaContext } from "./context.ts";
+import type { ReplicaOutbox } from "./effects.ts";
 import type { RequestId } from "./outcome.ts";
 
 /** Pending batches; each holds the reads that share one question. */
@@ -12,7 +12,7 @@ const BATCHES_MAX = 10_000;
 
 export class Reads {
   private readonly node: RaftNode;
-  private readonly outbox: Outbox;
+  private readonly outbox: ReplicaOutbox;
   private readonly retryMs: number;
   /** Batches still accepting reads; not yet sent to the leader. While no leader is known, a new one begins now and then. */
   private open: { readonly id: RequestId; readonly since: number }[] = [];
@@ -23,7 +23,7 @@ export class Reads {
   private lastId = 0;
   private askedInTerm: Term = 0;
 
-  constructor({ node, outbox, retryMs }: Shared) {
+  constructor({ node, outbox, retryMs }: ReplicaContext) {
     this.node = node;
     this.outbox = outbox;
     this.retryMs = retryMs;
@@ -48,7 +48,7 @@ export class Reads {
   /** Sends the open batches, unless a question is in flight. Repeats questions that a lost leader left open. Called once per turn. */
   askLeader(now: number): void {
     if (this.asked.size > 0) this.askAgain(now);
-    if (this.open.length === 0 || this.isRoundUnderway(now)) return;
+    if (this.open.length === 0 || this.isRoundInFlight(now)) return;
     const refused = this.open.findIndex(({ id }) => !this.ask(id, now));
     if (refused === 0) return;
     this.askedInTerm = this.node.term;
@@ -91,7 +91,7 @@ export class Reads {
   }
 
   /** A question that is late doesn't delay the next one. */
-  private isRoundUnderway(now: number): boolean {
+  private isRoundInFlight(now: number): boolean {
     for (const askedAt of this.asked.values()) if (now - askedAt < this.retryMs / 5) return true;
     return false;
   }

@@ -17,7 +17,7 @@ import type { Entry, LogIndex, Message, RaftNode, Ready, Snapshot } from "../../
 import type { Wal, Work } from "../wal/index.ts";
 
 /** A Ready that isn't done yet. */
-interface Underway {
+interface InFlight {
   readonly ready: Ready;
   installed: boolean;
   /** How many of its committed entries have been applied. */
@@ -35,7 +35,7 @@ export interface StateMachine {
 /** Invariant: of #queue the first #persisted are durable, the next #appending are being written, and all before #applying are applied. */
 export class ReadyPipeline {
   private readonly wal: Wal;
-  private readonly queue: Underway[] = [];
+  private readonly queue: InFlight[] = [];
   private persisted = 0;
   private appending = 0;
   private applying = 0;
@@ -98,18 +98,18 @@ export class ReadyPipeline {
   /** True: everything in the next Ready is applied. */
   private applyNext(machine: StateMachine): boolean {
     if (machine.isBusy) return false;
-    const underway = this.queue[this.applying];
-    assert(underway !== undefined, "there is a next Ready");
-    const { snapshot, committedEntries } = underway.ready;
-    if (snapshot !== undefined && !underway.installed) {
+    const inFlight = this.queue[this.applying];
+    assert(inFlight !== undefined, "there is a next Ready");
+    const { snapshot, committedEntries } = inFlight.ready;
+    if (snapshot !== undefined && !inFlight.installed) {
       if (this.applying >= this.persisted) return false;
       machine.install(snapshot);
-      underway.installed = true;
+      inFlight.installed = true;
       if (machine.isBusy) return false;
     }
-    for (let next = committedEntries[underway.applied]; next !== undefined; next = committedEntries[underway.applied]) {
+    for (let next = committedEntries[inFlight.applied]; next !== undefined; next = committedEntries[inFlight.applied]) {
       if (next.index > this.durableIndex) return false;
-      underway.applied++;
+      inFlight.applied++;
       machine.apply(next);
       if (machine.isBusy) return false;
     }

@@ -1,7 +1,7 @@
 // One member of a cluster as a state machine: a Raft node, its log on disk and its store. Events in, effects out. Its four parts, writes,
 // reads, leases and snapshots, decide what to propose and what to ask; this file connects them with the log.
 
-import { type Alarm, assert, type ClusterMember, type MemberId } from "../../base/index.ts";
+import { type Alarm, assert, type ClusterMember, finish, type MemberId, type Steps } from "../../base/index.ts";
 import {
   type Entry,
   type LogIndex,
@@ -16,25 +16,25 @@ import {
   type Term,
 } from "../../raft/index.ts";
 import { type AuthState, bucketsOf } from "../auth/index.ts";
-import { type Backup, finish, type LeaseId, type Steps, TXN_VISITS_MAX, type WatchableStore } from "../mvcc/index.ts";
+import { type Backup, type LeaseId, TXN_VISITS_MAX, type WatchableStore } from "../mvcc/index.ts";
 import type { StorageError, Wal, Work } from "../wal/index.ts";
 import { AppliedState } from "./applied-state.ts";
 import { Applier, type ApplyListener } from "./applier.ts";
 import { Background } from "./background.ts";
 import type { MemberCommand } from "./commands/member-command.ts";
-import type { Shared } from "./context.ts";
-import { type Effects, Outbox } from "./effects.ts";
+import type { ReplicaContext } from "./context.ts";
+import { type Effects, ReplicaOutbox } from "./effects.ts";
 import { Leases } from "./leases/leases.ts";
 import { Maintenance } from "./maintenance.ts";
-import { faultOf } from "./message-fault.ts";
-import { limitsOf, memberIdOf, nodeIdOf, type ReplicaOptions, type ReplicaPast, raftConfigOf } from "./options.ts";
-import type { ProposeResult, RequestId } from "./outcome.ts";
+import { peerMessageFault } from "./message-fault.ts";
+import { limitsOf, memberIdOf, nodeIdOf, type ReplicaOptions, type ReplicaStorage, raftConfigOf } from "./options.ts";
+import type { EnqueueResult, RequestId } from "./outcome.ts";
 import type { PeerMessage } from "./peer-message.ts";
 import { Reads } from "./reads.ts";
 import { ReadyPipeline, type StateMachine } from "./ready-pipeline.ts";
-import { openingPast } from "./recovery/recover-store.ts";
+import { recoveringStore } from "./recovery/recover-store.ts";
 import type { OwnStore } from "./snapshots/snapshot-receiver.ts";
-import { decodeTicket } from "./snapshots/snapshot-ref.ts";
+import { decodeSnapshotRef } from "./snapshots/snapshot-ref.ts";
 import type { StoreStream } from "./snapshots/snapshot-sender.ts";
 import { Snapshots } from "./snapshots/snapshots.ts";
 import type { StateHash } from "./state-hashes.ts";
@@ -54,7 +54,7 @@ export class Replica {
   private readonly state: AppliedState;
   private readonly wal: Wal;
   private readonly node: RaftNode;
-  private readonly shared: Shared;
+  private readonly context: ReplicaContext;
   private readonly writes: Writes;
   private readonly reads: Reads;
   private readonly leases: Leases;
@@ -69,43 +69,48 @@ export class Replica {
   /** Set at each tick, and when background work has ended. */
   private isBackgroundDue = false;
   /** The leader and term that the shell was last notified of. */
-  private told: { readonly leader: NodeId | undefined; readonly term: Term };
+  private lastNotified: { readonly leader: NodeId | undefined; readonly term: Term };
   private readonly machine: StateMachine;
 
   /**
    * The repairs of `past.wal` must be done. Throws CorruptionError if the store doesn't fit the log, and StoreTooLargeError. A large store
-   * takes seconds to open: to do that in steps, pass the result of `openingPast`.
+   * takes seconds to open: to do that in steps, pass the result of `recoveringStore`.
    */
-  constructor(options: ReplicaOptions, past: ReplicaPast, now: number, opened = finish(openingPast(past))) {
+  constructor(
+    options: ReplicaOptions,
+    storage: ReplicaStorage,
+    now: number,
+    opened = finish(recoveringStore(storage)),
+  ) {
     const { createNode = (...args) => new RaftNode(...args) } = options;
     const config = raftConfigOf(options);
     const limits = limitsOf(options);
     const node = createNode({ ...config, seed: options.raft.seed }, opened.initial, now);
     const self = { node: config.id, member: memberIdOf(config.id), incarnation: options.incarnation };
-    const state = new AppliedState(opened, { ...past, self, node, watchStreamBytesMax: limits.watchStreamBytesMax });
+    const state = new AppliedState(opened, { ...storage, self, node, watchStreamBytesMax: limits.watchStreamBytesMax });
     const { watchable } = state;
-    const { wal, engines } = past;
+    const { wal, engines } = storage;
     this.watchable = watchable;
     this.state = state;
     this.wal = wal;
     this.node = node;
     this.now = now;
-    this.told = { leader: undefined, term: node.term };
-    this.shared = {
+    this.lastNotified = { leader: undefined, term: node.term };
+    this.context = {
       self,
       node,
       watchable,
-      outbox: new Outbox(),
+      outbox: new ReplicaOutbox(),
       config,
       limits,
       retryMs: RETRY_TICKS * config.tickMs,
       cluster: () => state.cluster,
       auth: () => state.auth,
     };
-    this.writes = new Writes(this.shared);
-    this.reads = new Reads(this.shared);
-    this.leases = new Leases(this.shared, this.writes.proposals);
-    this.snapshots = new Snapshots(this.shared, {
+    this.writes = new Writes(this.context);
+    this.reads = new Reads(this.context);
+    this.leases = new Leases(this.context, this.writes.proposals);
+    this.snapshots = new Snapshots(this.context, {
       wal,
       engines,
       openStore: () => this.storeStream(),
@@ -115,7 +120,7 @@ export class Replica {
     this.pipeline = new ReadyPipeline(wal, node.lastIndex);
     this.maintenance = new Maintenance(watchable, limits, now);
     this.background = new Background(wal, this.snapshots.compactor, now);
-    const applier = new Applier(this.shared, this.writes, this.applyListener());
+    const applier = new Applier(this.context, this.writes, this.applyListener());
     this.applier = applier;
     const { space } = this.writes;
     this.machine = {
@@ -144,13 +149,13 @@ export class Replica {
    */
   receive(message: PeerMessage, now: number): string | undefined {
     this.now = now;
-    const fault = faultOf(message, { term: this.node.term, appliedIndex: this.appliedIndex });
+    const fault = peerMessageFault(message, { term: this.node.term, appliedIndex: this.appliedIndex });
     if (fault === undefined) this.step(message, now);
     return fault;
   }
 
   private step(message: PeerMessage, now: number): void {
-    const { self } = this.shared;
+    const { self } = this.context;
     const { proposals, leaderLog } = this.writes;
     const { sender, receiver } = this.snapshots;
     if (message.to !== self.node) return;
@@ -164,7 +169,7 @@ export class Replica {
         return this.leases.leader.receive({ node, incarnation }, requests, now);
       }
       case "LeasesAnswered":
-        if (message.incarnation === self.incarnation) this.leases.questions.answered(message.answers);
+        if (message.incarnation === self.incarnation) this.leases.requests.answered(message.answers);
         return;
       case "StoreChunk":
         return receiver.receive(message);
@@ -218,7 +223,7 @@ export class Replica {
    * has its own timeout, and then calls `abandon`. Don't propose a command again because the leader was lost: the replica does so by itself
    * when the command is certainly not in the log.
    */
-  propose(command: MemberCommand, now: number): ProposeResult {
+  propose(command: MemberCommand, now: number): EnqueueResult {
     this.now = now;
     const { proposals, space } = this.writes;
     if (this.state.isRemoved) return { accepted: false, reason: "removed" };
@@ -250,12 +255,12 @@ export class Replica {
   /** Renews a lease. The question is repeated until the leader answers, or it is abandoned; a LeaseOutcome follows. */
   leaseKeepAlive(lease: LeaseId, now: number): RequestId | undefined {
     this.now = now;
-    return this.leases.questions.ask("keep-alive", lease);
+    return this.leases.requests.ask("keep-alive", lease);
   }
 
   leaseTimeToLive(lease: LeaseId, now: number): RequestId | undefined {
     this.now = now;
-    return this.leases.questions.ask("time-to-live", lease);
+    return this.leases.requests.ask("time-to-live", lease);
   }
 
   /** When each lease expires; undefined unless this replica leads. For display only: a deposed leader may still answer. */
@@ -264,7 +269,7 @@ export class Replica {
   }
 
   abandonLease(id: RequestId): void {
-    this.leases.questions.abandon(id);
+    this.leases.requests.abandon(id);
   }
 
   /** Hands over leadership. "started": it has happened when the leader changes; given up after an election timeout. */
@@ -281,7 +286,7 @@ export class Replica {
     const append = this.drive();
     const background = this.startBackground();
     const leaderChange = this.leaderChange();
-    return this.shared.outbox.take({
+    return this.context.outbox.take({
       append,
       background,
       leaderChange,
@@ -298,20 +303,20 @@ export class Replica {
   maintain(now: number): boolean {
     this.now = now;
     if (this.applier.isBusy) this.proceed();
-    const { outbox } = this.shared;
+    const { outbox } = this.context;
     // A new store may have revoked the permissions of watchers. They catch up after the shell has been notified.
     if (this.applier.isBusy || outbox.storeReplaced) return true;
     const { receiver } = this.snapshots;
     receiver.load();
     const { synced, compacted } = this.maintenance.work(now, this.appliedIndex);
-    outbox.watchersHaveNews ||= synced;
+    outbox.watchersHaveResponses ||= synced;
     outbox.compacted ||= compacted;
     return this.maintenance.isDue || receiver.isLoading;
   }
 
   private proceed(): void {
     const isShortOfMemory = this.writes.space.hasTooManyRows;
-    if (!this.maintenance.relieve({ isShortOfMemory })) this.applier.proceed();
+    if (!this.maintenance.freeMemory({ isShortOfMemory })) this.applier.proceed();
   }
 
   /** Calls `listener` when `maintain` has work although no event has happened. It may be called during an event, and must only take note. */
@@ -324,7 +329,7 @@ export class Replica {
     this.now = now;
     while (this.applier.isBusy) this.applier.proceed();
     while (this.writes.space.awaitsCompaction)
-      this.watchable.store.continueCompaction(this.shared.limits.compactedRecords);
+      this.watchable.store.continueCompaction(this.context.limits.compactedRecords);
     this.maintenance.commit(now, this.appliedIndex);
     this.isFlushDue = true;
   }
@@ -355,8 +360,8 @@ export class Replica {
   }
   /** Whether this member is meant to stay a learner. */
   get isLearner(): boolean {
-    const { node } = this.shared.self;
-    return this.state.cluster.membership.learners.includes(node) && this.state.cluster.hasPlace(node);
+    const { node } = this.context.self;
+    return this.state.cluster.membership.learners.includes(node) && this.state.cluster.hasFinalRole(node);
   }
   /** The members whose votes count. New voters are among them once they have caught up. */
   voters(): readonly MemberId[] {
@@ -398,7 +403,7 @@ export class Replica {
   storeStream(): StoreStream {
     const { store } = this.watchable;
     if (!this.applier.isBusy && !store.isCommitting) this.maintenance.commit(this.now, this.appliedIndex);
-    return { appliedIndex: store.appliedIndex, chunks: store.snapshot(this.shared.limits.storeChunkBytes) };
+    return { appliedIndex: store.appliedIndex, chunks: store.snapshot(this.context.limits.storeChunkBytes) };
   }
 
   /** The store as a file of etcd's. Not allowed while it `isApplying`. */
@@ -409,11 +414,11 @@ export class Replica {
 
   /** Does everything that is possible without waiting for the disk or the peers. */
   private drive(): Work | undefined {
-    const { self, outbox } = this.shared;
+    const { self, outbox } = this.context;
     const now = this.now;
     let append: Work | undefined;
     do {
-      this.writes.proposals.giveToLeader(now);
+      this.writes.proposals.sendToLeader(now);
       this.reads.askLeader(now);
       this.leases.exchange(now, this.appliedIndex);
       this.takeReadys();
@@ -422,7 +427,8 @@ export class Replica {
     if (append !== undefined || this.pipeline.isIdle) this.isFlushDue = false;
     for (const message of this.released) outbox.messages.push(message);
     this.released = [];
-    if (this.state.cluster.hasPlace(self.node) && !this.watchable.store.isReplaced) this.reads.serve(this.appliedIndex);
+    if (this.state.cluster.hasFinalRole(self.node) && !this.watchable.store.isReplaced)
+      this.reads.serve(this.appliedIndex);
     return append;
   }
 
@@ -433,20 +439,20 @@ export class Replica {
   private takeReady(ready: Ready): void {
     const { sender, receiver } = this.snapshots;
     for (const message of ready.messages) {
-      this.shared.outbox.messages.push(message.type === "InstallSnapshot" ? sender.pass(message) : message);
+      this.context.outbox.messages.push(message.type === "InstallSnapshot" ? sender.pass(message) : message);
     }
     for (const read of ready.readStates) this.reads.confirm(read);
-    const ticket = ready.snapshot && decodeTicket(ready.snapshot.state);
-    if (ticket !== undefined) receiver.reserve(ticket.engine);
+    const ref = ready.snapshot && decodeSnapshotRef(ready.snapshot.state);
+    if (ref !== undefined) receiver.reserve(ref.engine);
     this.pipeline.add(ready);
   }
 
   /** The snapshot is durable, and with it the name of the engine in its ticket. */
   private install({ membership, state }: Snapshot): void {
-    const ticket = decodeTicket(state);
-    assert(ticket !== undefined, "a snapshot holds the ticket of a store");
+    const ref = decodeSnapshotRef(state);
+    assert(ref !== undefined, "a snapshot holds the ticket of a store");
     this.writes.proposals.snapshotInstalled();
-    if (ticket.engine !== this.state.engine) this.applier.begin(this.replacingStore(ticket.engine, membership));
+    if (ref.engine !== this.state.engine) this.applier.begin(this.replacingStore(ref.engine, membership));
   }
 
   private ownStore(): OwnStore {
@@ -456,21 +462,21 @@ export class Replica {
   }
 
   private *replacingStore(engine: string, membership: Membership): Steps<void> {
-    const { outbox } = this.shared;
+    const { outbox } = this.context;
     const store = yield* this.snapshots.receiver.take(engine, (received) => this.state.openingInstead(received));
     this.state.replace(store, { engine, membership });
     this.applier.storeReplaced();
     outbox.membersChanged = true;
     outbox.storeReplaced = true;
-    outbox.watchersHaveNews = true;
+    outbox.watchersHaveResponses = true;
   }
 
   private applyListener(): ApplyListener {
-    const { outbox } = this.shared;
+    const { outbox } = this.context;
     return {
       reached: (term) => this.reached(term),
       applied: (command, result) => {
-        outbox.watchersHaveNews = true;
+        outbox.watchersHaveResponses = true;
         this.leases.leader.applied(command, result, this.now);
         if ("type" in result && result.type === "members") outbox.membersChanged = true;
         if ("type" in result && result.type === "alarms") outbox.alarmsChanged = true;
@@ -490,9 +496,9 @@ export class Replica {
 
   private leaderChange(): Effects["leaderChange"] {
     const { leader, term } = this.node;
-    if (leader === this.told.leader && term === this.told.term) return undefined;
-    this.told = { leader, term };
-    return this.told;
+    if (leader === this.lastNotified.leader && term === this.lastNotified.term) return undefined;
+    this.lastNotified = { leader, term };
+    return this.lastNotified;
   }
 
   private startBackground(): Work | undefined {

@@ -18,23 +18,23 @@ export interface StateHash {
 }
 
 export class StateHashes {
-  private readonly noted: StateHash[] = [];
+  private readonly recorded: StateHash[] = [];
 
   /** The store has applied the log up to `index`. During a compaction its hash differs from that of other members. */
   applied(index: LogIndex, store: Store): void {
     if (index % EVERY_ENTRIES !== 0 || store.isCompacting) return;
-    this.noted.push({ index, hash: store.hash() });
-    if (this.noted.length > KEPT) this.noted.shift();
+    this.recorded.push({ index, hash: store.hash() });
+    if (this.recorded.length > KEPT) this.recorded.shift();
   }
 
   /** The recorded hashes, and the current one if it can be compared. */
   list(index: LogIndex, store: Store): readonly StateHash[] {
-    if (store.isCompacting || store.isApplying) return [...this.noted];
-    return [...this.noted, { index, hash: store.hash() }];
+    if (store.isCompacting || store.isApplying) return [...this.recorded];
+    return [...this.recorded, { index, hash: store.hash() }];
   }
 
   /** A store received from the leader replaced the store: the hashes of the old one are void. */
   clear(): void {
-    this.noted.length = 0;
+    this.recorded.length = 0;
   }
 }

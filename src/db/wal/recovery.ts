@@ -33,7 +33,7 @@ export interface SegmentSpan {
 }
 
 /** All that a Wal needs in order to go on. */
-export interface Past {
+export interface WalState {
   readonly recovered: Recovered;
   readonly mark: SyncedMark;
   readonly position: LogPosition;
@@ -44,10 +44,10 @@ export interface Past {
 }
 
 /** Reads one segment per step. Only a mark: there is no log here, at most the beginnings of one. Errors as Wal.open. */
-export function* recoveringPast(
+export function* recoveringLog(
   disk: DiskReader,
   { identity, segmentBytes }: { readonly identity: Identity; readonly segmentBytes: number },
-): Steps<Past | { readonly mark: SyncedMark | undefined }> {
+): Steps<WalState | { readonly mark: SyncedMark | undefined }> {
   const names = disk.list();
   const numbers = names.flatMap((name) => numberOfSegment(name) ?? []).sort((a, b) => a - b);
   const hasSnapshot = names.some((name) => placeOfSnapshot(name) !== undefined);
@@ -189,12 +189,12 @@ function rewriteSegment(
   name: string,
   { bytes, end, segmentBytes }: { readonly bytes: Uint8Array; readonly end: number; readonly segmentBytes: number },
 ): readonly DiskOperation[] {
-  const aside = `${name}.new`;
+  const temporary = `${name}.new`;
   return [
-    { type: "create", name: aside, length: Math.max(segmentBytes, end) },
-    { type: "write", name: aside, at: 0, bytes: bytes.subarray(0, end) },
-    { type: "sync", name: aside },
-    { type: "rename", from: aside, to: name },
+    { type: "create", name: temporary, length: Math.max(segmentBytes, end) },
+    { type: "write", name: temporary, at: 0, bytes: bytes.subarray(0, end) },
+    { type: "sync", name: temporary },
+    { type: "rename", from: temporary, to: name },
     { type: "sync-directory" },
   ];
 }

@@ -27,7 +27,7 @@ export function placeOfSnapshot(name: string): SnapshotPlace | undefined {
 }
 
 /** Everything that makes a snapshot durable. Made as it is asked for, because checksums of a large state take time. */
-export function* writeSnapshot(
+export function* writeSnapshotFile(
   snapshot: Snapshot,
   { identity, nonce }: { readonly identity: Identity; readonly nonce: number },
 ): Generator<DiskOperation> {

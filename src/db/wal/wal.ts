@@ -19,9 +19,9 @@ import type { Identity } from "./file-header.ts";
 import type { Item, SnapshotPlace } from "./items.ts";
 import { LogPosition } from "./log-position.ts";
 import { encodeRecord } from "./record.ts";
-import { cleanUp, type Past, type Recovered, recoveringPast, type SegmentSpan } from "./recovery.ts";
+import { cleanUp, type Recovered, recoveringLog, type SegmentSpan, type WalState } from "./recovery.ts";
 import { beginSegment, type SegmentEnd, segmentName } from "./segment.ts";
-import { snapshotName, writeSnapshot } from "./snapshot-file.ts";
+import { snapshotName, writeSnapshotFile } from "./snapshot-file.ts";
 import { SyncedMark } from "./synced-mark.ts";
 
 const SPARE_FILE = "spare.new";
@@ -90,7 +90,7 @@ export class Wal {
 
   private constructor(
     { identity, nonce, segmentBytes }: Required<WalOptions>,
-    past: Omit<Past, "recovered" | "repairs">,
+    past: Omit<WalState, "recovered" | "repairs">,
   ) {
     this.identity = identity;
     this.nonce = nonce;
@@ -117,9 +117,9 @@ export class Wal {
   /** `open`, one segment per step. */
   static *opening(disk: DiskReader, options: WalOptions): Steps<OpenedWal> {
     const settings = { segmentBytes: DEFAULT_SEGMENT_BYTES, ...options };
-    const past = yield* recoveringPast(disk, settings);
+    const past = yield* recoveringLog(disk, settings);
     const { repairs, recovered, ...rest } =
-      "end" in past ? past : createPast(past.mark, { ...settings, names: disk.list() });
+      "end" in past ? past : createLog(past.mark, { ...settings, names: disk.list() });
     return { wal: new Wal(settings, rest), recovered, repairs: { operations: repairs, done: () => undefined } };
   }
 
@@ -164,7 +164,7 @@ export class Wal {
   saveSnapshot(snapshot: Snapshot): Work {
     const { lastIncludedIndex: index, lastIncludedTerm: term } = snapshot;
     assert(index <= this.durable.lastIndex, "a snapshot stands for durable entries");
-    return this.backgroundWork(writeSnapshot(snapshot, { identity: this.identity, nonce: this.nonce }), () => {
+    return this.backgroundWork(writeSnapshotFile(snapshot, { identity: this.identity, nonce: this.nonce }), () => {
       this.mayPrune = true;
       // A later snapshot from the leader may have replaced the log meanwhile.
       const latest = this.position.snapshots[this.position.snapshots.length - 1];
@@ -253,7 +253,8 @@ export class Wal {
     snapshots: readonly Snapshot[],
     operations: readonly DiskOperation[],
   ): Generator<DiskOperation> {
-    for (const snapshot of snapshots) yield* writeSnapshot(snapshot, { identity: this.identity, nonce: this.nonce });
+    for (const snapshot of snapshots)
+      yield* writeSnapshotFile(snapshot, { identity: this.identity, nonce: this.nonce });
     yield* operations;
   }
 
@@ -313,10 +314,10 @@ export class Wal {
 }
 
 /** The start of a log in an empty directory. */
-function createPast(
+function createLog(
   found: SyncedMark | undefined,
   { identity, nonce, segmentBytes, names }: Required<WalOptions> & { readonly names: readonly string[] },
-): Past {
+): WalState {
   const created = found === undefined ? SyncedMark.create(identity, nonce) : undefined;
   const mark = found ?? created?.mark;
   assert(mark !== undefined, "a mark is found or created");

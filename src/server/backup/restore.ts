@@ -3,10 +3,10 @@ import { createHash, randomBytes } from "node:crypto";
 import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, rmSync } from "node:fs";
 import path from "node:path";
 import { pino } from "pino";
-import { messageOf } from "../../base/index.ts";
+import { finish, messageOf } from "../../base/index.ts";
 import { EngineDirectory, type LmdbEngine, NodeDisk } from "../../db/adapters/index.ts";
 import { restoreUsers } from "../../db/auth/index.ts";
-import { BoltError, BoltFile, finish, restoreBackup, type Store } from "../../db/mvcc/index.ts";
+import { BoltError, BoltFile, restoreBackup, type Store } from "../../db/mvcc/index.ts";
 import { beginRestoredLog, FIRST_ENGINE, openingStore, StoreTooLargeError } from "../../db/replica/index.ts";
 import { Wal } from "../../db/wal/index.ts";
 import {

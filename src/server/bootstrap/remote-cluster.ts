@@ -1,6 +1,6 @@
 // Asks other members, over the peer port, for their cluster and its members. A member needs this before it can join.
 import * as z from "zod";
-import { addressOf } from "../../db/adapters/index.ts";
+import { peerAddressOf } from "../../db/adapters/index.ts";
 import type { ClusterMember, StateHash } from "../../db/replica/index.ts";
 import { backupHash } from "./identity-file.ts";
 import { ask, type PeerAccess } from "./peer-question.ts";
@@ -62,7 +62,7 @@ export function askBy(access: PeerAccess): AskPeers {
 
 /** Undefined if there is no valid response in time. */
 async function askPeer(peerUrl: string, access: PeerAccess): Promise<RemoteMember | undefined> {
-  const address = addressOf(peerUrl);
+  const address = peerAddressOf(peerUrl);
   const text = address && (await ask(address, MEMBERS_PATH, access));
   if (text === undefined) return undefined;
   try {

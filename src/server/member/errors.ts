@@ -1,6 +1,6 @@
 // A member's refusals and timeouts, with etcd's codes and texts.
 
-import type { ProposeResult } from "../../db/replica/index.ts";
+import type { EnqueueResult } from "../../db/replica/index.ts";
 import { type RpcCode, RpcError } from "../../protocol/etcd/index.ts";
 
 const TIMED_OUT = "etcdserver: request timed out";
@@ -30,7 +30,7 @@ export const tooManyRequests = (): RpcError => new RpcError("resource-exhausted"
 export const notLeader = (): RpcError => new RpcError("failed-precondition", "etcdserver: not leader");
 export const badTransferee = (): RpcError => new RpcError("failed-precondition", "etcdserver: bad leader transferee");
 
-type Refusal = Extract<ProposeResult, { accepted: false }>["reason"];
+type Refusal = Extract<EnqueueResult, { accepted: false }>["reason"];
 
 const REFUSALS: Readonly<Record<Refusal, readonly [code: RpcCode, text: string]>> = {
   "no-space": ["resource-exhausted", "etcdserver: mvcc: database space exceeded"],

@@ -3,14 +3,14 @@ import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promi
 import { monotonicMs } from "../../db/adapters/index.ts";
 import { authError, isAuthRefusal, type Member, type MemberStatus } from "../../db/api/index.ts";
 import type { Attributed, AuthCommand, AuthState } from "../../db/auth/index.ts";
-import type { Command, CommandResult, LeaseId, LeaseTime, Refused, WatchableStore } from "../../db/mvcc/index.ts";
+import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableStore } from "../../db/mvcc/index.ts";
 import {
   type Effects,
   type LeaseOutcome,
   type MemberCommand,
   type MemberCommandResult,
   memberIdOf,
-  type Outcome,
+  type ProposalOutcome,
   type Replica,
 } from "../../db/replica/index.ts";
 import type { RpcError } from "../../protocol/etcd/index.ts";
@@ -265,7 +265,7 @@ export class ReplicatedMember implements Member {
     return this.settings.readOnly === undefined ? stopped() : diskFull();
   }
 
-  private settle(outcome: Outcome): void {
+  private settle(outcome: ProposalOutcome): void {
     if (outcome.type === "applied") {
       const error = errorOf(outcome.result);
       if (error === undefined) this.proposals.resolve(outcome.id, outcome.result);
@@ -282,7 +282,7 @@ export class ReplicatedMember implements Member {
     return outcome.time?.remainingSeconds ?? 0;
   }
 
-  private async timeToLive(id: LeaseId): Promise<LeaseTime | undefined> {
+  private async timeToLive(id: LeaseId): Promise<LeaseTtl | undefined> {
     const { time } = await this.askLease((now) => this.replica.leaseTimeToLive(id, now));
     return time;
   }

@@ -37,7 +37,7 @@ export function figuresOf({ member, replica, peers }: Measured): MemberFigures {
     compactRevision: store.compactRevision,
     liveKeys: store.liveKeys,
     leases: store.leases().length,
-    watching: member.watchable.figures(),
+    watching: member.watchable.metrics(),
     operations: store.operations,
     peers: peers.statistics(),
     get others() {

@@ -2,7 +2,7 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import type { Alarm } from "../../base/index.ts";
 import type { MemberStatus } from "../../db/api/index.ts";
-import type { OperationCounts, WatchFigures } from "../../db/mvcc/index.ts";
+import type { OperationCounts, WatchMetrics } from "../../db/mvcc/index.ts";
 import type { CheckReport } from "../http/health.ts";
 import { idText } from "../ids.ts";
 import { openFiles, openFilesMax } from "../process/open-files.ts";
@@ -25,7 +25,7 @@ export interface MemberFigures {
   readonly compactRevision: number;
   readonly liveKeys: number;
   readonly leases: number;
-  readonly watching: WatchFigures;
+  readonly watching: WatchMetrics;
   readonly operations: OperationCounts;
   /** By member id in hexadecimal. */
   readonly peers: ReadonlyMap<string, PeerCounts>;

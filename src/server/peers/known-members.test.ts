@@ -27,7 +27,7 @@ test("strangers are refused, new leaders are not, removed members hear it", asyn
   });
   assert.equal(known.refusalOf("2"), undefined);
   assert.equal(known.refusalOf("3")?.reason, "removed");
-  assert.equal(known.refusalOf("a")?.reason, "passing", "a member's list may have it");
+  assert.equal(known.refusalOf("a")?.reason, "transient", "a member's list may have it");
   await setImmediate();
   assert.equal(known.refusalOf("a"), undefined, "a new leader");
   assert.deepEqual([changes, known.introduced.map(({ id }) => id)], [1, [10n]], "it is called as well");

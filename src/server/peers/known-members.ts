@@ -4,7 +4,7 @@
 //   (dissertation §4.1). So 3 asks the members that it knows for their lists, and accepts the members in them.
 //
 //   If 1 and 2 were replaced meanwhile, 3 knows no one to ask. Then it accepts any caller of its cluster: otherwise it could never rejoin.
-import type { Refusal } from "../../db/adapters/index.ts";
+import type { HelloRefusal } from "../../db/adapters/index.ts";
 import { type ClusterMember, memberIdOf } from "../../db/replica/index.ts";
 import type { AskPeers } from "../bootstrap/index.ts";
 
@@ -42,7 +42,7 @@ export class KnownMembers {
   }
 
   /** Why a caller with this id is refused; undefined: it is a member. */
-  refusalOf(from: string): Refusal | undefined {
+  refusalOf(from: string): HelloRefusal | undefined {
     if (!/^[0-9a-f]{1,16}$/.test(from)) return { refusal: "that is no member id", reason: "other" };
     const id = memberIdOf(from);
     if (this.#options.wasRemoved(id))
@@ -51,7 +51,7 @@ export class KnownMembers {
     void this.#lookFor(from);
     return from === this.#stranger
       ? { refusal: `the cluster has no member ${from}`, reason: "other" }
-      : { refusal: `it does not know member ${from} yet`, reason: "passing" };
+      : { refusal: `it does not know member ${from} yet`, reason: "transient" };
   }
 
   async #lookFor(from: string): Promise<void> {

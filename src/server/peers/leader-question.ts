@@ -3,7 +3,7 @@
 //   POST /leader?to=10501334649042878790
 //   200  {"outcome":"started"}
 import * as z from "zod";
-import { addressOf } from "../../db/adapters/index.ts";
+import { peerAddressOf } from "../../db/adapters/index.ts";
 import type { MemberId, Replica } from "../../db/replica/index.ts";
 import { ask, type PeerAccess } from "../bootstrap/index.ts";
 
@@ -20,7 +20,7 @@ export async function askToHandOver(
   access: PeerAccess,
 ): Promise<TransferOutcome> {
   for (const url of peerUrls) {
-    const address = addressOf(url);
+    const address = peerAddressOf(url);
     const text = address && (await ask(address, `${PATH}?to=${target}`, { ...access, method: "POST" }));
     if (text !== undefined) return schema.parse(JSON.parse(text)).outcome;
   }

@@ -51,7 +51,7 @@ export interface ProcessLimits {
 export interface MemoryBudget {
   /** SpaceLimits.memoryBytesMax. */
   readonly storeBytes: number;
-  /** ReplicaPast.capacityBytes. It is above `storeBytes`, so that a member opens a store that is too full to accept writes. */
+  /** ReplicaStorage.capacityBytes. It is above `storeBytes`, so that a member opens a store that is too full to accept writes. */
   readonly capacityBytes: number;
   /** For the clients' buffers. */
   readonly bufferBytes: number;

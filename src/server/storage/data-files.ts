@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { EngineDirectory, monotonicMs, NodeDisk } from "../../db/adapters/index.ts";
 import { inTurns } from "../../db/api/index.ts";
-import { leftAlone, nodeIdOf, openingPast, Replica, StoreTooLargeError } from "../../db/replica/index.ts";
+import { asSoleMember, nodeIdOf, Replica, recoveringStore, StoreTooLargeError } from "../../db/replica/index.ts";
 import { type Recovered, type StorageError, Wal } from "../../db/wal/index.ts";
 import { type DataLayout, type MemberIdentity, noteStart } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
@@ -59,7 +59,7 @@ export async function openDataFiles(
   untilOpened.defer(() => engines.close());
   try {
     const past = { wal, recovered: log, firstMembers, engines, capacityBytes: memoryBudget().capacityBytes };
-    const opened = await inTurns(openingPast(past));
+    const opened = await inTurns(recoveringStore(past));
     const replica = new Replica(replicaOptions(config, memberId), past, monotonicMs(), opened);
     untilOpened.move();
     return { disk, engines, replica, recovered, isForced };
@@ -75,7 +75,7 @@ async function leaveAlone(
   { memberId }: MemberIdentity,
   { disk, wal, recovered }: { readonly disk: NodeDisk; readonly wal: Wal; readonly recovered: Recovered },
 ): Promise<Recovered> {
-  const alone = leftAlone(recovered, nodeIdOf(memberId));
+  const alone = asSoleMember(recovered, nodeIdOf(memberId));
   const work = wal.append([alone.batch]);
   if (work !== undefined) await disk.perform(work);
   return alone.recovered;

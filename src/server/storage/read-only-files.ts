@@ -1,7 +1,7 @@
 // Opens a member's files without changing them: for backups of a stopped member, and for a member whose disk is full.
 import { existsSync } from "node:fs";
 import { EngineDirectory, NodeDisk } from "../../db/adapters/index.ts";
-import { committed, isOnlyVoter, nodeIdOf, Replica } from "../../db/replica/index.ts";
+import { isOnlyVoter, nodeIdOf, Replica, withAllCommitted } from "../../db/replica/index.ts";
 import { CorruptionError, type Recovered, Wal } from "../../db/wal/index.ts";
 import type { DataLayout, MemberIdentity } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
@@ -39,7 +39,7 @@ export function openReadOnly(
 ): { readonly replica: Replica; readonly isAlone: boolean } {
   const { memberId, firstMembers } = identity;
   const isAlone = isOnlyVoter(nodeIdOf(memberId), { recovered, firstMembers });
-  const past = { wal, recovered: isAlone || isWhole ? committed(recovered) : recovered, firstMembers, engines };
+  const past = { wal, recovered: isAlone || isWhole ? withAllCommitted(recovered) : recovered, firstMembers, engines };
   const replica = new Replica(replicaOptions(config, memberId), past, 0);
   while (replica.appliedIndex < replica.commitIndex) {
     replica.takeEffects(0);

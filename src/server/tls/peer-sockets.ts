@@ -1,6 +1,6 @@
 // Connections between members, with TLS for https:// URLs.
 import type net from "node:net";
-import { dismissCaller, ListenError, type PeerSockets, TCP_SOCKETS } from "../../db/adapters/index.ts";
+import { ListenError, type PeerSockets, rejectConnection, TCP_SOCKETS } from "../../db/adapters/index.ts";
 import type { SecureSockets } from "./secure-sockets.ts";
 
 /** Callers that haven't finished their handshake. The oldest makes room, so that no number of strangers keeps a member out. */
@@ -27,7 +27,7 @@ export function peerSockets(tls: SecureSockets, { allowsInsecure }: PeerSocketsO
       };
       const secure = tls.acceptor({
         secured: ready,
-        dismiss: (socket, reason) => dismissCaller(socket, `${BAD_CERTIFICATE}: ${reason}`),
+        dismiss: (socket, reason) => rejectConnection(socket, `${BAD_CERTIFICATE}: ${reason}`),
         plain: allowsInsecure ? ready : undefined,
       });
       if (secure === undefined)

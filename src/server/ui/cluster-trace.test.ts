@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish } from "../../db/mvcc/index.ts";
+import { finish } from "../../base/index.ts";
 import { traceOf } from "./cluster-trace.ts";
 import type { MemberRecording, Note } from "./recorder.ts";
 

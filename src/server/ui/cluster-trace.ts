@@ -1,6 +1,6 @@
 // Joins the recordings of all members to one trace (docs/trace-format.md). Each member has its own clock: theirs are moved onto ours by the time that
 // their answers took, and a message never arrives before it was sent.
-import type { Steps } from "../../db/mvcc/index.ts";
+import type { Steps } from "../../base/index.ts";
 import type { MemberRecording, Note } from "./recorder.ts";
 import { FollowedLog, type KnownLog } from "./trace-log.ts";
 

@@ -2,7 +2,7 @@
 // other, by certificates or their secret, whatever their clients need.
 import { randomUUID } from "node:crypto";
 import * as z from "zod";
-import { addressOf, monotonicMs } from "../../db/adapters/index.ts";
+import { monotonicMs, peerAddressOf } from "../../db/adapters/index.ts";
 import { inTurns } from "../../db/api/index.ts";
 import type { Principal } from "../../db/auth/index.ts";
 import type { Replica } from "../../db/replica/index.ts";
@@ -217,7 +217,7 @@ export class ClusterView {
   /** The first answer from a member's peer URLs. */
   async #askAt(peerUrls: readonly string[], path: string): Promise<string | undefined> {
     for (const url of peerUrls) {
-      const address = addressOf(url);
+      const address = peerAddressOf(url);
       const text = address && (await ask(address, path, this.#parts.access));
       if (text !== undefined) return text;
     }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish, MemoryEngine, type Steps, Store } from "../../db/mvcc/index.ts";
+import { finish, type Steps } from "../../base/index.ts";
+import { MemoryEngine, Store } from "../../db/mvcc/index.ts";
 import { CONTESTS_LISTED_MAX, describeLease, LEASES_LISTED_MAX, rankLeases, surveyContests } from "./lease-survey.ts";
 
 function put(store: Store, key: string, lease: bigint, value = ""): void {

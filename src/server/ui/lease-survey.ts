@@ -1,6 +1,6 @@
 // A survey of all leases in a store, and of the locks and elections built on them. It runs in steps, and its result has a bounded size.
-import { Heap } from "../../base/index.ts";
-import { isRefused, type KeyRange, type LeaseId, type Steps, type Store } from "../../db/mvcc/index.ts";
+import { Heap, type Steps } from "../../base/index.ts";
+import { isRefused, type KeyInterval, type LeaseId, type Store } from "../../db/mvcc/index.ts";
 import type { Contest, Excerpt, ListedLease } from "./status.ts";
 
 export const CONTESTS_LISTED_MAX = 50;
@@ -10,7 +10,7 @@ const EXCERPT_BYTES_MAX = 1024;
 const ITEMS_PER_STEP = 1000;
 
 /** Whether the user may read a range, or all keys of a lease. */
-export type MayRead = (what: { readonly keys: KeyRange } | { readonly lease: LeaseId }) => boolean;
+export type MayRead = (what: { readonly keys: KeyInterval } | { readonly lease: LeaseId }) => boolean;
 
 /** The keys that compete for one lock or election. */
 interface Queue {

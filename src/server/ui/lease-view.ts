@@ -5,7 +5,7 @@
 import * as z from "zod";
 import { authError, inTurns, type Member } from "../../db/api/index.ts";
 import type { Principal } from "../../db/auth/index.ts";
-import { keyRange, type LeaseId } from "../../db/mvcc/index.ts";
+import { keyInterval, type LeaseId } from "../../db/mvcc/index.ts";
 import type { Replica } from "../../db/replica/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { describeLease, LEASES_LISTED_MAX, type MayRead, rankLeases, surveyContests } from "./lease-survey.ts";
@@ -16,7 +16,7 @@ export const EXPIRING_PATH = "/expiring-leases";
 
 /** A leader that takes longer has probably lost its majority. The page then gets what this member knows. */
 const LEADER_MS_MAX = 2000;
-const EVERY_KEY = keyRange(Uint8Array.of(0), Uint8Array.of(0));
+const EVERY_KEY = keyInterval(Uint8Array.of(0), Uint8Array.of(0));
 
 export interface LeaseViewParts {
   readonly member: Member;

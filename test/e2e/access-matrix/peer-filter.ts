@@ -1,6 +1,6 @@
 // A filter for the peer proxies that withholds Raft messages, to hold a member in a state that otherwise lasts milliseconds.
 import { Transform } from "node:stream";
-import { FrameReader, frameOf } from "../../../src/db/adapters/peers/frames.ts";
+import { frameOf, PeerFrameReader } from "../../../src/db/adapters/peers/frames.ts";
 import { PREAMBLE } from "../../../src/db/adapters/peers/hello.ts";
 import { decodeMessage, encodeMessage } from "../../../src/db/adapters/peers/message-codec.ts";
 import type { PeerMessage } from "../../../src/db/replica/index.ts";
@@ -28,7 +28,7 @@ export function commitsUpTo(commitIndex: number): Rule {
 
 /** Applies `rule` to one direction of a peer connection. The handshake, pings and HTTP pass unchanged. */
 export function peerFilter(rule: Rule): Transform {
-  const frames = new FrameReader();
+  const frames = new PeerFrameReader();
   let isHttp: boolean | undefined;
   return new Transform({
     transform(chunk: Buffer, _encoding, done) {

@@ -199,16 +199,16 @@ export class LmdbEngine implements Engine {
 
   private async copy(from: LmdbFile): Promise<LmdbFile> {
     const to = fileOf(this.directory, this.generation + 1);
-    const aside = `${to}.new`;
+    const temporary = `${to}.new`;
     try {
-      rmSync(aside, { force: true });
-      await copyRows(from, aside);
-      rmSync(`${aside}-lock`, { force: true });
-      await sync(aside);
-      await rename(aside, to);
+      rmSync(temporary, { force: true });
+      await copyRows(from, temporary);
+      rmSync(`${temporary}-lock`, { force: true });
+      await sync(temporary);
+      await rename(temporary, to);
       await sync(this.directory);
     } catch (error) {
-      rmSync(aside, { force: true });
+      rmSync(temporary, { force: true });
       throw storageError(`defragment ${from.path}`, error);
     }
     return new LmdbFile(to, this.onFailure);

@@ -14,10 +14,10 @@ import { RowCopies } from "./row-copies.ts";
 const LOWEST_KEY = Uint8Array.of(0);
 export const TABLES: readonly Table[] = ["key", "lease", "meta"];
 /** Ranges are read in pieces, without an open cursor between them: it would keep old pages from being reused. */
-const FIRST_PIECE_ROWS = 32;
-const PIECE_ROWS_MAX = 1024;
+const FIRST_CHUNK_ROWS = 32;
+const CHUNK_ROWS_MAX = 1024;
 /** A piece ends with the row that reaches this size. */
-const PIECE_BYTES = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 /** lmdb-js reports a transaction of its thread with these: done and durable, visible, callbacks are due. */
 const GOOD_STATUSES = new Set([0, 1, 2]);
 
@@ -103,20 +103,20 @@ export class LmdbFile {
     const rows = this.tables[table];
     const fixed = { ...(to !== undefined && { end: to }), ...(transaction !== undefined && { transaction }) };
     let [start, exclusiveStart] = [from === undefined || from.length === 0 ? LOWEST_KEY : from, false];
-    for (let limit = FIRST_PIECE_ROWS; ; limit = Math.min(limit * 4, PIECE_ROWS_MAX)) {
+    for (let limit = FIRST_CHUNK_ROWS; ; limit = Math.min(limit * 4, CHUNK_ROWS_MAX)) {
       const options = { ...fixed, start, exclusiveStart, limit };
-      const piece: Row[] = [];
+      const chunk: Row[] = [];
       let bytes = 0;
       this.copies.together(() => {
         for (const { key, value } of rows.getRange(options)) {
-          piece.push([key, value]);
+          chunk.push([key, value]);
           bytes += value.length;
-          if (bytes >= PIECE_BYTES) return;
+          if (bytes >= CHUNK_BYTES) return;
         }
       });
-      yield* piece;
-      const last = piece[piece.length - 1];
-      if (last === undefined || (piece.length < limit && bytes < PIECE_BYTES)) return;
+      yield* chunk;
+      const last = chunk[chunk.length - 1];
+      if (last === undefined || (chunk.length < limit && bytes < CHUNK_BYTES)) return;
       [start, exclusiveStart] = [last[0], true];
     }
   }
@@ -206,10 +206,10 @@ function listenToFailures(root: object, failed: (status: number) => void): void 
   );
   const { startWriting } = env;
   assert(typeof startWriting === "function", "startWriting is a function");
-  const watched = (address: number, told: (status: number) => unknown): unknown =>
+  const watched = (address: number, report: (status: number) => unknown): unknown =>
     Reflect.apply(startWriting, env, [
       address,
-      (status: number) => (GOOD_STATUSES.has(status) ? told(status) : failed(status)),
+      (status: number) => (GOOD_STATUSES.has(status) ? report(status) : failed(status)),
     ]);
   Object.defineProperty(env, "startWriting", { value: watched });
 }

@@ -45,15 +45,15 @@ export function isVersionFile(name: string): boolean {
 
 function writeVersion(file: string, identity: Identity): void {
   const content = { product: PRODUCT, version: FORMAT_VERSION, ...written(identity) };
-  const aside = `${file}.new`;
-  const descriptor = openSync(aside, "w", FILE_MODE);
+  const temporary = `${file}.new`;
+  const descriptor = openSync(temporary, "w", FILE_MODE);
   try {
     writeSync(descriptor, `${JSON.stringify(content)}\n`);
     fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);
   }
-  renameSync(aside, file);
+  renameSync(temporary, file);
   syncNow(path.dirname(file));
 }
 

@@ -13,7 +13,7 @@ const RANDOM_BYTES = 32;
 /** Whoever records a connection can try secrets at leisure, so it must be too long for that. */
 export const SECRET_CHARS_MIN = 32;
 
-export interface Statement {
+export interface ProofInput {
   /** "caller" and "called": the ends of a connection between members. "asking" and "answering": those of a question over HTTP. */
   readonly role: "caller" | "called" | "asking" | "answering";
   readonly parts: readonly Uint8Array[];
@@ -30,11 +30,11 @@ export class ClusterSecret {
     this.isRequired = isRequired;
   }
 
-  prove(statement: Statement): Buffer {
+  prove(statement: ProofInput): Buffer {
     return hmac(this.#secrets[0] ?? "", statement);
   }
 
-  isProven(proof: Uint8Array, statement: Statement): boolean {
+  isProven(proof: Uint8Array, statement: ProofInput): boolean {
     return this.#secrets.some((secret) => {
       const expected = hmac(secret, statement);
       return proof.length === expected.length && timingSafeEqual(proof, expected);
@@ -47,7 +47,7 @@ export function freshBytes(): Buffer {
   return randomBytes(RANDOM_BYTES);
 }
 
-function hmac(secret: string, { role, parts }: Statement): Buffer {
+function hmac(secret: string, { role, parts }: ProofInput): Buffer {
   const bytes = createHmac("sha256", secret).update(`keelson ${role}\n`);
   for (const part of parts) bytes.update(`${part.length}\n`).update(part);
   return bytes.digest();

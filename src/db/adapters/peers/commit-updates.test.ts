@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import type { PeerMessage } from "../../replica/index.ts";
-import { CommitNews } from "./commit-updates.ts";
+import { CommitUpdates } from "./commit-updates.ts";
 
 /** Without `entry` it only says what is committed. */
 function append({ commit, entry, term = 1 }: { commit: number; entry?: number; term?: number }): PeerMessage {
@@ -25,54 +25,54 @@ function append({ commit, entry, term = 1 }: { commit: number; entry?: number; t
 function inLoop(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const late: PeerMessage[] = [];
-  const news = new CommitNews((message) => late.push(message));
+  const updates = new CommitUpdates((message) => late.push(message));
   for (let index = 1; index <= 4; index++) {
-    news.pass(append({ entry: index, commit: index - 1 }), index);
+    updates.pass(append({ entry: index, commit: index - 1 }), index);
     if (index < 4)
-      assert.equal(news.pass(append({ commit: index }), index + 0.5).length, 1, "at first news goes at once");
+      assert.equal(updates.pass(append({ commit: index }), index + 0.5).length, 1, "at first news goes at once");
   }
-  return { news, late };
+  return { updates, late };
 }
 
 test("news waits for the append that follows, which says the same", (t) => {
-  const { news, late } = inLoop(t);
-  assert.deepEqual(news.pass(append({ commit: 4 }), 4.5), []);
+  const { updates, late } = inLoop(t);
+  assert.deepEqual(updates.pass(append({ commit: 4 }), 4.5), []);
   const next = append({ entry: 5, commit: 4 });
-  assert.deepEqual(news.pass(next, 5), [next]);
+  assert.deepEqual(updates.pass(next, 5), [next]);
   t.mock.timers.tick(10);
   assert.deepEqual(late, []);
 });
 
 test("news that waits in vain is sent, and the next one goes at once", (t) => {
-  const { news, late } = inLoop(t);
+  const { updates, late } = inLoop(t);
   const waiting = append({ commit: 4 });
-  assert.deepEqual(news.pass(waiting, 4.5), []);
+  assert.deepEqual(updates.pass(waiting, 4.5), []);
   t.mock.timers.tick(2);
   assert.deepEqual(late, [{ ...waiting, replyWanted: false }]);
-  news.pass(append({ entry: 5, commit: 4 }), 100);
-  assert.equal(news.pass(append({ commit: 5 }), 101).length, 1);
+  updates.pass(append({ entry: 5, commit: 4 }), 100);
+  assert.equal(updates.pass(append({ commit: 5 }), 101).length, 1);
 });
 
 test("news does not wait while the follower's clients wait for it", (t) => {
-  const { news } = inLoop(t);
-  news.asked(4.2);
+  const { updates } = inLoop(t);
+  updates.asked(4.2);
   for (let index = 4; index < 20; index++) {
-    assert.equal(news.pass(append({ commit: index }), index + 0.5).length, 1);
-    news.pass(append({ entry: index + 1, commit: index }), index + 1);
+    assert.equal(updates.pass(append({ commit: index }), index + 0.5).length, 1);
+    updates.pass(append({ entry: index + 1, commit: index }), index + 1);
   }
 });
 
 test("the last message to a removed member does not wait", (t) => {
-  const { news } = inLoop(t);
+  const { updates } = inLoop(t);
   const last = { ...append({ commit: 4 }), replyWanted: false } as PeerMessage;
-  assert.deepEqual(news.pass(last, 4.5), [last]);
+  assert.deepEqual(updates.pass(last, 4.5), [last]);
 });
 
 test("news that waits is sent before its connection is closed", (t) => {
-  const { news, late } = inLoop(t);
+  const { updates, late } = inLoop(t);
   const waiting = append({ commit: 4 });
-  news.pass(waiting, 4.5);
-  news.flush();
+  updates.pass(waiting, 4.5);
+  updates.flush();
   assert.deepEqual(late, [{ ...waiting, replyWanted: false }]);
 });
 
@@ -81,24 +81,24 @@ test("other messages, and appends of another term, come after the news", (t) => 
     { type: "ReadIndexResponse", from: "1", to: "2", term: 1, context: "", readIndex: 4 } as const,
     append({ entry: 5, commit: 4, term: 3 }),
   ]) {
-    const { news } = inLoop(t);
+    const { updates } = inLoop(t);
     const waiting = append({ commit: 4 });
-    assert.deepEqual(news.pass(waiting, 4.5), []);
-    assert.deepEqual(news.pass(other, 4.6), [{ ...waiting, replyWanted: false }, other]);
+    assert.deepEqual(updates.pass(waiting, 4.5), []);
+    assert.deepEqual(updates.pass(other, 4.6), [{ ...waiting, replyWanted: false }, other]);
     t.mock.timers.reset();
   }
 });
 
 test("a heartbeat and a new round of reads are no news", (t) => {
-  const { news } = inLoop(t);
-  assert.equal(news.pass(append({ commit: 3 }), 4.5).length, 1);
-  assert.equal(news.pass({ ...append({ commit: 4 }), round: 1 } as PeerMessage, 4.6).length, 1);
+  const { updates } = inLoop(t);
+  assert.equal(updates.pass(append({ commit: 3 }), 4.5).length, 1);
+  assert.equal(updates.pass({ ...append({ commit: 4 }), round: 1 } as PeerMessage, 4.6).length, 1);
 });
 
 test("only the first news after entries goes without a reply, so that a follower that was given up is heard again", () => {
-  const news = new CommitNews(() => assert.fail("nothing waits"));
+  const updates = new CommitUpdates(() => assert.fail("nothing waits"));
   const messages = [append({ entry: 3, commit: 0 }), ...[1, 2, 3].map((commit) => append({ commit }))];
-  const sent = messages.flatMap((message, at) => news.pass(message, 100 * at));
+  const sent = messages.flatMap((message, at) => updates.pass(message, 100 * at));
   assert.deepEqual(
     sent.map((message) => "replyWanted" in message && message.replyWanted),
     [true, false, true, true],
@@ -106,9 +106,9 @@ test("only the first news after entries goes without a reply, so that a follower
 });
 
 test("a heartbeat that overtakes entries doesn't replace the news about them", (t) => {
-  const { news } = inLoop(t);
+  const { updates } = inLoop(t);
   const waiting = append({ commit: 4 });
-  assert.deepEqual(news.pass(waiting, 4.5), []);
+  assert.deepEqual(updates.pass(waiting, 4.5), []);
   const heartbeat = { ...waiting, prevLogIndex: 3, mayOvertake: true } as const;
-  assert.deepEqual(news.pass(heartbeat, 5), [{ ...waiting, replyWanted: false }, heartbeat]);
+  assert.deepEqual(updates.pass(heartbeat, 5), [{ ...waiting, replyWanted: false }, heartbeat]);
 });

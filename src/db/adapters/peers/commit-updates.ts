@@ -28,7 +28,7 @@ const FOLLOWED_MIN = 3;
 const ASKED_MS = 100;
 
 /** The news of commits for one peer. */
-export class CommitNews {
+export class CommitUpdates {
   private readonly send: (message: PeerMessage) => void;
   private last: AppendEntries | undefined;
   private held: AppendEntries | undefined;
@@ -46,7 +46,7 @@ export class CommitNews {
   /** Returns what is to be sent now that this message is ready: it, what waited before it, or nothing. `now`: ms. */
   pass(message: PeerMessage, now: number): readonly PeerMessage[] {
     const isAppend = message.type === "AppendEntries" && !this.overtakesEntries(message);
-    if (isAppend && this.isNews(message)) return this.passNews(message, now);
+    if (isAppend && this.isUpdate(message)) return this.passUpdate(message, now);
     const held = this.take();
     if (!isAppend) return held === undefined ? [message] : [held, message];
     this.noteFollowed(message, now);
@@ -77,15 +77,15 @@ export class CommitNews {
    * Nothing but a higher commit index: no entries, no new round of reads, no heartbeat. A message that wants no reply is the last one of a
    * leader that leaves, or to a member that was removed: no append follows it.
    */
-  private isNews({ entries, term, round, leaderCommit, replyWanted }: AppendEntries): boolean {
+  private isUpdate({ entries, term, round, leaderCommit, replyWanted }: AppendEntries): boolean {
     const last = this.last;
     if (entries.length > 0 || !replyWanted) return false;
     return term === last?.term && round === last.round && leaderCommit > last.leaderCommit;
   }
 
-  private passNews(news: AppendEntries, now: number): readonly PeerMessage[] {
+  private passUpdate(update: AppendEntries, now: number): readonly PeerMessage[] {
     const isFirstAfterEntries = this.last !== undefined && this.last.entries.length > 0;
-    const message = isFirstAfterEntries ? { ...news, replyWanted: false } : news;
+    const message = isFirstAfterEntries ? { ...update, replyWanted: false } : update;
     this.last = message;
     this.readyAt ??= now;
     if (this.followed < FOLLOWED_MIN || now - this.askedAt < ASKED_MS) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
 import { type TestContext, test } from "node:test";
-import { isRefused, limitConnecting, problemOf } from "./connecting.ts";
+import { isConnectionRefused, limitConnecting, problemOf } from "./connecting.ts";
 
 /** A socket that is connecting to `host`, under a mocked clock. */
 function connecting(t: TestContext, host: string): net.Socket {
@@ -33,5 +33,5 @@ test("the error for a name with several addresses gives the reason of each", asy
   const lookup: net.LookupFunction = (_host, _options, done) => done(null, addresses);
   const [error] = await once(net.connect({ host: "m.test", port: 1, lookup }), "error");
   assert.equal(problemOf(error), "connect ECONNREFUSED 127.0.0.1:1; connect ECONNREFUSED 127.0.0.2:1");
-  assert.equal(isRefused(error), true);
+  assert.equal(isConnectionRefused(error), true);
 });

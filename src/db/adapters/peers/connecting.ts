@@ -28,8 +28,8 @@ export function limitConnecting(socket: net.Socket, { host, socketFile }: Addres
 }
 
 /** A host name can have several addresses, which are tried one after the other. */
-export function isRefused(error: Error): boolean {
-  if (error instanceof AggregateError) return error.errors.every(isRefused);
+export function isConnectionRefused(error: Error): boolean {
+  if (error instanceof AggregateError) return error.errors.every(isConnectionRefused);
   return "code" in error && error.code === "ECONNREFUSED";
 }
 

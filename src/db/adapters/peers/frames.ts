@@ -4,7 +4,7 @@ import { crc32 } from "node:zlib";
 import { ByteWriter, viewOf } from "../../../base/index.ts";
 
 /** The length and the checksum. */
-export const HEAD_BYTES = 8;
+export const FRAME_OVERHEAD_BYTES = 8;
 const SMALL_FRAME_BYTES = 256;
 const BLOCK_BYTES = 64 * 1024;
 /** Far above what a request may have (etcd: 1.5 MiB) and what Raft puts into one message. */
@@ -12,18 +12,18 @@ export const FRAME_BYTES_MAX = 64 * 1024 * 1024;
 
 /** One small frame by itself. */
 export function frameOf(write: (bytes: ByteWriter) => void): Buffer {
-  const frames = new FrameWriter(SMALL_FRAME_BYTES);
+  const frames = new PeerFrameWriter(SMALL_FRAME_BYTES);
   frames.add(write);
   return Buffer.concat(frames.take());
 }
 
 /** The body of a frame that `frameOf` has returned. */
 export function bodyOf(frame: Buffer): Buffer {
-  return frame.subarray(HEAD_BYTES);
+  return frame.subarray(FRAME_OVERHEAD_BYTES);
 }
 
 /** Gathers frames that leave together. */
-export class FrameWriter {
+export class PeerFrameWriter {
   private readonly bytes: ByteWriter;
 
   /** `blockBytes`: memory is allocated in blocks of this size. */
@@ -38,13 +38,13 @@ export class FrameWriter {
   /** Adds a frame with the body that `write` writes; gives the body's length. */
   add(write: (bytes: ByteWriter) => void): number {
     const bytes = this.bytes;
-    const head = bytes.skip(HEAD_BYTES);
+    const head = bytes.skip(FRAME_OVERHEAD_BYTES);
     const start = bytes.length;
     write(bytes);
     const length = bytes.length - start;
     setUint32(head, 0, length);
     let crc = crc32(head.subarray(0, 4));
-    for (const piece of bytes.since(start)) crc = crc32(piece, crc);
+    for (const chunk of bytes.since(start)) crc = crc32(chunk, crc);
     setUint32(head, 4, crc);
     return length;
   }
@@ -56,12 +56,12 @@ export class FrameWriter {
 }
 
 /** Finds the frames in what arrives, however it is cut. After something wrong it finds no more. */
-export class FrameReader {
+export class PeerFrameReader {
   private bodyBytesMax: number;
   private gathered: Uint8Array[] = [];
   private gatheredBytes = 0;
   /** So many bytes are needed to go on. */
-  private needed = HEAD_BYTES;
+  private needed = FRAME_OVERHEAD_BYTES;
   private _wrong: string | undefined;
 
   constructor({ bodyBytesMax = FRAME_BYTES_MAX }: { readonly bodyBytesMax?: number } = {}) {
@@ -102,14 +102,14 @@ export class FrameReader {
     const view = viewOf(bytes);
     let at = 0;
     for (;;) {
-      this.needed = HEAD_BYTES;
-      if (bytes.length - at < HEAD_BYTES) return at;
+      this.needed = FRAME_OVERHEAD_BYTES;
+      if (bytes.length - at < FRAME_OVERHEAD_BYTES) return at;
       const length = view.getUint32(at, true);
       if (length > this.bodyBytesMax)
         return this.fail(`a frame of ${length} bytes; at most ${this.bodyBytesMax} are allowed`, at);
-      this.needed = HEAD_BYTES + length;
+      this.needed = FRAME_OVERHEAD_BYTES + length;
       if (bytes.length - at < this.needed) return at;
-      const body = bytes.subarray(at + HEAD_BYTES, at + this.needed);
+      const body = bytes.subarray(at + FRAME_OVERHEAD_BYTES, at + this.needed);
       const crc = crc32(body, crc32(bytes.subarray(at, at + 4)));
       if (crc !== view.getUint32(at + 4, true)) return this.fail("the checksum of a frame is wrong", at);
       bodies.push(body);

@@ -52,21 +52,21 @@ export interface Challenge {
   readonly proof: Uint8Array;
 }
 
-/** Why a member refuses a caller; members of version 1 say and hear the text only. "passing": it is expected to pass by itself, and is not logged. */
-const REFUSAL_REASONS = ["other", "removed", "passing"] as const;
+/** Why a member refuses a caller; members of version 1 say and hear the text only. "transient": it is expected to pass by itself, and is not logged. */
+const REFUSAL_REASONS = ["other", "removed", "transient"] as const;
 
 /** Why there will be no connection. */
-export interface Refusal {
+export interface HelloRefusal {
   /** One line. */
   readonly refusal: string;
   readonly reason: (typeof REFUSAL_REASONS)[number];
 }
 
 /** `version`: what both will speak. */
-export type HelloAnswer = { readonly version: number } | Refusal;
+export type HelloAnswer = { readonly version: number } | HelloRefusal;
 
 /** The answer of a member that cannot take part yet. */
-const STARTING: Refusal = { refusal: "it is starting", reason: "passing" };
+const STARTING: HelloRefusal = { refusal: "it is starting", reason: "transient" };
 
 const REFUSAL_TEXT_MAX = 300;
 
@@ -151,7 +151,7 @@ export function answerHello(
     readonly clusterId: bigint;
     readonly memberId: NodeId;
     readonly isStarting: () => boolean;
-    readonly refuses: (from: NodeId, version: number) => Refusal | undefined;
+    readonly refuses: (from: NodeId, version: number) => HelloRefusal | undefined;
   },
 ): HelloAnswer {
   const version = Math.min(hello.versionMax, PROTOCOL_VERSION.max);
@@ -169,13 +169,13 @@ export function answerHello(
 }
 
 /** Why a member with which this one speaks `version` cannot take part in the cluster; undefined: it can. */
-export function tooOld(version: number, clusterVersion: number): Refusal | undefined {
+export function tooOld(version: number, clusterVersion: number): HelloRefusal | undefined {
   if (version >= clusterVersion) return undefined;
   return refused(
     `the cluster has version ${clusterVersion}, the refused member supports version ${version} only: start that member with a newer program`,
   );
 }
 
-export function refused(refusal: string): Refusal {
+export function refused(refusal: string): HelloRefusal {
   return { refusal, reason: "other" };
 }

@@ -4,15 +4,15 @@ import { ByteReader, printable } from "../../../base/index.ts";
 import type { NodeId } from "../../../raft/index.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
 import type { FrameBudget } from "./frame-budget.ts";
-import { FRAME_BYTES_MAX, FrameReader, frameOf } from "./frames.ts";
+import { FRAME_BYTES_MAX, frameOf, PeerFrameReader } from "./frames.ts";
 import {
   answerHello,
   type Hello,
   type HelloAnswer,
+  type HelloRefusal,
   PING,
   PONG,
   PREAMBLE,
-  type Refusal,
   readHello,
   readProof,
   refused,
@@ -47,7 +47,7 @@ export interface IncomingOptions {
   /** This member isn't ready yet: no peer is accepted. */
   readonly isStarting: () => boolean;
   /** Why a member is refused with which this one would speak `version`; undefined: it isn't. */
-  readonly refuses: (from: NodeId, version: number) => Refusal | undefined;
+  readonly refuses: (from: NodeId, version: number) => HelloRefusal | undefined;
   /** A peer has identified itself; both sides speak `version`. */
   readonly onHello: (hello: Hello, socket: net.Socket, version: number) => void;
   readonly onRefused: (from: NodeId, why: { readonly caller: string; readonly refusal: string }) => void;
@@ -68,7 +68,7 @@ export function receiveConnection(socket: net.Socket, options: IncomingOptions):
   const first = (chunk: Buffer): void => {
     begin = Buffer.concat([begin, chunk]);
     const seen = begin.subarray(0, PREAMBLE.length);
-    if (!PREAMBLE.subarray(0, seen.length).equals(seen)) return stranger();
+    if (!PREAMBLE.subarray(0, seen.length).equals(seen)) return otherProtocol();
     if (begin.length < PREAMBLE.length) return;
     socket.off("data", first);
     const onHello: IncomingOptions["onHello"] = (hello, from, version) => {
@@ -77,7 +77,7 @@ export function receiveConnection(socket: net.Socket, options: IncomingOptions):
     };
     new IncomingConnection(socket, { ...options, onHello }).receive(begin.subarray(PREAMBLE.length));
   };
-  const stranger = (): void => {
+  const otherProtocol = (): void => {
     socket.off("data", first);
     if (options.onHttp === undefined || !/^[A-Z]/.test(begin.toString("latin1", 0, 1))) return void socket.destroy();
     clearTimeout(late);
@@ -90,7 +90,7 @@ export function receiveConnection(socket: net.Socket, options: IncomingOptions):
 }
 
 /** Tells a caller why it is refused, in the protocol that it begins, and closes the connection. */
-export function dismissCaller(socket: net.Socket, reason: string): void {
+export function rejectConnection(socket: net.Socket, reason: string): void {
   const late = setTimeout(() => socket.destroy(), HELLO_MS_MAX);
   socket.on("close", () => clearTimeout(late));
   socket.once("data", (first: Buffer) => {
@@ -104,7 +104,7 @@ export function dismissCaller(socket: net.Socket, reason: string): void {
 class IncomingConnection {
   private readonly socket: net.Socket;
   private readonly options: IncomingOptions;
-  private readonly reader = new FrameReader({ bodyBytesMax: HELLO_BYTES_MAX });
+  private readonly reader = new PeerFrameReader({ bodyBytesMax: HELLO_BYTES_MAX });
   /** A caller that must still prove that it knows the secret. */
   private candidate: { readonly hello: Hello; readonly proof: CalledProof } | undefined;
   /** Of an accepted peer. */
@@ -136,13 +136,13 @@ class IncomingConnection {
       if (this.socket.destroyed || this.socket.writableEnded) return;
     }
     this.options.budget.hold(this.socket, this.reader.unfinishedBytes);
-    if (this.reader.wrong !== undefined) this.hangUp(this.reader.wrong);
+    if (this.reader.wrong !== undefined) this.disconnect(this.reader.wrong);
     else if (this.hello?.lane === "bulk") this.repeatPong();
   }
 
   private receiveHello(body: Uint8Array): void {
     const hello = readHello(body);
-    if (hello === undefined) return this.hangUp("it does not begin with a hello");
+    if (hello === undefined) return this.disconnect("it does not begin with a hello");
     const secret = this.options.secret();
     if (secret !== undefined && hello.opening !== undefined) {
       const proof = new CalledProof(secret, this.socket, { opening: hello.opening, hello: body });
@@ -158,14 +158,14 @@ class IncomingConnection {
     { hello, proof }: { readonly hello: Hello; readonly proof: CalledProof },
   ): void {
     const received = readProof(body);
-    if (received === undefined) return this.hangUp("it sends no proof of the secret");
+    if (received === undefined) return this.disconnect("it sends no proof of the secret");
     this.answer(hello, proof.accepts(received) ? answerHello(hello, this.options) : OTHER_SECRET);
   }
 
   private answer(hello: Hello, answer: HelloAnswer): void {
     const bytes = frameOf((writer) => writeHelloAnswer(writer, answer));
     if ("refusal" in answer) {
-      if (answer.reason !== "passing")
+      if (answer.reason !== "transient")
         this.options.onRefused(printable(hello.from.slice(0, ID_CHARACTERS_MAX)), {
           caller: this.caller,
           refusal: answer.refusal,
@@ -191,13 +191,13 @@ class IncomingConnection {
   private receiveFrame(body: Uint8Array, { from }: Hello): void {
     if (body[0] === PING) return this.receivePing(body);
     const problem = this.options.onFrame(from, body);
-    if (problem !== undefined) this.hangUp(problem);
+    if (problem !== undefined) this.disconnect(problem);
   }
 
   private receivePing(body: Uint8Array): void {
     const reader = new ByteReader(body.subarray(1), "uint32");
     const sentMs = reader.finite();
-    if (reader.wrong !== undefined) return this.hangUp("a ping is wrong");
+    if (reader.wrong !== undefined) return this.disconnect("a ping is wrong");
     this.pong(sentMs);
   }
 
@@ -208,7 +208,7 @@ class IncomingConnection {
   }
 
   private pong(sentMs: number): void {
-    if (++this.unsentPongs > UNSENT_PONGS_MAX) return this.hangUp("it doesn't read the answers to its pings");
+    if (++this.unsentPongs > UNSENT_PONGS_MAX) return this.disconnect("it doesn't read the answers to its pings");
     this.lastPong = { sentMs, writtenMs: performance.now() };
     const frame = frameOf((bytes) => {
       bytes.uint8(PONG);
@@ -217,7 +217,7 @@ class IncomingConnection {
     this.socket.write(frame, () => this.unsentPongs--);
   }
 
-  private hangUp(wrong: string): void {
+  private disconnect(wrong: string): void {
     const who = this.hello === undefined ? this.caller : `peer ${this.hello.from}`;
     this.options.log("warn", `closed the connection from ${who}: ${wrong}`);
     if (this.hello !== undefined) this.options.statistics.of(this.hello.from).receiveFailures++;

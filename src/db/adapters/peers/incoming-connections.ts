@@ -7,8 +7,8 @@ import { type IncomingOptions, receiveConnection } from "./incoming-connection.t
 /** Callers that have not said who they are, with those that speak HTTP. The oldest makes room. */
 const UNKNOWN_MAX = 64;
 
-const TELL_AGAIN_MS = 60_000;
-const TOLD_MAX = 100;
+const LOG_AGAIN_MS = 60_000;
+const LOGGED_MAX = 100;
 
 export interface PeerConnection {
   readonly from: NodeId;
@@ -31,7 +31,7 @@ export class IncomingConnections {
   private readonly unknown = new Set<net.Socket>();
   private readonly newest = new Map<string, PeerConnection>();
   /** Refusals that were logged, and when. */
-  private readonly told = new Map<string, number>();
+  private readonly logged = new Map<string, number>();
 
   constructor(options: IncomingConnectionsOptions) {
     this.options = options;
@@ -68,7 +68,7 @@ export class IncomingConnections {
 
   private greeted(connection: PeerConnection): void {
     const { socket } = connection;
-    const place = placeOf(connection);
+    const place = keyOf(connection);
     this.unknown.delete(socket);
     this.newest.get(place)?.socket.destroy();
     this.newest.set(place, connection);
@@ -84,13 +84,13 @@ export class IncomingConnections {
   private refused(from: NodeId, { caller, refusal }: { readonly caller: string; readonly refusal: string }): void {
     const said = `${from}: ${refusal}`;
     const now = performance.now();
-    for (const [text, toldMs] of this.told) if (now - toldMs > TELL_AGAIN_MS) this.told.delete(text);
-    if (this.told.has(said) || this.told.size >= TOLD_MAX) return;
-    this.told.set(said, now);
+    for (const [text, loggedMs] of this.logged) if (now - loggedMs > LOG_AGAIN_MS) this.logged.delete(text);
+    if (this.logged.has(said) || this.logged.size >= LOGGED_MAX) return;
+    this.logged.set(said, now);
     this.options.log("warn", `refused a connection from ${caller}, member ${said}`);
   }
 }
 
-function placeOf({ lane, from }: Pick<Hello, "lane" | "from">): string {
+function keyOf({ lane, from }: Pick<Hello, "lane" | "from">): string {
   return `${lane} ${from}`;
 }

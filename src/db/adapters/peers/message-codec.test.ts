@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { ByteWriter, Prng } from "../../../base/index.ts";
 import { type Membership, membershipOf } from "../../../raft/index.ts";
 import { type PeerMessage, REFUSALS_BY_LEADER } from "../../replica/index.ts";
-import { FrameReader, FrameWriter } from "./frames.ts";
+import { PeerFrameReader, PeerFrameWriter } from "./frames.ts";
 import { decodeMessage, encodeMessage } from "./message-codec.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 1);
@@ -275,7 +275,7 @@ test("what breaks a rule of its type is refused", () => {
 test(`frames are found however they are cut; a flipped bit is noticed (KEELSON_SEED=${seed})`, () => {
   const random = new Prng(`${seed}/frames`);
   for (let run = 0; run < 200; run++) {
-    const writer = new FrameWriter();
+    const writer = new PeerFrameWriter();
     const bodies = Array.from({ length: random.integer({ from: 1, to: 12 }) }, () => {
       const body = Buffer.alloc(
         random.chance(0.1) ? random.integer({ from: 8000, to: 90_000 }) : random.integer({ from: 4, to: 200 }),
@@ -290,7 +290,7 @@ test(`frames are found however they are cut; a flipped bit is noticed (KEELSON_S
     const isDamaged = random.chance(0.5);
     const at = random.integer({ from: 0, to: stream.length - 1 });
     if (isDamaged) stream[at] = (stream[at] ?? 0) ^ (1 << random.integer({ from: 0, to: 7 }));
-    const reader = new FrameReader();
+    const reader = new PeerFrameReader();
     const found: Uint8Array[] = [];
     for (let from = 0; from < stream.length; ) {
       const to = from + random.integer({ from: 1, to: random.chance(0.5) ? 10 : 70_000 });
@@ -311,7 +311,7 @@ test(`frames are found however they are cut; a flipped bit is noticed (KEELSON_S
 });
 
 test("a frame that is larger than allowed is refused before its bytes are waited for", () => {
-  const reader = new FrameReader({ bodyBytesMax: 100 });
+  const reader = new PeerFrameReader({ bodyBytesMax: 100 });
   assert.deepEqual(reader.push(Buffer.from([101, 0, 0, 0, 1, 2, 3, 4])), []);
   assert.match(reader.wrong ?? "", /a frame of 101 bytes; at most 100/);
 });

@@ -4,9 +4,9 @@ import { ByteReader } from "../../../base/index.ts";
 import type { NodeId } from "../../../raft/index.ts";
 import type { PeerMessage } from "../../replica/index.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
-import { isRefused, limitConnecting, problemOf } from "./connecting.ts";
+import { isConnectionRefused, limitConnecting, problemOf } from "./connecting.ts";
 import type { FrameBudget } from "./frame-budget.ts";
-import { bodyOf, FrameReader, frameOf, HEAD_BYTES } from "./frames.ts";
+import { bodyOf, FRAME_OVERHEAD_BYTES, frameOf, PeerFrameReader } from "./frames.ts";
 import {
   BOTH_WAYS_VERSION,
   type Challenge,
@@ -48,7 +48,7 @@ const SILENCE: Readonly<Record<LaneName, string>> = {
 };
 
 /** The peer is starting, or is checking who this member is: it will accept a later attempt. */
-const PASSING = new Error("refused for the moment");
+const TRANSIENT = new Error("refused for the moment");
 
 export interface LaneOptions extends SendQueueOptions {
   readonly clusterId: bigint;
@@ -88,7 +88,7 @@ export class OutgoingLane {
   private socket: net.Socket | undefined;
   private returnPath: ReturnPath | undefined;
   /** The connection that the last messages were written to. */
-  private lastWay: net.Socket | undefined;
+  private lastRoute: net.Socket | undefined;
   private retry: NodeJS.Timeout | undefined;
   private watch: NodeJS.Timeout | undefined;
   private backoffMs = FIRST_BACKOFF_MS;
@@ -119,7 +119,7 @@ export class OutgoingLane {
 
   /** Whether messages are dropped: there is no connection, and none is being made at the moment. */
   get isDown(): boolean {
-    return this.way() === undefined && this.state !== "connecting";
+    return this.route() === undefined && this.state !== "connecting";
   }
 
   /** The peer has a new address. */
@@ -153,14 +153,14 @@ export class OutgoingLane {
   /** Queues a message for `flush`; drops it if there is no connection, or no room. */
   add(message: PeerMessage): void {
     if (this.isDown) this.options.statistics.droppedMessages++;
-    else this.queue.add(message, this.way()?.writableLength ?? 0);
+    else this.queue.add(message, this.route()?.writableLength ?? 0);
   }
 
   /** Sends the queue in one write. While the connection is being made, the queue waits. */
   flush(): void {
-    const socket = this.way();
+    const socket = this.route();
     if (this.queue.isEmpty || socket === undefined) return;
-    this.lastWay = socket;
+    this.lastRoute = socket;
     this.queue.writeTo(socket);
   }
 
@@ -184,9 +184,9 @@ export class OutgoingLane {
   }
 
   /** Entries stay on the peer's connection once they have begun there: on another one they would overtake, be refused, and be sent again. */
-  private way(): net.Socket | undefined {
+  private route(): net.Socket | undefined {
     const path = this.returnPath;
-    const stays = path?.lane === "bulk" && path.socket === this.lastWay && path.activeSince !== undefined;
+    const stays = path?.lane === "bulk" && path.socket === this.lastRoute && path.activeSince !== undefined;
     return this.state === "ready" && !stays ? this.socket : path?.socket;
   }
 
@@ -196,7 +196,7 @@ export class OutgoingLane {
     if (address === undefined) return this.waitAndRetry();
     this.called = address;
     this.state = "connecting";
-    const reader = new FrameReader();
+    const reader = new PeerFrameReader();
     const socket = this.options.sockets.connect(address, () => this.sayHello(socket));
     const liftLimit = limitConnecting(socket, address);
     this.socket = socket;
@@ -212,8 +212,8 @@ export class OutgoingLane {
       if (reader.wrong !== undefined) socket.destroy(new Error(reader.wrong));
     });
     socket.on("error", (error) => {
-      problem = error === PASSING ? undefined : problemOf(error);
-      if (!isRefused(error)) return;
+      problem = error === TRANSIENT ? undefined : problemOf(error);
+      if (!isConnectionRefused(error)) return;
       this.backoffMs = Math.min(this.backoffMs, REFUSED_BACKOFF_MS_MAX);
       if (address === this.reached) this.options.onRefused?.();
     });
@@ -245,11 +245,13 @@ export class OutgoingLane {
     if (challenge !== undefined) return this.prove(socket, challenge);
     const answer = readHelloAnswer(body);
     if (answer === undefined) return void socket.destroy(new Error("it answers in another protocol"));
-    const isDoubtful = this.greeting?.proof?.isDoubtful === true;
-    if (isDoubtful && !("refusal" in answer)) return void socket.destroy(new Error(NO_PROOF));
+    const isUnverified = this.greeting?.proof?.isUnverified === true;
+    if (isUnverified && !("refusal" in answer)) return void socket.destroy(new Error(NO_PROOF));
     if ("refusal" in answer) {
-      if (answer.reason === "removed" && !isDoubtful) this.options.onRemoved();
-      return void socket.destroy(answer.reason === "passing" ? PASSING : new Error(`it refuses: ${answer.refusal}`));
+      if (answer.reason === "removed" && !isUnverified) this.options.onRemoved();
+      return void socket.destroy(
+        answer.reason === "transient" ? TRANSIENT : new Error(`it refuses: ${answer.refusal}`),
+      );
     }
     liftLimit();
     this.version = answer.version;
@@ -261,7 +263,7 @@ export class OutgoingLane {
     const answer = hello && proof?.answer(challenge, hello);
     if (answer === undefined) return void socket.destroy(new Error(OTHER_SECRET));
     if (proof?.isProven === false)
-      this.tell("warn", `peer ${this.options.to}: ${OTHER_SECRET}. It is accepted because of --peer-allow-insecure`);
+      this.logOnce("warn", `peer ${this.options.to}: ${OTHER_SECRET}. It is accepted because of --peer-allow-insecure`);
     socket.write(frameOf((bytes) => writeProof(bytes, answer)));
   }
 
@@ -279,7 +281,7 @@ export class OutgoingLane {
     this._readySince = performance.now();
     this.settling = setTimeout(() => this.settled(), STEADY_MS);
     this.options.onVersion(this.version);
-    if (lane === "urgent") this.tell("info", `connected to peer ${to} at ${otherEnd(socket)} (${ETCD_CONNECTED})`);
+    if (lane === "urgent") this.logOnce("info", `connected to peer ${to} at ${otherEnd(socket)} (${ETCD_CONNECTED})`);
     const silence = new SilenceWatch(this.version);
     this.silence = silence;
     this.watch = setInterval(() => this.ping(socket, silence), this.options.pingIntervalMs);
@@ -306,7 +308,7 @@ export class OutgoingLane {
 
   private receive(socket: net.Socket, body: Uint8Array): void {
     if (body[0] === PONG || this.version < BOTH_WAYS_VERSION) return this.receivePong(socket, body);
-    this.options.statistics.receivedBytes += HEAD_BYTES + body.length;
+    this.options.statistics.receivedBytes += FRAME_OVERHEAD_BYTES + body.length;
     const problem = this.options.onFrame(body);
     if (problem !== undefined) socket.destroy(new Error(problem));
   }
@@ -331,7 +333,7 @@ export class OutgoingLane {
     if (wasReady) this.options.onEnded?.();
     statistics.sendFailures++;
     if (problem !== undefined)
-      this.tell("warn", `${wasReady ? "lost the connection to" : "cannot connect to"} peer ${to}: ${problem}`);
+      this.logOnce("warn", `${wasReady ? "lost the connection to" : "cannot connect to"} peer ${to}: ${problem}`);
     if (wasSteady) this.connect();
     else this.waitAndRetry();
   }
@@ -345,7 +347,7 @@ export class OutgoingLane {
     this.queue.drop();
   }
 
-  private tell(level: "info" | "warn", text: string): void {
+  private logOnce(level: "info" | "warn", text: string): void {
     const { logged, log } = this.options;
     if (logged.has(text)) return;
     logged.add(text);

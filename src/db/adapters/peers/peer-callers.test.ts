@@ -16,7 +16,7 @@ import {
 import { Prng } from "../../../base/index.ts";
 import { NEWEST_VERSION } from "../../replica/index.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
-import { bodyOf, FrameReader, frameOf } from "./frames.ts";
+import { bodyOf, frameOf, PeerFrameReader } from "./frames.ts";
 import { type Opening, PING, PREAMBLE, readChallenge, writeHello, writeHelloAnswer, writeProof } from "./hello.ts";
 import { encodeMessage } from "./message-codec.ts";
 
@@ -25,7 +25,7 @@ const seed = process.env["KEELSON_SEED"] ?? "1";
 test("a peer of version 3 that can't be called gets entries over its only connection", async (t) => {
   const a = await start(t, "a", { clusterId: 1n });
   a.transport.setPeers(new Map([["b", [NOWHERE]]]));
-  const reader = new FrameReader();
+  const reader = new PeerFrameReader();
   const bodies: Uint8Array[] = [];
   callAs(t, a, 3).on("data", (bytes) => bodies.push(...reader.push(bytes)));
   await until("it is accepted", () => bodies.length === 1);
@@ -187,7 +187,7 @@ async function challenged({ url }: Member, random: Prng) {
     isBound: random.chance(0.5),
   });
   socket.write(Buffer.concat([PREAMBLE, hello]));
-  const reader = new FrameReader();
+  const reader = new PeerFrameReader();
   let body: Uint8Array | undefined;
   while (body === undefined) [body] = reader.push((await once(socket, "data"))[0]);
   const challenge = readChallenge(body);

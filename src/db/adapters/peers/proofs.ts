@@ -27,7 +27,7 @@ export class CallerProof {
   }
 
   /** The called member may be an impostor. */
-  get isDoubtful(): boolean {
+  get isUnverified(): boolean {
     return this.#secret.isRequired && !this.#isProven;
   }
 
@@ -35,7 +35,7 @@ export class CallerProof {
   answer({ random, proof }: Challenge, hello: Uint8Array): Uint8Array | undefined {
     const parts = [hello, random, channelOf(this.#socket, this.opening)];
     this.#isProven = this.#secret.isProven(proof, { role: "called", parts });
-    return this.isDoubtful ? undefined : this.#secret.prove({ role: "caller", parts });
+    return this.isUnverified ? undefined : this.#secret.prove({ role: "caller", parts });
   }
 }
 

@@ -2,7 +2,7 @@
 import type net from "node:net";
 import type { NodeId } from "../../../raft/index.ts";
 import type { PeerMessage } from "../../replica/index.ts";
-import { FRAME_BYTES_MAX, FrameWriter } from "./frames.ts";
+import { FRAME_BYTES_MAX, PeerFrameWriter } from "./frames.ts";
 import { encodeMessage } from "./message-codec.ts";
 import type { PeerStatistics } from "./statistics.ts";
 
@@ -16,7 +16,7 @@ export interface SendQueueOptions {
 
 export class SendQueue {
   private readonly options: SendQueueOptions;
-  private readonly frames = new FrameWriter();
+  private readonly frames = new PeerFrameWriter();
   private framesAdded = 0;
 
   constructor(options: SendQueueOptions) {

@@ -56,7 +56,7 @@ export function otherEnd({ remoteAddress, remotePort }: net.Socket): string {
 }
 
 /** The address in a peer URL ("http://host:port", "https://host:port" or "unix:///path"); undefined if there is none that this program can call. */
-export function addressOf(url: string): Address | undefined {
+export function peerAddressOf(url: string): Address | undefined {
   const [, socketFile] = /^unix:\/\/(.+)$/.exec(url) ?? [];
   if (socketFile !== undefined) return { host: "", port: 0, socketFile };
   if (!URL.canParse(url)) return undefined;

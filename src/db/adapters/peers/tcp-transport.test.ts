@@ -129,8 +129,8 @@ test("what doesn't fit into the queue is dropped and counted", async (t) => {
   const [a, b] = [await start(t, "a"), await start(t, "b")];
   a.transport.setPeers(new Map([["b", [b.url]]]));
   await connected(a, "b");
-  const piece = chunk("a", "b", 0);
-  a.transport.send(Array.from({ length: 1100 }, () => piece));
+  const message = chunk("a", "b", 0);
+  a.transport.send(Array.from({ length: 1100 }, () => message));
   const dropped = a.transport.statistics().get("b")?.droppedMessages ?? 0;
   assert.ok(dropped > 0 && dropped < 100, String(dropped));
 });

@@ -3,16 +3,16 @@ import type net from "node:net";
 import type { NodeId } from "../../../raft/index.ts";
 import type { PeerMessage } from "../../replica/index.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
-import { CommitNews } from "./commit-updates.ts";
+import { CommitUpdates } from "./commit-updates.ts";
 import { DeathWatch } from "./death-watch.ts";
 import { FrameBudget } from "./frame-budget.ts";
-import { LANES, type LaneName, type Refusal, tooOld } from "./hello.ts";
+import { type HelloRefusal, LANES, type LaneName, tooOld } from "./hello.ts";
 import { IncomingConnections } from "./incoming-connections.ts";
 import { decodeMessage } from "./message-codec.ts";
 import { OutgoingLane } from "./outgoing-lane.ts";
 import { lanesReturningOn, ReturnPath } from "./return-path.ts";
 import { PING_INTERVAL_MS, SILENT_PINGS_MAX } from "./silence-watch.ts";
-import { type Address, addressOf, type PeerSockets, TCP_SOCKETS } from "./sockets.ts";
+import { type Address, type PeerSockets, peerAddressOf, TCP_SOCKETS } from "./sockets.ts";
 import { type PeerStatistics, StatisticsByPeer } from "./statistics.ts";
 
 /** Well above the bytes that Raft keeps in flight to a follower. */
@@ -36,7 +36,7 @@ export interface TransportOptions {
   /** This member isn't ready yet: no peer is accepted. */
   readonly isStarting?: () => boolean;
   /** Why a member is refused; undefined: it isn't. Called when it connects, and at every setPeers. */
-  readonly refuses?: (from: NodeId) => Refusal | undefined;
+  readonly refuses?: (from: NodeId) => HelloRefusal | undefined;
   /** A peer says that this member was removed from the cluster. */
   readonly onRemoved?: () => void;
   /** A peer has connected, or answered. `version`: the newest that both support. Called before its first message. */
@@ -57,7 +57,7 @@ export interface TransportOptions {
 interface Peer {
   readonly urgent: OutgoingLane;
   readonly bulk: OutgoingLane;
-  readonly news: CommitNews;
+  readonly updates: CommitUpdates;
 }
 
 export class TcpTransport {
@@ -106,14 +106,14 @@ export class TcpTransport {
   setPeers(peers: ReadonlyMap<NodeId, readonly string[]>): void {
     for (const [id, peer] of this.peers) {
       if (peers.has(id)) continue;
-      peer.news.flush();
+      peer.updates.flush();
       peer.urgent.close();
       peer.bulk.close();
       this.peers.delete(id);
     }
     for (const [id, urls] of peers) {
       if (id === this.options.memberId) continue;
-      const addresses = urls.flatMap((url) => addressOf(url) ?? []);
+      const addresses = urls.flatMap((url) => peerAddressOf(url) ?? []);
       if (addresses.length === 0)
         this.options.log("warn", `none of the URLs of peer ${id} can be called: ${urls.join(", ") || "none"}`);
       const peer = this.peers.get(id);
@@ -144,7 +144,7 @@ export class TcpTransport {
         this.statisticsByPeer.of(message.to).droppedMessages++;
         continue;
       }
-      for (const due of peer.news.pass(message, now)) {
+      for (const due of peer.updates.pass(message, now)) {
         const lane = laneOf(peer, due);
         lane.add(due);
         lanes.add(lane);
@@ -164,8 +164,8 @@ export class TcpTransport {
 
   close(): void {
     for (const server of this.servers) server.close();
-    for (const { urgent, bulk, news } of this.peers.values()) {
-      news.flush();
+    for (const { urgent, bulk, updates } of this.peers.values()) {
+      updates.flush();
       urgent.close();
       bulk.close();
     }
@@ -218,7 +218,7 @@ export class TcpTransport {
     const peer: Peer = {
       urgent: new OutgoingLane(urgent, addresses, this.clusterVersion),
       bulk: new OutgoingLane(bulk, addresses, this.clusterVersion),
-      news: new CommitNews((message) => {
+      updates: new CommitUpdates((message) => {
         const lane = laneOf(peer, message);
         lane.add(message);
         lane.flush();
@@ -250,7 +250,7 @@ export class TcpTransport {
     const decoded = decodeMessage(body, { from, to: this.options.memberId });
     if ("wrong" in decoded) return decoded.wrong;
     this.statisticsByPeer.of(from).receivedMessages++;
-    if (WAITED_FOR.has(decoded.message.type)) this.peers.get(from)?.news.asked(performance.now());
+    if (WAITED_FOR.has(decoded.message.type)) this.peers.get(from)?.updates.asked(performance.now());
     return this.options.onMessage(decoded.message);
   }
 

@@ -10,7 +10,7 @@ import {
   Tokens,
 } from "../../../protocol/etcd/proto/index.ts";
 import { type AuthChange, PERMISSION_TYPES, type Permission, ROOT, type User } from "../../auth/index.ts";
-import { keyRange, spanOf } from "../../mvcc/index.ts";
+import { keyInterval, spanOf } from "../../mvcc/index.ts";
 import { authError, requireAuth } from "../access/authorization.ts";
 import { currentPrincipal } from "../access/caller.ts";
 import { issueJwt } from "../access/jwt.ts";
@@ -138,7 +138,7 @@ function known<Known>(found: Known | undefined, kind: "user" | "role"): Known {
 function givenPermission(permission: PermissionMessage | undefined): Permission {
   if (permission === undefined) throw new RpcError("invalid-argument", "etcdserver: permission not given");
   const type = PERMISSION_TYPES[permission.permType];
-  const { from, end } = spanOf(keyRange(permission.key, permission.rangeEnd));
+  const { from, end } = spanOf(keyInterval(permission.key, permission.rangeEnd));
   if (type === undefined || from === "" || from >= end)
     throw new RpcError("invalid-argument", "etcdserver: invalid auth management");
   return { type, key: permission.key, rangeEnd: permission.rangeEnd };

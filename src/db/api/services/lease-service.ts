@@ -1,9 +1,9 @@
 // etcdserverpb.Lease.
 import { randomBytes } from "node:crypto";
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
-import { MessageWriter } from "../../../base/index.ts";
+import { MessageWriter, type Steps } from "../../../base/index.ts";
 import { Lease, LeaseTimeToLiveResponseSchema } from "../../../protocol/etcd/proto/index.ts";
-import { checkLeaseGrant, isRefused, type Steps } from "../../mvcc/index.ts";
+import { checkLeaseGrant, isRefused } from "../../mvcc/index.ts";
 import { authError, refusalOnStream, requireAuth, requirePermission } from "../access/authorization.ts";
 import type { Caller } from "../access/caller.ts";
 import type { Member } from "../member.ts";

@@ -3,7 +3,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { LeaderResponseSchema } from "../../../protocol/etcd/proto/index.ts";
 import { readOf } from "../../auth/index.ts";
-import type { KeyValue, WatchEvent, WatchStream } from "../../mvcc/index.ts";
+import type { StoredKeyValue, WatcherEvent, WatchStream } from "../../mvcc/index.ts";
 import { requirePermission } from "../access/authorization.ts";
 import type { Member } from "../member.ts";
 import type { Call, Responses } from "../service.ts";
@@ -25,7 +25,7 @@ export async function observe(
   },
 ): Promise<void> {
   const events = new Events(member, call);
-  const tell = async (kv: KeyValue, revision: number): Promise<void> => {
+  const tell = async (kv: StoredKeyValue, revision: number): Promise<void> => {
     requirePermission(member, call, readOf(kv)); // it may have been revoked meanwhile
     responses.send({ header: headerOf(member, revision), kv: keyValueMessage(kv) });
     await responses.drain();
@@ -71,7 +71,7 @@ class Events {
   }: {
     readonly prefix: Uint8Array;
     readonly from: number;
-  }): Promise<KeyValue | undefined> {
+  }): Promise<StoredKeyValue | undefined> {
     const events = this.of({ key: prefix, rangeEnd: endOf(prefix), from });
     for await (const { type, kv } of events) if (type === "put") return kv;
     return undefined;
@@ -86,7 +86,7 @@ class Events {
     readonly key: Uint8Array;
     readonly rangeEnd?: Uint8Array;
     readonly from: number;
-  }): AsyncGenerator<WatchEvent, void, undefined> {
+  }): AsyncGenerator<WatcherEvent, void, undefined> {
     const stream = this.member.watchable.openStream({ onResponses: () => this.wake() });
     this.stream = stream;
     stream.watch({ key, startRevision: from, ...(rangeEnd !== undefined && { rangeEnd }) });

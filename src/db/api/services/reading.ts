@@ -1,6 +1,7 @@
 // Reads from the store that may take long.
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { Refused, Steps, Store } from "../../mvcc/index.ts";
+import type { Steps } from "../../../base/index.ts";
+import type { Refused, Store } from "../../mvcc/index.ts";
 import type { Member } from "../member.ts";
 import type { Call } from "../service.ts";
 import { inTurns } from "../time-slice.ts";

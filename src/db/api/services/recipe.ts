@@ -3,7 +3,7 @@
 
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import { readOf } from "../../auth/index.ts";
-import type { Compare, KeyValue, RequestOp, TxnRequest } from "../../mvcc/index.ts";
+import type { Compare, RequestOp, StoredKeyValue, TxnRequest } from "../../mvcc/index.ts";
 import { requirePermission } from "../access/authorization.ts";
 import type { Caller } from "../access/caller.ts";
 import type { Member } from "../member.ts";
@@ -58,7 +58,7 @@ export function findKey(
     maxCreateRevision = 0,
   }: { readonly prefix: Uint8Array; readonly order: "oldest" | "youngest"; readonly maxCreateRevision?: number },
   caller: Caller,
-): KeyValue | undefined {
+): StoredKeyValue | undefined {
   const request = {
     key: prefix,
     rangeEnd: endOf(prefix),
@@ -72,7 +72,11 @@ export function findKey(
 }
 
 /** The same, linearizable. */
-export async function findOldest(member: Member, prefix: Uint8Array, caller: Caller): Promise<KeyValue | undefined> {
+export async function findOldest(
+  member: Member,
+  prefix: Uint8Array,
+  caller: Caller,
+): Promise<StoredKeyValue | undefined> {
   await member.linearize();
   return findKey(member, { prefix, order: "oldest" }, caller);
 }
@@ -130,7 +134,7 @@ export async function waitForOlder(
   { prefix, place, what }: { readonly prefix: Uint8Array; readonly place: Place; readonly what: "election" | "mutex" },
   call: Call,
 ): Promise<void> {
-  const older = (): KeyValue | undefined =>
+  const older = (): StoredKeyValue | undefined =>
     findKey(member, { prefix, order: "youngest", maxCreateRevision: place.createRevision - 1 }, call);
   try {
     for (let key = older()?.key; key !== undefined && isHeld(member, place); key = older()?.key)

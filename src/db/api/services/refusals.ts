@@ -1,9 +1,9 @@
 // The datastore's refusals, with the texts that clients match.
 
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
-import type { Refusal, Refused } from "../../mvcc/index.ts";
+import type { Refused, StoreRefusal } from "../../mvcc/index.ts";
 
-const REFUSALS: Readonly<Record<Refusal, readonly [code: RpcCode, text: string]>> = {
+const REFUSALS: Readonly<Record<StoreRefusal, readonly [code: RpcCode, text: string]>> = {
   compacted: ["out-of-range", "etcdserver: mvcc: required revision has been compacted"],
   "future-revision": ["out-of-range", "etcdserver: mvcc: required revision is a future revision"],
   "key-not-found": ["invalid-argument", "etcdserver: key not found"],

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { ABSENT, type KeyValue } from "../key-value.ts";
+import { ABSENT, type StoredKeyValue } from "../key-value.ts";
 import { RecordCache } from "./record-cache.ts";
 
-const record = (bytes: number): KeyValue => ({ ...ABSENT, value: new Uint8Array(bytes) });
+const record = (bytes: number): StoredKeyValue => ({ ...ABSENT, value: new Uint8Array(bytes) });
 
 test("a record is found under its revision, and under no other", () => {
   const cache = new RecordCache();

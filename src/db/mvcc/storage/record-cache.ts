@@ -1,5 +1,5 @@
 // A cache of recent records, decoded: reading one from the engine takes ten times as long.
-import type { KeyValue } from "../key-value.ts";
+import type { StoredKeyValue } from "../key-value.ts";
 import type { Revision } from "../revision.ts";
 
 /** Estimated memory of a record besides its key and value. */
@@ -14,15 +14,15 @@ const SUBS_MAX = 4096;
  */
 export class RecordCache {
   private readonly bytesMax: number;
-  private young = new Map<number, KeyValue>();
-  private old = new Map<number, KeyValue>();
+  private young = new Map<number, StoredKeyValue>();
+  private old = new Map<number, StoredKeyValue>();
   private youngBytes = 0;
 
   constructor({ bytesMax = BYTES_MAX }: { readonly bytesMax?: number } = {}) {
     this.bytesMax = bytesMax;
   }
 
-  get({ main, sub }: Revision): KeyValue | undefined {
+  get({ main, sub }: Revision): StoredKeyValue | undefined {
     if (sub >= SUBS_MAX) return undefined;
     const number = main * SUBS_MAX + sub;
     const young = this.young.get(number);
@@ -32,11 +32,11 @@ export class RecordCache {
     return old;
   }
 
-  set({ main, sub }: Revision, record: KeyValue): void {
+  set({ main, sub }: Revision, record: StoredKeyValue): void {
     if (sub < SUBS_MAX) this.keep(main * SUBS_MAX + sub, record);
   }
 
-  private keep(number: number, record: KeyValue): void {
+  private keep(number: number, record: StoredKeyValue): void {
     this.young.set(number, record);
     this.youngBytes += record.key.length + record.value.length + OVERHEAD_BYTES;
     if (2 * this.youngBytes <= this.bytesMax) return;

@@ -3,14 +3,14 @@
 // A revision is delivered as a whole, and one deletion can have a million events. As objects they would take half a gigabyte of the heap,
 // and each pass over them would block the event loop. So only the first of the revision are kept as objects, however many watchers
 // divide them. The others are encoded as they are read: a deleted key then takes its length plus 10 bytes, outside the heap.
-import type { EncodedEvents, EventsEncoder, EventsResponse, WatchEvent } from "./watch.ts";
+import type { EncodedEvents, EventsEncoder, EventsResponse, WatcherEvent } from "./watch.ts";
 
 /** A revision is long once this many of its events have been read. */
 export const LONG_REVISION_EVENTS = 1000;
 
 export class GatheredEvents {
   private readonly encode: EventsEncoder | undefined;
-  private readonly events: WatchEvent[] = [];
+  private readonly events: WatcherEvent[] = [];
   private rest: EncodedEvents[] | undefined;
 
   /** Without `encode`, all events are kept as objects. */
@@ -18,7 +18,7 @@ export class GatheredEvents {
     this.encode = encode;
   }
 
-  add(events: readonly WatchEvent[], { isLong }: { readonly isLong: boolean }): void {
+  add(events: readonly WatcherEvent[], { isLong }: { readonly isLong: boolean }): void {
     if (this.encode === undefined || !isLong) {
       for (const event of events) this.events.push(event);
     } else {

@@ -1,12 +1,12 @@
 // The changes of the past, read back from the records, for watchers that were not there when they happened.
 import { textOf } from "../bytes.ts";
-import { decodeKeyValue, type KeyValue } from "../key-value.ts";
+import { decodeKeyValue, type StoredKeyValue } from "../key-value.ts";
 import type { KeyEvent } from "../requests.ts";
 import { isTombstone, type Revision, revisionKey, revisionOf } from "../revision.ts";
 import { fetch, type StoreState } from "../store-state.ts";
 
 /** No portion goes on after so many bytes. */
-const PORTION_BYTES = 1_048_576;
+const CHUNK_BYTES = 1_048_576;
 
 /** All changes of one revision, in order. */
 export interface RevisionEvents {
@@ -15,7 +15,7 @@ export interface RevisionEvents {
 }
 
 /** A part of the history. */
-export interface HistoryPortion {
+export interface HistoryChunk {
   readonly revisions: readonly RevisionEvents[];
   /** Where the next portion begins, maybe within the last of `revisions`; undefined at the end. */
   readonly next: Revision | undefined;
@@ -34,9 +34,9 @@ export function* eventsBetween(
 export function readHistory(
   { buffer }: StoreState,
   { from, to, eventsMax }: { readonly from: Revision; readonly to: number; readonly eventsMax: number },
-): HistoryPortion {
+): HistoryChunk {
   const revisions: { readonly revision: number; readonly events: KeyEvent[] }[] = [];
-  let [left, bytesLeft] = [eventsMax, eventsMax < Number.POSITIVE_INFINITY ? PORTION_BYTES : eventsMax];
+  let [left, bytesLeft] = [eventsMax, eventsMax < Number.POSITIVE_INFINITY ? CHUNK_BYTES : eventsMax];
   const bounds = { from: revisionKey(from), to: revisionKey({ main: to + 1, sub: 0 }) };
   for (const [row, record] of buffer.range("key", bounds)) {
     const at = revisionOf(row);
@@ -57,7 +57,7 @@ export function readHistory(
  * The version of the event's key before it; undefined if there was none, or compaction has removed it. A put that creates its key has
  * none, even where the same transaction deleted the key before.
  */
-export function previousOf(state: StoreState, { type, kv }: KeyEvent): KeyValue | undefined {
+export function previousOf(state: StoreState, { type, kv }: KeyEvent): StoredKeyValue | undefined {
   if (type === "put" && kv.createRevision === kv.modRevision) return undefined;
   const before = kv.modRevision - 1;
   if (before < state.compactRevision) return undefined;

@@ -7,7 +7,7 @@ import { inRange } from "../key-index.ts";
 import { ABSENT } from "../key-value.ts";
 import type { KeyEvent } from "../requests.ts";
 import { SyncedWatchers } from "./synced-watchers.ts";
-import { type Wishes, wantsType } from "./watch.ts";
+import { type WatchFilter, wantsType } from "./watch.ts";
 
 const eventOf = (key: string, type: KeyEvent["type"]): KeyEvent => ({ type, kv: { ...ABSENT, key: bytesOf(key) } });
 
@@ -15,7 +15,7 @@ test("each watcher gets exactly the events that it wants, in order", () => {
   const prng = new Prng(1);
   const anyKey = (): string => prng.pick([..."abcdef"]);
   for (let round = 0; round < 500; round++) {
-    const index = new SyncedWatchers<Wishes>();
+    const index = new SyncedWatchers<WatchFilter>();
     const watchers = Array.from({ length: 8 }, () => ({
       range: { from: anyKey(), to: prng.chance(0.3) ? undefined : anyKey() },
       request: { key: bytesOf(""), noPut: prng.chance(0.2), noDelete: prng.chance(0.2) },
@@ -24,8 +24,8 @@ test("each watcher gets exactly the events that it wants, in order", () => {
     const events = Array.from({ length: 1 + (round % 4) }, () =>
       eventOf(anyKey(), prng.pick(["put", "delete"] as const)),
     );
-    const told = new Map<Wishes, readonly KeyEvent[]>();
-    index.forConcerned(events, (watcher, wanted) => told.set(watcher, wanted));
+    const told = new Map<WatchFilter, readonly KeyEvent[]>();
+    index.forMatching(events, (watcher, wanted) => told.set(watcher, wanted));
     for (const watcher of watchers) {
       const wanted = events.filter(
         ({ type, kv }) => inRange(watcher.range, textOf(kv.key)) && wantsType(watcher.request, type),
@@ -36,7 +36,7 @@ test("each watcher gets exactly the events that it wants, in order", () => {
 });
 
 test("a range that contains all events of a deletion, or none, is looked at once", () => {
-  const index = new SyncedWatchers<Wishes>();
+  const index = new SyncedWatchers<WatchFilter>();
   let looks = 0;
   for (const range of [
     { from: "a", to: "b" },
@@ -54,7 +54,7 @@ test("a range that contains all events of a deletion, or none, is looked at once
   looks = 0;
   const events = Array.from({ length: 500 }, (_, at) => eventOf(`k${at}`, "delete"));
   const told: unknown[] = [];
-  index.forConcerned(events, (_, wanted) => told.push(wanted));
+  index.forMatching(events, (_, wanted) => told.push(wanted));
   assert.equal(told.length, 1);
   assert.equal(told[0], events);
   assert.equal(looks, 3);

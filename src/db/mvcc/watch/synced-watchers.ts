@@ -2,12 +2,12 @@
 import { END_OF_KEYS, type KeyText, textOf } from "../bytes.ts";
 import { inRange } from "../key-index.ts";
 import type { KeyEvent } from "../requests.ts";
-import { type Wishes, wantsType } from "./watch.ts";
+import { type WatchFilter, wantsType } from "./watch.ts";
 
 const NO_EVENTS: readonly KeyEvent[] = [];
 
 /** Watchers of a single key are found by the key; those of ranges are all checked. */
-export class SyncedWatchers<Watcher extends Wishes> {
+export class SyncedWatchers<Watcher extends WatchFilter> {
   private readonly ofKeys = new Map<KeyText, Set<Watcher>>();
   private readonly ofRanges = new Set<Watcher>();
 
@@ -46,13 +46,13 @@ export class SyncedWatchers<Watcher extends Wishes> {
     this.ofKeys.clear();
   }
 
-  /** Calls `tell` for each watcher that wants some of `events`, with those events in order; with `events` itself if it wants all. `tell` may delete the watcher. */
-  forConcerned(events: readonly KeyEvent[], tell: (watcher: Watcher, wanted: readonly KeyEvent[]) => void): void {
+  /** Calls `notify` for each watcher that wants some of `events`, with those events in order; with `events` itself if it wants all. `notify` may delete the watcher. */
+  forMatching(events: readonly KeyEvent[], notify: (watcher: Watcher, wanted: readonly KeyEvent[]) => void): void {
     if (this.ofKeys.size === 0 && this.ofRanges.size === 0) return;
     const [first] = events;
     if (events.length === 1 && first !== undefined) {
       // All watchers of a single event share one array. watch-encoding.ts recognizes it, and encodes the event once.
-      this.forEach(first, (watcher) => tell(watcher, events));
+      this.forEach(first, (watcher) => notify(watcher, events));
       return;
     }
     const keyed = events.map((event) => ({ event, key: textOf(event.kv.key) }));
@@ -61,11 +61,11 @@ export class SyncedWatchers<Watcher extends Wishes> {
       for (const watcher of this.ofKeys.get(key) ?? [])
         if (wantsType(watcher.request, event.type)) note(ofKeys, watcher, event);
     }
-    for (const [watcher, wanted] of ofKeys) tell(watcher, wanted.length === events.length ? events : wanted);
+    for (const [watcher, wanted] of ofKeys) notify(watcher, wanted.length === events.length ? events : wanted);
     const wantedBy = selectorOf(events, keyed);
     for (const watcher of this.ofRanges) {
       const wanted = wantedBy(watcher);
-      if (wanted.length > 0) tell(watcher, wanted.length === events.length ? events : wanted);
+      if (wanted.length > 0) notify(watcher, wanted.length === events.length ? events : wanted);
     }
   }
 
@@ -85,7 +85,7 @@ export class SyncedWatchers<Watcher extends Wishes> {
 function selectorOf(
   events: readonly KeyEvent[],
   keyed: readonly { readonly event: KeyEvent; readonly key: KeyText }[],
-): (watcher: Wishes) => readonly KeyEvent[] {
+): (watcher: WatchFilter) => readonly KeyEvent[] {
   let [lowest, highest] = [END_OF_KEYS, ""];
   for (const { key } of keyed) {
     if (key < lowest) lowest = key;
@@ -101,8 +101,8 @@ function selectorOf(
   };
 }
 
-function note<Watcher>(concerned: Map<Watcher, KeyEvent[]>, watcher: Watcher, event: KeyEvent): void {
-  const wanted = concerned.get(watcher);
-  if (wanted === undefined) concerned.set(watcher, [event]);
+function note<Watcher>(matching: Map<Watcher, KeyEvent[]>, watcher: Watcher, event: KeyEvent): void {
+  const wanted = matching.get(watcher);
+  if (wanted === undefined) matching.set(watcher, [event]);
   else wanted.push(event);
 }

@@ -1,6 +1,6 @@
 // The requests and responses of watchers, as data.
-import type { KeyRange } from "../key-index.ts";
-import type { KeyValue } from "../key-value.ts";
+import type { KeyInterval } from "../key-index.ts";
+import type { StoredKeyValue } from "../key-value.ts";
 import type { KeyEvent, Refused } from "../requests.ts";
 
 export interface WatchRequest {
@@ -20,9 +20,9 @@ export type WatchCreated =
   | Refused
   | { readonly refused: "duplicate-watch-id" | "empty-range" };
 
-export interface WatchEvent extends KeyEvent {
+export interface WatcherEvent extends KeyEvent {
   /** The version before, if it was requested, exists and isn't compacted. */
-  readonly prevKv?: KeyValue;
+  readonly prevKv?: StoredKeyValue;
 }
 
 /** Consecutive events, in the form in which their stream sends them. */
@@ -32,7 +32,7 @@ export interface EncodedEvents {
 }
 
 /** Gets the same array for all watchers that want the same events. */
-export type EventsEncoder = (events: readonly WatchEvent[]) => readonly EncodedEvents[];
+export type EventsEncoder = (events: readonly WatcherEvent[]) => readonly EncodedEvents[];
 
 /** "compacted": the watcher has ended, because what it needs next is gone. "progress": everything up to `revision` was delivered. */
 export type WatchResponse =
@@ -43,7 +43,7 @@ export type WatchResponse =
       readonly revision: number;
       /** The store's revision when they were read, for the header. */
       readonly storeRevision: number;
-      readonly events: readonly WatchEvent[];
+      readonly events: readonly WatcherEvent[];
       /** The events after `events`, in a long revision. Only on a stream that has an EventsEncoder. */
       readonly rest?: readonly EncodedEvents[];
       /** More events of the same revision follow. */
@@ -56,8 +56,8 @@ export type WatchResponse =
 export type EventsResponse = Extract<WatchResponse, { readonly type: "events" }>;
 
 /** What a watcher wants. */
-export interface Wishes {
-  readonly range: KeyRange;
+export interface WatchFilter {
+  readonly range: KeyInterval;
   readonly request: WatchRequest;
 }
 
@@ -76,7 +76,7 @@ export function watchResponseBytes(response: WatchResponse): number {
   return bytes;
 }
 
-function watchEventBytes({ kv, prevKv }: WatchEvent): number {
+function watchEventBytes({ kv, prevKv }: WatcherEvent): number {
   return kv.key.length + kv.value.length + (prevKv?.value.length ?? 0) + EVENT_OVERHEAD_BYTES;
 }
 
@@ -85,7 +85,7 @@ export function fragmentResponse(
   { rest = [], ...response }: EventsResponse,
   bytesMax: number,
 ): readonly EventsResponse[] {
-  const pieces: WatchEvent[][] = [];
+  const pieces: WatcherEvent[][] = [];
   let bytes = Number.POSITIVE_INFINITY;
   for (const event of response.events) {
     const size = watchEventBytes(event);

@@ -7,10 +7,10 @@
 //   revision 8 puts "a"    1 and 2 are notified
 //   3 reads its queue      `syncWatchers` reads revisions 7 and 8 from the history for 3, which is then synced again
 
-import { type KeyRange, keyRange } from "../key-index.ts";
+import type { Steps } from "../../../base/index.ts";
+import { type KeyInterval, keyInterval } from "../key-index.ts";
 import type { Applied, Command, KeyEvent } from "../requests.ts";
 import type { Revision } from "../revision.ts";
-import type { Steps } from "../step-budget.ts";
 import type { ApplyingOptions, Store } from "../store.ts";
 import { GatheredEvents, LONG_REVISION_EVENTS } from "./gathered-events.ts";
 import type { RevisionEvents } from "./history.ts";
@@ -18,7 +18,7 @@ import { SyncedWatchers } from "./synced-watchers.ts";
 import {
   type EventsEncoder,
   type WatchCreated,
-  type WatchEvent,
+  type WatcherEvent,
   type WatchRequest,
   type WatchResponse,
   watchResponseBytes,
@@ -30,7 +30,7 @@ export const ALL_WATCHERS = -1;
 interface Watcher {
   readonly id: number;
   readonly stream: WatchStream;
-  readonly range: KeyRange;
+  readonly range: KeyInterval;
   readonly request: WatchRequest;
   /** Everything that it wants below this revision has been queued. */
   next: number;
@@ -63,7 +63,7 @@ export interface StreamOptions {
 }
 
 /** Figures for metrics. */
-export interface WatchFigures {
+export interface WatchMetrics {
   readonly streams: number;
   readonly watchers: number;
   /** Unsynced watchers. */
@@ -79,7 +79,7 @@ export class WatchableStore {
   private readonly unsynced = new Set<Watcher>();
   private readonly streams = new Set<WatchStream>();
   private readonly streamBytesMax: number;
-  private readonly withPrev = new WeakMap<readonly KeyEvent[], readonly WatchEvent[]>();
+  private readonly withPrev = new WeakMap<readonly KeyEvent[], readonly WatcherEvent[]>();
   /** A pass that has read only a part of a revision. */
   private begun: Pass | undefined;
   private _store: Store;
@@ -109,7 +109,7 @@ export class WatchableStore {
 
   private announce(applied: Applied, revisionBefore: number): Applied {
     if (applied.events.length > 0) this.notify(applied.events);
-    else if (this._store.revision > revisionBefore) this.leaveBehind();
+    else if (this._store.revision > revisionBefore) this.unsyncAll();
     return applied;
   }
 
@@ -124,13 +124,13 @@ export class WatchableStore {
     this.streams.delete(stream);
   }
 
-  figures(): WatchFigures {
-    const figures = { streams: this.streams.size, watchers: 0, behind: this.unsynced.size, pendingEvents: 0 };
+  metrics(): WatchMetrics {
+    const metrics = { streams: this.streams.size, watchers: 0, behind: this.unsynced.size, pendingEvents: 0 };
     for (const stream of this.streams) {
-      figures.watchers += stream.watchers;
-      figures.pendingEvents += stream.pendingEvents;
+      metrics.watchers += stream.watchers;
+      metrics.pendingEvents += stream.pendingEvents;
     }
-    return figures;
+    return metrics;
   }
 
   /**
@@ -143,11 +143,11 @@ export class WatchableStore {
 
   /** Continues with another store, received from the leader. The watchers read what they missed. */
   replaceStore(store: Store): void {
-    this.leaveBehind(this._store.revision + 1);
+    this.unsyncAll(this._store.revision + 1);
     this._store.replaced();
     this.begun = undefined;
     this._store = store;
-    this.noteRoom();
+    this.checkUnsynced();
   }
 
   /**
@@ -155,11 +155,11 @@ export class WatchableStore {
    * then, and whenever responses were taken.
    */
   syncWatchers(eventsMax: number): boolean {
-    const first = this.firstWithRoom();
+    const first = this.firstWritable();
     if (first === undefined) return true;
     if (first.next < this._store.compactRevision) this.endCompacted(first);
     else this.syncFrom(first, eventsMax);
-    return this.firstWithRoom() === undefined;
+    return this.firstWritable() === undefined;
   }
 
   /** For the stream: adds a watcher. */
@@ -168,12 +168,12 @@ export class WatchableStore {
       this.synced.add(watcher);
     } else {
       this.unsynced.add(watcher);
-      this.noteRoom();
+      this.checkUnsynced();
     }
   }
 
   /** For the stream: it may have room again. */
-  noteRoom(): void {
+  checkUnsynced(): void {
     if (this.unsynced.size > 0) this.behindListener();
   }
 
@@ -188,18 +188,18 @@ export class WatchableStore {
   }
 
   /** Makes all watchers unsynced from `revision` on: there are too many events to keep, or the store was replaced. */
-  private leaveBehind(revision = this._store.revision): void {
+  private unsyncAll(revision = this._store.revision): void {
     for (const watcher of this.synced.all()) {
       watcher.next = Math.max(watcher.next, revision);
       this.unsynced.add(watcher);
     }
     this.synced.clear();
-    this.noteRoom();
+    this.checkUnsynced();
   }
 
   private notify(events: readonly KeyEvent[]): void {
     const { revision } = this._store;
-    this.synced.forConcerned(events, (watcher, wanted) => {
+    this.synced.forMatching(events, (watcher, wanted) => {
       if (revision < watcher.next || this.deliver(watcher, wanted)) return;
       watcher.next = revision;
       this.synced.delete(watcher);
@@ -212,8 +212,8 @@ export class WatchableStore {
     watcher.stream.end(watcher.id, this._store.compactRevision);
   }
 
-  private firstWithRoom(): Watcher | undefined {
-    for (const watcher of this.unsynced) if (watcher.stream.hasRoom) return watcher;
+  private firstWritable(): Watcher | undefined {
+    for (const watcher of this.unsynced) if (watcher.stream.writable) return watcher;
     return undefined;
   }
 
@@ -224,7 +224,7 @@ export class WatchableStore {
     const { served, gathered } = pass;
     // A watcher that misses this part of a revision must not get the rest: it reads the whole revision again later.
     for (const watcher of served) {
-      if (this.unsynced.has(watcher) && watcher.stream.hasRoom) continue;
+      if (this.unsynced.has(watcher) && watcher.stream.writable) continue;
       served.delete(watcher);
       gathered.delete(watcher);
     }
@@ -249,7 +249,7 @@ export class WatchableStore {
     const served = new Set<Watcher>();
     const index = new SyncedWatchers<Watcher>();
     for (const watcher of this.unsynced) {
-      if (watcher.next < first.next || !watcher.stream.hasRoom) continue;
+      if (watcher.next < first.next || !watcher.stream.writable) continue;
       served.add(watcher);
       index.add(watcher);
     }
@@ -257,7 +257,7 @@ export class WatchableStore {
   }
 
   private gather({ served, index, gathered }: Pass, { revision, events }: RevisionEvents, length: Length): void {
-    index.forConcerned(events, (watcher, wanted) => {
+    index.forMatching(events, (watcher, wanted) => {
       if (!served.has(watcher) || watcher.next > revision) return;
       const own = gathered.get(watcher) ?? new GatheredEvents(watcher.stream.encode);
       gathered.set(watcher, own);
@@ -270,7 +270,7 @@ export class WatchableStore {
     const { revision: storeRevision } = this._store;
     for (const [watcher, { all }] of gathered) {
       const { id: watchId, stream } = watcher;
-      if (stream.hasRoom || isLong)
+      if (stream.writable || isLong)
         stream.push({ type: "events", watchId, revision, storeRevision, ...all, fragment: false });
       else {
         watcher.next = revision;
@@ -283,7 +283,7 @@ export class WatchableStore {
   /** Queues what a synced watcher wants of the newest revision. False: its stream has no room. */
   private deliver(watcher: Watcher, wanted: readonly KeyEvent[]): boolean {
     const { id: watchId, stream } = watcher;
-    if (!stream.hasRoom) return false;
+    if (!stream.writable) return false;
     const { revision } = this._store;
     const events = this.asRequested(watcher, wanted);
     stream.push({ type: "events", watchId, revision, storeRevision: revision, events, fragment: false });
@@ -291,7 +291,7 @@ export class WatchableStore {
   }
 
   /** Adds the previous versions if the watcher wants them. Watchers of the same array get the same result, so that it is encoded once. */
-  private asRequested({ request }: Watcher, events: readonly KeyEvent[]): readonly WatchEvent[] {
+  private asRequested({ request }: Watcher, events: readonly KeyEvent[]): readonly WatcherEvent[] {
     if (request.prevKv !== true) return events;
     const known = this.withPrev.get(events);
     if (known !== undefined) return known;
@@ -342,7 +342,7 @@ export class WatchStream {
     return this.queue.length > 0;
   }
 
-  get hasRoom(): boolean {
+  get writable(): boolean {
     return this.queuedBytes < this.bytesMax;
   }
 
@@ -350,7 +350,7 @@ export class WatchStream {
     const { startRevision = 0, watchId } = request;
     const { revision } = this.watchable.store;
     const key = request.key.length === 0 ? new Uint8Array(1) : request.key;
-    const range = keyRange(key, request.rangeEnd);
+    const range = keyInterval(key, request.rangeEnd);
     if (range.to !== undefined && range.from >= range.to) return { refused: "empty-range" };
     if (watchId !== undefined && this._watchers.has(watchId)) return { refused: "duplicate-watch-id" };
     if (startRevision < 0) return { refused: "compacted" };
@@ -385,7 +385,7 @@ export class WatchStream {
     if (taken.length === 0) return taken;
     this.queue = [];
     this.queuedBytes = 0;
-    this.watchable.noteRoom();
+    this.watchable.checkUnsynced();
     return taken;
   }
 

@@ -81,7 +81,7 @@ export class ClusterState {
   }
 
   /** Whether this node has its final place in the cluster: it votes, or is meant to stay a learner. */
-  hasPlace(node: NodeId): boolean {
+  hasFinalRole(node: NodeId): boolean {
     if (isVoter(this._membership, node)) return true;
     return this._membership.learners.includes(node) && !this.joining().includes(node);
   }

@@ -7,7 +7,7 @@
 //   add 2:            voters 1, learners 2, joining 2     member 1 continues alone, whether 2 ever starts or not
 //   2 has caught up:  voters 1 2                          one entry of Raft, which needs both to commit
 import { type LogIndex, members, type NodeId, type RaftNode, type Term } from "../../../raft/index.ts";
-import type { Shared } from "../context.ts";
+import type { ReplicaContext } from "../context.ts";
 import type { Proposals } from "../writes/proposals.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { PeerVersions } from "./cluster-version.ts";
@@ -26,7 +26,7 @@ export class LeaderMembership {
   /** The commit index at the last tick, if this replica led then. */
   private committedBefore: LogIndex = Number.POSITIVE_INFINITY;
 
-  constructor({ self, node, cluster }: Shared, proposals: Proposals) {
+  constructor({ self, node, cluster }: ReplicaContext, proposals: Proposals) {
     this.node = node;
     this.proposals = proposals;
     this.clusterOf = cluster;
@@ -54,9 +54,9 @@ export class LeaderMembership {
   /** Members count as soon as their addition is in the log, whether they have started or not. */
   raiseVersion(now: number): void {
     const { membership, term, commitIndex } = this.node;
-    const isUnderWay = this.raise.term === term && this.raise.index > commitIndex;
+    const isInFlight = this.raise.term === term && this.raise.index > commitIndex;
     const version = this.versions.common(members(membership));
-    if (isUnderWay || version <= this.clusterOf().version) return;
+    if (isInFlight || version <= this.clusterOf().version) return;
     if (!this.proposals.appendOwn({ type: "cluster-version", version }, now, { version })) return;
     this.raise = { term, index: this.node.lastIndex };
   }
@@ -64,9 +64,9 @@ export class LeaderMembership {
   /** Tried again at the next tick if the log has no room. Until it succeeds the cluster refuses every change of its members. */
   private writeFirstMembers(now: number): void {
     const { term, lastApplied } = this.node;
-    const isUnderWay = this.bootstrap.term === term && this.bootstrap.index > lastApplied;
+    const isInFlight = this.bootstrap.term === term && this.bootstrap.index > lastApplied;
     const members = this.clusterOf().unwrittenMembers;
-    if (isUnderWay || members.length === 0 || this.tookOverIn !== term) return;
+    if (isInFlight || members.length === 0 || this.tookOverIn !== term) return;
     if (!this.proposals.appendOwn({ type: "bootstrap", members }, now)) return;
     this.bootstrap = { term, index: this.node.lastIndex };
   }

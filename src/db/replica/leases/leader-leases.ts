@@ -17,7 +17,7 @@
 // With every new leader a lease of a day would get another day. So the leader regularly appends what is left of long leases (a checkpoint).
 
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
-import type { Lease, LeaseCheckpoint, LeaseId, LeaseTime, Store } from "../../mvcc/index.ts";
+import type { Lease, LeaseCheckpoint, LeaseId, LeaseTtl, Store } from "../../mvcc/index.ts";
 import type { MemberCommand, MemberCommandResult } from "../commands/member-command.ts";
 import type { LeaseAnswer, LeaseRequest } from "../peer-message.ts";
 import { LeaseClock } from "./lease-clock.ts";
@@ -25,18 +25,18 @@ import { LeaseClock } from "./lease-clock.ts";
 /** Checkpoints in one command (etcd: maxLeaseCheckpointBatchSize). */
 const CHECKPOINTS_MAX = 1000;
 /** Pending questions; beyond that the oldest are dropped, and asked again by whoever sent them. */
-const QUESTIONS_MAX = 100_000;
+const REQUESTS_MAX = 100_000;
 /** Clients, ours and etcd's, renew a lease when this share of its TTL has passed. */
 const RENEWAL_SHARE = 1 / 3;
 
 /** Who sent a question; undefined for this replica itself. */
-export interface Asker {
+export interface Requester {
   readonly node: NodeId;
   readonly incarnation: number;
 }
 
-interface Question {
-  readonly asker: Asker | undefined;
+interface QueuedRequest {
+  readonly requester: Requester | undefined;
   readonly request: LeaseRequest;
   /** The question is answered when this index is applied, because the asker may know of entries up to there. */
   readonly atIndex: LogIndex;
@@ -55,7 +55,7 @@ export interface LeaseActions {
   store(): Store;
   /** Appends a command to the log. False: it was refused. */
   append(command: MemberCommand, now: number): boolean;
-  answer(asker: Asker | undefined, answers: readonly LeaseAnswer[]): void;
+  answer(requester: Requester | undefined, answers: readonly LeaseAnswer[]): void;
 }
 
 /** Inactive until this replica leads and has applied every entry of earlier terms. */
@@ -66,7 +66,7 @@ export class LeaderLeases {
   /** Defined while this replica leads in #term and has applied an entry of that term. */
   private clock: LeaseClock | undefined;
   private term: Term = 0;
-  private questions: Question[] = [];
+  private queue: QueuedRequest[] = [];
   /** When it last asked the others whether it still leads. */
   private lastProofAt = Number.NEGATIVE_INFINITY;
   /** Expired, but not yet revoked through the log. */
@@ -127,37 +127,37 @@ export class LeaderLeases {
     }
   }
 
-  /** Queues questions for `answerQuestions`, if this replica leads. */
-  receive(asker: Asker | undefined, requests: readonly LeaseRequest[], now: number): void {
+  /** Queues questions for `answerRequests`, if this replica leads. */
+  receive(requester: Requester | undefined, requests: readonly LeaseRequest[], now: number): void {
     if (this.node.role !== "leader") return;
     const atIndex = this.node.commitIndex;
-    for (const request of requests) this.questions.push({ asker, request, atIndex, askedAt: now });
-    if (this.questions.length > QUESTIONS_MAX) this.questions = this.questions.slice(-QUESTIONS_MAX);
+    for (const request of requests) this.queue.push({ requester, request, atIndex, askedAt: now });
+    if (this.queue.length > REQUESTS_MAX) this.queue = this.queue.slice(-REQUESTS_MAX);
   }
 
   /** Answers what can be answered. Called once per turn. */
-  answerQuestions(now: number, appliedIndex: LogIndex): void {
+  answerRequests(now: number, appliedIndex: LogIndex): void {
     this.stopUnlessLeading();
-    this.forgiveStandstill(now);
+    this.forgiveStall(now);
     // After an election timeout without a majority, a successor may have given the leases less time than is promised here.
-    if (this.clock === undefined || this.questions.length === 0 || !this.node.leadsByClock(now)) return;
-    const questions = this.questions;
-    this.questions = [];
+    if (this.clock === undefined || this.queue.length === 0 || !this.node.leadsByClock(now)) return;
+    const queue = this.queue;
+    this.queue = [];
     const clearings: LeaseCheckpoint[] = [];
-    const answers = new Map<Asker | undefined, LeaseAnswer[]>();
-    for (const question of questions) {
-      const answer = question.atIndex > appliedIndex ? undefined : this.answerTo(question, { now, clearings });
-      if (answer === undefined) this.keepWaiting(question, now);
-      else answersTo(answers, question.asker).push(answer);
+    const answers = new Map<Requester | undefined, LeaseAnswer[]>();
+    for (const queued of queue) {
+      const answer = queued.atIndex > appliedIndex ? undefined : this.answerTo(queued, { now, clearings });
+      if (answer === undefined) this.keepWaiting(queued, now);
+      else answersTo(answers, queued.requester).push(answer);
     }
-    for (const [asker, given] of answers) this.actions.answer(asker, given);
+    for (const [requester, given] of answers) this.actions.answer(requester, given);
     this.appendCheckpoints(clearings, now);
     this.proveLeadership(now);
   }
 
   /** Some answers wait until the others have confirmed that this replica still led after the question: asks them once, not at the next heartbeat. */
   private proveLeadership(now: number): void {
-    if (!this.questions.some(({ askedAt }) => askedAt > this.lastProofAt)) return;
+    if (!this.queue.some(({ askedAt }) => askedAt > this.lastProofAt)) return;
     this.lastProofAt = now;
     this.node.readIndex("leases", now);
   }
@@ -165,7 +165,7 @@ export class LeaderLeases {
   /** Revokes expired leases and checkpoints long ones. Called at each tick. */
   tick(now: number): void {
     this.stopUnlessLeading();
-    this.forgiveStandstill(now);
+    this.forgiveStall(now);
     if (this.clock === undefined) return;
     this.revokeExpired(this.clock, now);
     if (now >= this.nextCheckpointAt) this.checkpoint(this.clock, now);
@@ -173,9 +173,9 @@ export class LeaderLeases {
 
   private stopUnlessLeading(): void {
     if (this.node.role === "leader" && (this.clock === undefined || this.node.term === this.term)) return;
-    if (this.clock === undefined && this.questions.length === 0) return;
+    if (this.clock === undefined && this.queue.length === 0) return;
     this.clock = undefined;
-    this.questions = [];
+    this.queue = [];
     this.expired = [];
     this.refused = [];
     this.clearing.clear();
@@ -186,15 +186,15 @@ export class LeaderLeases {
    * While the process or its machine was suspended, no client could renew its lease. That time counts, but afterwards each client gets the
    * time for one renewal, and no more than the lease had left before.
    */
-  private forgiveStandstill(now: number): void {
-    const stoodMs = now - this.lastSeenAt;
+  private forgiveStall(now: number): void {
+    const stalledMs = now - this.lastSeenAt;
     this.lastSeenAt = now;
     const { graceMs } = this.settings;
-    if (this.clock === undefined || stoodMs <= graceMs) return;
+    if (this.clock === undefined || stalledMs <= graceMs) return;
     for (const { id, ttlSeconds } of this.actions.store().leases()) {
       const expiresAt = this.clock.expiryOf(id);
       if (expiresAt === undefined) continue;
-      const forgivenUntil = Math.min(expiresAt + stoodMs, now + graceMs + 1000 * ttlSeconds * RENEWAL_SHARE);
+      const forgivenUntil = Math.min(expiresAt + stalledMs, now + graceMs + 1000 * ttlSeconds * RENEWAL_SHARE);
       if (forgivenUntil > expiresAt) this.clock.renew(id, forgivenUntil);
     }
   }
@@ -205,7 +205,7 @@ export class LeaderLeases {
    * leases that this one doesn't.
    */
   private answerTo(
-    { request, askedAt }: Question,
+    { request, askedAt }: QueuedRequest,
     { now, clearings }: { now: number; clearings: LeaseCheckpoint[] },
   ): LeaseAnswer | undefined {
     const lease = this.actions.store().lease(request.lease);
@@ -223,9 +223,9 @@ export class LeaderLeases {
   }
 
   /** A long command may delay the answer. A client that asked in time keeps its lease meanwhile, but nothing is promised yet. */
-  private keepWaiting(question: Question, now: number): void {
-    this.questions.push(question);
-    const { action, lease: id } = question.request;
+  private keepWaiting(queued: QueuedRequest, now: number): void {
+    this.queue.push(queued);
+    const { action, lease: id } = queued.request;
     const { ttlSeconds = 0 } = this.actions.store().lease(id) ?? {};
     const expiresAt = this.clock?.expiryOf(id) ?? 0;
     const keptUntil = now + 1000 * ttlSeconds;
@@ -235,7 +235,7 @@ export class LeaderLeases {
   private timeOf(
     { id, ttlSeconds }: Lease,
     { action, expiresAt, now }: { action: LeaseRequest["action"]; expiresAt: number; now: number },
-  ): LeaseTime {
+  ): LeaseTtl {
     if (action === "time-to-live") {
       return { id, grantedSeconds: ttlSeconds, remainingSeconds: Math.floor((expiresAt - now) / 1000) };
     }
@@ -278,8 +278,11 @@ export class LeaderLeases {
   }
 }
 
-function answersTo(answers: Map<Asker | undefined, LeaseAnswer[]>, asker: Asker | undefined): LeaseAnswer[] {
-  const present = answers.get(asker) ?? [];
-  answers.set(asker, present);
+function answersTo(
+  answers: Map<Requester | undefined, LeaseAnswer[]>,
+  requester: Requester | undefined,
+): LeaseAnswer[] {
+  const present = answers.get(requester) ?? [];
+  answers.set(requester, present);
   return present;
 }

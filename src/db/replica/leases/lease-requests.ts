@@ -2,13 +2,13 @@
 
 import type { NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { LeaseId } from "../../mvcc/index.ts";
-import type { Self, Shared } from "../context.ts";
-import type { Outbox } from "../effects.ts";
+import type { ReplicaContext, Self } from "../context.ts";
+import type { ReplicaOutbox } from "../effects.ts";
 import type { RequestId } from "../outcome.ts";
 import type { LeaseAnswer, LeaseRequest } from "../peer-message.ts";
 import type { LeaderLeases } from "./leader-leases.ts";
 
-const QUESTIONS_MAX = 100_000;
+const REQUESTS_MAX = 100_000;
 
 interface Asked {
   readonly request: LeaseRequest;
@@ -16,11 +16,11 @@ interface Asked {
   askedAt: number | undefined;
 }
 
-export class LeaseQuestions {
+export class LeaseRequests {
   private readonly self: Self;
   private readonly node: RaftNode;
   private readonly leases: LeaderLeases;
-  private readonly outbox: Outbox;
+  private readonly outbox: ReplicaOutbox;
   private readonly retryMs: number;
   private readonly open = new Map<RequestId, Asked>();
   private unasked: Asked[] = [];
@@ -28,7 +28,7 @@ export class LeaseQuestions {
   private askedLeader: NodeId | undefined;
   private askedTerm: Term = 0;
 
-  constructor({ self, node, outbox, retryMs }: Shared, leases: LeaderLeases) {
+  constructor({ self, node, outbox, retryMs }: ReplicaContext, leases: LeaderLeases) {
     this.self = self;
     this.node = node;
     this.leases = leases;
@@ -37,7 +37,7 @@ export class LeaseQuestions {
   }
 
   ask(action: LeaseRequest["action"], lease: LeaseId): RequestId | undefined {
-    if (this.open.size >= QUESTIONS_MAX) return undefined;
+    if (this.open.size >= REQUESTS_MAX) return undefined;
     const id = ++this.lastId;
     const asked: Asked = { request: { id, action, lease }, askedAt: undefined };
     this.open.set(id, asked);

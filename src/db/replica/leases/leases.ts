@@ -1,20 +1,20 @@
 // Renewing leases, and asking how long they have left. Only the leader knows, so every member asks the leader, which may be itself.
 import type { LogIndex } from "../../../raft/index.ts";
-import type { Shared } from "../context.ts";
+import type { ReplicaContext } from "../context.ts";
 import type { Proposals } from "../writes/proposals.ts";
 import { LeaderLeases } from "./leader-leases.ts";
-import { LeaseQuestions } from "./lease-requests.ts";
+import { LeaseRequests } from "./lease-requests.ts";
 
 export class Leases {
   /** The questions of this member's clients. */
-  readonly questions: LeaseQuestions;
+  readonly requests: LeaseRequests;
   /** The leader's side: inactive on other members. */
   readonly leader: LeaderLeases;
   /** The shortest TTL, as in etcd: longer than an election. */
   readonly secondsMin: number;
 
-  constructor(shared: Shared, proposals: Proposals) {
-    const { self, node, outbox, watchable, config, limits } = shared;
+  constructor(context: ReplicaContext, proposals: Proposals) {
+    const { self, node, outbox, watchable, config, limits } = context;
     const electionTimeoutMs = config.electionTimeoutTicks * config.tickMs;
     this.secondsMin = Math.ceil((1.5 * electionTimeoutMs) / 1000);
     const settings = {
@@ -25,23 +25,23 @@ export class Leases {
     this.leader = new LeaderLeases(node, settings, {
       store: () => watchable.store,
       append: (command, at) => proposals.appendOwn(command, at),
-      answer: (asker, answers) => {
-        if (asker === undefined) return this.questions.answered(answers);
-        const address = { from: self.node, to: asker.node, incarnation: asker.incarnation };
+      answer: (requester, answers) => {
+        if (requester === undefined) return this.requests.answered(answers);
+        const address = { from: self.node, to: requester.node, incarnation: requester.incarnation };
         outbox.messages.push({ type: "LeasesAnswered", ...address, answers });
       },
     });
-    this.questions = new LeaseQuestions(shared, this.leader);
+    this.requests = new LeaseRequests(context, this.leader);
   }
 
   tick(now: number): void {
     this.leader.tick(now);
-    this.questions.tick(now);
+    this.requests.tick(now);
   }
 
   /** Called once per turn. */
   exchange(now: number, appliedIndex: LogIndex): void {
-    this.questions.askLeader(now);
-    this.leader.answerQuestions(now, appliedIndex);
+    this.requests.askLeader(now);
+    this.leader.answerRequests(now, appliedIndex);
   }
 }

@@ -2,10 +2,10 @@
 // counts as committed. That may include writes that were never acknowledged. (etcd drops both.)
 import { type Entry, type HardState, type LogIndex, membershipOf, type NodeId } from "../../../raft/index.ts";
 import type { Batch, Recovered } from "../../wal/index.ts";
-import { nodeIdOf, type ReplicaPast } from "../options.ts";
+import { nodeIdOf, type ReplicaStorage } from "../options.ts";
 
 /** The same past, with every entry committed. */
-export function committed(recovered: Recovered): Recovered {
+export function withAllCommitted(recovered: Recovered): Recovered {
   const { hardState } = recovered;
   return hardState === undefined
     ? recovered
@@ -13,7 +13,7 @@ export function committed(recovered: Recovered): Recovered {
 }
 
 /** Entries that make `node` the only member, to be appended to the log; and the past that includes them. */
-export function leftAlone(
+export function asSoleMember(
   recovered: Recovered,
   node: NodeId,
 ): { readonly batch: Batch; readonly recovered: Recovered } {
@@ -32,7 +32,7 @@ export function leftAlone(
 /** Whether no other member of the cluster has a vote, according to the log. */
 export function isOnlyVoter(
   node: NodeId,
-  { recovered, firstMembers }: Pick<ReplicaPast, "recovered" | "firstMembers">,
+  { recovered, firstMembers }: Pick<ReplicaStorage, "recovered" | "firstMembers">,
 ): boolean {
   const { entries, snapshot } = recovered;
   const changed = entries.flatMap((entry) => (entry.type === "membership" ? [entry.membership] : [])).at(-1);

@@ -1,5 +1,7 @@
 // Opens a store within the memory of the process. Beyond it, Node or the kernel would end the process without naming the cause.
-import { type Engine, type Steps, Store } from "../../mvcc/index.ts";
+
+import type { Steps } from "../../../base/index.ts";
+import { type Engine, Store } from "../../mvcc/index.ts";
 
 const MIB = 1024 * 1024;
 

@@ -1,15 +1,15 @@
 // Opens a member's store and checks that it fits the log.
 
-import { messageOf } from "../../../base/index.ts";
+import { messageOf, type Steps } from "../../../base/index.ts";
 import { type HardState, type InitialState, type LogIndex, membershipOf } from "../../../raft/index.ts";
-import type { Steps, Store } from "../../mvcc/index.ts";
+import type { Store } from "../../mvcc/index.ts";
 import { CorruptionError, type Recovered, StorageError } from "../../wal/index.ts";
 import type { Engines } from "../engines.ts";
-import { nodeIdOf, type ReplicaPast } from "../options.ts";
-import { decodeTicket, FIRST_ENGINE, type Ticket } from "../snapshots/snapshot-ref.ts";
+import { nodeIdOf, type ReplicaStorage } from "../options.ts";
+import { decodeSnapshotRef, FIRST_ENGINE, type SnapshotRef } from "../snapshots/snapshot-ref.ts";
 import { openingStore, StoreTooLargeError } from "./open-store.ts";
 
-export interface OpenedPast {
+export interface RecoveredStore {
   /** The name of the engine in use. */
   readonly engine: string;
   readonly store: Store;
@@ -20,19 +20,19 @@ export interface OpenedPast {
  * Opens the store that the log names, and deletes incomplete engines. The store may be behind the log, which is then applied again, or ahead
  * of the recovered commit index. Throws CorruptionError if one of the two has lost durable data, and StoreTooLargeError.
  */
-export function* openingPast({
+export function* recoveringStore({
   recovered,
   engines,
   firstMembers,
   capacityBytes,
-}: Omit<ReplicaPast, "wal">): Steps<OpenedPast> {
-  const ticket = ticketOf(recovered);
-  const engine = ticket?.engine ?? FIRST_ENGINE;
+}: Omit<ReplicaStorage, "wal">): Steps<RecoveredStore> {
+  const ref = snapshotRefOf(recovered);
+  const engine = ref?.engine ?? FIRST_ENGINE;
   const names = engines.list();
-  if (ticket !== undefined && !names.includes(engine)) throw new CorruptionError(engine, "the store is missing");
+  if (ref !== undefined && !names.includes(engine)) throw new CorruptionError(engine, "the store is missing");
   for (const name of names) if (name !== engine) engines.remove(name);
   const store = yield* openingIntact(engines, engine, capacityBytes);
-  const lastApplied = checkedLastApplied(store, { engine, ticket, recovered });
+  const lastApplied = checkedLastApplied(store, { engine, ref, recovered });
   const { snapshot, entries, hardState } = recovered;
   const initial: InitialState = {
     membership: membershipOf(firstMembers.map(({ id }) => nodeIdOf(id))),
@@ -56,20 +56,20 @@ function* openingIntact(engines: Engines, name: string, capacityBytes: number | 
   }
 }
 
-function ticketOf({ snapshot }: Recovered): Ticket | undefined {
+function snapshotRefOf({ snapshot }: Recovered): SnapshotRef | undefined {
   if (snapshot === undefined) return undefined;
-  const ticket = decodeTicket(snapshot.state);
-  if (ticket === undefined) throw new CorruptionError("snapshot", "it does not name a store");
-  return ticket;
+  const ref = decodeSnapshotRef(snapshot.state);
+  if (ref === undefined) throw new CorruptionError("snapshot", "it does not name a store");
+  return ref;
 }
 
 /** The index up to which the store has applied the log. A store received from the leader may be ahead of the log. */
 function checkedLastApplied(
   store: Store,
-  { engine, ticket, recovered }: { engine: string; ticket: Ticket | undefined; recovered: Recovered },
+  { engine, ref, recovered }: { engine: string; ref: SnapshotRef | undefined; recovered: Recovered },
 ): LogIndex {
   const lastIndex = recovered.entries.at(-1)?.index ?? recovered.snapshot?.lastIncludedIndex ?? 0;
-  const least = ticket?.appliedIndex ?? 0;
+  const least = ref?.appliedIndex ?? 0;
   const { appliedIndex } = store;
   if (appliedIndex < least) {
     throw new CorruptionError(

@@ -14,7 +14,7 @@ import type { Wal, Work } from "../../wal/index.ts";
 import { ClusterState } from "../cluster/cluster-state.ts";
 import { versionFor } from "../cluster/cluster-version.ts";
 import { nodeIdOf } from "../options.ts";
-import { encodeTicket, FIRST_ENGINE } from "../snapshots/snapshot-ref.ts";
+import { encodeSnapshotRef, FIRST_ENGINE } from "../snapshots/snapshot-ref.ts";
 
 /** Stands for everything in the backup. The first election begins the next term. */
 export const RESTORED = { index: 1, term: 1 } as const;
@@ -30,7 +30,7 @@ export function beginRestoredLog(store: Store, wal: Wal, firstMembers: readonly 
     lastIncludedIndex: index,
     lastIncludedTerm: term,
     membership,
-    state: encodeTicket({ engine: FIRST_ENGINE, appliedIndex: index }),
+    state: encodeSnapshotRef({ engine: FIRST_ENGINE, appliedIndex: index }),
   };
   const hardState: HardState = { currentTerm: term, votedFor: undefined, commitIndex: index };
   return wal.append([{ snapshot, entries: [], hardState }]);

@@ -16,14 +16,14 @@ function joined(applied: number): LogCompactor {
     return { ...place, type: "membership", membership: membershipOf(["a", "b", "c"], ["d"]) };
   });
   const hardState = { currentTerm: 1, votedFor: undefined, commitIndex: applied };
-  const past = { membership: membershipOf([]), hardState, entries, lastApplied: applied };
+  const storage = { membership: membershipOf([]), hardState, entries, lastApplied: applied };
   const disk = new CrashDisk();
   const { wal, repairs } = Wal.open(disk, { identity: { clusterId: 1n, memberId: 4n }, nonce: 1 });
   for (const operation of repairs.operations) disk.run(operation);
   const written = wal.append([{ snapshot: undefined, entries, hardState }]);
   for (const operation of written?.operations ?? []) disk.run(operation);
   written?.done();
-  return new LogCompactor(new RaftNode({ id: "d", seed: "1" }, past, 0), wal, {
+  return new LogCompactor(new RaftNode({ id: "d", seed: "1" }, storage, 0), wal, {
     snapshotCount: 1,
     keepEntries: 0,
     logBytesMax: Number.MAX_SAFE_INTEGER,

@@ -2,7 +2,7 @@
 // more than a small file.
 import { type LogIndex, members, type RaftNode } from "../../../raft/index.ts";
 import type { Wal, Work } from "../../wal/index.ts";
-import { encodeTicket } from "./snapshot-ref.ts";
+import { encodeSnapshotRef } from "./snapshot-ref.ts";
 
 export interface CompactionLimits {
   /** The log is compacted when it has so many entries beyond `keepEntries`. */
@@ -42,9 +42,9 @@ export class LogCompactor {
     const { engine, durableIndex } = state;
     const index = this.target(state);
     if (index === undefined) return undefined;
-    const ticket = encodeTicket({ engine, appliedIndex: durableIndex });
-    const work = this.wal.saveSnapshot(this.node.snapshotAt({ index, state: ticket }));
-    return { work, done: () => this.node.compact({ index, state: ticket, keepEntries: 0 }) };
+    const ref = encodeSnapshotRef({ engine, appliedIndex: durableIndex });
+    const work = this.wal.saveSnapshot(this.node.snapshotAt({ index, state: ref }));
+    return { work, done: () => this.node.compact({ index, state: ref, keepEntries: 0 }) };
   }
 
   private target({ durableIndex, isStreaming, beganFull }: StoreInUse): LogIndex | undefined {

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { finish } from "../../../base/index.ts";
 import { membershipOf } from "../../../raft/index.ts";
-import { finish, MemoryEngine, Store } from "../../mvcc/index.ts";
-import { Outbox } from "../effects.ts";
+import { MemoryEngine, Store } from "../../mvcc/index.ts";
+import { ReplicaOutbox } from "../effects.ts";
 import type { StoreChunk, StoreChunkResponse } from "../peer-message.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
-import { decodeTicket } from "./snapshot-ref.ts";
+import { decodeSnapshotRef } from "./snapshot-ref.ts";
 
 const KEYS = 40;
 /** So large that a few keys make a commit of the loader. */
@@ -21,7 +22,7 @@ function chunksOfStore(value = VALUE): readonly Uint8Array[] {
 /** A receiver over an engine that flushes when it is told to. */
 function received() {
   const engine = new MemoryEngine();
-  const outbox = new Outbox();
+  const outbox = new ReplicaOutbox();
   const node = { term: 1, leader: "b" };
   const engines = { list: () => [], open: () => engine, remove: () => undefined };
   const commits: number[] = [];
@@ -80,7 +81,7 @@ test("a store that is ahead of its log is kept when the leader's is older", () =
   const { receiver, answers, own, commits } = received();
   const head = { type: "StoreChunk", from: "b", to: "a", term: 1, stream: 1, appliedIndex: 75, sequence: 0 } as const;
   const message: StoreChunk = { ...head, chunk: new Uint8Array(9), isLast: true };
-  const ticketFor = (lastIncludedIndex: number) => {
+  const refFor = (lastIncludedIndex: number) => {
     const snapshot = {
       lastIncludedIndex,
       lastIncludedTerm: 2,
@@ -96,17 +97,17 @@ test("a store that is ahead of its log is kept when the leader's is older", () =
       totalBytes: 1,
       sentAt: 0,
     } as const;
-    return decodeTicket(receiver.adapt({ ...place, ...snapshot, chunk: Uint8Array.of(1) }).chunk);
+    return decodeSnapshotRef(receiver.adapt({ ...place, ...snapshot, chunk: Uint8Array.of(1) }).chunk);
   };
   Object.assign(own, { appliedIndex: 76, durableIndex: 70 });
   receiver.receive(message);
   assert.equal(answers()[0]?.state, "receiving");
   assert.equal(commits.length, 1);
-  assert.equal(ticketFor(75), undefined);
+  assert.equal(refFor(75), undefined);
   own.durableIndex = 76;
   receiver.receive(message);
   assert.equal(answers()[0]?.state, "durable");
-  assert.deepEqual(ticketFor(75), { engine: "store-1", appliedIndex: 76 });
+  assert.deepEqual(refFor(75), { engine: "store-1", appliedIndex: 76 });
 });
 
 test("a store is used for the snapshots that it covers, not for a newer one", () => {

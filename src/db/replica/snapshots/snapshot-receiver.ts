@@ -18,13 +18,13 @@
 //
 // The store may be ahead of the log that came with it. If the log falls behind the leader's again before it has caught up, the member already
 // has what the next snapshot stands for, and another leader's store may be older than its own. So it keeps its own, and says "durable" at once.
-import { assert } from "../../../base/index.ts";
+import { assert, type Steps } from "../../../base/index.ts";
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
-import { type Engine, type OversizedStore, SnapshotLoader, type Steps, Store } from "../../mvcc/index.ts";
-import type { Outbox } from "../effects.ts";
+import { type Engine, type OversizedStore, SnapshotLoader, Store } from "../../mvcc/index.ts";
+import type { ReplicaOutbox } from "../effects.ts";
 import type { Engines } from "../engines.ts";
 import type { PeerMessage, StoreChunk, StoreChunkResponse } from "../peer-message.ts";
-import { encodeTicket, nextEngineName, type Ticket } from "./snapshot-ref.ts";
+import { encodeSnapshotRef, nextEngineName, type SnapshotRef } from "./snapshot-ref.ts";
 
 type InstallSnapshot = Extract<PeerMessage, { type: "InstallSnapshot" }>;
 
@@ -65,7 +65,7 @@ interface Incoming {
 export class SnapshotReceiver {
   private readonly self: NodeId;
   private readonly node: RaftView;
-  private readonly outbox: Outbox;
+  private readonly outbox: ReplicaOutbox;
   private readonly engines: Engines;
   private readonly ownStore: () => OwnStore;
   private readonly commitOwnStore: () => void;
@@ -79,7 +79,7 @@ export class SnapshotReceiver {
     self: NodeId,
     parts: {
       readonly node: RaftView;
-      readonly outbox: Outbox;
+      readonly outbox: ReplicaOutbox;
       readonly engines: Engines;
       readonly ownStore: () => OwnStore;
       /** Makes all that it has applied durable, soon. */
@@ -124,13 +124,13 @@ export class SnapshotReceiver {
     const { engine, durableIndex } = this.ownStore();
     // What is reserved will replace this store.
     if (durableIndex >= message.lastIncludedIndex && this.reserved.size === 0) {
-      return withTicket(message, { engine, appliedIndex: durableIndex });
+      return withRef(message, { engine, appliedIndex: durableIndex });
     }
     const incoming = this.incoming;
     if (incoming?.state !== "ready" || incoming.appliedIndex < message.lastIncludedIndex) {
       return { ...message, chunk: NO_BYTES };
     }
-    return withTicket(message, { engine: incoming.name, appliedIndex: incoming.appliedIndex });
+    return withRef(message, { engine: incoming.name, appliedIndex: incoming.appliedIndex });
   }
 
   /** Continues when the disk has caught up, and drops a store that isn't needed any more. */
@@ -142,7 +142,7 @@ export class SnapshotReceiver {
       return;
     }
     this.noteDurable(incoming);
-    if (incoming.acknowledged < incoming.nextSequence && !isBehind(incoming)) this.acknowledge(incoming);
+    if (incoming.acknowledged < incoming.nextSequence && !isDiskBehind(incoming)) this.acknowledge(incoming);
   }
 
   /** Whether `load` has something to do. */
@@ -226,7 +226,7 @@ export class SnapshotReceiver {
 
   /** Reports progress to the leader; none while the disk is behind. */
   private acknowledge(incoming: Incoming): void {
-    if (!isBehind(incoming)) incoming.acknowledged = incoming.nextSequence;
+    if (!isDiskBehind(incoming)) incoming.acknowledged = incoming.nextSequence;
     const { leader: from, term, stream, acknowledged: nextSequence } = incoming;
     this.respond({ from, term, stream }, { nextSequence, state: incoming.state === "ready" ? "durable" : "receiving" });
   }
@@ -239,8 +239,8 @@ export class SnapshotReceiver {
   }
 }
 
-function withTicket(message: InstallSnapshot, ticket: Ticket): InstallSnapshot {
-  const chunk = encodeTicket(ticket);
+function withRef(message: InstallSnapshot, ref: SnapshotRef): InstallSnapshot {
+  const chunk = encodeSnapshotRef(ref);
   return { ...message, offset: 0, chunk, totalBytes: chunk.length };
 }
 
@@ -248,6 +248,6 @@ function* openStore(incoming: Incoming, memoryBytesMax: number): Steps<void> {
   incoming.store = yield* Store.opening(incoming.engine, memoryBytesMax);
 }
 
-function isBehind({ engine }: Incoming): boolean {
+function isDiskBehind({ engine }: Incoming): boolean {
   return engine.commits - engine.flushedCommits > COMMITS_WAITING_MAX;
 }

@@ -8,13 +8,13 @@ const NAME = /^store-([1-9][0-9]{0,14})$/;
 /** The engine of a member that has never received a snapshot. */
 export const FIRST_ENGINE = "store-1";
 
-export interface Ticket {
+export interface SnapshotRef {
   readonly engine: string;
   /** The store had durably applied at least this index when the ticket was written. */
   readonly appliedIndex: LogIndex;
 }
 
-export function encodeTicket({ engine, appliedIndex }: Ticket): Uint8Array {
+export function encodeSnapshotRef({ engine, appliedIndex }: SnapshotRef): Uint8Array {
   const writer = new ByteWriter(32);
   writer.uint8(FORMAT_VERSION);
   writer.uint64(appliedIndex);
@@ -23,7 +23,7 @@ export function encodeTicket({ engine, appliedIndex }: Ticket): Uint8Array {
 }
 
 /** Undefined: these bytes aren't a ticket. */
-export function decodeTicket(bytes: Uint8Array): Ticket | undefined {
+export function decodeSnapshotRef(bytes: Uint8Array): SnapshotRef | undefined {
   const reader = new ByteReader(bytes);
   const version = reader.uint8();
   const appliedIndex = reader.uint64();

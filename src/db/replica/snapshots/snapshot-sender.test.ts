@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { membershipOf, type RaftNode } from "../../../raft/index.ts";
-import { Outbox } from "../effects.ts";
+import { ReplicaOutbox } from "../effects.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
 
 const NEEDS_SNAPSHOT = {
@@ -16,7 +16,7 @@ function* threeChunks(): Generator<Uint8Array, void, undefined> {
 }
 
 test("a follower that has lost its beginning of a store gets the store anew", () => {
-  const outbox = new Outbox();
+  const outbox = new ReplicaOutbox();
   const node = { role: "leader", term: 1 } as RaftNode;
   const openStore = () => ({ appliedIndex: 9, chunks: threeChunks() });
   const sender = new SnapshotSender("a", { node, outbox, openStore }, { chunksInFlightMax: 1 });
@@ -38,7 +38,7 @@ test("a follower that has lost its beginning of a store gets the store anew", ()
 
 /** A sender on a stream transport that has sent chunks 0 and 1. `sent`: the chunks since the last call, with "?" for a question. */
 function onStream({ isHeard = true } = {}) {
-  const outbox = new Outbox();
+  const outbox = new ReplicaOutbox();
   const node = { role: "leader", term: 1, transport: "stream", hasJustHeardFrom: (_) => isHeard } as RaftNode;
   const openStore = () => ({ appliedIndex: 9, chunks: threeChunks() });
   const sender = new SnapshotSender("a", { node, outbox, openStore }, { chunksInFlightMax: 2 });

@@ -5,7 +5,7 @@
 // and repeats them only if its answer shows that some are missing. It also waits much longer for a follower that answers heartbeats: a chunk
 // may hold a large value, or queue behind entries, and starting again would only lengthen the queue.
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
-import type { Outbox } from "../effects.ts";
+import type { ReplicaOutbox } from "../effects.ts";
 import type { PeerMessage, StoreChunkResponse } from "../peer-message.ts";
 
 type InstallSnapshot = Extract<PeerMessage, { type: "InstallSnapshot" }>;
@@ -27,10 +27,10 @@ interface Stream extends StoreStream {
   readonly number: number;
   readonly term: Term;
   /** Sent and not acknowledged, from `acknowledged` on. */
-  underway: { readonly chunk: Uint8Array; readonly isLast: boolean }[];
+  inFlight: { readonly chunk: Uint8Array; readonly isLast: boolean }[];
   acknowledged: number;
   /** On a stream transport, for each unanswered question: the number of chunks that were sent before it. */
-  questions: number[];
+  probes: number[];
   /** On a stream transport: at most so many answers to messages from before the last repetition may still come. They show a gap that is handled. */
   staleAnswers: number;
   /** Read ahead, to know whether the chunk before it is the last one. */
@@ -43,13 +43,13 @@ interface Stream extends StoreStream {
   /** `silentTicks` when the chunks last may have been queued for a follower that is alive. */
   queuedTicks: number;
   /** The last answer asked for chunks that are gone. */
-  isAstray: boolean;
+  isOutOfSync: boolean;
 }
 
 export class SnapshotSender {
   private readonly node: RaftNode;
   private readonly self: NodeId;
-  private readonly outbox: Outbox;
+  private readonly outbox: ReplicaOutbox;
   private readonly openStore: () => StoreStream;
   private readonly chunksInFlightMax: number;
   private readonly streams = new Map<NodeId, Stream>();
@@ -57,7 +57,7 @@ export class SnapshotSender {
 
   constructor(
     self: NodeId,
-    parts: { readonly node: RaftNode; readonly outbox: Outbox; readonly openStore: () => StoreStream },
+    parts: { readonly node: RaftNode; readonly outbox: ReplicaOutbox; readonly openStore: () => StoreStream },
     { chunksInFlightMax }: { readonly chunksInFlightMax: number },
   ) {
     this.self = self;
@@ -85,15 +85,15 @@ export class SnapshotSender {
     }
     const arrived = nextSequence - stream.acknowledged;
     if (arrived > 0) {
-      stream.underway.splice(0, arrived);
+      stream.inFlight.splice(0, arrived);
       stream.acknowledged = nextSequence;
       stream.staleAnswers = 0;
     }
     // On a stream, only a question or a chunk behind a gap is answered without progress.
     if (arrived === 0) this.resendAfterGap(from, stream);
     // A follower that began anew with a late copy of the first chunk wants chunks that are gone: then the stream has to end.
-    stream.isAstray = arrived < 0;
-    if (!stream.isAstray) {
+    stream.isOutOfSync = arrived < 0;
+    if (!stream.isOutOfSync) {
       stream.silentTicks = 0;
       stream.queuedTicks = 0;
     }
@@ -120,8 +120,8 @@ export class SnapshotSender {
     }
   }
 
-  private mayBeQueued(follower: NodeId, { underway, isAstray, silentTicks }: Stream): boolean {
-    if (this.node.transport !== "stream" || underway.length === 0 || isAstray) return false;
+  private mayBeQueued(follower: NodeId, { inFlight, isOutOfSync, silentTicks }: Stream): boolean {
+    if (this.node.transport !== "stream" || inFlight.length === 0 || isOutOfSync) return false;
     return silentTicks < QUEUED_TICKS_MAX && this.node.hasJustHeardFrom(follower);
   }
 
@@ -135,16 +135,16 @@ export class SnapshotSender {
       chunks,
       number: ++this.lastNumber,
       term: this.node.term,
-      underway: [],
+      inFlight: [],
       acknowledged: 0,
-      questions: [],
+      probes: [],
       staleAnswers: 0,
       next: undefined,
       isDurable: false,
       held: undefined,
       silentTicks: 0,
       queuedTicks: 0,
-      isAstray: false,
+      isOutOfSync: false,
     };
     stream.next = nextOf(chunks);
     this.streams.set(to, stream);
@@ -153,21 +153,21 @@ export class SnapshotSender {
   }
 
   private sendWhatFits(to: NodeId, stream: Stream): void {
-    while (stream.next !== undefined && stream.underway.length < this.chunksInFlightMax) {
+    while (stream.next !== undefined && stream.inFlight.length < this.chunksInFlightMax) {
       const chunk = stream.next;
       stream.next = nextOf(stream.chunks);
-      stream.underway.push({ chunk, isLast: stream.next === undefined });
-      this.send(to, stream, stream.underway.length - 1);
+      stream.inFlight.push({ chunk, isLast: stream.next === undefined });
+      this.send(to, stream, stream.inFlight.length - 1);
     }
   }
 
   private retry(to: NodeId, stream: Stream): void {
-    if (stream.underway.length === 0) {
+    if (stream.inFlight.length === 0) {
       // Every chunk has arrived: this asks whether the store is durable.
-      if (!stream.isDurable) this.ask(to, stream);
+      if (!stream.isDurable) this.probe(to, stream);
     } else if (this.node.transport === "stream") {
-      stream.questions.push(stream.acknowledged + stream.underway.length);
-      this.ask(to, stream);
+      stream.probes.push(stream.acknowledged + stream.inFlight.length);
+      this.probe(to, stream);
     } else {
       this.resend(to, stream);
     }
@@ -176,26 +176,26 @@ export class SnapshotSender {
   private resendAfterGap(to: NodeId, stream: Stream): void {
     if (stream.staleAnswers > 0) {
       stream.staleAnswers--;
-    } else if (stream.acknowledged < (stream.questions.shift() ?? 0)) {
+    } else if (stream.acknowledged < (stream.probes.shift() ?? 0)) {
       // The first chunk is lost. The others, and the questions, may still be answered.
-      stream.staleAnswers = stream.underway.length - 1 + stream.questions.length;
-      stream.questions = [];
+      stream.staleAnswers = stream.inFlight.length - 1 + stream.probes.length;
+      stream.probes = [];
       this.resend(to, stream);
     }
   }
 
   private resend(to: NodeId, stream: Stream): void {
-    for (const at of stream.underway.keys()) this.send(to, stream, at);
+    for (const at of stream.inFlight.keys()) this.send(to, stream, at);
   }
 
   private send(to: NodeId, stream: Stream, at: number): void {
-    const sent = stream.underway[at];
+    const sent = stream.inFlight[at];
     if (sent === undefined) return;
     this.push(to, stream, { sequence: stream.acknowledged + at, ...sent });
   }
 
   /** An empty chunk: only the answer matters. */
-  private ask(to: NodeId, stream: Stream): void {
+  private probe(to: NodeId, stream: Stream): void {
     this.push(to, stream, { sequence: stream.acknowledged, chunk: NO_BYTES, isLast: false });
   }
 

@@ -1,6 +1,6 @@
 // What replaces the beginning of the log: tickets that allow its compaction, and the whole store for followers that need compacted entries.
 import type { Wal } from "../../wal/index.ts";
-import type { Shared } from "../context.ts";
+import type { ReplicaContext } from "../context.ts";
 import type { Engines } from "../engines.ts";
 import { LogCompactor } from "./log-compactor.ts";
 import { type OwnStore, SnapshotReceiver } from "./snapshot-receiver.ts";
@@ -14,7 +14,7 @@ export class Snapshots {
   readonly receiver: SnapshotReceiver;
 
   constructor(
-    shared: Shared,
+    context: ReplicaContext,
     parts: {
       readonly wal: Wal;
       readonly engines: Engines;
@@ -23,7 +23,7 @@ export class Snapshots {
       readonly commitOwnStore: () => void;
     },
   ) {
-    const { self, node, outbox, limits } = shared;
+    const { self, node, outbox, limits } = context;
     this.compactor = new LogCompactor(node, parts.wal, limits);
     this.sender = new SnapshotSender(self.node, { node, outbox, openStore: parts.openStore }, limits);
     this.receiver = new SnapshotReceiver(self.node, { node, outbox, ...parts });

@@ -5,8 +5,8 @@ import type { AuthState } from "../../auth/index.ts";
 import { MembershipRules } from "../cluster/membership-rules.ts";
 import { decodeProposal, proposalIdOf } from "../commands/command-codec.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
-import type { Shared } from "../context.ts";
-import type { Outbox } from "../effects.ts";
+import type { ReplicaContext } from "../context.ts";
+import type { ReplicaOutbox } from "../effects.ts";
 import type { ProposalsForwarded, RefusedBy } from "../peer-message.ts";
 
 /** Appended in this term, or certainly not appended. */
@@ -17,7 +17,7 @@ export class LeaderLog {
   private readonly node: RaftNode;
   private readonly rules: MembershipRules;
   private readonly authOf: () => AuthState;
-  private readonly outbox: Outbox;
+  private readonly outbox: ReplicaOutbox;
   /** The last batch that was accepted in #term, for each follower and start of it. */
   private readonly lastBatch = new Map<string, number>();
   private term: Term = 0;
@@ -25,7 +25,7 @@ export class LeaderLog {
   private readonly acceptedIn = new Set<Term>();
   private readonly began: { readonly term: Term; readonly votedFor: NodeId | undefined };
 
-  constructor({ self, node, cluster, auth, outbox, limits }: Shared) {
+  constructor({ self, node, cluster, auth, outbox, limits }: ReplicaContext) {
     this.self = self.node;
     this.node = node;
     this.rules = new MembershipRules(node, cluster, limits);
@@ -45,13 +45,13 @@ export class LeaderLog {
   /** Appends what a follower forwarded, if this replica leads in the term that the follower meant. */
   appendForwarded({ from, term, incarnation, batch, proposals }: ProposalsForwarded, now: number): void {
     this.enterTerm(this.node.term);
-    const life = `${from} ${incarnation}`;
-    const repeated = batch <= (this.lastBatch.get(life) ?? 0);
+    const origin = `${from} ${incarnation}`;
+    const repeated = batch <= (this.lastBatch.get(origin) ?? 0);
     // A batch that arrives twice gets no second answer.
     if (repeated && term === this.term) return;
     const leads = this.node.role === "leader" && term === this.term;
     if (leads) {
-      this.lastBatch.set(life, batch);
+      this.lastBatch.set(origin, batch);
       this.acceptedIn.add(term);
     } else if (this.mayHaveAccepted(term)) {
       // This may be a copy of a batch that is in the log. The origin learns its fate from the first entry of a later term.

@@ -17,8 +17,8 @@ import type { NodeId, Term } from "../../../raft/index.ts";
 import { commandAt } from "../cluster/cluster-version.ts";
 import { encodeProposal } from "../commands/command-codec.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
-import type { Shared } from "../context.ts";
-import type { ProposalRefusal, ProposeResult, RequestId } from "../outcome.ts";
+import type { ReplicaContext } from "../context.ts";
+import type { EnqueueResult, ProposalRefusal, RequestId } from "../outcome.ts";
 import type { ProposalsRefused } from "../peer-message.ts";
 import type { LeaderLog } from "./leader-log.ts";
 
@@ -45,7 +45,7 @@ interface Pending extends Claim {
 }
 
 export class Proposals {
-  private readonly shared: Shared;
+  private readonly context: ReplicaContext;
   private readonly log: LeaderLog;
   private readonly pending = new TransientMap<RequestId, Pending>();
   private pendingBytes = 0;
@@ -60,8 +60,8 @@ export class Proposals {
   /** The bytes that all proposals of this replica share. */
   private readonly origin: Uint8Array;
 
-  constructor(shared: Shared, log: LeaderLog) {
-    this.shared = shared;
+  constructor(context: ReplicaContext, log: LeaderLog) {
+    this.context = context;
     this.log = log;
     this.origin = this.encode({ type: "lease-revoke", id: 0n }).bytes.slice(ORIGIN_FROM, ORIGIN_TO);
   }
@@ -72,8 +72,8 @@ export class Proposals {
   }
 
   /** Encodes a command and queues it for the leader. `isSilent`: no one waits for its outcome. */
-  enqueue(requested: MemberCommand, { isSilent = false } = {}): ProposeResult {
-    const { config, limits, cluster } = this.shared;
+  enqueue(requested: MemberCommand, { isSilent = false } = {}): EnqueueResult {
+    const { config, limits, cluster } = this.context;
     const command = commandAt(cluster().version, requested);
     if (command === undefined) return { accepted: false, reason: "unsupported-by-members" };
     const { number: id, bytes } = this.encode(command);
@@ -89,7 +89,7 @@ export class Proposals {
   }
 
   /** For the leader's own commands: appends immediately, or not at all. `version`: what all members support. */
-  appendOwn(requested: MemberCommand, now: number, { version = this.shared.cluster().version } = {}): boolean {
+  appendOwn(requested: MemberCommand, now: number, { version = this.context.cluster().version } = {}): boolean {
     const command = commandAt(version, requested);
     return command !== undefined && !("refused" in this.log.append(this.encode(command).bytes, command, now));
   }
@@ -104,13 +104,13 @@ export class Proposals {
   }
 
   /** Gives the queue to the leader, if one is known and this member has its final place in the cluster. Called once per turn. */
-  giveToLeader(now: number): void {
-    const { self, node, cluster, watchable, limits } = this.shared;
+  sendToLeader(now: number): void {
+    const { self, node, cluster, watchable, limits } = this.context;
     const { role, leader, term } = node;
     if (leader !== this.leader || term !== this.leaderTerm) this.isHeldBack = false;
     this.leader = leader;
     this.leaderTerm = term;
-    if (this.waiting.length === 0 || this.isHeldBack || !cluster().hasPlace(self.node)) return;
+    if (this.waiting.length === 0 || this.isHeldBack || !cluster().hasFinalRole(self.node)) return;
     // The log is quicker than the engine. Without this wait, their difference would fill the memory.
     if (watchable.store.unflushedBytes > limits.unflushedBytesMax) return;
     if (role === "leader") this.appendToLog(now);
@@ -143,7 +143,7 @@ export class Proposals {
 
   /** The leader of a term did not append these. */
   refusedByLeader({ term, incarnation, batch, refusals }: ProposalsRefused): void {
-    if (incarnation !== this.shared.self.incarnation) return;
+    if (incarnation !== this.context.self.incarnation) return;
     for (const { id, reason } of refusals) {
       const pending = this.pending.get(id);
       if (pending?.term !== term || pending.batch !== batch) continue;
@@ -156,7 +156,7 @@ export class Proposals {
   snapshotInstalled(): void {
     for (const pending of [...this.pending.values()].filter(({ term }) => term !== 0)) {
       this.forget(pending);
-      if (!pending.isSilent) this.shared.outbox.outcomes.push({ type: "indeterminate", id: pending.id });
+      if (!pending.isSilent) this.context.outbox.outcomes.push({ type: "indeterminate", id: pending.id });
     }
   }
 
@@ -175,7 +175,7 @@ export class Proposals {
   private forwardToLeader(to: NodeId): void {
     const waiting = this.waiting;
     this.waiting = [];
-    const { self, node, outbox } = this.shared;
+    const { self, node, outbox } = this.context;
     const { node: from, incarnation } = self;
     const { term } = node;
     for (let at = 0; at < waiting.length; ) {
@@ -201,7 +201,7 @@ export class Proposals {
 
   private refuse(pending: Pending, reason: ProposalRefusal): void {
     this.forget(pending);
-    if (!pending.isSilent) this.shared.outbox.outcomes.push({ type: "refused", id: pending.id, reason });
+    if (!pending.isSilent) this.context.outbox.outcomes.push({ type: "refused", id: pending.id, reason });
   }
 
   private forget(pending: Pending): void {
@@ -216,7 +216,7 @@ export class Proposals {
 
   private encode(command: MemberCommand): { readonly number: number; readonly bytes: Uint8Array } {
     const number = ++this.lastNumber;
-    const { member, incarnation } = this.shared.self;
+    const { member, incarnation } = this.context.self;
     return { number, bytes: encodeProposal({ member, incarnation, number }, command) };
   }
 }

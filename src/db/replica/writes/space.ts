@@ -1,7 +1,7 @@
 // Refuses writes that exceed this member's quota or memory, before they are proposed (etcd: NOSPACE).
 import { type DeleteRangeRequest, partsOf, type RequestOp } from "../../mvcc/index.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
-import type { Shared } from "../context.ts";
+import type { ReplicaContext } from "../context.ts";
 import type { Proposals } from "./proposals.ts";
 
 /** The rest is for deletions: until they are compacted, deleted keys take more memory than before … */
@@ -23,12 +23,12 @@ const RETRY_TICKS = 10;
  * other members use up its memory: it can't refuse what is committed.
  */
 export class Space {
-  private readonly shared: Shared;
+  private readonly context: ReplicaContext;
   private readonly proposals: Proposals;
   private ticksUntilRetry = 0;
 
-  constructor(shared: Shared, proposals: Proposals) {
-    this.shared = shared;
+  constructor(context: ReplicaContext, proposals: Proposals) {
+    this.context = context;
     this.proposals = proposals;
   }
 
@@ -39,9 +39,9 @@ export class Space {
 
   /** The memory that is left for a second store, received from the leader. */
   get spareBytes(): number {
-    const { memoryBytesMax } = this.shared.limits;
+    const { memoryBytesMax } = this.context.limits;
     if (memoryBytesMax === 0) return Number.POSITIVE_INFINITY;
-    return STORE_SHARE * memoryBytesMax - this.shared.watchable.store.memoryBytes;
+    return STORE_SHARE * memoryBytesMax - this.context.watchable.store.memoryBytes;
   }
 
   /**
@@ -49,9 +49,9 @@ export class Space {
    * would hold the old keys and the new ones together, which the leader never did. Under the alarm no entry adds keys.
    */
   get awaitsCompaction(): boolean {
-    const { store } = this.shared.watchable;
+    const { store } = this.context.watchable;
     if (!store.isCompacting || store.isCompactionHeld) return false;
-    return this.isMemoryFull && !this.shared.cluster().hasAlarm("nospace");
+    return this.isMemoryFull && !this.context.cluster().hasAlarm("nospace");
   }
 
   /**
@@ -59,8 +59,8 @@ export class Space {
    * any number of keys, and deletions that fit one at a time may follow each other in the log.
    */
   get hasTooManyRows(): boolean {
-    const { memoryBytesMax } = this.shared.limits;
-    const { pendingWrites, memoryBytes } = this.shared.watchable.store;
+    const { memoryBytesMax } = this.context.limits;
+    const { pendingWrites, memoryBytes } = this.context.watchable.store;
     return memoryBytesMax > 0 && pendingWrites * DELETION_BYTES > ROWS_SHARE * (memoryBytesMax - memoryBytes);
   }
 
@@ -69,8 +69,8 @@ export class Space {
     if (this.areTooMany(rangesDeletedBy(command))) return "too-many-deletions";
     const needed = spaceFor(command);
     if (needed === 0) return undefined;
-    const { quotaBytes } = this.shared.limits;
-    const isQuotaReached = quotaBytes > 0 && this.shared.watchable.store.sizeBytes + needed >= quotaBytes;
+    const { quotaBytes } = this.context.limits;
+    const isQuotaReached = quotaBytes > 0 && this.context.watchable.store.sizeBytes + needed >= quotaBytes;
     if (!isQuotaReached && !this.isMemoryFull) return undefined;
     this.raiseAlarm();
     return "no-space";
@@ -78,8 +78,8 @@ export class Space {
 
   /** Counts the keys only if there may be too many. */
   private areTooMany(ranges: readonly DeleteRangeRequest[]): boolean {
-    const { memoryBytesMax } = this.shared.limits;
-    const { store } = this.shared.watchable;
+    const { memoryBytesMax } = this.context.limits;
+    const { store } = this.context.watchable;
     const deletionsMax = (memoryBytesMax - store.memoryBytes) / DELETION_BYTES;
     if (ranges.length === 0 || memoryBytesMax === 0 || store.liveKeys <= deletionsMax) return false;
     return ranges.reduce((sum, range) => sum + store.countKeys(range), 0) > Math.max(1, deletionsMax);
@@ -90,9 +90,9 @@ export class Space {
   }
 
   private raiseAlarm(): void {
-    if (this.ticksUntilRetry > 0 || this.shared.cluster().hasAlarm("nospace")) return;
+    if (this.ticksUntilRetry > 0 || this.context.cluster().hasAlarm("nospace")) return;
     this.ticksUntilRetry = RETRY_TICKS;
-    const alarm = { memberId: this.shared.self.member, type: "nospace" } as const;
+    const alarm = { memberId: this.context.self.member, type: "nospace" } as const;
     this.proposals.enqueue({ type: "alarm", action: "activate", alarm, by: "cluster" }, { isSilent: true });
   }
 }

@@ -1,11 +1,11 @@
 // How a command gets into the log. With member 1 as the leader, and a client of member 2 that puts a key:
 //
-//   member 2   space refuses what doesn't fit; proposals.enqueue; at the end of the turn proposals.giveToLeader forwards it
+//   member 2   space refuses what doesn't fit; proposals.enqueue; at the end of the turn proposals.sendToLeader forwards it
 //   member 1   leaderLog.appendForwarded
 //   member 2   applies the entry: proposals.claim finds that its own client waits for it
 
 import { LeaderMembership } from "../cluster/leader-membership.ts";
-import type { Shared } from "../context.ts";
+import type { ReplicaContext } from "../context.ts";
 import { LeaderLog } from "./leader-log.ts";
 import { Proposals } from "./proposals.ts";
 import { Space } from "./space.ts";
@@ -17,11 +17,11 @@ export class Writes {
   /** What the leader proposes by itself. */
   readonly leaderMembership: LeaderMembership;
 
-  constructor(shared: Shared) {
-    this.leaderLog = new LeaderLog(shared);
-    this.proposals = new Proposals(shared, this.leaderLog);
-    this.space = new Space(shared, this.proposals);
-    this.leaderMembership = new LeaderMembership(shared, this.proposals);
+  constructor(context: ReplicaContext) {
+    this.leaderLog = new LeaderLog(context);
+    this.proposals = new Proposals(context, this.leaderLog);
+    this.space = new Space(context, this.proposals);
+    this.leaderMembership = new LeaderMembership(context, this.proposals);
   }
 
   tick(now: number): void {

@@ -1,7 +1,7 @@
 // A client that watches keys at one member, and goes on at another when that goes down; nothing that it asked for may be missing, doubled or
 // out of order.
 import { decodeText, encodeText } from "../../../base/index.ts";
-import type { KeyEvent, WatchEvent, WatchRequest, WatchStream } from "../../../db/mvcc/index.ts";
+import type { KeyEvent, WatcherEvent, WatchRequest, WatchStream } from "../../../db/mvcc/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
 import type { Member, MemberProcess } from "../database/member.ts";
 import { violated } from "../invariants/ghost.ts";
@@ -26,7 +26,7 @@ export class Watcher {
   readonly #learnt: Surroundings["learnt"];
   readonly #events: EventLine[] = [];
   /** Versions that came as the ones before, of events that the ledger may not know yet. */
-  readonly #previous: { readonly event: WatchEvent; readonly isGone: boolean }[] = [];
+  readonly #previous: { readonly event: WatcherEvent; readonly isGone: boolean }[] = [];
   #next = 2;
   /** Revisions that were compacted before it saw them. */
   readonly #gaps: { readonly from: number; readonly to: number }[] = [];
@@ -124,7 +124,13 @@ export class Watcher {
     return !(noDelete && type === "delete") && (rangeEnd !== undefined || decodeText(kv.key) === decodeText(key));
   }
 
-  #requirePrevious({ event: { kv, prevKv }, isGone }: { readonly event: WatchEvent; readonly isGone: boolean }): void {
+  #requirePrevious({
+    event: { kv, prevKv },
+    isGone,
+  }: {
+    readonly event: WatcherEvent;
+    readonly isGone: boolean;
+  }): void {
     const before = this.#ledger.versionOf(decodeText(kv.key), kv.modRevision - 1);
     if (prevKv === undefined ? before === undefined || isGone : before !== undefined && isSameKv(before, prevKv))
       return;
@@ -143,7 +149,7 @@ export class Watcher {
   }
 }
 
-function textOf(events: readonly WatchEvent[]): string {
+function textOf(events: readonly WatcherEvent[]): string {
   return events
     .map(({ type, kv }) =>
       type === "put" ? `${decodeText(kv.key)}=${decodeText(kv.value)}` : `no ${decodeText(kv.key)}`,

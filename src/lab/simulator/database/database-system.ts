@@ -5,7 +5,7 @@ import {
   type Effects,
   type MemberAttributes,
   NEWEST_VERSION,
-  type Outcome,
+  type ProposalOutcome,
   proposalIdOf,
 } from "../../../db/replica/index.ts";
 import { type Entry, members, membershipOf } from "../../../raft/index.ts";
@@ -345,7 +345,7 @@ export class DatabaseSystem implements System, MemberListener {
 
   #noteLock(
     member: Member,
-    { result }: Extract<Outcome, { type: "applied" }>,
+    { result }: Extract<ProposalOutcome, { type: "applied" }>,
     request: Extract<MemberRequest, { lock: string }>,
   ): void {
     const { lock, lease } = request;
@@ -363,7 +363,7 @@ export class DatabaseSystem implements System, MemberListener {
     );
   }
 
-  #noteOutcome(outcome: Outcome, request: MemberRequest, askedAt: number): void {
+  #noteOutcome(outcome: ProposalOutcome, request: MemberRequest, askedAt: number): void {
     if (outcome.type !== "applied" || "refused" in outcome.result) return;
     const { coverage } = this.#world;
     switch (request.kind) {
@@ -393,6 +393,6 @@ export class DatabaseSystem implements System, MemberListener {
 }
 
 /** Revoking what isn't granted leaves it revoked. */
-function isChanged({ result }: Extract<Outcome, { type: "applied" }>): boolean {
+function isChanged({ result }: Extract<ProposalOutcome, { type: "applied" }>): boolean {
   return !("refused" in result) || result.refused === "permission-not-granted";
 }

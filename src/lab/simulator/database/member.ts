@@ -8,8 +8,8 @@ import {
   type MemberId,
   memberIdOf,
   NEWEST_VERSION,
-  type Outcome,
   type PeerMessage,
+  type ProposalOutcome,
   Replica,
   type RequestId,
 } from "../../../db/replica/index.ts";
@@ -29,7 +29,7 @@ import type { DatabaseSettings } from "../settings.ts";
 
 /** Who waits for a replica's answers, by the number of the request. */
 export interface Waiting {
-  readonly proposals: Map<RequestId, (outcome: Outcome) => void>;
+  readonly proposals: Map<RequestId, (outcome: ProposalOutcome) => void>;
   /** Reads that wait for the same round of messages share a number. */
   readonly reads: Map<RequestId, readonly (() => void)[]>;
   readonly leases: Map<RequestId, (outcome: LeaseOutcome) => void>;
@@ -150,7 +150,11 @@ export class Member extends Machine<MemberProcess> {
   }
 
   /** Somebody waits for what becomes of a proposal; after a while the server gives it up. */
-  awaitOutcome(running: MemberProcess, id: RequestId, heard: (outcome: Outcome) => void = () => undefined): void {
+  awaitOutcome(
+    running: MemberProcess,
+    id: RequestId,
+    heard: (outcome: ProposalOutcome) => void = () => undefined,
+  ): void {
     const { proposals } = running.waiting;
     proposals.set(id, heard);
     this.later(running, GIVEN_UP_MS, () => {

@@ -1,6 +1,6 @@
 // What every revision did, as the first member told it that had it: all others must tell the same, and reads of the past must agree with it.
 import { decodeText, type Prng } from "../../../base/index.ts";
-import type { KeyEvent, KeyValue, Store } from "../../../db/mvcc/index.ts";
+import type { KeyEvent, Store, StoredKeyValue } from "../../../db/mvcc/index.ts";
 import { RuleBroken } from "../violation.ts";
 
 /** All keys, as a range. */
@@ -9,7 +9,7 @@ export const ALL_KEYS = { key: new Uint8Array([0]), rangeEnd: new Uint8Array([0]
 interface Version {
   readonly revision: number;
   /** Undefined: the key was deleted. */
-  readonly kv: KeyValue | undefined;
+  readonly kv: StoredKeyValue | undefined;
 }
 
 /** The history of one run. Compaction must not run ahead of it: see `next`. */
@@ -33,7 +33,7 @@ export class Ledger {
   }
 
   /** The version of a key that a reader at `revision` sees. */
-  versionOf(key: string, revision: number): KeyValue | undefined {
+  versionOf(key: string, revision: number): StoredKeyValue | undefined {
     return versionAt(this.#versions.get(key) ?? [], revision)?.kv;
   }
 
@@ -84,7 +84,7 @@ export class Ledger {
   }
 
   #requireState(store: Store, at: number): void {
-    const expected: KeyValue[] = [];
+    const expected: StoredKeyValue[] = [];
     for (const versions of this.#inOrderOfKeys()) {
       const kv = versionAt(versions, at)?.kv;
       if (kv !== undefined) expected.push(kv);
@@ -163,7 +163,7 @@ export function requireLeasesOfKeys(store: Store): void {
 }
 
 /** A version, as one line to compare. */
-export function lineOfKv({ key, value, createRevision, modRevision, version, lease }: KeyValue): string {
+export function lineOfKv({ key, value, createRevision, modRevision, version, lease }: StoredKeyValue): string {
   return `${decodeText(key)}=${decodeText(value)} create ${createRevision} mod ${modRevision} version ${version} lease ${lease}`;
 }
 
@@ -171,7 +171,7 @@ function lineOfEvent({ type, kv }: KeyEvent): string {
   return `${type} ${lineOfKv(kv)}`;
 }
 
-export function isSameKv(one: KeyValue, other: KeyValue): boolean {
+export function isSameKv(one: StoredKeyValue, other: StoredKeyValue): boolean {
   return (
     one.modRevision === other.modRevision &&
     one.createRevision === other.createRevision &&

@@ -1,5 +1,5 @@
 // What must hold of the stores of members, and of the answers that their clients got.
-import { finish } from "../../../db/mvcc/index.ts";
+import { finish } from "../../../base/index.ts";
 import type { ClientOperation } from "../clients/history.ts";
 import type { Member, MemberProcess } from "../database/member.ts";
 import { RuleBroken } from "../violation.ts";

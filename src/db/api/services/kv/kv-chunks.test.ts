@@ -5,6 +5,7 @@ import { create, type DescMessage, type MessageInitShape, toBinary } from "@bufb
 import fc from "fast-check";
 import "../../../../../test/support/seeded-properties.ts";
 import { header, keyValue, number } from "../../../../../test/api/arbitraries.ts";
+import { finish } from "../../../../base/index.ts";
 import {
   DeleteRangeResponseSchema,
   RangeResponseSchema,
@@ -12,13 +13,12 @@ import {
   TxnResponseSchema,
 } from "../../../../protocol/etcd/proto/index.ts";
 import {
-  finish,
   isRefused,
-  type KeyValue,
   MemoryEngine,
   type ResponseOp,
   Store,
-  type TxnResult,
+  type StoredKeyValue,
+  type StoreTxnResult,
 } from "../../../mvcc/index.ts";
 import { jsonPieces } from "../../gateway/json-pieces.ts";
 import { toJsonText } from "../../gateway/json-text.ts";
@@ -30,7 +30,7 @@ import { keyValueMessage } from "./kv-messages.ts";
 /** Mostly short lists, sometimes one that takes several chunks. */
 const records = fc
   .tuple(fc.array(keyValue, { maxLength: 3 }), fc.constantFrom(1, 1, 1, 1, 400))
-  .map(([kvs, times]): readonly KeyValue[] => Array.from({ length: times }, () => kvs).flat());
+  .map(([kvs, times]): readonly StoredKeyValue[] => Array.from({ length: times }, () => kvs).flat());
 
 function assertEncodes<Schema extends DescMessage>(
   schema: Schema,
@@ -43,7 +43,7 @@ function assertEncodes<Schema extends DescMessage>(
   assert.equal([...jsonPieces(schema, encoded.chunks)].join(""), toJsonText(schema, message));
 }
 
-const { txn } = fc.letrec<{ op: ResponseOp; txn: TxnResult }>((tie) => ({
+const { txn } = fc.letrec<{ op: ResponseOp; txn: StoreTxnResult }>((tie) => ({
   op: fc.oneof(
     { maxDepth: 3 },
     fc
@@ -63,7 +63,7 @@ const { txn } = fc.letrec<{ op: ResponseOp; txn: TxnResult }>((tie) => ({
 
 type Of<Schema extends DescMessage> = MessageInitShape<Schema>;
 
-function txnMessage({ succeeded, responses }: TxnResult, numbers: HeaderNumbers): Of<typeof TxnResponseSchema> {
+function txnMessage({ succeeded, responses }: StoreTxnResult, numbers: HeaderNumbers): Of<typeof TxnResponseSchema> {
   return { header: headerMessage(numbers), succeeded, responses: responses.map(opMessage) };
 }
 

@@ -1,19 +1,18 @@
 // Encodes answers that may be large, in steps. A range is encoded while it is read, so its records are never all in memory as objects.
-import { MessageWriter } from "../../../../base/index.ts";
+import { MessageWriter, type Steps } from "../../../../base/index.ts";
 import {
-  type DeleteRangeResult,
+  type ChunkLimits,
   isRefused,
-  type KeyValue,
-  Pace,
-  type Portion,
-  type RangeReading,
+  type RangeCursor,
   type RangeRequest,
-  type RangeResult,
   type Refused,
   type ResponseOp,
-  type Steps,
+  StepBudget,
   type Store,
-  type TxnResult,
+  type StoreDeleteResult,
+  type StoredKeyValue,
+  type StoreRangeResult,
+  type StoreTxnResult,
 } from "../../../mvcc/index.ts";
 import { Encoded, WHOLE_BYTES_MAX } from "../../service.ts";
 import type { HeaderNumbers } from "../headers.ts";
@@ -27,8 +26,8 @@ import {
 } from "./kv-encoding.ts";
 
 /** How much is encoded at once; also about the size of a chunk. */
-const CHUNK: Portion = { keysMax: 500, bytesMax: 131_072 };
-/** The cost of encoding a record, in the units of Pace. */
+const CHUNK: ChunkLimits = { keysMax: 500, bytesMax: 131_072 };
+/** The cost of encoding a record, in the units of StepBudget. */
 const RECORD_COST = 10;
 /** Smaller chunks are joined. */
 const JOINED_BYTES_MAX = 16_384;
@@ -44,10 +43,10 @@ export function* readRange(
 ): Steps<Encoded | Refused> {
   const reading = store.openRange(request);
   if (isRefused(reading)) return reading;
-  const pace = new Pace();
+  const budget = new StepBudget();
   let isKept = false;
   try {
-    yield* reading.prepare(pace);
+    yield* reading.prepare(budget);
     const header = headerAt(reading.revision);
     const chunks: Uint8Array[] = [];
     let length = 0;
@@ -60,7 +59,7 @@ export function* readRange(
         chunks.push(chunk);
         length += chunk.length;
       }
-      if (pace.spend(costOf(part.kvs))) yield;
+      if (budget.spend(costOf(part.kvs))) yield;
     } while (!reading.isDone);
     if (length <= WHOLE_BYTES_MAX) return Encoded.whole(chunks);
     isKept = true;
@@ -71,14 +70,14 @@ export function* readRange(
 }
 
 /** The chunks of the answer, from the start. */
-function* readAgain(reading: RangeReading, header: HeaderNumbers): Generator<Uint8Array, void, undefined> {
+function* readAgain(reading: RangeCursor, header: HeaderNumbers): Generator<Uint8Array, void, undefined> {
   reading.rewind();
   yield encodeRangeResponse(accepted(nextOf(reading)), header);
   while (!reading.isDone) yield encodeRangeResponse(accepted(nextOf(reading)));
 }
 
 /** The next part of the answer. The last one has `more` and `count`. */
-function nextOf(reading: RangeReading): RangeResult | Refused {
+function nextOf(reading: RangeCursor): StoreRangeResult | Refused {
   const kvs = reading.next(CHUNK);
   if (isRefused(kvs)) return kvs;
   const { revision, more, count } = reading;
@@ -86,44 +85,52 @@ function nextOf(reading: RangeReading): RangeResult | Refused {
 }
 
 /** etcdserverpb.DeleteRangeResponse. */
-export function* encodeDeletion(result: DeleteRangeResult, header: HeaderNumbers): Steps<Encoded> {
-  return Encoded.whole(yield* deletionChunks(result, header, new Pace()));
+export function* encodeDeletion(result: StoreDeleteResult, header: HeaderNumbers): Steps<Encoded> {
+  return Encoded.whole(yield* deletionChunks(result, header, new StepBudget()));
 }
 
 /** etcdserverpb.TxnResponse. */
-export function* encodeTxn(result: TxnResult, header: HeaderNumbers): Steps<Encoded> {
-  return Encoded.whole(joined(yield* txnChunks(result, header, new Pace())));
+export function* encodeTxn(result: StoreTxnResult, header: HeaderNumbers): Steps<Encoded> {
+  return Encoded.whole(joined(yield* txnChunks(result, header, new StepBudget())));
 }
 
-function* rangeChunks(result: RangeResult, header: HeaderNumbers, pace: Pace): Steps<readonly Uint8Array[]> {
+function* rangeChunks(
+  result: StoreRangeResult,
+  header: HeaderNumbers,
+  budget: StepBudget,
+): Steps<readonly Uint8Array[]> {
   const chunks: Uint8Array[] = [];
   for (const { kvs, isLast } of cut(result.kvs)) {
     const { revision, more, count } = isLast ? result : { revision: 0, more: false, count: 0 };
     chunks.push(encodeRangeResponse({ revision, kvs, more, count }, chunks.length === 0 ? header : undefined));
-    if (pace.spend(costOf(kvs))) yield;
+    if (budget.spend(costOf(kvs))) yield;
   }
   return chunks;
 }
 
-function* deletionChunks(result: DeleteRangeResult, header: HeaderNumbers, pace: Pace): Steps<readonly Uint8Array[]> {
+function* deletionChunks(
+  result: StoreDeleteResult,
+  header: HeaderNumbers,
+  budget: StepBudget,
+): Steps<readonly Uint8Array[]> {
   const chunks: Uint8Array[] = [];
   for (const { kvs: prevKvs } of cut(result.prevKvs)) {
     const isFirst = chunks.length === 0;
     const numbers = isFirst ? result : { revision: 0, deleted: 0 };
     chunks.push(encodeDeleteRangeResponse({ ...numbers, prevKvs }, isFirst ? header : undefined));
-    if (pace.spend(costOf(prevKvs))) yield;
+    if (budget.spend(costOf(prevKvs))) yield;
   }
   return chunks;
 }
 
 function* txnChunks(
-  { succeeded, responses }: TxnResult,
+  { succeeded, responses }: StoreTxnResult,
   header: HeaderNumbers,
-  pace: Pace,
+  budget: StepBudget,
 ): Steps<readonly Uint8Array[]> {
   const chunks: Uint8Array[] = [encodeTxnFields(succeeded, header)];
   for (const op of responses) {
-    const answer = op.type === "put" ? [encodePutResponse(op.response, headerOfOp(op))] : yield* opChunks(op, pace);
+    const answer = op.type === "put" ? [encodePutResponse(op.response, headerOfOp(op))] : yield* opChunks(op, budget);
     chunks.push(headOfOp(op.type, lengthOf(answer)));
     for (const chunk of answer) chunks.push(chunk);
   }
@@ -136,16 +143,16 @@ function headerOfOp({ response }: ResponseOp): HeaderNumbers {
 }
 
 /** The answers that may be large. */
-function* opChunks(op: Exclude<ResponseOp, { type: "put" }>, pace: Pace): Steps<readonly Uint8Array[]> {
+function* opChunks(op: Exclude<ResponseOp, { type: "put" }>, budget: StepBudget): Steps<readonly Uint8Array[]> {
   const { type, response } = op;
   const header = headerOfOp(op);
   switch (type) {
     case "range":
-      return yield* rangeChunks(response, header, pace);
+      return yield* rangeChunks(response, header, budget);
     case "delete-range":
-      return yield* deletionChunks(response, header, pace);
+      return yield* deletionChunks(response, header, budget);
     default:
-      return yield* txnChunks(response, header, pace);
+      return yield* txnChunks(response, header, budget);
   }
 }
 
@@ -161,7 +168,9 @@ function headOfOp(type: ResponseOp["type"], length: number): Uint8Array {
 }
 
 /** Splits a list into parts, at least one. */
-function* cut(kvs: readonly KeyValue[]): Generator<{ readonly kvs: readonly KeyValue[]; readonly isLast: boolean }> {
+function* cut(
+  kvs: readonly StoredKeyValue[],
+): Generator<{ readonly kvs: readonly StoredKeyValue[]; readonly isLast: boolean }> {
   let from = 0;
   do {
     let to = from;
@@ -172,7 +181,7 @@ function* cut(kvs: readonly KeyValue[]): Generator<{ readonly kvs: readonly KeyV
   } while (from < kvs.length);
 }
 
-function costOf(kvs: readonly KeyValue[]): number {
+function costOf(kvs: readonly StoredKeyValue[]): number {
   return kvs.reduce((sum, { value }) => sum + RECORD_COST + value.length / 1000, 0);
 }
 

@@ -1,13 +1,13 @@
 // Encodes the answers of KV directly from the datastore's results, which is several times faster than creating messages. Encodings without a
 // header are later chunks of a large answer: in protobuf, concatenated messages are one message with all elements of their lists.
 import { MessageWriter } from "../../../../base/index.ts";
-import type { DeleteRangeResult, KeyValue, PutResult, RangeResult } from "../../../mvcc/index.ts";
+import type { StoreDeleteResult, StoredKeyValue, StorePutResult, StoreRangeResult } from "../../../mvcc/index.ts";
 import type { HeaderNumbers } from "../headers.ts";
 
 const { numberLength, int64Length, bytesLength } = MessageWriter;
 
 /** etcdserverpb.PutResponse. */
-export function encodePutResponse({ prevKv }: PutResult, header: HeaderNumbers): Uint8Array {
+export function encodePutResponse({ prevKv }: StorePutResult, header: HeaderNumbers): Uint8Array {
   const kvBytes = prevKv === undefined ? 0 : lengthOfKeyValue(prevKv);
   const length = headerFieldLength(header) + (prevKv === undefined ? 0 : nestedLength(kvBytes));
   const writer = new MessageWriter(Buffer.allocUnsafe(length));
@@ -20,13 +20,13 @@ export function encodePutResponse({ prevKv }: PutResult, header: HeaderNumbers):
 }
 
 /** The length of encodeRangeResponse's result. */
-export function lengthOfRangeResponse({ kvs, more, count }: RangeResult, header?: HeaderNumbers): number {
+export function lengthOfRangeResponse({ kvs, more, count }: StoreRangeResult, header?: HeaderNumbers): number {
   const records = kvs.reduce((sum, kv) => sum + nestedLength(lengthOfKeyValue(kv)), 0);
   return headerFieldLength(header) + records + (more ? 2 : 0) + numberLength(count);
 }
 
 /** etcdserverpb.RangeResponse. */
-export function encodeRangeResponse({ kvs, more, count }: RangeResult, header?: HeaderNumbers): Uint8Array {
+export function encodeRangeResponse({ kvs, more, count }: StoreRangeResult, header?: HeaderNumbers): Uint8Array {
   const kvBytes = kvs.map(lengthOfKeyValue);
   const records = kvBytes.reduce((sum, bytes) => sum + nestedLength(bytes), 0);
   const writer = new MessageWriter(
@@ -43,7 +43,7 @@ export function encodeRangeResponse({ kvs, more, count }: RangeResult, header?: 
 }
 
 /** etcdserverpb.DeleteRangeResponse. */
-export function encodeDeleteRangeResponse({ deleted, prevKvs }: DeleteRangeResult, header?: HeaderNumbers): Uint8Array {
+export function encodeDeleteRangeResponse({ deleted, prevKvs }: StoreDeleteResult, header?: HeaderNumbers): Uint8Array {
   const kvBytes = prevKvs.map(lengthOfKeyValue);
   const records = kvBytes.reduce((sum, bytes) => sum + nestedLength(bytes), 0);
   const writer = new MessageWriter(Buffer.allocUnsafe(headerFieldLength(header) + numberLength(deleted) + records));
@@ -111,7 +111,7 @@ export function writeHeader(writer: MessageWriter, header: HeaderNumbers): void 
   writer.number(4, raftTerm);
 }
 
-export function lengthOfKeyValue({ key, createRevision, modRevision, version, value, lease }: KeyValue): number {
+export function lengthOfKeyValue({ key, createRevision, modRevision, version, value, lease }: StoredKeyValue): number {
   return (
     bytesLength(key) +
     numberLength(createRevision) +
@@ -124,7 +124,7 @@ export function lengthOfKeyValue({ key, createRevision, modRevision, version, va
 
 export function writeKeyValue(
   writer: MessageWriter,
-  { key, createRevision, modRevision, version, value, lease }: KeyValue,
+  { key, createRevision, modRevision, version, value, lease }: StoredKeyValue,
 ): void {
   writer.bytes(1, key);
   writer.number(2, createRevision);

@@ -6,11 +6,11 @@ import type * as pb from "../../../../protocol/etcd/proto/index.ts";
 import type {
   Compare,
   DeleteRangeRequest,
-  KeyValue,
   PutRequest,
   RangeRequest,
   RequestOp,
   SortTarget,
+  StoredKeyValue,
   TxnRequest,
 } from "../../../mvcc/index.ts";
 
@@ -98,7 +98,7 @@ function comparison({ key, rangeEnd, result: number, target, targetUnion }: pb.C
 }
 
 /** A version of a key as a message. */
-export function keyValueMessage(kv: KeyValue): MessageInitShape<typeof pb.KeyValueSchema> {
+export function keyValueMessage(kv: StoredKeyValue): MessageInitShape<typeof pb.KeyValueSchema> {
   return {
     key: kv.key,
     value: kv.value,

@@ -1,5 +1,6 @@
 // etcdserverpb.KV: reading, writing, transactions, compaction.
 
+import type { Steps } from "../../../../base/index.ts";
 import { RpcError } from "../../../../protocol/etcd/index.ts";
 import { KV } from "../../../../protocol/etcd/proto/index.ts";
 import { type Access, accessesOf, readOf } from "../../../auth/index.ts";
@@ -9,9 +10,8 @@ import {
   checkRange,
   checkTxn,
   isReadOnly,
-  type PutResult,
-  type Steps,
   type Store,
+  type StorePutResult,
   type TxnRequest,
 } from "../../../mvcc/index.ts";
 import { requirePermission } from "../../access/authorization.ts";
@@ -37,7 +37,7 @@ export function kvService(member: Member, { requestBytesMax, txnOperationsMax }:
     if (requestBytes + ENTRY_OVERHEAD_BYTES <= requestBytesMax) return;
     throw new RpcError("invalid-argument", "etcdserver: request is too large");
   };
-  const putResponse = (result: PutResult): Encoded =>
+  const putResponse = (result: StorePutResult): Encoded =>
     Encoded.whole([encodePutResponse(result, headerNumbers(member, result.revision))]);
   const handlers: Handlers<typeof KV> = {
     async range(message, call) {

@@ -3,7 +3,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../../../protocol/etcd/index.ts";
 import type * as pb from "../../../../protocol/etcd/proto/index.ts";
 import { readOf } from "../../../auth/index.ts";
-import { checkRange, Pace } from "../../../mvcc/index.ts";
+import { checkRange, StepBudget } from "../../../mvcc/index.ts";
 import { requirePermission } from "../../access/authorization.ts";
 import type { Member } from "../../member.ts";
 import type { Call, Responses } from "../../service.ts";
@@ -39,7 +39,7 @@ export async function streamRange(member: Member, { message, responses, call }: 
   requirePermission(member, call, readOf(request));
   const reading = accepted(member.watchable.store.openRange(request));
   try {
-    await inTurns(reading.prepare(new Pace()), call);
+    await inTurns(reading.prepare(new StepBudget()), call);
   } finally {
     reading.release(); // the client may take its time, and compaction does not wait for that
   }

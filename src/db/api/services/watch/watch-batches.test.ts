@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";
 import "../../../../../test/support/seeded-properties.ts";
-import type { WatchEvent, WatchResponse } from "../../../mvcc/index.ts";
+import type { WatcherEvent, WatchResponse } from "../../../mvcc/index.ts";
 import { batched } from "./watch-batches.ts";
 
 const event = fc.record({ key: fc.nat(3), bytes: fc.constantFrom(0, 1000, 100_000) }).map(
-  ({ key, bytes }): WatchEvent => ({
+  ({ key, bytes }): WatcherEvent => ({
     type: "put",
     kv: {
       key: Uint8Array.of(key),

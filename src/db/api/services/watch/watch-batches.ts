@@ -1,5 +1,5 @@
 // Joins the events that a watcher receives together: whole revisions, until the message has a good size.
-import { type EventsResponse, type WatchEvent, type WatchResponse, watchResponseBytes } from "../../../mvcc/index.ts";
+import { type EventsResponse, type WatcherEvent, type WatchResponse, watchResponseBytes } from "../../../mvcc/index.ts";
 
 const BATCH_BYTES = 262_144;
 /** The amount that fills the room of a client's stream. */
@@ -9,7 +9,7 @@ const BATCH_REVISIONS = 1000;
 
 interface Batch {
   readonly watchId: number;
-  readonly events: WatchEvent[];
+  readonly events: WatcherEvent[];
   bytes: number;
   revisions: number;
   last: EventsResponse;

@@ -6,14 +6,14 @@ import "../../../../../test/support/seeded-properties.ts";
 import { header, id, keyValue } from "../../../../../test/api/arbitraries.ts";
 import { WatchResponseSchema } from "../../../../protocol/etcd/proto/index.ts";
 import { prefixOf } from "../../../../protocol/http2/index.ts";
-import type { WatchEvent } from "../../../mvcc/index.ts";
+import type { WatcherEvent } from "../../../mvcc/index.ts";
 import { encodeAhead, encodeEvents, watchIdOf } from "./watch-encoding.ts";
 import { eventsMessage } from "./watch-messages.ts";
 
 test("events have the bytes that protobuf gives them", () => {
   const event = fc
     .tuple(fc.constantFrom("put" as const, "delete" as const), keyValue, fc.option(keyValue, { nil: undefined }))
-    .map(([type, kv, prevKv]): WatchEvent => ({ type, kv, ...(prevKv && { prevKv }) }));
+    .map(([type, kv, prevKv]): WatcherEvent => ({ type, kv, ...(prevKv && { prevKv }) }));
   fc.assert(
     fc.property(fc.array(header), fc.array(id), fc.array(fc.array(event)), (headers, ids, lists) => {
       // The same events under every header, and for every id: what they share is encoded once.
@@ -38,7 +38,7 @@ test("many events are encoded in steps of 2,000 at most", () => {
   const kv = { key: Buffer.from("k"), value: Buffer.from("v"), createRevision: 1, version: 1, lease: 0n };
   const events = Array.from(
     { length: 20_000 },
-    (_, at): WatchEvent => ({ type: "put", kv: { ...kv, modRevision: at } }),
+    (_, at): WatcherEvent => ({ type: "put", kv: { ...kv, modRevision: at } }),
   );
   const steps = [...encodeAhead([{ events }])].length;
   assert.ok(steps >= 9, `${steps} steps`);

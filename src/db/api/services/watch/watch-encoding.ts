@@ -1,12 +1,12 @@
 // Encodes events for watchers. Many watchers receive the same events, so what their messages share is encoded once.
-import { MessageWriter } from "../../../../base/index.ts";
+import { MessageWriter, type Steps } from "../../../../base/index.ts";
 import { PREFIX_BYTES, prefixOf, writePrefix } from "../../../../protocol/http2/index.ts";
-import { type EncodedEvents, Pace, type Steps, type WatchEvent } from "../../../mvcc/index.ts";
+import { type EncodedEvents, StepBudget, type WatcherEvent } from "../../../mvcc/index.ts";
 import { Encoded } from "../../service.ts";
 import type { HeaderNumbers } from "../headers.ts";
 import { lengthOfHeader, lengthOfKeyValue, nestedLength, writeHeader, writeKeyValue } from "../kv/kv-encoding.ts";
 
-/** The cost of encoding an event, in the units of Pace. */
+/** The cost of encoding an event, in the units of StepBudget. */
 const EVENT_COST = 15;
 /** A chunk of encoded events ends with the event that reaches this size. */
 const CHUNK_BYTES = 65_536;
@@ -23,7 +23,7 @@ export interface EventsMessage {
   readonly header: HeaderNumbers;
   readonly watchId: WatchId;
   readonly fragment: boolean;
-  readonly events: readonly WatchEvent[];
+  readonly events: readonly WatcherEvent[];
 }
 
 /** What the messages of watchers with the same events share: everything except the watcher's id, which is in the middle. */
@@ -35,9 +35,9 @@ interface Shared {
   readonly after: Uint8Array;
 }
 
-const sharedByEvents = new WeakMap<readonly WatchEvent[], Shared>();
-const encodedEvents = new WeakMap<WatchEvent, Uint8Array>();
-const chunksByEvents = new WeakMap<readonly WatchEvent[], readonly EncodedEvents[]>();
+const sharedByEvents = new WeakMap<readonly WatcherEvent[], Shared>();
+const encodedEvents = new WeakMap<WatcherEvent, Uint8Array>();
+const chunksByEvents = new WeakMap<readonly WatcherEvent[], readonly EncodedEvents[]>();
 
 export function watchIdOf(value: bigint): WatchId {
   const writer = new MessageWriter(new Uint8Array(MessageWriter.int64Length(value)));
@@ -67,7 +67,7 @@ export function encodeEvents(messages: readonly EventsMessage[]): Uint8Array {
 }
 
 /** The EventsEncoder of a stream: each chunk is a part of an etcdserverpb.WatchResponse. */
-export function encodeChunks(events: readonly WatchEvent[]): readonly EncodedEvents[] {
+export function encodeChunks(events: readonly WatcherEvent[]): readonly EncodedEvents[] {
   const known = chunksByEvents.get(events);
   if (known !== undefined) return known;
   const chunks: EncodedEvents[] = [];
@@ -88,12 +88,12 @@ export function encodeWithChunks(message: EventsMessage, chunks: readonly Encode
 }
 
 /** Encodes events in steps, so that `encodeEvents` only has to join them. */
-export function* encodeAhead(told: Iterable<{ readonly events: readonly WatchEvent[] }>): Steps<void> {
-  const pace = new Pace();
+export function* encodeAhead(told: Iterable<{ readonly events: readonly WatcherEvent[] }>): Steps<void> {
+  const budget = new StepBudget();
   for (const { events } of told) {
     for (const event of events) {
       const { length } = encodedEvent(event);
-      if (pace.spend(EVENT_COST + length / 1000)) yield;
+      if (budget.spend(EVENT_COST + length / 1000)) yield;
     }
   }
 }
@@ -129,7 +129,7 @@ function encodedRest({ fragment, events }: EventsMessage): Uint8Array {
   return writer.finish();
 }
 
-function chunkOf(events: readonly WatchEvent[], length: number): EncodedEvents {
+function chunkOf(events: readonly WatcherEvent[], length: number): EncodedEvents {
   const writer = new MessageWriter(Buffer.allocUnsafe(length));
   for (const event of events) {
     writer.message(EVENTS_FIELD, lengthOfEvent(event));
@@ -138,7 +138,7 @@ function chunkOf(events: readonly WatchEvent[], length: number): EncodedEvents {
   return { count: events.length, bytes: writer.finish() };
 }
 
-function encodedEvent(event: WatchEvent): Uint8Array {
+function encodedEvent(event: WatcherEvent): Uint8Array {
   const known = encodedEvents.get(event);
   if (known !== undefined) return known;
   const writer = new MessageWriter(Buffer.allocUnsafe(lengthOfEvent(event)));
@@ -148,13 +148,13 @@ function encodedEvent(event: WatchEvent): Uint8Array {
   return encoded;
 }
 
-function lengthOfEvent({ type, kv, prevKv }: WatchEvent): number {
+function lengthOfEvent({ type, kv, prevKv }: WatcherEvent): number {
   const prevBytes = prevKv === undefined ? 0 : nestedLength(lengthOfKeyValue(prevKv));
   return (type === "delete" ? 2 : 0) + nestedLength(lengthOfKeyValue(kv)) + prevBytes;
 }
 
 /** mvccpb.Event. */
-function writeEvent(writer: MessageWriter, { type, kv, prevKv }: WatchEvent): void {
+function writeEvent(writer: MessageWriter, { type, kv, prevKv }: WatcherEvent): void {
   if (type === "delete") writer.number(1, 1);
   writer.message(2, lengthOfKeyValue(kv));
   writeKeyValue(writer, kv);
