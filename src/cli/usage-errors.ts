@@ -34,7 +34,7 @@ const SYNONYMS: readonly (readonly string[])[] = [
 ];
 
 /** Flags of etcdctl 2 and of other clients, by the flag that does the same here. */
-const FOREIGN_FLAGS = byWord({
+const UNSUPPORTED_FLAGS = byWord({
   "--endpoints": ["--peers", "-C", "--host", "--port", "--url"],
   "--cacert": ["--ca-file", "--trusted-ca-file", "--ca"],
   "--cert": ["--cert-file"],
@@ -107,7 +107,7 @@ function unknownOption(word: string, command: Command): string {
     return `${problem}; flags go after the command: ${pathOf(next)} ... ${word}`;
   if (command.parent === null && MEMBER_FLAG.test(name))
     return `${problem}; to run a member: keelson serve ${word} ...`;
-  const foreign = flags.filter((flag) => flag === FOREIGN_FLAGS.get(name));
+  const foreign = flags.filter((flag) => flag === UNSUPPORTED_FLAGS.get(name));
   const meant = foreign.length > 0 ? foreign : similarNames(name.replace(/^-(?=[^-].{2})/, "--"), flags);
   const dashes = DASH_CURES.get(command.name());
   // In `put key -hello` and `lock job tar --format pax`, the word is no flag of keelson, whatever it resembles.

@@ -148,7 +148,7 @@ export class ClientApi {
       member: this.#served?.member ?? this.#starting,
       metrics: () => metrics.text(),
       countCheck: (check) => metrics.countCheck(check),
-      countHealth: (isWell) => (isWell ? metrics.healthSuccess : metrics.healthFailures).inc(),
+      countHealth: (isHealthy) => (isHealthy ? metrics.healthSuccess : metrics.healthFailures).inc(),
       ui,
     };
   }

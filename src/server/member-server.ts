@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import type { AccessEvent } from "../db/api/index.ts";
 import { RESTORED, type Replica, type StateHash } from "../db/replica/index.ts";
-import { takeOverEtcd } from "./backup/restore-etcd.ts";
+import { importEtcdData } from "./backup/restore-etcd.ts";
 import {
   type AskPeers,
   askBy,
@@ -107,7 +107,7 @@ export async function startMember(config: ServerConfig, options: StartOptions): 
     const lock = await lockData(layout);
     parts.defer(() => lock.release());
     const onCopying = (): void => api.reportStep("opening the data of an etcd member", { isLong: true });
-    await takeOverEtcd(config, { layout, ask, log, onWaiting: onCopying });
+    await importEtcdData(config, { layout, ask, log, onWaiting: onCopying });
     const { identity: expected, start } = await bootstrap(config, { ask });
     if (start !== "restart") for (const warning of firstStartWarnings(config)) log.warn(warning);
     const ending = new Ending(log);

@@ -2,7 +2,7 @@
 import type { ClusterMember } from "../db/replica/index.ts";
 import type { MemberIdentity } from "./bootstrap/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
-import type { Endpoint } from "./config/values.ts";
+import type { ParsedUrl } from "./config/values.ts";
 import { isLocalhost, unreachableUrls } from "./ports/reachability.ts";
 
 /** Warnings for a member with an empty data directory. They depend on the settings only, so they can be logged before it waits for peers. */
@@ -57,6 +57,6 @@ function howToJoin({ dataDir }: ServerConfig): string {
   return `To join another cluster instead, stop this member, move its data out of ${dataDir}, and start it with the flags that keelson member add prints`;
 }
 
-function urlsOf(endpoints: readonly Endpoint[]): string {
+function urlsOf(endpoints: readonly ParsedUrl[]): string {
   return endpoints.map(({ url }) => url).join(",");
 }

@@ -9,7 +9,7 @@ import { after, test } from "node:test";
 import tls from "node:tls";
 import { ServerCredentials } from "@grpc/grpc-js";
 import { Client, RpcError, type TlsOptions, TlsOptionsError } from "../../src/client/index.ts";
-import { type Credentials, createAuthority, issueCertificate } from "../../src/server/certificates/index.ts";
+import { type CertifiedKey, createAuthority, issueCertificate } from "../../src/server/certificates/index.ts";
 import { issueCa, issueLeaf } from "../pki/issuer.ts";
 import { PEM_STYLES } from "../pki/pem-styles.ts";
 import { TestAuthority } from "../server/authority.ts";
@@ -28,7 +28,7 @@ const stranger = await issueCertificate(await createAuthority(), { name: "alice"
 const header = { revision: 7n };
 
 /** A member with TLS; a mutual one requires certificates of its clients. */
-function start({ cert, key }: Credentials = member, { isMutual = true } = {}): Promise<FakeMember> {
+function start({ cert, key }: CertifiedKey = member, { isMutual = true } = {}): Promise<FakeMember> {
   const pair = { private_key: Buffer.from(key), cert_chain: Buffer.from(cert) };
   const credentials = ServerCredentials.createSsl(Buffer.from(ca), [pair], isMutual);
   return FakeMember.start({ put: () => ({ header }), range: () => ({ header }) }, { credentials });
@@ -136,7 +136,7 @@ test("TLS 1.2 is the oldest version", async () => {
 
 test("renewed files are used for the next connection; while one is half written, the old ones are", async () => {
   const [certFile, keyFile] = [path.join(directory, "client.crt"), path.join(directory, "client.key")];
-  const write = ({ cert, key }: Credentials): void => {
+  const write = ({ cert, key }: CertifiedKey): void => {
     writeFileSync(certFile, cert);
     writeFileSync(keyFile, key);
   };

@@ -123,7 +123,7 @@ type Environment = Readonly<Record<string, string>>;
 
 /** The flags of `serve`, which commander doesn't see. Each is tried on the command line, as a variable, and in a file. */
 async function settingsOf(checkout: string): Promise<readonly string[]> {
-  const [{ FLAG_NAMES }, { FOREIGN_FLAGS }, { gatherSettings }] = await Promise.all([
+  const [{ FLAG_NAMES }, { UNSUPPORTED_FLAGS }, { gatherSettings }] = await Promise.all([
     importFrom<typeof import("../../src/server/config/flags.ts")>(checkout, "server/config/flags.ts"),
     importFrom<typeof import("../../src/server/config/foreign-flags.ts")>(checkout, "server/config/foreign-flags.ts"),
     importFrom<typeof import("../../src/server/config/sources.ts")>(checkout, "server/config/sources.ts"),
@@ -138,7 +138,7 @@ async function settingsOf(checkout: string): Promise<readonly string[]> {
       return [];
     }
   };
-  return [...FLAG_NAMES, ...FOREIGN_FLAGS.keys()].flatMap((name) => {
+  return [...FLAG_NAMES, ...UNSUPPORTED_FLAGS.keys()].flatMap((name) => {
     writeFileSync(file, name === "config-file" ? "name: a\n" : `${name}: "true"\n`);
     const value = name === "config-file" ? file : "true";
     const variable = `ETCD_${name.toUpperCase().replaceAll("-", "_")}`;

@@ -1,7 +1,7 @@
 // What the cluster page says: about the members, about changes of a value; and how it reads keys as a tree.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Standing } from "../../src/server/ui/status.ts";
+import type { RoleChange } from "../../src/server/ui/status.ts";
 import { bytesOf, endOf } from "../../web/cluster/bytes.ts";
 import type { MemberState } from "../../web/cluster/cluster-state.ts";
 import { headlineOf } from "../../web/cluster/headline.ts";
@@ -13,7 +13,7 @@ import type { KeyValue, MemberCalls, RangeQuestion } from "../../web/cluster/mem
 /** "L" leads, "F" follows, "-" doesn't answer, "l" is a learner. */
 function said(members: string): string {
   const states = Array.from(members, (letter, place): MemberState => {
-    const role: Standing["role"] = letter === "L" ? "leader" : "follower";
+    const role: RoleChange["role"] = letter === "L" ? "leader" : "follower";
     const figures = {
       now: 0,
       run: "",

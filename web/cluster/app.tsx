@@ -1,7 +1,7 @@
 // The cluster page: what the cluster is doing, its keys, and what clients hold.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { ClusterFigures } from "../../src/server/ui/status.ts";
+import type { ClusterStatus } from "../../src/server/ui/status.ts";
 import { type KeyList, KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { Acts } from "./acts.tsx";
@@ -52,7 +52,7 @@ function useFeed(calls: MemberCalls): Feed & { readonly ask: () => Promise<void>
       clearTimeout(timer);
       const number = ++asked;
       try {
-        const answer = await calls.figures(state.secondsMissing(performance.now()));
+        const answer = await calls.status(state.secondsMissing(performance.now()));
         if (number !== asked) return;
         state.add(answer, performance.now());
         trouble = undefined;
@@ -115,7 +115,7 @@ export function App(): JSX.Element {
 
 interface ClusterProps extends Feed {
   readonly calls: MemberCalls;
-  readonly answer: ClusterFigures;
+  readonly answer: ClusterStatus;
   readonly signOut: () => void;
 }
 

@@ -1,5 +1,5 @@
 // What the page has learned of the cluster, on the page's own clock. Answers add to it, so that a member that is killed keeps its past.
-import type { ClusterFigures, ListedMember, MemberFigures, Second, Standing } from "../../src/server/ui/status.ts";
+import type { ClusterStatus, ListedMember, MemberReport, RoleChange, Second } from "../../src/server/ui/status.ts";
 
 /** How far back the page looks. */
 export const WINDOW_MS = 300_000;
@@ -10,8 +10,8 @@ interface Run {
   /** From the member's clock to the page's. The smallest one is the best: its answer has travelled the shortest. */
   offset: number;
   seconds: readonly Second[];
-  standings: readonly Standing[];
-  links: MemberFigures["links"];
+  standings: readonly RoleChange[];
+  links: MemberReport["links"];
   /** When it was last heard. */
   heardAt: number;
 }
@@ -25,17 +25,17 @@ export interface MemberState extends ListedMember {
 export interface Span {
   readonly from: number;
   readonly to: number;
-  readonly role: Standing["role"] | "dead";
+  readonly role: RoleChange["role"] | "dead";
   readonly term: number;
 }
 
 export class ClusterState {
-  #answer: ClusterFigures | undefined;
+  #answer: ClusterStatus | undefined;
   #answeredAt = 0;
   readonly #runs = new Map<string, Run[]>();
 
   /** The last answer; undefined before the first one. */
-  get answer(): ClusterFigures | undefined {
+  get answer(): ClusterStatus | undefined {
     return this.#answer;
   }
 
@@ -63,7 +63,7 @@ export class ClusterState {
     return silent.length === 0 ? WINDOW_MS / 1000 : Math.min(WINDOW_MS / 1000, Math.ceil((now - oldest) / 1000) + 2);
   }
 
-  add(answer: ClusterFigures, now: number): void {
+  add(answer: ClusterStatus, now: number): void {
     this.#answer = answer;
     this.#answeredAt = now;
     for (const { id, figures, ageMs = 0 } of answer.members)
@@ -75,7 +75,7 @@ export class ClusterState {
     return this.#runs.get(id) ?? [];
   }
 
-  #addFigures(id: string, figures: MemberFigures, heardAt: number): void {
+  #addFigures(id: string, figures: MemberReport, heardAt: number): void {
     const runs = this.#runs.get(id) ?? [];
     this.#runs.set(id, runs);
     let run = runs.at(-1);

@@ -1,7 +1,7 @@
 // The member's survey of leases, locks and elections, with times on the page's clock.
-import type { LeaseFigures } from "../../src/server/ui/status.ts";
+import type { LeaseOverview } from "../../src/server/ui/status.ts";
 
-export interface Leases extends LeaseFigures {
+export interface Leases extends LeaseOverview {
   readonly receivedAt: number;
 }
 
@@ -19,7 +19,7 @@ export function timeLeft(leases: Leases | undefined, lease: string, now: number)
 }
 
 /** The sentence for an empty list. It claims no more than the survey has covered. */
-export function noneOf(what: "contests" | "leases", { isCurrent, isRestricted }: LeaseFigures): string {
+export function noneOf(what: "contests" | "leases", { isCurrent, isRestricted }: LeaseOverview): string {
   const among = isRestricted ? " among the keys that you may read" : "";
   if (!isCurrent) return `This member knows of none${among}.`;
   return what === "contests" ? `None is held${among}.` : `There are none${among}.`;

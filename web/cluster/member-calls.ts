@@ -1,5 +1,5 @@
 // What the page asks the member that serves it: the JSON gateway of the API, and the figures of the cluster.
-import type { ClusterFigures, LeaseFigures, Rights } from "../../src/server/ui/status.ts";
+import type { ClusterStatus, LeaseOverview, Rights } from "../../src/server/ui/status.ts";
 import { type Bytes, fromBase64, toBase64 } from "./bytes.ts";
 
 /** The member has refused, or isn't there. */
@@ -102,7 +102,7 @@ export class MemberCalls {
     this.user = undefined;
   }
 
-  figures(seconds: number): Promise<ClusterFigures> {
+  status(seconds: number): Promise<ClusterStatus> {
     return this.#get(`figures?seconds=${seconds}`, FIGURES_MS_MAX);
   }
 
@@ -111,7 +111,7 @@ export class MemberCalls {
   }
 
   /** `timed`: more leases whose time is wanted, in hexadecimal. */
-  leases(timed: readonly string[]): Promise<LeaseFigures> {
+  leases(timed: readonly string[]): Promise<LeaseOverview> {
     const query = new URLSearchParams(timed.slice(0, TIMED_MAX).map((id): [string, string] => ["time", id]));
     return this.#get(`leases?${query}`, SURVEY_MS_MAX);
   }

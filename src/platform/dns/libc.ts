@@ -1,26 +1,26 @@
 // Lookups by the C library. Each occupies a thread of libuv's pool until it ends, and can't be cancelled.
 import { lookup, lookupService } from "node:dns/promises";
-import type { Finding } from "./name-servers.ts";
+import type { LookupResult } from "./name-servers.ts";
 
 /** Callers share a pending lookup, so that the retries of one name occupy one thread. */
 export class LibcLookups {
-  readonly #pending = new Map<string, Promise<Finding>>();
+  readonly #pending = new Map<string, Promise<LookupResult>>();
 
-  addressesOf(name: string): Promise<Finding> {
+  addressesOf(name: string): Promise<LookupResult> {
     return this.#shared(name, async () => (await lookup(name, { all: true })).map(({ address }) => address));
   }
 
-  namesOf(address: string): Promise<Finding> {
+  namesOf(address: string): Promise<LookupResult> {
     return this.#shared(address, async () => [(await lookupService(address, 0)).hostname]);
   }
 
-  #shared(subject: string, find: () => Promise<readonly string[]>): Promise<Finding> {
-    const finding =
+  #shared(subject: string, find: () => Promise<readonly string[]>): Promise<LookupResult> {
+    const result =
       this.#pending.get(subject) ??
       find()
         .catch(({ code }: NodeJS.ErrnoException) => (code === "ENOTFOUND" ? "not-found" : "failed"))
         .finally(() => this.#pending.delete(subject));
-    this.#pending.set(subject, finding);
-    return finding;
+    this.#pending.set(subject, result);
+    return result;
   }
 }

@@ -17,7 +17,7 @@ const NEEDED_FAMILY_DELAY_MS = 1500;
 const NOT_FOUND: readonly unknown[] = ["ENOTFOUND", "ENODATA", "EBADNAME"];
 
 /** What a source has found, or why it has found nothing. */
-export type Finding = readonly string[] | LookupProblem;
+export type LookupResult = readonly string[] | LookupProblem;
 
 export interface QueryOptions {
   /** Instead of those of resolv.conf. */
@@ -30,28 +30,28 @@ export interface QueryOptions {
 type NextResolver = () => Resolver | undefined;
 
 /** The addresses of the first of these names that has any. Silence ends the search, because a later name may be another host. */
-export function queryAddresses(names: readonly string[], options: QueryOptions): Promise<Finding> {
+export function queryAddresses(names: readonly string[], options: QueryOptions): Promise<LookupResult> {
   return hedged(options, async (nextResolver) => {
     let problem: LookupProblem = "not-found";
     for (const name of names) {
       const resolver = nextResolver();
-      const finding = resolver === undefined ? "silent" : await queryBothFamilies(resolver, name);
-      if (finding === "failed") problem = finding;
-      else if (finding !== "not-found") return finding;
+      const result = resolver === undefined ? "silent" : await queryBothFamilies(resolver, name);
+      if (result === "failed") problem = result;
+      else if (result !== "not-found") return result;
     }
     return problem;
   });
 }
 
-export function queryNames(address: string, options: QueryOptions): Promise<Finding> {
+export function queryNames(address: string, options: QueryOptions): Promise<LookupResult> {
   return hedged(options, async (nextResolver) => (await nextResolver()?.reverse(address).catch(problemOf)) ?? "silent");
 }
 
 /** Runs a lookup in both ways. The first that gets a response decides. */
 async function hedged(
   { servers, signal }: QueryOptions,
-  lookUp: (nextResolver: NextResolver) => Promise<Finding>,
-): Promise<Finding> {
+  lookUp: (nextResolver: NextResolver) => Promise<LookupResult>,
+): Promise<LookupResult> {
   const ended = new AbortController();
   const resolvers: Resolver[] = [];
   const end = (): void => {
@@ -79,8 +79,8 @@ async function hedged(
   );
   try {
     return await Promise.race([
-      once.then((finding) => (finding === "silent" ? retried : finding)),
-      retried.then((finding) => (finding === "silent" ? once : finding)),
+      once.then((result) => (result === "silent" ? retried : result)),
+      retried.then((result) => (result === "silent" ? once : result)),
     ]);
   } finally {
     signal?.removeEventListener("abort", end);
@@ -88,15 +88,15 @@ async function hedged(
   }
 }
 
-async function queryBothFamilies(resolver: Resolver, name: string): Promise<Finding> {
+async function queryBothFamilies(resolver: Resolver, name: string): Promise<LookupResult> {
   const timers: NodeJS.Timeout[] = [];
   const limitOther = (ms: number): void => void timers.push(setTimeout(() => resolver.cancel(), ms));
   let isMissing = false;
-  const ipv4 = resolver.resolve4(name).then(findingOf, (error: NodeJS.ErrnoException) => {
+  const ipv4 = resolver.resolve4(name).then(resultOf, (error: NodeJS.ErrnoException) => {
     isMissing = error.code === "ENOTFOUND"; // in any family
     return problemOf(error);
   });
-  const ipv6 = resolver.resolve6(name).then(findingOf, problemOf);
+  const ipv6 = resolver.resolve6(name).then(resultOf, problemOf);
   void ipv4.then((four) => limitOther(isMissing || isFound(four) ? RESOLUTION_DELAY_MS : NEEDED_FAMILY_DELAY_MS));
   void ipv6.then((six) => isFound(six) && limitOther(NEEDED_FAMILY_DELAY_MS));
   const [four, six] = await Promise.all([ipv4, ipv6]);
@@ -106,12 +106,12 @@ async function queryBothFamilies(resolver: Resolver, name: string): Promise<Find
   return four === "not-found" && !isMissing && six !== "not-found" ? "failed" : four;
 }
 
-function isFound(finding: Finding): finding is readonly string[] {
-  return typeof finding !== "string";
+function isFound(result: LookupResult): result is readonly string[] {
+  return typeof result !== "string";
 }
 
 /** An alias may have no addresses of a family. */
-function findingOf(addresses: readonly string[]): Finding {
+function resultOf(addresses: readonly string[]): LookupResult {
   return addresses.length === 0 ? "not-found" : addresses;
 }
 

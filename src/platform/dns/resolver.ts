@@ -9,10 +9,10 @@ import { isIP, type LookupFunction, type Socket, type TcpNetConnectOpts } from "
 import { hostname } from "node:os";
 import { LibcLookups } from "./libc.ts";
 import { LookupError, type LookupProblem } from "./lookup-error.ts";
-import { type Finding, queryAddresses, queryNames } from "./name-servers.ts";
+import { type LookupResult, queryAddresses, queryNames } from "./name-servers.ts";
 import {
   type HostsEntry,
-  isSameAddress,
+  isSameIp,
   parseHosts,
   parseSearchRules,
   parseSources,
@@ -66,7 +66,7 @@ export class HostResolver {
   /** All names of an IP address. */
   namesOf(address: string, signal?: AbortSignal): Promise<readonly string[]> {
     return this.#find(address, signal, {
-      files: () => this.#hosts.read().flatMap((entry) => (isSameAddress(entry.address, address) ? entry.names : [])),
+      files: () => this.#hosts.read().flatMap((entry) => (isSameIp(entry.address, address) ? entry.names : [])),
       dns: () => queryNames(address, { servers: this.#servers, signal }),
       libc: () => this.#libc.namesOf(address),
     });
@@ -82,16 +82,16 @@ export class HostResolver {
   async #find(
     subject: string,
     signal: AbortSignal | undefined,
-    lookups: Readonly<Record<Source, () => Finding | Promise<Finding>>>,
+    lookups: Readonly<Record<Source, () => LookupResult | Promise<LookupResult>>>,
   ): Promise<readonly string[]> {
     let problem: LookupProblem = "not-found";
     signal?.throwIfAborted();
     for (const source of this.#sources()) {
       if (source === "libc" && problem === "silent") break; // it would wait for the same name servers
-      const finding = await lookups[source]();
+      const result = await lookups[source]();
       signal?.throwIfAborted();
-      if (typeof finding !== "string" && finding.length > 0) return finding;
-      if (finding === "silent" || finding === "failed") problem = finding;
+      if (typeof result !== "string" && result.length > 0) return result;
+      if (result === "silent" || result === "failed") problem = result;
     }
     throw new LookupError(subject, problem);
   }

@@ -39,7 +39,7 @@ export function parseHosts(text: string): readonly HostsEntry[] {
 }
 
 /** Whether two texts are the same IP address: IPv6 has many spellings. */
-export function isSameAddress(one: string, other: string): boolean {
+export function isSameIp(one: string, other: string): boolean {
   if (!(one.includes(":") && other.includes(":"))) return one === other;
   const [left, right] = [one, other].map((address) => new SocketAddress({ address, family: "ipv6" }).address);
   return left === right;

@@ -3,7 +3,7 @@
 export type Encoding = "utf-8" | "utf-16le" | "utf-16be";
 
 /** How many of the first bytes `encodingOf` looks at. */
-export const HEAD_BYTES = 2;
+export const SNIFF_BYTES = 2;
 
 /**
  * Tells the encoding by a text's first two bytes. Without a mark it goes by the zero in them: the files that we read begin with an ASCII

@@ -2,5 +2,5 @@
 export { InputError, inputErrorOf } from "./input-error.ts";
 export { nextLine } from "./next-line.ts";
 export { readStandardInput } from "./standard-input.ts";
-export { readText, readTextFile, textOf } from "./text-file.ts";
+export { decodeTextFile, readText, readTextFile } from "./text-file.ts";
 export { textLines, textPieces } from "./text-stream.ts";

@@ -15,11 +15,11 @@ export function readTextFile(file: string): string {
 
 /** As readTextFile; "-" is standard input. */
 export async function readText(file: string): Promise<string> {
-  return file === "-" ? textOf(await readStandardInput()) : readTextFile(file);
+  return file === "-" ? decodeTextFile(await readStandardInput()) : readTextFile(file);
 }
 
 /** As readTextFile, for the bytes of a file that the caller has read. */
-export function textOf(bytes: Buffer): string {
+export function decodeTextFile(bytes: Buffer): string {
   try {
     return decoded(bytes);
   } catch (error) {

@@ -1,6 +1,6 @@
 // Texts of any length, in pieces or lines: in the same encodings as whole ones, gzipped or not.
 import { Readable } from "node:stream";
-import { encodingOf, HEAD_BYTES, isGzip } from "./encoding.ts";
+import { encodingOf, isGzip, SNIFF_BYTES } from "./encoding.ts";
 import { inputErrorOf } from "./input-error.ts";
 
 const PIECE_BYTES = 256 * 1024;
@@ -34,7 +34,7 @@ async function* withWholeHead(source: AsyncIterable<Buffer>): AsyncGenerator<Buf
   let head: Buffer | undefined = Buffer.alloc(0);
   for await (const piece of source) {
     if (head !== undefined) head = Buffer.concat([head, piece]);
-    if (head !== undefined && head.length < HEAD_BYTES) continue;
+    if (head !== undefined && head.length < SNIFF_BYTES) continue;
     yield head ?? piece;
     head = undefined;
   }

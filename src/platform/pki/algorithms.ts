@@ -1,6 +1,6 @@
 // The kinds of keys and signatures that Go's crypto/x509 supports. OpenSSL supports more.
 import type { Certificate } from "./certificate.ts";
-import { type Element, elementsOf, fieldsOf, integerOf, OBJECT_IDENTIFIER, oidOf } from "./der.ts";
+import { type Element, elementsOf, integerOf, OBJECT_IDENTIFIER, oidOf, sequenceOf } from "./der.ts";
 
 const RSA = "1.2.840.113549.1.1.1";
 const RSA_PSS = "1.2.840.113549.1.1.10";
@@ -30,7 +30,7 @@ const HASH_BYTES: ReadonlyMap<string, bigint> = new Map([
 
 export function hasSupportedKey(certificate: Certificate): boolean {
   const [algorithm, key] = elementsOf(certificate.publicKey);
-  const [type, curve] = fieldsOf(algorithm);
+  const [type, curve] = sequenceOf(algorithm);
   if (oidOf(type) === RSA) return (rsaBitsOf(certificate) ?? 0) <= RSA_BITS_MAX;
   if (oidOf(type) !== ECDSA) return oidOf(type) === ED25519;
   return curve?.tag === OBJECT_IDENTIFIER && CURVES.includes(oidOf(curve)) && key?.content[1] === UNCOMPRESSED_POINT;
@@ -47,12 +47,12 @@ export function hasSupportedSignature({ signatureAlgorithm: [type, parameters] }
 /** RFC 4055, section 3.1: the same hash for message and mask, and a salt as long as the hash. */
 function isUsualPss(parameters: Element | undefined): boolean {
   const [hash, mask, salt] = [0xa0, 0xa1, 0xa2].map((tag) => {
-    const field = fieldsOf(parameters).find((one) => one.tag === tag);
+    const field = sequenceOf(parameters).find((one) => one.tag === tag);
     return field && elementsOf(field.content)[0];
   });
   if (hash === undefined || mask === undefined || salt === undefined) return false;
-  const hashOid = oidOf(fieldsOf(hash)[0]);
-  return hashOid === oidOf(fieldsOf(fieldsOf(mask)[1])[0]) && HASH_BYTES.get(hashOid) === integerOf(salt);
+  const hashOid = oidOf(sequenceOf(hash)[0]);
+  return hashOid === oidOf(sequenceOf(sequenceOf(mask)[1])[0]) && HASH_BYTES.get(hashOid) === integerOf(salt);
 }
 
 function rsaBitsOf({ x509 }: Certificate): number | undefined {

@@ -8,12 +8,12 @@ import {
   contentOf,
   type Element,
   elementsOf,
-  fieldsOf,
   INTEGER,
   integerOf,
   OCTET_STRING,
   oidOf,
   SEQUENCE,
+  sequenceOf,
 } from "./der.ts";
 
 export const EXTENSION = {
@@ -36,7 +36,7 @@ export const NAME_TAG = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 } as const
 export const KEY_USAGE = { digitalSignature: 0x80, keyCertSign: 0x04 } as const;
 
 /** The end of a connection that presents a certificate. */
-export type Role = "server" | "client";
+export type TlsRole = "server" | "client";
 
 export const EXTENDED_KEY_USAGE = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2", any: "2.5.29.37.0" };
 
@@ -87,7 +87,7 @@ export function extensionOf({ extensions }: Pick<Certificate, "extensions">, oid
 }
 
 /** Whether the extended key usage allows the certificate, and all that it signs, to be used in this role. */
-export function isUsableAs({ extendedKeyUsage }: Certificate, role: Role): boolean {
+export function isUsableAs({ extendedKeyUsage }: Certificate, role: TlsRole): boolean {
   return extendedKeyUsage?.some((oid) => oid === EXTENDED_KEY_USAGE[role] || oid === EXTENDED_KEY_USAGE.any) ?? true;
 }
 
@@ -123,11 +123,11 @@ export function quotedName(distinguishedName: string | undefined): string {
 const NAME_CHARS_MAX = 128;
 
 function parse(x509: X509Certificate): Certificate {
-  const all = fieldsOf(fieldsOf(elementsOf(x509.raw)[0])[0]);
+  const all = sequenceOf(sequenceOf(elementsOf(x509.raw)[0])[0]);
   const version = all[0]?.tag === VERSION_TAG ? all[0] : undefined;
   const [serialNumber, algorithm, issuer, _validity, subject, publicKey, ...rest] = all.slice(version ? 1 : 0);
   const wrapped = rest.find(({ tag }) => tag === EXTENSIONS_TAG);
-  const extensions = wrapped === undefined ? [] : fieldsOf(elementsOf(wrapped.content)[0]).map(parseExtension);
+  const extensions = wrapped === undefined ? [] : sequenceOf(elementsOf(wrapped.content)[0]).map(parseExtension);
   const read = <T>(oid: string, decode: (value: Element) => T): T | undefined => {
     const value = extensionOf({ extensions }, oid);
     return value && decode(value);
@@ -138,18 +138,18 @@ function parse(x509: X509Certificate): Certificate {
     serialNumber: integerOf(serialNumber),
     issuer: contentOf(issuer, SEQUENCE),
     subject: contentOf(subject, SEQUENCE),
-    signatureAlgorithm: fieldsOf(algorithm),
+    signatureAlgorithm: sequenceOf(algorithm),
     publicKey: contentOf(publicKey, SEQUENCE),
     extensions,
     basicConstraints: read(EXTENSION.basicConstraints, parseBasicConstraints),
     keyUsage: read(EXTENSION.keyUsage, (bits) => contentOf(bits, BIT_STRING)[1] ?? 0),
-    extendedKeyUsage: read(EXTENSION.extendedKeyUsage, (usages) => fieldsOf(usages).map(oidOf)),
-    alternativeNames: read(EXTENSION.subjectAltName, fieldsOf) ?? [],
+    extendedKeyUsage: read(EXTENSION.extendedKeyUsage, (usages) => sequenceOf(usages).map(oidOf)),
+    alternativeNames: read(EXTENSION.subjectAltName, sequenceOf) ?? [],
   };
 }
 
 function parseExtension(element: Element): Extension {
-  const fields = fieldsOf(element);
+  const fields = sequenceOf(element);
   const value = contentOf(fields.at(-1), OCTET_STRING);
   if (value.length === 0 && Object.values<string>(EXTENSION).includes(oidOf(fields[0])))
     throw new CertificateError("an extension is empty");
@@ -157,7 +157,7 @@ function parseExtension(element: Element): Extension {
 }
 
 function parseBasicConstraints(element: Element): Certificate["basicConstraints"] {
-  const fields = fieldsOf(element);
+  const fields = sequenceOf(element);
   const pathLength = fields.find(({ tag }) => tag === INTEGER);
   return { isCa: isTrue(fields[0]), pathLength: pathLength && Number(integerOf(pathLength)) };
 }

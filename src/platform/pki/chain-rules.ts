@@ -10,16 +10,16 @@ import {
   KEY_USAGE,
   NAME_TAG,
   quotedName,
-  type Role,
+  type TlsRole,
 } from "./certificate.ts";
-import { type Element, elementsOf, fieldsOf, oidOf, PRINTABLE_STRING } from "./der.ts";
+import { type Element, elementsOf, oidOf, PRINTABLE_STRING, sequenceOf } from "./der.ts";
 import { nameConstraintsOf, satisfies } from "./name-constraints.ts";
 
 /** The leaf, the CA that signed it, and so on up to a trusted certificate. A trusted leaf is a chain by itself. */
 export type Chain = readonly [Certificate, ...Certificate[]];
 
 export interface Use {
-  readonly role: Role;
+  readonly role: TlsRole;
   readonly nowMs: number;
 }
 
@@ -64,7 +64,7 @@ export function reservationOf(chain: Chain, use: Use): string | undefined {
 }
 
 /** Why the key usage of a leaf rules out this role, in the form of `violationsOf`. */
-export function keyUsageProblem({ keyUsage, extendedKeyUsage }: Certificate, role: Role): string | undefined {
+export function keyUsageProblem({ keyUsage, extendedKeyUsage }: Certificate, role: TlsRole): string | undefined {
   // Go ignores a leaf's key usage. Here the CA must at least have named the role: a key that is only for encrypting mail may be held in escrow.
   if (keyUsage === undefined || keyUsage & KEY_USAGE.digitalSignature) return undefined;
   if (extendedKeyUsage?.includes(EXTENDED_KEY_USAGE[role])) return undefined;
@@ -122,7 +122,7 @@ function issuerEncoding({ certificate, issuer }: Link): string | undefined {
 }
 
 function wellFormedNames({ certificate: { subject, alternativeNames } }: Link): string | undefined {
-  const attributes = elementsOf(subject).flatMap(({ content }) => elementsOf(content).flatMap(fieldsOf));
+  const attributes = elementsOf(subject).flatMap(({ content }) => elementsOf(content).flatMap(sequenceOf));
   const isMalformed = ({ tag, content }: Element): boolean => {
     if (tag === PRINTABLE_STRING) return /[^A-Za-z0-9 '()+,./:=?*&-]/.test(content.toString("latin1"));
     if (tag === NAME_TAG.ip) return content.length !== 4 && content.length !== 16;
@@ -162,7 +162,7 @@ const REQUIRE_EXPLICIT_POLICY = 0x80;
 function explicitPolicy({ certificate, issuer, chain }: Link): string | undefined {
   const constraints = extensionOf(certificate, EXTENSION.policyConstraints);
   if (issuer === undefined || constraints === undefined) return undefined;
-  if (!fieldsOf(constraints).some(({ tag }) => tag === REQUIRE_EXPLICIT_POLICY)) return undefined;
+  if (!sequenceOf(constraints).some(({ tag }) => tag === REQUIRE_EXPLICIT_POLICY)) return undefined;
   const signed = chain.slice(0, -1);
   const isMapped = signed.some((one) => extensionOf(one, EXTENSION.policyMappings) !== undefined);
   const isShared = (policy: string): boolean =>
@@ -173,7 +173,7 @@ function explicitPolicy({ certificate, issuer, chain }: Link): string | undefine
 
 function policiesOf(certificate: Certificate): readonly string[] {
   const policies = extensionOf(certificate, EXTENSION.certificatePolicies);
-  return policies === undefined ? [] : fieldsOf(policies).map((policy) => oidOf(fieldsOf(policy)[0]));
+  return policies === undefined ? [] : sequenceOf(policies).map((policy) => oidOf(sequenceOf(policy)[0]));
 }
 
 // ---- OpenSSL

@@ -40,7 +40,7 @@ export function contentOf(element: Element | undefined, tag: number): Buffer {
 }
 
 /** The members of a SEQUENCE. */
-export function fieldsOf(element: Element | undefined): readonly Element[] {
+export function sequenceOf(element: Element | undefined): readonly Element[] {
   return elementsOf(contentOf(element, SEQUENCE));
 }
 

@@ -7,7 +7,7 @@ export {
   nameIn,
   parseCertificate,
   quotedName,
-  type Role,
+  type TlsRole,
 } from "./certificate.ts";
 export { CertificateError } from "./certificate-error.ts";
 export { type Chain, keyUsageProblem } from "./chain-rules.ts";
@@ -21,4 +21,4 @@ export {
   revocationListsIn,
   serialOf,
 } from "./revocation-list.ts";
-export { isAmong, type Presented, type Verdict, verify } from "./verify.ts";
+export { isAmong, type Presented, type Verification, verify } from "./verify.ts";

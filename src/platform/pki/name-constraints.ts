@@ -4,7 +4,7 @@
 // constraints that Go refuses. It also takes a wildcard literally, so `*.example.com` would pass although `db.example.com` is excluded.
 import { isIP } from "node:net";
 import { type Certificate, EXTENSION, extensionOf, NAME_TAG } from "./certificate.ts";
-import { type Element, elementsOf, fieldsOf } from "./der.ts";
+import { type Element, elementsOf, sequenceOf } from "./der.ts";
 import { matchesHost, textNamesIn } from "./names.ts";
 
 export type NameConstraints = Readonly<Record<"permitted" | "excluded", readonly Element[]>>;
@@ -19,8 +19,8 @@ const DOMAIN = /^[^.]+(\.[^.]+)*$/;
 export function nameConstraintsOf(ca: Certificate): NameConstraints {
   const extension = extensionOf(ca, EXTENSION.nameConstraints);
   const namesIn = (list: number): readonly Element[] => {
-    const subtrees = extension && fieldsOf(extension).find(({ tag }) => tag === list);
-    return subtrees === undefined ? [] : elementsOf(subtrees.content).flatMap((one) => fieldsOf(one).slice(0, 1));
+    const subtrees = extension && sequenceOf(extension).find(({ tag }) => tag === list);
+    return subtrees === undefined ? [] : elementsOf(subtrees.content).flatMap((one) => sequenceOf(one).slice(0, 1));
   };
   return { permitted: namesIn(PERMITTED), excluded: namesIn(EXCLUDED) };
 }

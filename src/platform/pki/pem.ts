@@ -6,7 +6,7 @@
 import type { KeyObject, X509Certificate } from "node:crypto";
 import { EXTENDED_KEY_USAGE } from "./certificate.ts";
 import { CertificateError } from "./certificate-error.ts";
-import { elementsOf, fieldsOf, oidOf } from "./der.ts";
+import { elementsOf, oidOf, sequenceOf } from "./der.ts";
 
 export type PemText = string | Uint8Array;
 
@@ -18,7 +18,7 @@ export interface PemBlock {
 }
 
 /** Receives a part of the text that can't be used. Like every message here, `problem` continues a sentence that begins with the file's name. */
-export type Skipped = (problem: string) => void;
+export type OnSkipped = (problem: string) => void;
 
 /** A commented-out line, or a boundary. */
 const TOKEN = /^(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)?[ \t]*#.*$|-----(BEGIN|END) ([A-Z0-9 ]+)-----/gm;
@@ -30,7 +30,7 @@ const REJECTED_USES_TAG = 0xa0;
 const KEY_TYPES = ["pkcs8", "pkcs1", "sec1"] as const;
 
 /** All blocks, in order. Throws CertificateError for a damaged one. An incomplete one goes to `skipped`, which by default throws, too. */
-export function readPem(source: PemText, skipped: Skipped = fail): readonly PemBlock[] {
+export function readPem(source: PemText, skipped: OnSkipped = fail): readonly PemBlock[] {
   const text = Buffer.from(source).toString("latin1").replaceAll("\0", "");
   const lineAt = (index: number): number => text.slice(0, index).split("\n").length;
   const incomplete = ({ index }: RegExpExecArray): void =>
@@ -53,13 +53,13 @@ export function readPem(source: PemText, skipped: Skipped = fail): readonly PemB
 /** The certificates in a text, which may also hold keys. Throws CertificateError if it has none, or a damaged one. */
 export function certificatesIn(
   source: PemText,
-  skipped: Skipped = fail,
+  skipped: OnSkipped = fail,
 ): readonly [X509Certificate, ...X509Certificate[]] {
   return certificatesOf(readPem(source, skipped), skipped);
 }
 
 /** Like `certificatesIn`, without the CAs that the text itself marks as rejected for servers, as the bundles of some systems do. */
-export function serverCasIn(source: PemText, skipped: Skipped): readonly X509Certificate[] {
+export function serverCasIn(source: PemText, skipped: OnSkipped): readonly X509Certificate[] {
   const blocks = readPem(source, skipped);
   const usable = blocks.filter((block) => !isRejectedForServers(block));
   if (usable.length === 0 && blocks.length > 0) fail("has only CAs that it marks as rejected for servers");
@@ -114,7 +114,7 @@ function blockOf(label: string, body: string): PemBlock | undefined {
 
 function certificatesOf(
   blocks: readonly PemBlock[],
-  skipped: Skipped,
+  skipped: OnSkipped,
 ): readonly [X509Certificate, ...X509Certificate[]] {
   if (blocks.some(({ label }) => label === "PKCS7"))
     skipped('has certificates in a PKCS #7 block; convert it with "openssl pkcs7 -print_certs"');
@@ -125,7 +125,7 @@ function certificatesOf(
 /** In OpenSSL's format, the certificate is followed by its trusted and its rejected uses. */
 function isRejectedForServers({ label, der }: PemBlock): boolean {
   const [, settings] = label === "TRUSTED CERTIFICATE" ? elementsOf(der) : [];
-  const rejected = settings && fieldsOf(settings).find(({ tag }) => tag === REJECTED_USES_TAG);
+  const rejected = settings && sequenceOf(settings).find(({ tag }) => tag === REJECTED_USES_TAG);
   const uses = rejected === undefined ? [] : elementsOf(rejected.content).map(oidOf);
   return uses.includes(EXTENDED_KEY_USAGE.server) || uses.includes(EXTENDED_KEY_USAGE.any);
 }

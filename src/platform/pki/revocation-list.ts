@@ -8,10 +8,10 @@ import {
   contentOf,
   type Element,
   elementsOf,
-  fieldsOf,
   GENERALIZED_TIME,
   integerOf,
   SEQUENCE,
+  sequenceOf,
   UTC_TIME,
 } from "./der.ts";
 import { readPem } from "./pem.ts";
@@ -60,10 +60,10 @@ function parseLists(bytes: Buffer): readonly RevocationList[] {
 
 function parseList(list: Element | undefined): RevocationList {
   // version?, algorithm, issuer, thisUpdate, nextUpdate?, revokedCertificates?, extensions?
-  const fields = fieldsOf(fieldsOf(list)[0]);
+  const fields = sequenceOf(sequenceOf(list)[0]);
   const isTime = ({ tag }: Element): boolean => tag === UTC_TIME || tag === GENERALIZED_TIME;
   const issuer = contentOf(fields[fields.findIndex(isTime) - 1], SEQUENCE);
   const revoked = fields[fields.findLastIndex(isTime) + 1];
-  const entries = revoked?.tag === SEQUENCE ? fieldsOf(revoked) : [];
-  return { issuer, serialNumbers: new Set(entries.map((entry) => integerOf(fieldsOf(entry)[0]))) };
+  const entries = revoked?.tag === SEQUENCE ? sequenceOf(revoked) : [];
+  return { issuer, serialNumbers: new Set(entries.map((entry) => integerOf(sequenceOf(entry)[0]))) };
 }

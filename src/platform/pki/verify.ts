@@ -18,7 +18,7 @@ export interface Presented {
 }
 
 /** `problem` has cause and cure. It continues a sentence that begins with the leaf, such as "the server's certificate". */
-export type Verdict =
+export type Verification =
   | { readonly type: "trusted"; readonly chain: Chain }
   /** The signatures of `chain` are valid, but it breaks a rule. */
   | { readonly type: "invalid"; readonly chain: Chain; readonly problem: string }
@@ -28,7 +28,7 @@ export type Verdict =
 const SIGNATURE_CHECKS_MAX = 24;
 
 /** Each of the `trusted` certificates ends a chain, be it a root, an intermediate CA or the leaf itself. */
-export function verify(presented: Presented, trusted: readonly Certificate[], use: Use): Verdict {
+export function verify(presented: Presented, trusted: readonly Certificate[], use: Use): Verification {
   const { certificates, opensslError } = presented;
   const found = chainsOf(certificates, trusted)
     .map((chain) => ({ chain, violations: violationsOf(chain, use) }))

@@ -30,7 +30,7 @@ import {
   readEtcdMembership,
 } from "./restore-etcd-log.ts";
 
-interface TakeOverOptions {
+interface ImportOptions {
   readonly layout: DataLayout;
   readonly ask: AskPeers;
   readonly log: Logger;
@@ -42,9 +42,9 @@ interface TakeOverOptions {
  * Makes the directory a member's if it is one of etcd's; does nothing otherwise. The caller has locked it. Throws ServerConfigError if the store may
  * lack writes, or if the member belongs to a running cluster: then only a backup is complete.
  */
-export async function takeOverEtcd(
+export async function importEtcdData(
   config: ServerConfig,
-  { layout, ask, log, onWaiting }: TakeOverOptions,
+  { layout, ask, log, onWaiting }: ImportOptions,
 ): Promise<void> {
   const directory = path.join(layout.member, "snap");
   const file = path.join(directory, "db");

@@ -9,7 +9,7 @@ import path from "node:path";
 import { after, test } from "node:test";
 import { connect, createServer } from "node:tls";
 import {
-  type Credentials,
+  type CertifiedKey,
   createAuthority,
   hostsOf,
   issueCertificate,
@@ -28,8 +28,8 @@ const member = await issueCertificate(authority, { name: "m1", hosts: ["localhos
 const client = await issueCertificate(authority, { name: "alice" });
 
 interface Handshake {
-  readonly server: Credentials;
-  readonly client?: Credentials;
+  readonly server: CertifiedKey;
+  readonly client?: CertifiedKey;
   /** Whom both sides trust. */
   readonly ca: string;
   readonly servername?: string;

@@ -2,7 +2,7 @@
 import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { CertificateError } from "../../platform/pki/index.ts";
-import type { Credentials } from "./credentials.ts";
+import type { CertifiedKey } from "./credentials.ts";
 
 export interface CredentialFiles {
   readonly certFile: string;
@@ -13,7 +13,7 @@ export interface CredentialFiles {
  * Writes both files, the key readable for its owner only, and creates their directories. Throws CertificateError, and leaves everything as it was,
  * if one of them exists: an authority's key that is overwritten is lost, with everything that it signed.
  */
-export function writeCredentials({ cert, key }: Credentials, { certFile, keyFile }: CredentialFiles): void {
+export function writeCredentials({ cert, key }: CertifiedKey, { certFile, keyFile }: CredentialFiles): void {
   writeNew(keyFile, key, 0o600);
   try {
     writeNew(certFile, cert, 0o644);

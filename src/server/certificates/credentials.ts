@@ -3,7 +3,7 @@ import { generateKeyPairSync, type KeyObject, type X509Certificate } from "node:
 import { CertificateError, certificatesIn, privateKeyIn } from "../../platform/pki/index.ts";
 
 /** PEM texts, under the names that Node's `tls` has for them. */
-export interface Credentials {
+export interface CertifiedKey {
   readonly cert: string;
   /** PKCS #8, not encrypted. */
   readonly key: string;
@@ -16,7 +16,7 @@ export function newPrivateKey(): KeyObject {
 
 /** Reads both texts. Throws CertificateError if one is damaged, or if they don't belong together; `owner` is for its message. */
 export function parseCredentials(
-  { cert, key }: Credentials,
+  { cert, key }: CertifiedKey,
   owner: "authority's " | "" = "",
 ): { readonly certificate: X509Certificate; readonly privateKey: KeyObject } {
   const certificate = parsed(`the ${owner}certificate file`, () => certificatesIn(cert)[0]);

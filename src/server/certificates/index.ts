@@ -1,7 +1,7 @@
 // Creates certificates: an authority, what it signs for members and clients, certificates that sign themselves, and revocation lists.
 export { CertificateError } from "../../platform/pki/index.ts";
 export { type CredentialFiles, replaceFile, writeCredentials } from "./credential-files.ts";
-export type { Credentials } from "./credentials.ts";
+export type { CertifiedKey } from "./credentials.ts";
 export { type CertificateFacts, certificateFacts } from "./facts.ts";
 export { hostsOf, isHost } from "./host-names.ts";
 export {

@@ -1,9 +1,9 @@
 // The kinds of certificates, and what each of them allows.
 import type { Name } from "@peculiar/x509";
 import { CertificateError, certificatesIn, isSelfSigned, parseCertificate, pemOf } from "../../platform/pki/index.ts";
-import { type Credentials, newPrivateKey, parseCredentials } from "./credentials.ts";
+import { type CertifiedKey, newPrivateKey, parseCredentials } from "./credentials.ts";
 import { alternativeName } from "./host-names.ts";
-import { DAY_MS, type Issuer, publicKeyOf, type Statement, sign } from "./signature.ts";
+import { type CertificateTemplate, DAY_MS, type Issuer, publicKeyOf, sign } from "./signature.ts";
 import { loadX509, type X509 } from "./x509.ts";
 
 export interface AuthorityOptions {
@@ -34,7 +34,7 @@ const NAME_LENGTH_MAX = 64;
 export async function createAuthority({
   name = "Keelson CA",
   days = AUTHORITY_DAYS,
-}: AuthorityOptions = {}): Promise<Credentials> {
+}: AuthorityOptions = {}): Promise<CertifiedKey> {
   const x509 = await loadX509();
   const { keyCertSign, cRLSign } = x509.KeyUsageFlags;
   return await certify(x509, {
@@ -51,13 +51,13 @@ export async function createAuthority({
  * A certificate with a new key, signed by `authority`. It expires with the authority at the latest. Throws CertificateError if the authority
  * cannot sign, or if the name or a host is not valid.
  */
-export async function issueCertificate(authority: Credentials, options: CertificateOptions): Promise<Credentials> {
+export async function issueCertificate(authority: CertifiedKey, options: CertificateOptions): Promise<CertifiedKey> {
   const x509 = await loadX509();
   return await certify(x509, claimsOf(x509, options), issuerOf(x509, authority));
 }
 
 /** A certificate that is its own authority: for members that only encrypt, because no one vouches for them. */
-export async function selfSigned(options: CertificateOptions): Promise<Credentials> {
+export async function selfSigned(options: CertificateOptions): Promise<CertifiedKey> {
   const x509 = await loadX509();
   return await certify(x509, claimsOf(x509, options));
 }
@@ -68,15 +68,15 @@ export async function selfSigned(options: CertificateOptions): Promise<Credentia
  * certificate is self-signed.
  */
 export async function renewCertificate(
-  old: Credentials,
-  { authority, days }: { readonly authority?: Credentials | undefined; readonly days?: number | undefined } = {},
-): Promise<Credentials> {
+  old: CertifiedKey,
+  { authority, days }: { readonly authority?: CertifiedKey | undefined; readonly days?: number | undefined } = {},
+): Promise<CertifiedKey> {
   const x509 = await loadX509();
   const { certificate, privateKey } = parseCredentials(old);
   const { subjectName: subject, extensions, notBefore, notAfter } = new x509.X509Certificate(certificate.raw);
   const isOwnIssuer = isSelfSigned(parseCertificate(certificate));
   if (!isOwnIssuer && authority === undefined) throw new CertificateError("its authority must sign it again");
-  const statement = {
+  const template = {
     subject,
     privateKey,
     days: days ?? Math.max(1, Math.floor((notAfter.getTime() - notBefore.getTime()) / DAY_MS)),
@@ -84,17 +84,17 @@ export async function renewCertificate(
   };
   const issuer = isOwnIssuer || authority === undefined ? undefined : issuerOf(x509, authority);
   const [, ...chain] = certificatesIn(old.cert);
-  return { cert: [await sign(x509, statement, issuer), ...chain].join(""), key: old.key };
+  return { cert: [await sign(x509, template, issuer), ...chain].join(""), key: old.key };
 }
 
-type Claims = Omit<Statement, "privateKey">;
+type Claims = Omit<CertificateTemplate, "privateKey">;
 
 /** Creates a key, and its certificate. */
-async function certify(x509: X509, claims: Claims, issuer?: Issuer): Promise<Credentials> {
+async function certify(x509: X509, claims: Claims, issuer?: Issuer): Promise<CertifiedKey> {
   const privateKey = newPrivateKey();
   const keyId = await x509.SubjectKeyIdentifierExtension.create(publicKeyOf(privateKey));
-  const statement = { ...claims, privateKey, extensions: [...claims.extensions, keyId] };
-  return { cert: await sign(x509, statement, issuer), key: pemOf(privateKey) };
+  const template = { ...claims, privateKey, extensions: [...claims.extensions, keyId] };
+  return { cert: await sign(x509, template, issuer), key: pemOf(privateKey) };
 }
 
 function claimsOf(x509: X509, { name, hosts = [], days = CERTIFICATE_DAYS }: CertificateOptions): Claims {
@@ -113,7 +113,7 @@ function claimsOf(x509: X509, { name, hosts = [], days = CERTIFICATE_DAYS }: Cer
 }
 
 /** Throws CertificateError if `authority` can't sign. */
-export function issuerOf(x509: X509, authority: Credentials): Issuer {
+export function issuerOf(x509: X509, authority: CertifiedKey): Issuer {
   const { certificate, privateKey } = parseCredentials(authority, "authority's ");
   if (!certificate.ca) throw new CertificateError("the authority's certificate may not sign others");
   const parsed = new x509.X509Certificate(certificate.raw);

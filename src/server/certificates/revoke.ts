@@ -9,7 +9,7 @@ import {
   readPem,
   serialOf,
 } from "../../platform/pki/index.ts";
-import type { Credentials } from "./credentials.ts";
+import type { CertifiedKey } from "./credentials.ts";
 import { issuerOf } from "./issue.ts";
 import { type Issuer, signingKeyOf } from "./signature.ts";
 import { loadX509, type X509 } from "./x509.ts";
@@ -31,7 +31,7 @@ const CRL_NUMBER = "2.5.29.20";
  * accept no certificate at all once the list is outdated. Throws CertificateError if `list` can't be extended.
  */
 export async function revokeCertificates(
-  authority: Credentials,
+  authority: CertifiedKey,
   { serialNumbers, list }: RevocationOptions,
 ): Promise<string> {
   const x509 = await loadX509();
@@ -68,11 +68,11 @@ function entriesOf(x509: X509, before: X509Crl | undefined, serialNumbers: reado
 }
 
 /** Whether `authority` has signed the first certificate in `pem`. */
-export function isIssuedBy(pem: string, { cert }: Credentials): boolean {
+export function isIssuedBy(pem: string, { cert }: CertifiedKey): boolean {
   return isSignedBy(parseCertificate(certificatesIn(pem)[0]), parseCertificate(certificatesIn(cert)[0]));
 }
 
-async function parseList(x509: X509, pem: string, { cert }: Credentials): Promise<X509Crl> {
+async function parseList(x509: X509, pem: string, { cert }: CertifiedKey): Promise<X509Crl> {
   let lists: readonly X509Crl[];
   try {
     lists = readPem(pem).map(({ der }) => new x509.X509Crl(der));

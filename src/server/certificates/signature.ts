@@ -5,7 +5,7 @@ import { CertificateError } from "../../platform/pki/index.ts";
 import type { X509 } from "./x509.ts";
 
 /** What an issuer states about the owner of a key. */
-export interface Statement {
+export interface CertificateTemplate {
   readonly subject: Name;
   /** The owner's: the certificate holds its public half. */
   readonly privateKey: KeyObject;
@@ -32,8 +32,8 @@ const CLOCK_SKEW_MS = 3_600_000;
 const CURVES: Readonly<Record<string, string>> = { prime256v1: "P-256", secp384r1: "P-384", secp521r1: "P-521" };
 
 /** The certificate as PEM text. Without an issuer it is signed with its own key. */
-export async function sign(x509: X509, statement: Statement, issuer?: Issuer): Promise<string> {
-  const { subject, privateKey, days, extensions } = statement;
+export async function sign(x509: X509, template: CertificateTemplate, issuer?: Issuer): Promise<string> {
+  const { subject, privateKey, days, extensions } = template;
   const nowMs = Date.now();
   const endMs = Math.min(nowMs + days * DAY_MS, issuer?.notAfter.getTime() ?? Number.POSITIVE_INFINITY);
   const certificate = await x509.X509CertificateGenerator.create({

@@ -4,7 +4,7 @@ import { ServerConfigError } from "./config-error.ts";
 import { isSwitch } from "./foreign-flags.ts";
 import { flagsLike, isKnownName } from "./known-names.ts";
 import { quoted } from "./setting.ts";
-import { truth } from "./values.ts";
+import { parseBool } from "./values.ts";
 
 const FLAG = /^--?([^-=][^=]*)(?:=([\s\S]*))?$/;
 
@@ -28,7 +28,7 @@ export function readArguments(words: readonly string[]): ReadonlyMap<string, str
     const word = words[at] ?? "";
     const [, name, assigned] = FLAG.exec(word) ?? [];
     if (name === undefined)
-      throw new ServerConfigError(`${quoted(word)} is not a flag; ${cureOfStrayWord(word, words.slice(0, at))}`);
+      throw new ServerConfigError(`${quoted(word)} is not a flag; ${adviceForStrayWord(word, words.slice(0, at))}`);
     requireKnown(name);
     if (assigned !== undefined) given.set(name, assigned);
     else if (isSwitch(name)) given.set(name, "true");
@@ -49,12 +49,12 @@ function requireKnown(name: string): void {
 }
 
 /** Advice for a word that is neither a flag nor a flag's value; `before` has the words that precede it. */
-function cureOfStrayWord(word: string, before: readonly string[]): string {
+function adviceForStrayWord(word: string, before: readonly string[]): string {
   const [last = "", lastButOne = ""] = before.toReversed();
   const [, name, assigned] = FLAG.exec(last) ?? [];
   const isBareFlag = name !== undefined && assigned === undefined;
   if (/^[\u2010-\u2015\u2212]/.test(word)) return "it begins with a typographic dash: type -- instead";
-  if (isBareFlag && isSwitch(name) && truth(word) !== undefined) return `write ${last}=${word}`;
+  if (isBareFlag && isSwitch(name) && parseBool(word) !== undefined) return `write ${last}=${word}`;
   if (isBareFlag && !isSwitch(name)) return `${lastButOne} lacks its value, and took ${last} for it`;
   if (last.endsWith(",")) return "remove the space after the comma";
   if (/\.(ya?ml|json|conf)$/.test(word)) return `write --config-file ${word}`;

@@ -4,7 +4,7 @@ import { messageOf, parseDurationMs } from "../../base/index.ts";
 import { JWT_ALGORITHMS, type JwtOptions, jwtKeys } from "../../db/api/index.ts";
 import { CertificateError, pemOf, privateKeyIn, publicKeyIn } from "../../platform/pki/index.ts";
 import { ServerConfigError } from "./config-error.ts";
-import { integer, parsed } from "./values.ts";
+import { integerValue, parsed } from "./values.ts";
 
 const ALLOWED = `simple, or jwt,sign-method=METHOD,priv-key=FILE,pub-key=FILE,ttl=5m, where METHOD is one of ${JWT_ALGORITHMS.join(" ")}`;
 
@@ -29,13 +29,13 @@ export const AUTH_FLAGS = {
   },
   "auth-token-ttl": {
     group: "security",
-    value: integer({ from: 0, to: 2 ** 31, unit: "seconds" }),
+    value: integerValue({ from: 0, to: 2 ** 31, unit: "seconds" }),
     default: "0",
     help: "seconds after which an unused simple token expires; default: never",
   },
   "bcrypt-cost": {
     group: "security",
-    value: integer({ from: 4, to: 31 }),
+    value: integerValue({ from: 4, to: 31 }),
     default: "10",
     help: "cost of the hashes of passwords; one more doubles the time of a sign-in",
   },

@@ -1,7 +1,7 @@
 // The settings in the file of --config-file, which has etcd's form: flags as keys, and three sections.
 import { didYouMean, similarNames } from "../../base/index.ts";
 import { ServerConfigError } from "./config-error.ts";
-import { isFlagName, isNumeric, kindOf } from "./flags.ts";
+import { flagKindOf, isFlagName, isNumeric } from "./flags.ts";
 import { currentNameOf, isSwitch } from "./foreign-flags.ts";
 import { flagsLike, isKnownName, KNOWN_NAMES } from "./known-names.ts";
 import { type GatheredSettings, quoted, type Setting } from "./setting.ts";
@@ -88,9 +88,9 @@ function sectionEntriesOf(
     // A CA file alone makes peers need certificates. Without one, this switch would only prevent a start that etcd allows.
     const isIgnored =
       rightKey === undefined || key === "peer-client-cert-auth" || entries.some((other) => other.key === rightKey);
-    const cure = rightKey === undefined ? "move it to the top level" : `in this section the key is ${rightKey}`;
-    const fate = isIgnored ? "is ignored, as in etcd" : `is read as --${key}, although etcd ignores it`;
-    warnings.push(`${place}: ${key} in ${section} ${fate}; ${cure}`);
+    const advice = rightKey === undefined ? "move it to the top level" : `in this section the key is ${rightKey}`;
+    const effect = isIgnored ? "is ignored, as in etcd" : `is read as --${key}, although etcd ignores it`;
+    warnings.push(`${place}: ${key} in ${section} ${effect}; ${advice}`);
     return isIgnored ? [] : [{ ...entry, name: key }];
   });
 }
@@ -117,7 +117,7 @@ function textOf({ key, name, line, value }: FlagEntry, { file, warnings }: Readi
 /** etcd reads YAML 1.1, where "yes" and "off" are switches, and takes a duration without a unit for nanoseconds. */
 function scalarText(name: string, { value }: YamlScalar): string {
   const text = String(value ?? "");
-  if (typeof value === "number" && isFlagName(name) && kindOf(name) === "duration") return `${text}ns`;
+  if (typeof value === "number" && isFlagName(name) && flagKindOf(name) === "duration") return `${text}ns`;
   if (isSwitch(name) && /^(y|yes|on)$/i.test(text)) return "true";
   if (isSwitch(name) && /^(n|no|off)$/i.test(text)) return "false";
   return text;

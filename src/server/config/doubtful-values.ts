@@ -4,14 +4,14 @@ import { type FlagValues, isFlagName, isNumeric } from "./flags.ts";
 import { quoted, type Setting } from "./setting.ts";
 
 /** One line for each doubtful setting. */
-export function doubtsAbout(settings: ReadonlyMap<string, Setting>, values: FlagValues): readonly string[] {
+export function suspiciousValues(settings: ReadonlyMap<string, Setting>, values: FlagValues): readonly string[] {
   return [...settings].flatMap(([name, { text, source }]) => {
-    const doubt = doubtAboutText(name, text) ?? doubtAboutValue(name, values);
-    return doubt === undefined ? [] : [`${source} is ${quoted(text)}: ${doubt}`];
+    const warning = warningAboutText(name, text) ?? warningAboutValue(name, values);
+    return warning === undefined ? [] : [`${source} is ${quoted(text)}: ${warning}`];
   });
 }
 
-function doubtAboutText(name: string, text: string): string | undefined {
+function warningAboutText(name: string, text: string): string | undefined {
   if (isFlagName(name) && isNumeric(name))
     return /^0\d+$/.test(text) ? "it is read as decimal, but as octal by etcd; remove the zero" : undefined;
   const isPath = /-(dir|file)$|^(log-outputs|access-log)$/.test(name);
@@ -26,7 +26,7 @@ function doubtAboutText(name: string, text: string): string | undefined {
   return undefined;
 }
 
-function doubtAboutValue(name: string, values: FlagValues): string | undefined {
+function warningAboutValue(name: string, values: FlagValues): string | undefined {
   const quota = values["quota-backend-bytes"];
   if (name === "quota-backend-bytes" && (quota < 0 || quota > STORE_BYTES_MAX))
     return `the store supports at most ${STORE_BYTES_MAX / 1024 ** 3} GiB; set a quota of at most ${STORE_BYTES_MAX}`;

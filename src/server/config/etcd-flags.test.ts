@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
 import { isFlagName } from "./flags.ts";
-import { FOREIGN_FLAGS } from "./foreign-flags.ts";
+import { UNSUPPORTED_FLAGS } from "./foreign-flags.ts";
 import { type LoadedConfig, loadConfig } from "./server-config.ts";
 
 const FLAGS_OF_ETCD = `
@@ -46,7 +46,7 @@ function loadFile(content: string): LoadedConfig {
 test("every flag of etcd 3.5 is known", () => {
   const unknown = FLAGS_OF_ETCD.trim()
     .split(/\s+/)
-    .filter((name) => !isFlagName(name) && !FOREIGN_FLAGS.has(name));
+    .filter((name) => !isFlagName(name) && !UNSUPPORTED_FLAGS.has(name));
   assert.deepEqual(unknown, []);
 });
 

@@ -4,16 +4,16 @@ import { AUTH_FLAGS } from "./auth-flags.ts";
 import { TLS_FLAGS } from "./tls-flags.ts";
 import {
   advertisedUrls,
-  boolean,
-  choice,
-  duration,
+  booleanValue,
+  choiceValue,
+  durationValue,
   initialCluster,
-  integer,
-  list,
+  integerValue,
   listenUrls,
-  quota,
-  text,
-  word,
+  listValue,
+  quotaValue,
+  textValue,
+  wordValue,
 } from "./values.ts";
 
 interface Flag<Value extends z.ZodType> {
@@ -33,30 +33,44 @@ const flag = <Value extends z.ZodType>(
   help: string,
 ): Flag<Value> => ({ group, value, default: fallback, help });
 
-const booleanFlag = (group: Flag<ReturnType<typeof boolean>>["group"], fallback: "true" | "false", help: string) => ({
-  ...flag(group, boolean(), fallback, help),
+const booleanFlag = (
+  group: Flag<ReturnType<typeof booleanValue>>["group"],
+  fallback: "true" | "false",
+  help: string,
+) => ({
+  ...flag(group, booleanValue(), fallback, help),
   kind: "switch" as const,
 });
 
 const durationFlag = (
-  group: Flag<ReturnType<typeof duration>>["group"],
+  group: Flag<ReturnType<typeof durationValue>>["group"],
   fallback: string,
   { help, fromMs = 0 }: { readonly help: string; readonly fromMs?: number },
-) => ({ ...flag(group, duration({ from: fromMs }), fallback, help), kind: "duration" as const });
+) => ({ ...flag(group, durationValue({ from: fromMs }), fallback, help), kind: "duration" as const });
 
 /** All supported flags, by their names without dashes. */
 export const FLAGS = {
-  name: flag("member", word(), "default", 'name of this member; default: "default"'),
-  "data-dir": flag("member", text(), "", "data directory; default: NAME.etcd"),
-  "wal-dir": flag("member", text(), "", "directory for the write-ahead log, to put it on another disk"),
+  name: flag("member", wordValue(), "default", 'name of this member; default: "default"'),
+  "data-dir": flag("member", textValue(), "", "data directory; default: NAME.etcd"),
+  "wal-dir": flag("member", textValue(), "", "directory for the write-ahead log, to put it on another disk"),
   "snapshot-count": flag(
     "member",
-    integer({ from: 0, to: 1e9 }),
+    integerValue({ from: 0, to: 1e9 }),
     "10000",
     "entries to apply before the log is snapshotted",
   ),
-  "heartbeat-interval": flag("member", integer({ from: 1, to: 50_000, unit: "ms" }), "100", "heartbeat interval in ms"),
-  "election-timeout": flag("member", integer({ from: 5, to: 50_000, unit: "ms" }), "1000", "election timeout in ms"),
+  "heartbeat-interval": flag(
+    "member",
+    integerValue({ from: 1, to: 50_000, unit: "ms" }),
+    "100",
+    "heartbeat interval in ms",
+  ),
+  "election-timeout": flag(
+    "member",
+    integerValue({ from: 5, to: 50_000, unit: "ms" }),
+    "1000",
+    "election timeout in ms",
+  ),
   "pre-vote": booleanFlag("member", "true", "check that an election can be won before starting it; false is ignored"),
   "listen-peer-urls": flag("member", listenUrls("peers"), "http://localhost:2380", "URLs to listen on for peers"),
   "listen-client-urls": flag("member", listenUrls("clients"), "http://localhost:2379", "URLs to listen on for clients"),
@@ -78,7 +92,7 @@ export const FLAGS = {
     "http://localhost:2380",
     "this member's peer URLs, as the other members reach them",
   ),
-  "advertise-client-urls": flag("cluster", text(), "", "this member's client URLs; default: those it listens on"),
+  "advertise-client-urls": flag("cluster", textValue(), "", "this member's client URLs; default: those it listens on"),
   "initial-cluster": flag(
     "cluster",
     initialCluster(),
@@ -87,55 +101,55 @@ export const FLAGS = {
   ),
   "initial-cluster-state": flag(
     "cluster",
-    choice(["new", "existing"]),
+    choiceValue(["new", "existing"]),
     "new",
     "new, or existing to join a running cluster",
   ),
-  "initial-cluster-token": flag("cluster", text(), "etcd-cluster", "distinguishes clusters with the same URLs"),
+  "initial-cluster-token": flag("cluster", textValue(), "etcd-cluster", "distinguishes clusters with the same URLs"),
   "force-new-cluster": booleanFlag(
     "cluster",
     "false",
     "make this member the only one of its cluster, with all its data; for a cluster that lost its majority for good",
   ),
   "strict-reconfig-check": booleanFlag("cluster", "true", "reject member changes that could lose the quorum"),
-  "max-learners": flag("cluster", integer({ from: 0, to: 1000 }), "1", "maximum number of learners"),
+  "max-learners": flag("cluster", integerValue({ from: 0, to: 1000 }), "1", "maximum number of learners"),
   "corrupt-check-time": durationFlag("cluster", "1m", {
     help: "interval at which the leader compares the members' data; 0: only when a member starts",
   }),
   "quota-backend-bytes": flag(
     "limits",
-    quota(),
+    quotaValue(),
     "0",
     "maximum size of the store in bytes, above which writes are rejected; up to 64 GiB, -1: no quota; default: 2 GiB",
   ),
   "auto-compaction-mode": flag(
     "limits",
-    choice(["periodic", "revision"]),
+    choiceValue(["periodic", "revision"]),
     "periodic",
     "unit of the retention: time or revisions",
   ),
   "auto-compaction-retention": flag(
     "limits",
-    text(),
+    textValue(),
     "0",
     "history to keep: hours, a duration, or revisions; default: all",
   ),
   "bootstrap-defrag-threshold-megabytes": flag(
     "limits",
-    integer({ from: 0, to: 1e9 }),
+    integerValue({ from: 0, to: 1e9 }),
     "0",
     "defragment the store after a start if that frees at least this many megabytes; default: never",
   ),
-  "max-txn-ops": flag("limits", integer({ from: 1, to: 1_000_000 }), "128", "maximum operations in a transaction"),
+  "max-txn-ops": flag("limits", integerValue({ from: 1, to: 1_000_000 }), "128", "maximum operations in a transaction"),
   "max-request-bytes": flag(
     "limits",
-    integer({ from: 1, to: 1 << 28 }),
+    integerValue({ from: 1, to: 1 << 28 }),
     "1572864",
     "maximum size of a request in bytes",
   ),
   "max-concurrent-streams": flag(
     "limits",
-    integer({ from: 0, to: 2 ** 32 - 1 }),
+    integerValue({ from: 0, to: 2 ** 32 - 1 }),
     "10000",
     "maximum open calls and watches per client connection; 0: no limit",
   ),
@@ -147,28 +161,33 @@ export const FLAGS = {
   "enable-grpc-gateway": booleanFlag("http", "true", "serve the API as JSON under /v3/"),
   ui: flag(
     "http",
-    choice(["read", "write", "off"]),
+    choiceValue(["read", "write", "off"]),
     "read",
     "the cluster page at /ui: read, write (it can change keys and members), or off",
   ),
-  cors: flag("http", list(), "", "allowed origins of web pages; *: all; default: none"),
+  cors: flag("http", listValue(), "", "allowed origins of web pages; *: all; default: none"),
   "host-whitelist": flag(
     "http",
-    list(),
+    listValue(),
     "",
     "host names accepted in HTTP requests; *: all; default: all, and for web pages those of this member",
   ),
-  metrics: flag("http", choice(["basic", "extensive"]), "basic", "extensive adds histograms of every RPC"),
+  metrics: flag("http", choiceValue(["basic", "extensive"]), "basic", "extensive adds histograms of every RPC"),
   "log-level": flag(
     "log",
-    choice(["debug", "info", "warn", "error", "panic", "fatal"], { ignoreCase: true }),
+    choiceValue(["debug", "info", "warn", "error", "panic", "fatal"], { ignoreCase: true }),
     "info",
     "minimum log level",
   ),
-  "log-outputs": flag("log", list(), "default", "stderr, stdout, or file names; default: stderr"),
-  "access-log": flag("log", text(), "", "one JSON line for each call: stdout, stderr or a file name; default: none"),
-  "log-format": flag("log", choice(["json", "console"]), "json", "json: JSON lines; console: readable lines"),
-  "config-file": flag("member", text(), "", "YAML file; its keys are the names of these flags"),
+  "log-outputs": flag("log", listValue(), "default", "stderr, stdout, or file names; default: stderr"),
+  "access-log": flag(
+    "log",
+    textValue(),
+    "",
+    "one JSON line for each call: stdout, stderr or a file name; default: none",
+  ),
+  "log-format": flag("log", choiceValue(["json", "console"]), "json", "json: JSON lines; console: readable lines"),
+  "config-file": flag("member", textValue(), "", "YAML file; its keys are the names of these flags"),
   ...TLS_FLAGS,
   ...AUTH_FLAGS,
 } as const satisfies Readonly<Record<string, Flag<z.ZodType>>>;
@@ -188,7 +207,7 @@ export function isNumeric(name: FlagName): boolean {
   return typeof value.safeParse(fallback).data === "number";
 }
 
-export function kindOf(name: FlagName): "switch" | "duration" | undefined {
+export function flagKindOf(name: FlagName): "switch" | "duration" | undefined {
   const described: Flag<z.ZodType> = FLAGS[name];
   return described.kind;
 }

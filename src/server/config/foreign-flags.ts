@@ -1,17 +1,17 @@
 // etcd's flags that Keelson does not support, and what happens to each: renamed, ignored with a warning, or refused.
-import { type FlagName, isFlagName, kindOf } from "./flags.ts";
-import { truth } from "./values.ts";
+import { type FlagName, flagKindOf, isFlagName } from "./flags.ts";
+import { parseBool } from "./values.ts";
 
 /**
  * `renamed`: an older spelling. `ignored`: clients see no difference, or the member does more than asked (it always syncs), so it only causes a
  * warning. `refused`: the cluster would have other members, lose data, or be open to others than the operator believes; `harmless` lists the values
  * that leave the feature off, and so does "false" for a switch.
  */
-export type ForeignFlag =
-  | { readonly fate: "renamed"; readonly to: FlagName }
-  | { readonly fate: "ignored"; readonly why: string; readonly isSwitch?: boolean }
+export type UnsupportedFlag =
+  | { readonly handling: "renamed"; readonly to: FlagName }
+  | { readonly handling: "ignored"; readonly why: string; readonly isSwitch?: boolean }
   | {
-      readonly fate: "refused";
+      readonly handling: "refused";
       readonly why: string;
       readonly harmless: readonly string[];
       /** Beside this flag it is only ignored. */
@@ -25,18 +25,22 @@ const ROTATION = "rotate the log with an external tool";
 const ALL_COMPARED = "--corrupt-check-time compares all data";
 const DISCOVERY = "discovery is not supported; list the members in --initial-cluster";
 
-const refused = (why: string, harmless: readonly string[] = [""]): ForeignFlag => ({ fate: "refused", why, harmless });
-const replaced = (by: FlagName): ForeignFlag => ({
-  fate: "refused",
+const refused = (why: string, harmless: readonly string[] = [""]): UnsupportedFlag => ({
+  handling: "refused",
+  why,
+  harmless,
+});
+const replaced = (by: FlagName): UnsupportedFlag => ({
+  handling: "refused",
   why: `use --${by}`,
   harmless: [""],
   replacedBy: by,
 });
-const ignored = (why: string): ForeignFlag => ({ fate: "ignored", why });
-const ignoredSwitch = (why: string): ForeignFlag => ({ fate: "ignored", why, isSwitch: true });
-const renamed = (to: FlagName): ForeignFlag => ({ fate: "renamed", to });
+const ignored = (why: string): UnsupportedFlag => ({ handling: "ignored", why });
+const ignoredSwitch = (why: string): UnsupportedFlag => ({ handling: "ignored", why, isSwitch: true });
+const renamed = (to: FlagName): UnsupportedFlag => ({ handling: "renamed", to });
 
-export const FOREIGN_FLAGS: ReadonlyMap<string, ForeignFlag> = new Map<string, ForeignFlag>([
+export const UNSUPPORTED_FLAGS: ReadonlyMap<string, UnsupportedFlag> = new Map<string, UnsupportedFlag>([
   ["ca-file", replaced("trusted-ca-file")],
   ["peer-ca-file", replaced("peer-trusted-ca-file")],
   ["client-cert-file", ignored("the JSON gateway calls the services without a connection")],
@@ -165,26 +169,26 @@ export function asksForDefault(name: string, text: string): boolean {
 
 /** The name of a flag after etcd renamed it; other names are unchanged. */
 export function currentNameOf(name: string): string {
-  const foreign = FOREIGN_FLAGS.get(name);
-  return foreign?.fate === "renamed" ? foreign.to : name;
+  const unsupported = UNSUPPORTED_FLAGS.get(name);
+  return unsupported?.handling === "renamed" ? unsupported.to : name;
 }
 
 /** Whether `--name` alone means true. */
 export function isSwitch(name: string): boolean {
-  if (isFlagName(name)) return kindOf(name) === "switch";
-  const foreign = FOREIGN_FLAGS.get(name);
-  return foreign?.fate === "renamed" ? isSwitch(foreign.to) : foreign?.isSwitch === true;
+  if (isFlagName(name)) return flagKindOf(name) === "switch";
+  const unsupported = UNSUPPORTED_FLAGS.get(name);
+  return unsupported?.handling === "renamed" ? isSwitch(unsupported.to) : unsupported?.isSwitch === true;
 }
 
 /** Whether this value leaves the feature off. */
-export function asksForNothing(flag: Extract<ForeignFlag, { fate: "refused" }>, text: string): boolean {
-  return flag.harmless.includes(text) || (flag.isSwitch === true && truth(text) === false);
+export function asksForNothing(flag: Extract<UnsupportedFlag, { handling: "refused" }>, text: string): boolean {
+  return flag.harmless.includes(text) || (flag.isSwitch === true && parseBool(text) === false);
 }
 
 /** A row for each name, from the reasons. */
 function allIgnored(
-  row: (why: string) => ForeignFlag,
+  row: (why: string) => UnsupportedFlag,
   names: Readonly<Record<string, readonly string[]>>,
-): readonly (readonly [string, ForeignFlag])[] {
+): readonly (readonly [string, UnsupportedFlag])[] {
   return Object.entries(names).flatMap(([why, flags]) => flags.map((name) => [name, row(why)] as const));
 }

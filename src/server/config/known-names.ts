@@ -1,16 +1,16 @@
 // The names that a setting may have, and the ones to suggest for a name that is none of them.
 import { similarNames } from "../../base/index.ts";
 import { FLAG_NAMES, isFlagName } from "./flags.ts";
-import { FOREIGN_FLAGS } from "./foreign-flags.ts";
+import { UNSUPPORTED_FLAGS } from "./foreign-flags.ts";
 
 /** The supported flags, and etcd's other ones. */
-export const KNOWN_NAMES: readonly string[] = [...FLAG_NAMES, ...FOREIGN_FLAGS.keys()];
+export const KNOWN_NAMES: readonly string[] = [...FLAG_NAMES, ...UNSUPPORTED_FLAGS.keys()];
 
 /** More suggestions than these are no help. */
 const SUGGESTIONS_MAX = 3;
 
 export function isKnownName(name: string): boolean {
-  return isFlagName(name) || FOREIGN_FLAGS.has(name);
+  return isFlagName(name) || UNSUPPORTED_FLAGS.has(name);
 }
 
 /** The flags that an unknown name may stand for: those with a similar spelling, or else those that contain it. */

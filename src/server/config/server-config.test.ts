@@ -5,7 +5,7 @@ import path from "node:path";
 import { test } from "node:test";
 import { ServerConfigError } from "./config-error.ts";
 import { FLAG_NAMES, FLAGS } from "./flags.ts";
-import { FOREIGN_FLAGS } from "./foreign-flags.ts";
+import { UNSUPPORTED_FLAGS } from "./foreign-flags.ts";
 import { flagsHelp } from "./help.ts";
 import { loadConfig } from "./server-config.ts";
 
@@ -220,7 +220,7 @@ test("IPv6 addresses, quotas", () => {
 test("no name is both obeyed and foreign, and help has every flag", () => {
   const help = flagsHelp();
   for (const name of FLAG_NAMES) {
-    assert.equal(FOREIGN_FLAGS.has(name), false, name);
+    assert.equal(UNSUPPORTED_FLAGS.has(name), false, name);
     assert.ok(help.includes(`--${name} `), name);
     assert.ok(FLAGS[name].help.length > 0, name);
   }

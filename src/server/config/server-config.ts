@@ -4,12 +4,12 @@ import { parseDurationMs } from "../../base/index.ts";
 import type { JwtOptions } from "../../db/api/index.ts";
 import { jwtOf } from "./auth-flags.ts";
 import { ServerConfigError } from "./config-error.ts";
-import { doubtsAbout } from "./doubtful-values.ts";
+import { suspiciousValues } from "./doubtful-values.ts";
 import { FLAG_NAMES, FLAGS, type FlagName, type FlagValues } from "./flags.ts";
 import { type GatheredSettings, quoted, type Setting } from "./setting.ts";
 import { gatherSettings } from "./sources.ts";
 import { type SecuritySettings, securityOf } from "./tls-flags.ts";
-import { advertisedUrls, type Endpoint, type InitialMember } from "./values.ts";
+import { advertisedUrls, type InitialMember, type ParsedUrl } from "./values.ts";
 
 /** The mode of automatic compaction. */
 export type AutoCompaction =
@@ -26,9 +26,9 @@ export interface ServerConfig {
   readonly snapshotCount: number;
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;
-  readonly listenPeerUrls: readonly Endpoint[];
-  readonly listenClientUrls: readonly Endpoint[];
-  readonly listenMetricsUrls: readonly Endpoint[];
+  readonly listenPeerUrls: readonly ParsedUrl[];
+  readonly listenClientUrls: readonly ParsedUrl[];
+  readonly listenMetricsUrls: readonly ParsedUrl[];
   readonly initialAdvertisePeerUrls: readonly string[];
   readonly advertiseClientUrls: readonly string[];
   readonly initialCluster: readonly InitialMember[];
@@ -98,7 +98,7 @@ export function loadConfig(
   const warnings = values["pre-vote"] ? [] : ["--pre-vote=false is ignored: elections always begin with a pre-vote"];
   return {
     config: configOf(values, gathered),
-    warnings: [...gathered.warnings, ...doubtsAbout(gathered.settings, values), ...warnings],
+    warnings: [...gathered.warnings, ...suspiciousValues(gathered.settings, values), ...warnings],
   };
 }
 
@@ -177,7 +177,7 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
 }
 
 /** etcd can separate gRPC from HTTP; here each address serves both, and the same address may be given to both flags. */
-function listenClientUrlsOf(values: FlagValues): readonly Endpoint[] {
+function listenClientUrlsOf(values: FlagValues): readonly ParsedUrl[] {
   const { "listen-client-urls": all, "listen-client-http-urls": forHttp } = values;
   return [...all, ...forHttp.filter(({ url }) => all.every((known) => known.url !== url))];
 }

@@ -3,7 +3,7 @@ import { didYouMean, similarNames } from "../../base/index.ts";
 import { readArguments } from "./arguments.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { readConfigFile } from "./config-file.ts";
-import { asksForDefault, asksForNothing, FOREIGN_FLAGS } from "./foreign-flags.ts";
+import { asksForDefault, asksForNothing, UNSUPPORTED_FLAGS } from "./foreign-flags.ts";
 import { KNOWN_NAMES } from "./known-names.ts";
 import type { GatheredSettings, Setting } from "./setting.ts";
 
@@ -13,10 +13,10 @@ const ENVIRONMENT_PREFIX = "ETCD_";
 
 /** Collects all settings. Unsupported flags cause warnings, or ServerConfigError. */
 export function gatherSettings(words: readonly string[], environment: Environment): GatheredSettings {
-  const line = settle(readCommandLine(words));
-  const variables = settle(readEnvironment(environment));
+  const line = resolveUnsupported(readCommandLine(words));
+  const variables = resolveUnsupported(readEnvironment(environment));
   const file = line.settings.get("config-file")?.text || variables.settings.get("config-file")?.text;
-  const sources = [line, variables, ...(file === undefined ? [] : [settle(readConfigFile(file))])];
+  const sources = [line, variables, ...(file === undefined ? [] : [resolveUnsupported(readConfigFile(file))])];
   const settings = new Map(sources.toReversed().flatMap((source) => [...source.settings]));
   return {
     settings: new Map([...settings].filter(([name, { text }]) => !asksForDefault(name, text))),
@@ -52,23 +52,23 @@ function variableOf(name: string): string {
 }
 
 /** Replaces older names, warns about ignored flags, and refuses the others. */
-function settle(given: GatheredSettings): GatheredSettings {
+function resolveUnsupported(given: GatheredSettings): GatheredSettings {
   const settings = new Map<string, Setting>();
   const warnings = [...given.warnings];
   for (const [name, setting] of given.settings) {
     const { text, source } = setting;
-    const foreign = FOREIGN_FLAGS.get(name);
-    if (foreign === undefined) {
+    const unsupported = UNSUPPORTED_FLAGS.get(name);
+    if (unsupported === undefined) {
       settings.set(name, setting);
-    } else if (foreign.fate === "renamed") {
-      warnings.push(`${source} is now called --${foreign.to}`);
-      if (!settings.has(foreign.to)) settings.set(foreign.to, setting);
-    } else if (foreign.fate === "ignored") {
-      warnings.push(`${source} is ignored: ${foreign.why}`);
-    } else if (foreign.replacedBy !== undefined && given.settings.get(foreign.replacedBy)?.text) {
-      warnings.push(`${source} is ignored: --${foreign.replacedBy} replaces it`);
-    } else if (!asksForNothing(foreign, text)) {
-      throw new ServerConfigError(`${source} is not supported: ${foreign.why}`);
+    } else if (unsupported.handling === "renamed") {
+      warnings.push(`${source} is now called --${unsupported.to}`);
+      if (!settings.has(unsupported.to)) settings.set(unsupported.to, setting);
+    } else if (unsupported.handling === "ignored") {
+      warnings.push(`${source} is ignored: ${unsupported.why}`);
+    } else if (unsupported.replacedBy !== undefined && given.settings.get(unsupported.replacedBy)?.text) {
+      warnings.push(`${source} is ignored: --${unsupported.replacedBy} replaces it`);
+    } else if (!asksForNothing(unsupported, text)) {
+      throw new ServerConfigError(`${source} is not supported: ${unsupported.why}`);
     }
   }
   return { settings, warnings };

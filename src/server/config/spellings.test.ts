@@ -185,7 +185,7 @@ test("an unknown name is refused as it was written, with the name that was meant
   assert.match(loadConfig([], { ETCD_DATADIR: "d" }).warnings.join(), /did you mean ETCD_DATA_DIR\?$/);
 });
 
-test("a stray word on the command line is refused with its cure", () => {
+test("a stray word on the command line is refused with advice", () => {
   assertRefused(() => load("--auto-tls", "false"), /write --auto-tls=false$/);
   assertRefused(() => load("--name", "--data-dir", "d"), /--name lacks its value, and took --data-dir for it$/);
   assertRefused(() => load("\u2013name", "a"), /typographic dash/);
@@ -195,7 +195,7 @@ test("a stray word on the command line is refused with its cure", () => {
   assertRefused(() => load("--snapshot-count=5\r\n"), /is "5\\r\\n"; allowed/);
 });
 
-test("a file that is not YAML is refused with its cure", () => {
+test("a file that is not YAML is refused with advice", () => {
   assertRefused(() => loadFile("# member", 'ETCD_NAME="a"', 'ETCD_DATA_DIR="d"'), /EnvironmentFile=/);
   assertRefused(() => loadFile("name:\u00a0a", "data-dir: d"), /line 1: replace the no-break space/);
   assertRefused(() => loadFile("socket-options:", "\u00a0\u00a0reuse-port: true"), /line 2: replace the no-break/);

@@ -3,13 +3,13 @@ import type { SecureVersion } from "node:tls";
 import type * as z from "zod";
 import { opensslCiphers } from "../tls/cipher-suites.ts";
 import { ServerConfigError } from "./config-error.ts";
-import { boolean, choice, integer, list, parsed, text } from "./values.ts";
+import { booleanValue, choiceValue, integerValue, listValue, parsed, textValue } from "./values.ts";
 
 const option = <Value extends z.ZodType>(value: Value, fallback: string, help: string) =>
   ({ group: "security", value, default: fallback, help }) as const;
-const file = (help: string) => option(text(), "", help);
-const names = (help: string) => option(list(), "", help);
-const off = (help: string) => ({ ...option(boolean(), "false", help), kind: "switch" as const });
+const file = (help: string) => option(textValue(), "", help);
+const names = (help: string) => option(listValue(), "", help);
+const off = (help: string) => ({ ...option(booleanValue(), "false", help), kind: "switch" as const });
 
 const VERSIONS: ReadonlyMap<string, SecureVersion> = new Map([
   ["TLS1.2", "TLSv1.2"],
@@ -19,7 +19,7 @@ const version = () => parsed([...VERSIONS.keys()].join(", "), (name) => VERSIONS
 
 const cipherSuites = () =>
   parsed("names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, separated by commas; none with RC4 or 3DES", (value) =>
-    opensslCiphers(list().parse(value)),
+    opensslCiphers(listValue().parse(value)),
   );
 
 export const TLS_FLAGS = {
@@ -31,7 +31,7 @@ export const TLS_FLAGS = {
   "client-cert-allowed-cn": names("accept only client certificates with one of these common names"),
   "client-cert-allowed-hostname": names("accept only client certificates for one of these host names"),
   "client-cert-identity": option(
-    choice(["cn", "uri", "dns"]),
+    choiceValue(["cn", "uri", "dns"]),
     "cn",
     "the user that a client certificate stands for: its common name, or the first URI or DNS name of its SAN",
   ),
@@ -52,7 +52,7 @@ export const TLS_FLAGS = {
   "peer-secret-file": file("a secret that all members share, by which they recognize each other"),
   "peer-allow-insecure": off("also accept peers without TLS or the secret, while a running cluster moves to them"),
   "self-signed-cert-validity": option(
-    integer({ from: 1, to: 100, unit: "years" }),
+    integerValue({ from: 1, to: 100, unit: "years" }),
     "1",
     "validity of self-signed certificates in years",
   ),

@@ -13,12 +13,13 @@ export function parsed<T>(allowed: string, parse: (text: string) => T | undefine
   });
 }
 
-export const text = (): z.ZodType<string, string> => z.string();
+export const textValue = (): z.ZodType<string, string> => z.string();
 
 /** A text that is not empty. */
-export const word = (): z.ZodType<string, string> => parsed("a text that is not empty", (text) => text || undefined);
+export const wordValue = (): z.ZodType<string, string> =>
+  parsed("a text that is not empty", (text) => text || undefined);
 
-export function choice<const Choices extends readonly string[]>(
+export function choiceValue<const Choices extends readonly string[]>(
   choices: Choices,
   { ignoreCase = false } = {},
 ): z.ZodType<Choices[number], string> {
@@ -29,7 +30,15 @@ export function choice<const Choices extends readonly string[]>(
 }
 
 /** An integer; `unit` is only for the message. */
-export function integer({ from, to, unit }: { readonly from: number; readonly to: number; readonly unit?: string }) {
+export function integerValue({
+  from,
+  to,
+  unit,
+}: {
+  readonly from: number;
+  readonly to: number;
+  readonly unit?: string;
+}) {
   return parsed(`an integer from ${from} to ${to}${unit === undefined ? "" : ` (${unit})`}`, (text) => {
     const value = integerOf(text);
     return value !== undefined && value >= from && value <= to ? value : undefined;
@@ -42,22 +51,22 @@ function integerOf(text: string): number | undefined {
 }
 
 /** Bytes; any negative number means no quota, as in etcd. */
-export const quota = (): z.ZodType<number, string> =>
+export const quotaValue = (): z.ZodType<number, string> =>
   parsed("a number of bytes without a unit, such as 8589934592 for 8 GiB; 0: 2 GiB, -1: no quota", (text) => {
     const bytes = integerOf(text);
     return bytes === undefined ? undefined : Math.min(bytes, Number.MAX_SAFE_INTEGER);
   });
 
-export const boolean = (): z.ZodType<boolean, string> => parsed("true or false", truth);
+export const booleanValue = (): z.ZodType<boolean, string> => parsed("true or false", parseBool);
 
 /** The spellings of Go's strconv.ParseBool. */
-export function truth(text: string): boolean | undefined {
+export function parseBool(text: string): boolean | undefined {
   if (["1", "t", "T", "true", "TRUE", "True"].includes(text)) return true;
   return ["0", "f", "F", "false", "FALSE", "False"].includes(text) ? false : undefined;
 }
 
 /** Milliseconds, `from` at least. */
-export function duration({ from = 0 }: { readonly from?: number } = {}): z.ZodType<number, string> {
+export function durationValue({ from = 0 }: { readonly from?: number } = {}): z.ZodType<number, string> {
   const least = from > 0 ? `, at least ${from}ms` : "";
   return parsed(`a duration such as 100ms, 30s, 5m or 1h30m${least}`, (text) => {
     const ms = parseDurationMs(text);
@@ -66,7 +75,7 @@ export function duration({ from = 0 }: { readonly from?: number } = {}): z.ZodTy
 }
 
 /** The address in a URL; `host` without brackets. */
-export interface Endpoint {
+export interface ParsedUrl {
   /** As given, without a slash at the end: ids are computed from it, and clients receive it. */
   readonly url: string;
   readonly host: string;
@@ -76,7 +85,7 @@ export interface Endpoint {
 }
 
 /** Whether connections to this URL begin with a TLS handshake. */
-export function isSecure({ url }: Pick<Endpoint, "url">): boolean {
+export function isSecure({ url }: Pick<ParsedUrl, "url">): boolean {
   return /^(https|unixs):/.test(url);
 }
 
@@ -90,7 +99,7 @@ type UrlsFor = "peers" | "clients";
 
 const FORMS = "of the form http://host:port, https://host:port or unix:///path, separated by commas";
 
-function endpointOf(given: string, to: UrlsFor): Endpoint | undefined {
+function endpointOf(given: string, to: UrlsFor): ParsedUrl | undefined {
   const url = given.replace(/^\w+:/, (scheme) => scheme.toLowerCase());
   const [, socketFile] = SOCKET_FORM.exec(url) ?? [];
   if (socketFile !== undefined)
@@ -115,11 +124,11 @@ function listOf<T>(text: string, element: (text: string) => T | undefined): read
 }
 
 /** Advertised URLs; sorted, as in etcd. */
-export const advertisedUrls = (to: UrlsFor): z.ZodType<readonly Endpoint[], string> =>
+export const advertisedUrls = (to: UrlsFor): z.ZodType<readonly ParsedUrl[], string> =>
   parsed(`URLs ${FORMS}`, (text) => listOf(text, (url) => endpointOf(url, to))?.toSorted(byUrl));
 
 /** URLs to listen on. The host is an IP address or localhost: a name might resolve to an unexpected address. */
-export const listenUrls = (to: UrlsFor, { optional = false } = {}): z.ZodType<readonly Endpoint[], string> =>
+export const listenUrls = (to: UrlsFor, { optional = false } = {}): z.ZodType<readonly ParsedUrl[], string> =>
   parsed(`URLs ${FORMS}; host: an IP address or localhost`, (text) => {
     if (optional && text === "") return [];
     const endpoints = listOf(text, (url) => endpointOf(url, to));
@@ -128,14 +137,14 @@ export const listenUrls = (to: UrlsFor, { optional = false } = {}): z.ZodType<re
     return [...new Map(endpoints.map((endpoint) => [endpoint.url, endpoint])).values()];
   });
 
-function isLocal({ host, socketFile }: Endpoint): boolean {
+function isLocal({ host, socketFile }: ParsedUrl): boolean {
   return socketFile !== undefined || isIP(host) !== 0 || host === "localhost";
 }
 
-const byUrl = (a: Endpoint, b: Endpoint): number => (a.url < b.url ? -1 : 1);
+const byUrl = (a: ParsedUrl, b: ParsedUrl): number => (a.url < b.url ? -1 : 1);
 
 /** The elements of a list with commas; none for an empty text. */
-export const list = (): z.ZodType<readonly string[], string> => z.string().transform(partsOf);
+export const listValue = (): z.ZodType<readonly string[], string> => z.string().transform(partsOf);
 
 /** A member of --initial-cluster. */
 export interface InitialMember {

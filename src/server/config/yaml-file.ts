@@ -32,7 +32,7 @@ const DEPTH_MAX = 4;
 const MERGE_KEY = "<<";
 /** Text that was copied from a web page has it. It looks like a space, but YAML takes it for a letter. */
 const NO_BREAK_SPACE = "\u00a0";
-const NO_BREAK_CURE = "replace the no-break space (U+00A0) with a space";
+const NO_BREAK_ADVICE = "replace the no-break space (U+00A0) with a space";
 
 /** The entries of a file with one YAML document. Throws ServerConfigError. */
 export function readYamlFile(file: string): YamlFile {
@@ -46,8 +46,8 @@ export function readYamlFile(file: string): YamlFile {
     .find(({ message }) => !message.startsWith("Comments must be"));
   if (error !== undefined) {
     const line = lineAt(error.pos[0]);
-    const cure = cureOfLine(text.split("\n")[line - 1] ?? "");
-    throw new ServerConfigError(`cannot read --config-file ${file}, line ${line}: ${cure ?? error.message}`);
+    const advice = adviceForLine(text.split("\n")[line - 1] ?? "");
+    throw new ServerConfigError(`cannot read --config-file ${file}, line ${line}: ${advice ?? error.message}`);
   }
   const [document, second] = documents.filter(({ contents }) => !isScalar(contents) || contents.value !== null);
   if (second !== undefined)
@@ -56,9 +56,9 @@ export function readYamlFile(file: string): YamlFile {
     );
   if (document === undefined) return { entries: [], warnings: [] };
   if (!isMap(document.contents)) {
-    const cure = text.split("\n").map(cureOfLine).find(Boolean);
+    const advice = text.split("\n").map(adviceForLine).find(Boolean);
     const problem = `--config-file ${file} is not a YAML file with one "name: value" per line`;
-    throw new ServerConfigError(cure === undefined ? problem : `${problem}; ${cure}`);
+    throw new ServerConfigError(advice === undefined ? problem : `${problem}; ${advice}`);
   }
   const warnings = document.warnings.map(({ pos, message }) => `${file}, line ${lineAt(pos[0])}: ${message}`);
   return { entries: entriesOf(document.contents, { file, document, lineAt, warnings, depth: 1 }), warnings };
@@ -74,10 +74,10 @@ function textOf(file: string): string {
 }
 
 /** Advice for the usual ways in which a line fails to be YAML. */
-function cureOfLine(line: string): string | undefined {
+function adviceForLine(line: string): string | undefined {
   if (/^\s*(export\s+)?ETCD_\w+=/.test(line))
     return "it sets environment variables: load it with EnvironmentFile= or the shell, not with --config-file";
-  if (line.includes(NO_BREAK_SPACE)) return NO_BREAK_CURE;
+  if (line.includes(NO_BREAK_SPACE)) return NO_BREAK_ADVICE;
   if (line.startsWith("```")) return "remove the Markdown fence";
   if (/^ *\t/.test(line)) return "indent with spaces, not tabs";
   if (/^\s*[\w-]+:[^\s/]/.test(line)) return "put a space after the colon";
@@ -103,7 +103,7 @@ function entriesOf(mapping: YAMLMap, reading: Reading): readonly YamlEntry[] {
     const keyNode = isScalar(pair.key) ? pair.key : undefined;
     const key = keyNode?.source ?? String(pair.key);
     const line = lineAt((keyNode ?? mapping).range?.[0] ?? 0);
-    if (key.includes(NO_BREAK_SPACE)) throw new ServerConfigError(`${file}, line ${line}: ${NO_BREAK_CURE}`);
+    if (key.includes(NO_BREAK_SPACE)) throw new ServerConfigError(`${file}, line ${line}: ${NO_BREAK_ADVICE}`);
     const value = yamlValueOf(pair.value, reading);
     if (value === undefined)
       throw new ServerConfigError(`${file}, line ${line}: ${quoted(key)} must be a string, a number, true or false`);

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type BrowserRules, judge } from "./browser-guard.ts";
+import { type BrowserRules, checkBrowserRequest } from "./browser-guard.ts";
 
 const listed: BrowserRules = { cors: [], hosts: ["db.example"], ownHosts: ["self.example"], ui: "read" };
 const byDefault: BrowserRules = { cors: ["http://ui.example"], hosts: [], ownHosts: ["self.example"], ui: "off" };
 
 function status(rules: BrowserRules, host: string | undefined, origin?: string, userAgent?: string): number {
-  const verdict = judge(rules, { host, origin, userAgent });
+  const verdict = checkBrowserRequest(rules, { host, origin, userAgent });
   return verdict.allowed ? 200 : verdict.status;
 }
 
@@ -45,7 +45,7 @@ test("origins: none but those of --cors; a client that is no browser has none", 
     "a page on another port of this machine, too",
   );
   assert.equal(status(listed, "localhost", "null"), 403);
-  const open = judge(byDefault, { host: "localhost", origin: "http://ui.example", userAgent: undefined });
+  const open = checkBrowserRequest(byDefault, { host: "localhost", origin: "http://ui.example", userAgent: undefined });
   assert.equal(open.allowed && open.headers["access-control-allow-origin"], "http://ui.example");
   assert.equal(status(byDefault, "localhost", "http://ui.example.evil"), 403);
   assert.equal(status({ ...byDefault, cors: ["*"] }, "localhost", "http://any"), 200);
@@ -53,7 +53,10 @@ test("origins: none but those of --cors; a client that is no browser has none", 
 
 test("the member's own page: it reads, and writes with --ui=write; a page of another port is foreign", () => {
   const call = (ui: BrowserRules["ui"], gatewayPath: string, origin = "http://127.0.0.1:2379"): number => {
-    const verdict = judge({ ...listed, ui }, { host: "127.0.0.1:2379", origin, userAgent: "Mozilla/5.0", gatewayPath });
+    const verdict = checkBrowserRequest(
+      { ...listed, ui },
+      { host: "127.0.0.1:2379", origin, userAgent: "Mozilla/5.0", gatewayPath },
+    );
     return verdict.allowed ? 200 : verdict.status;
   };
   assert.deepEqual(
@@ -63,5 +66,9 @@ test("the member's own page: it reads, and writes with --ui=write; a page of ano
   assert.deepEqual([call("write", "/v3/kv/put"), call("off", "/v3/kv/range")], [200, 403]);
   assert.equal(call("write", "/v3/kv/range", "http://127.0.0.1:3000"), 403);
   const rebound = { host: "evil.example:2379", origin: "http://evil.example:2379", userAgent: "Mozilla/5.0" };
-  assert.equal(judge({ ...listed, ui: "write" }, rebound).allowed, false, "a name that leads here is still unknown");
+  assert.equal(
+    checkBrowserRequest({ ...listed, ui: "write" }, rebound).allowed,
+    false,
+    "a name that leads here is still unknown",
+  );
 });

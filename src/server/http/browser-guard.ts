@@ -16,7 +16,7 @@ export interface BrowserRules {
 }
 
 /** The headers that are judged. */
-export interface JudgedHeaders {
+export interface CheckedHeaders {
   readonly host: string | undefined;
   readonly origin: string | undefined;
   readonly userAgent: string | undefined;
@@ -39,12 +39,15 @@ const READING: ReadonlySet<string> = new Set([
   "/v3/auth/role/get",
 ]);
 
-export type Verdict =
+export type BrowserDecision =
   | { readonly allowed: true; readonly headers: Readonly<Record<string, string>> }
   | { readonly allowed: false; readonly status: 403 | 421; readonly message: string };
 
 /** Judges a request by its headers. The response to an allowed one needs the returned headers. */
-export function judge(rules: BrowserRules, { host, origin, userAgent, gatewayPath }: JudgedHeaders): Verdict {
+export function checkBrowserRequest(
+  rules: BrowserRules,
+  { host, origin, userAgent, gatewayPath }: CheckedHeaders,
+): BrowserDecision {
   const name = hostName(host ?? "");
   const mayUseAnyName = rules.hosts.length === 0 && !isFromBrowser({ origin, userAgent });
   if (!mayUseAnyName && !isKnownHost(rules, name))
@@ -66,7 +69,7 @@ export function judge(rules: BrowserRules, { host, origin, userAgent, gatewayPat
 }
 
 /** A page's GET to its own host has no Origin, but each browser calls itself Mozilla. */
-function isFromBrowser({ origin, userAgent = "" }: Pick<JudgedHeaders, "origin" | "userAgent">): boolean {
+function isFromBrowser({ origin, userAgent = "" }: Pick<CheckedHeaders, "origin" | "userAgent">): boolean {
   return origin !== undefined || userAgent.startsWith("Mozilla/");
 }
 

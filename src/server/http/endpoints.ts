@@ -6,7 +6,7 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from "../../db/api/index.ts";
-import { type BrowserRules, judge } from "./browser-guard.ts";
+import { type BrowserRules, checkBrowserRequest } from "./browser-guard.ts";
 import { debugVars, type ShownMember } from "./debug-vars.ts";
 import {
   type CheckedMember,
@@ -30,7 +30,7 @@ export interface AccessRules extends BrowserRules {
 export interface EndpointOptions {
   readonly member: (CheckedMember & ShownMember) | StartingMember;
   readonly metrics: () => Promise<{ readonly type: string; readonly body: string }>;
-  readonly countHealth: (isWell: boolean) => void;
+  readonly countHealth: (isHealthy: boolean) => void;
   readonly countCheck: CheckReport;
   /** Serves /ui and the paths below it; undefined: there is no cluster page here. */
   readonly ui: ((url: URL, request: HttpRequest, response: HttpResponse) => Promise<void>) | undefined;
@@ -43,7 +43,7 @@ export interface EndpointOptions {
 export function admit(rules: AccessRules, request: HttpRequest, response: HttpResponse): boolean {
   const { host, origin, "user-agent": userAgent } = request.headers;
   const gatewayPath = gatewayPathOf(request.url ?? "");
-  const verdict = judge(rules, { host, origin, userAgent, gatewayPath });
+  const verdict = checkBrowserRequest(rules, { host, origin, userAgent, gatewayPath });
   if (!verdict.allowed) {
     send(response, { status: verdict.status, type: "text/plain; charset=utf-8", body: `${verdict.message}\n` });
     return false;

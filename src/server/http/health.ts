@@ -30,14 +30,17 @@ const ALARM_NAMES: Readonly<Record<AlarmType, string>> = { nospace: "NOSPACE", c
 
 /** GET /health: `exclude=NOSPACE` ignores an alarm, `serializable=true` checks only this member, not the cluster. */
 export async function health(member: CheckedMember | StartingMember, query: URLSearchParams): Promise<HttpAnswer> {
-  const reason = await illness(member, query);
+  const reason = await unhealthyReason(member, query);
   const body = JSON.stringify({ health: reason === undefined ? "true" : "false", reason: reason ?? "" });
   return reason === undefined
     ? { status: 200, type: "application/json", body }
     : { status: 503, type: "text/plain; charset=utf-8", body: `${body}\n` };
 }
 
-async function illness(member: CheckedMember | StartingMember, query: URLSearchParams): Promise<string | undefined> {
+async function unhealthyReason(
+  member: CheckedMember | StartingMember,
+  query: URLSearchParams,
+): Promise<string | undefined> {
   const isOnlyAlive = query.get("serializable") === "true"; // the liveness probe of etcd before /livez
   if (isStarting(member)) return isOnlyAlive ? undefined : member.startupReason;
   const excluded = query.getAll("exclude");
@@ -75,7 +78,11 @@ export const PROBE_PATHS: readonly string[] = Object.entries(PROBES).flatMap(([r
 ]);
 
 /** The result of a check. `type` is the path, without its slash. */
-export type CheckReport = (check: { readonly type: string; readonly name: string; readonly isWell: boolean }) => void;
+export type CheckReport = (check: {
+  readonly type: string;
+  readonly name: string;
+  readonly isHealthy: boolean;
+}) => void;
 
 /** GET /livez, /readyz and the paths of their checks. `verbose` lists the checks, `exclude=CHECK` leaves one out. Undefined: no such path. */
 export async function probe(
@@ -93,7 +100,7 @@ export async function probe(
       .filter((name) => !excluded.includes(name))
       .map(async (name) => ({ name, failure: await check(member, { root, name }) })),
   );
-  for (const { name, failure } of results) report?.({ type: root.slice(1), name, isWell: failure === undefined });
+  for (const { name, failure } of results) report?.({ type: root.slice(1), name, isHealthy: failure === undefined });
   const lines = results.map(({ name, failure }) =>
     failure === undefined ? `[+]${name} ok` : `[-]${name} failed: ${failure}`,
   );

@@ -265,9 +265,9 @@ export class MemberMetrics {
     for (const reading of LABELLED_READINGS) this.#readLabels(reading, figures);
   }
 
-  countCheck({ type, name, isWell }: Parameters<CheckReport>[0]): void {
-    this.#check.set({ type, name }, Number(isWell));
-    this.#checks.inc({ type, name, status: isWell ? "success" : "error" });
+  countCheck({ type, name, isHealthy }: Parameters<CheckReport>[0]): void {
+    this.#check.set({ type, name }, Number(isHealthy));
+    this.#checks.inc({ type, name, status: isHealthy ? "success" : "error" });
   }
 
   /**

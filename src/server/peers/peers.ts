@@ -8,7 +8,7 @@ import { isSecure } from "../config/values.ts";
 import { idText } from "../ids.ts";
 import type { Logger } from "../log/log.ts";
 import type { Connections } from "../member/cluster-requests.ts";
-import { removeLeftSocket } from "../ports/left-socket.ts";
+import { removeStaleSocket } from "../ports/left-socket.ts";
 import { RefusalLog } from "../tls/index.ts";
 import { KnownMembers } from "./known-members.ts";
 import { answerToPost, askToHandOver, type TransferOutcome } from "./leader-question.ts";
@@ -93,7 +93,7 @@ export class Peers implements Connections {
     );
     let peers: Peers | undefined;
     for (const { socketFile } of config.listenPeerUrls)
-      if (socketFile !== undefined) await removeLeftSocket(socketFile);
+      if (socketFile !== undefined) await removeStaleSocket(socketFile);
     try {
       const transport = await TcpTransport.listen({
         get clusterId() {

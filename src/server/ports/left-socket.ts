@@ -3,12 +3,12 @@ import { lstatSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 
 /** Removes a socket that no process listens on. Any other file stays, and so does a socket in use: listening there then fails. */
-export async function removeLeftSocket(file: string): Promise<void> {
+export async function removeStaleSocket(file: string): Promise<void> {
   if (lstatSync(file, { throwIfNoEntry: false })?.isSocket() !== true) return;
-  if (await isLeft(file)) rmSync(file, { force: true });
+  if (await isStale(file)) rmSync(file, { force: true });
 }
 
-function isLeft(file: string): Promise<boolean> {
+function isStale(file: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ path: file });
     socket.once("connect", () => {

@@ -2,10 +2,10 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { FlagName } from "../config/flags.ts";
-import { type Endpoint, isSecure } from "../config/values.ts";
+import { isSecure, type ParsedUrl } from "../config/values.ts";
 import { openFilesMax } from "../process/open-files.ts";
 import type { SecureSockets } from "../tls/index.ts";
-import { removeLeftSocket } from "./left-socket.ts";
+import { removeStaleSocket } from "./left-socket.ts";
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: "the port is in use by another process",
@@ -63,7 +63,7 @@ export class Listeners {
 
   /** Opens all of `endpoints`, or none: throws ServerConfigError with the flag, the URL and the reason. */
   static async open(
-    endpoints: readonly Endpoint[],
+    endpoints: readonly ParsedUrl[],
     flag: FlagName,
     { tls, protocols = ["h2", "http/1.1"], connectionsMax = connectionsAllowed() }: ListenersOptions = {},
   ): Promise<Listeners> {
@@ -140,8 +140,8 @@ export class Listeners {
 }
 
 /** As in etcd, http:// and https:// URLs may share a port: the first byte of a connection tells what it is. */
-function byAddress(endpoints: readonly Endpoint[]): readonly (readonly [Endpoint, ...Endpoint[]])[] {
-  const groups = new Map<unknown, [Endpoint, ...Endpoint[]]>();
+function byAddress(endpoints: readonly ParsedUrl[]): readonly (readonly [ParsedUrl, ...ParsedUrl[]])[] {
+  const groups = new Map<unknown, [ParsedUrl, ...ParsedUrl[]]>();
   for (const endpoint of endpoints) {
     const { host, port, socketFile } = endpoint;
     const isAnyPort = port === 0 && socketFile === undefined;
@@ -153,8 +153,8 @@ function byAddress(endpoints: readonly Endpoint[]): readonly (readonly [Endpoint
   return [...groups.values()];
 }
 
-async function open({ url, host, port, socketFile }: Endpoint, flag: FlagName): Promise<Server> {
-  if (socketFile !== undefined) await removeLeftSocket(socketFile);
+async function open({ url, host, port, socketFile }: ParsedUrl, flag: FlagName): Promise<Server> {
+  if (socketFile !== undefined) await removeStaleSocket(socketFile);
   const server = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEPALIVE_MS });
   return new Promise((resolve, reject) => {
     // Once it listens, an error concerns only the connection that it couldn't accept, and is ignored.

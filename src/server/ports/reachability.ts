@@ -1,12 +1,12 @@
 // Compares the addresses that a member listens on with those it advertises. Host names are not resolved.
 import { isIPv4 } from "node:net";
-import type { Endpoint } from "../config/values.ts";
+import type { ParsedUrl } from "../config/values.ts";
 
 /**
  * The advertised URLs that can't lead to the member, because it listens on loopback only and they name another host. Any other listener may be
  * behind a name or a translated address, so nothing is known then. Ports aren't compared, for the same reason.
  */
-export function unreachableUrls(listening: readonly Endpoint[], advertised: readonly string[]): readonly string[] {
+export function unreachableUrls(listening: readonly ParsedUrl[], advertised: readonly string[]): readonly string[] {
   if (!listening.every(({ url }) => isLoopback(url))) return [];
   const hosts = listening.map(({ url }) => hostOf(url));
   return advertised.filter((url) => !hosts.includes(hostOf(url)));

@@ -5,7 +5,7 @@ import {
   isUsableAs,
   keyUsageProblem,
   nameIn,
-  type Role,
+  type TlsRole,
   verify,
 } from "../../platform/pki/index.ts";
 
@@ -22,7 +22,7 @@ type Files = Readonly<Record<"accepting" | "calling" | "cas", CertificateFile | 
 export function mistakesIn(side: "client" | "peer", { accepting, calling, cas }: Files): readonly string[] {
   const [prefix, others] = side === "peer" ? ["peer-", "members"] : ["", "clients"];
   const mistakes = new Set<string>();
-  const check = (own: CertificateFile | undefined, role: Role, wrongPurpose: string): void => {
+  const check = (own: CertificateFile | undefined, role: TlsRole, wrongPurpose: string): void => {
     if (own === undefined) return;
     const problem = problemOf(own, role, cas);
     if (!isUsableAs(own.certificates[0], role)) mistakes.add(wrongPurpose);
@@ -48,7 +48,7 @@ export function mistakesIn(side: "client" | "peer", { accepting, calling, cas }:
 /** Judges a certificate as another end with the same CA file would. The other end may have other CAs, and expiry has a warning of its own. */
 function problemOf(
   { certificates }: CertificateFile,
-  role: Role,
+  role: TlsRole,
   cas: CertificateFile | undefined,
 ): string | undefined {
   const [leaf] = certificates;

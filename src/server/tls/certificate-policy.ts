@@ -16,7 +16,7 @@ import {
   type Presented,
   quotedName,
   type RevocationList,
-  type Verdict,
+  type Verification,
   verify,
   wrongHost,
 } from "../../platform/pki/index.ts";
@@ -30,15 +30,15 @@ export interface PolicyOptions extends Pick<TlsSettings, "side" | "allowedCommon
 }
 
 /** The other end of a connection, whose certificate leads to a trusted CA. */
-export interface Identity {
+export interface VerifiedIdentity {
   readonly chain: Chain;
   /** The leaf, and everything else that it sent. */
   readonly presented: Chain;
 }
 
 /** Reasons and warnings are one line each. */
-export type Decision =
-  | { readonly type: "accepted"; readonly identity: Identity; readonly warnings: readonly string[] }
+export type PolicyDecision =
+  | { readonly type: "accepted"; readonly identity: VerifiedIdentity; readonly warnings: readonly string[] }
   /** "untrusted": no CA vouches for the other end. "refused": one does, but the certificate is revoked or has the wrong name. */
   | { readonly type: "untrusted" | "refused"; readonly reason: string };
 
@@ -52,7 +52,7 @@ export class CertificatePolicy {
   }
 
   /** `host`: the name or address at which a server was called; undefined for a caller. */
-  decide(presented: Presented, host: string | undefined): Decision {
+  decide(presented: Presented, host: string | undefined): PolicyDecision {
     const { certificates, opensslError } = presented;
     const [leaf] = certificates;
     const verdict = this.#verify(presented, host);
@@ -79,7 +79,7 @@ export class CertificatePolicy {
    * Why an identity is revoked; undefined if it isn't. As in etcd, any list with the leaf's serial number revokes it. A CA is revoked only by the
    * list of its issuer, because CAs count independently: in the usual OpenSSL recipe, an intermediate CA and its first client are both number 1000.
    */
-  revocationOf({ chain, presented }: Identity): string | undefined {
+  revocationOf({ chain, presented }: VerifiedIdentity): string | undefined {
     const { revocationLists: lists } = this.#options;
     if (lists.length === 0) return undefined;
     const [leaf, ...sent] = presented;
@@ -89,7 +89,7 @@ export class CertificatePolicy {
     return revoked && `certificate ${revoked.x509.serialNumber} was revoked`;
   }
 
-  #verify(presented: Presented, host: string | undefined): Verdict {
+  #verify(presented: Presented, host: string | undefined): Verification {
     const { trusted } = this.#options;
     const role = host === undefined ? "client" : "server";
     if (trusted !== undefined) return verify(presented, trusted, { role, nowMs: Date.now() });

@@ -1,16 +1,16 @@
 // Warns of certificates that are about to expire: at the start, every day, and when they have changed.
 import type { Logger } from "../log/log.ts";
-import type { Expiry } from "./tls-context.ts";
+import type { CertificateExpiry } from "./tls-context.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const WARN_DAYS = 30;
 
 export class ExpiryWarnings {
-  readonly #expiries: () => readonly Expiry[];
+  readonly #expiries: () => readonly CertificateExpiry[];
   readonly #log: Logger;
   readonly #timer: NodeJS.Timeout;
 
-  constructor(expiries: () => readonly Expiry[], log: Logger) {
+  constructor(expiries: () => readonly CertificateExpiry[], log: Logger) {
     this.#expiries = expiries;
     this.#log = log;
     this.#timer = setInterval(() => this.check(), DAY_MS).unref();

@@ -4,7 +4,7 @@ import { ListenError, type PeerSockets, rejectConnection, TCP_SOCKETS } from "..
 import type { SecureSockets } from "./secure-sockets.ts";
 
 /** Callers that haven't finished their handshake. The oldest makes room, so that no number of strangers keeps a member out. */
-const BEGINNING_MAX = 64;
+const PENDING_MAX = 64;
 
 /** As in etcd's log. There it comes from an alert of TLS, which Node can't send. */
 const BAD_CERTIFICATE = "remote error: tls: bad certificate";
@@ -20,9 +20,9 @@ export function peerSockets(tls: SecureSockets, { allowsInsecure }: PeerSocketsO
       address.isSecure === true ? tls.connect(address, ready) : TCP_SOCKETS.connect(address, ready),
     async listen(address, accepted) {
       if (address.isSecure !== true) return await TCP_SOCKETS.listen(address, accepted);
-      const beginning = new Beginning();
+      const pending = new PendingHandshakes();
       const ready = (socket: net.Socket): void => {
-        beginning.end(socket);
+        pending.end(socket);
         accepted(socket);
       };
       const secure = tls.acceptor({
@@ -35,7 +35,7 @@ export function peerSockets(tls: SecureSockets, { allowsInsecure }: PeerSocketsO
           `cannot listen on https://${address.host}:${address.port} for peers: there is no certificate; set --peer-cert-file and --peer-key-file, or --peer-auto-tls`,
         );
       return await TCP_SOCKETS.listen(address, (socket) => {
-        beginning.add(socket);
+        pending.add(socket);
         secure(socket);
       });
     },
@@ -43,7 +43,7 @@ export function peerSockets(tls: SecureSockets, { allowsInsecure }: PeerSocketsO
 }
 
 /** Accepted connections that haven't been passed on, the oldest first. */
-class Beginning {
+class PendingHandshakes {
   /** By the caller's address: the socket with TLS is another object than the one below it. */
   readonly #callers = new Map<string, net.Socket>();
 
@@ -54,7 +54,7 @@ class Beginning {
       if (this.#callers.get(caller) === socket) this.#callers.delete(caller);
     });
     const [oldest] = this.#callers.values();
-    if (this.#callers.size > BEGINNING_MAX) oldest?.destroy();
+    if (this.#callers.size > PENDING_MAX) oldest?.destroy();
   }
 
   end(socket: net.Socket): void {

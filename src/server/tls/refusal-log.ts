@@ -1,11 +1,11 @@
 // Reports refused connections: every one is counted, few are logged. A program that can't connect tries several times per second.
 
-const TELL_AGAIN_MS = 60_000;
+const REPEAT_AFTER_MS = 60_000;
 /** Reasons that are logged per minute: a scanner produces many. */
-const TOLD_MAX = 10;
+const LOGGED_MAX = 10;
 
 export class RefusalLog {
-  readonly #told = new Map<string, number>();
+  readonly #logged = new Map<string, number>();
   readonly #report: (address: string, reason: string) => void;
   #count = 0;
 
@@ -24,9 +24,9 @@ export class RefusalLog {
     this.#count++;
     if (reason === undefined) return;
     const now = performance.now();
-    for (const [text, toldMs] of this.#told) if (now - toldMs > TELL_AGAIN_MS) this.#told.delete(text);
-    if (this.#told.has(reason) || this.#told.size >= TOLD_MAX) return;
-    this.#told.set(reason, now);
+    for (const [text, loggedMs] of this.#logged) if (now - loggedMs > REPEAT_AFTER_MS) this.#logged.delete(text);
+    if (this.#logged.has(reason) || this.#logged.size >= LOGGED_MAX) return;
+    this.#logged.set(reason, now);
     this.#report(address, reason);
   }
 }

@@ -24,7 +24,7 @@ test("files behind a link that is replaced, as those of a Kubernetes secret, are
     make: (files) => String(files.get(file)),
     changed: resolve,
     log: pino({ enabled: false }),
-    readAgainMs: 5,
+    pollMs: 5,
   });
   t.after(() => reloaded.close());
   assert.equal(reloaded.value, "first");

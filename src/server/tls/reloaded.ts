@@ -5,7 +5,7 @@ import { asError } from "../../base/index.ts";
 import type { Logger } from "../log/log.ts";
 import type { FileContents } from "./tls-context.ts";
 
-const READ_AGAIN_MS = 5000;
+const POLL_MS = 5000;
 
 export interface ReloadedOptions<T> {
   readonly files: readonly string[];
@@ -13,7 +13,7 @@ export interface ReloadedOptions<T> {
   readonly make: (contents: FileContents) => T;
   readonly changed?: (value: T) => void;
   readonly log: Logger;
-  readonly readAgainMs?: number;
+  readonly pollMs?: number;
 }
 
 /** An Error: a file can't be read. */
@@ -26,14 +26,14 @@ export class Reloaded<T> {
   /** Other contents that the last look found. */
   #seen: Found | undefined;
   #value: T;
-  #isLooking = false;
+  #isPolling = false;
   readonly #timer: NodeJS.Timeout | undefined;
 
   private constructor(options: ReloadedOptions<T>, value: T, used: FileContents) {
     this.#options = options;
     this.#value = value;
     this.#used = used;
-    if (this.hasFiles) this.#timer = setInterval(() => void this.#look(), options.readAgainMs ?? READ_AGAIN_MS).unref();
+    if (this.hasFiles) this.#timer = setInterval(() => void this.#poll(), options.pollMs ?? POLL_MS).unref();
   }
 
   /** Throws an Error of one line if a file can't be read or used. */
@@ -61,13 +61,13 @@ export class Reloaded<T> {
   }
 
   /** A change counts when two looks have found the same: a certificate and its key are not written at the same moment. */
-  async #look(): Promise<void> {
-    if (this.#isLooking) return; // the disk hangs
-    this.#isLooking = true;
+  async #poll(): Promise<void> {
+    if (this.#isPolling) return; // the disk hangs
+    this.#isPolling = true;
     const found = await readFiles(this.#options.files).catch(asError);
     if (!isSame(found, this.#used) && this.#seen !== undefined && isSame(found, this.#seen)) this.#use(found);
     this.#seen = found;
-    this.#isLooking = false;
+    this.#isPolling = false;
   }
 
   #use(contents: Found): void {

@@ -13,7 +13,7 @@ const accepts = (called: ClusterSecret, caller: ClusterSecret): boolean =>
   called.isProven(caller.prove(STATEMENT), STATEMENT);
 
 /** The lines, as every editor and shell may save them. */
-function filesOf(...lines: readonly string[]): readonly Buffer[] {
+function tlsFilesOf(...lines: readonly string[]): readonly Buffer[] {
   const bodies = ["\n", "\r\n"].flatMap((ending) => [lines.join(ending), lines.join(ending) + ending]);
   const texts = bodies.flatMap((body) => [body, `\ufeff${body}`]);
   return texts.flatMap((text) => [
@@ -32,17 +32,17 @@ function readAsBefore(bytes: Buffer): ClusterSecret | undefined {
 }
 
 test("members with the same secret recognize each other, however their files are encoded", () => {
-  const members = [...filesOf(SECRET), ...filesOf(SECRET, NEXT)].map(read);
+  const members = [...tlsFilesOf(SECRET), ...tlsFilesOf(SECRET, NEXT)].map(read);
   for (const called of members) for (const caller of members) assert.ok(accepts(called, caller));
-  for (const stranger of filesOf(NEXT).map(read)) {
-    for (const called of filesOf(SECRET).map(read)) assert.ok(!accepts(called, stranger));
-    for (const replacing of filesOf(SECRET, NEXT).map(read)) assert.ok(accepts(replacing, stranger));
+  for (const stranger of tlsFilesOf(NEXT).map(read)) {
+    for (const called of tlsFilesOf(SECRET).map(read)) assert.ok(!accepts(called, stranger));
+    for (const replacing of tlsFilesOf(SECRET, NEXT).map(read)) assert.ok(accepts(replacing, stranger));
   }
 });
 
 test("a member and one of Keelson 0.1 with the same file recognize each other", () => {
   const notText = Buffer.from(Array.from({ length: 64 }, (_, at) => 60 + 3 * at));
-  const files = [...filesOf(SECRET), ...filesOf(SECRET, NEXT), ...filesOf(SECRET.slice(12)), notText];
+  const files = [...tlsFilesOf(SECRET), ...tlsFilesOf(SECRET, NEXT), ...tlsFilesOf(SECRET.slice(12)), notText];
   const pairs = files.flatMap((file) => {
     const before = readAsBefore(file);
     return before === undefined ? [] : [{ before, now: read(file), isUtf16: file.includes(0) }];

@@ -4,7 +4,7 @@
 // file. While such members may be in the cluster, a proof must be made with their reading. So a member uses that reading if 0.1 accepts the file.
 // It also accepts the garbled forms of its own secrets, because a peer may have the same secret in UTF-16.
 import { ClusterSecret, SECRET_CHARS_MIN } from "../../db/adapters/index.ts";
-import { InputError, textOf } from "../../platform/input/index.ts";
+import { decodeTextFile, InputError } from "../../platform/input/index.ts";
 import type { SecuritySettings } from "../config/tls-flags.ts";
 import type { FileContents } from "./tls-context.ts";
 
@@ -34,7 +34,7 @@ function secretsIn(text: string): readonly string[] {
 /** Empty if the bytes are not text. */
 function decode(bytes: Buffer): string {
   try {
-    return textOf(bytes);
+    return decodeTextFile(bytes);
   } catch (error) {
     if (error instanceof InputError) return "";
     throw error;

@@ -12,7 +12,7 @@ import { loadConfig } from "../config/server-config.ts";
 import type { TlsSettings } from "../config/tls-flags.ts";
 import { certificateUser } from "./certificate-names.ts";
 import { SecureSockets, type SecureSocketsOptions } from "./secure-sockets.ts";
-import { createTlsContext, type FileContents, filesOf } from "./tls-context.ts";
+import { createTlsContext, type FileContents, tlsFilesOf } from "./tls-context.ts";
 
 const LOCALHOST = "127.0.0.1";
 
@@ -24,7 +24,7 @@ interface Port {
 }
 
 const read = (settings: TlsSettings): FileContents =>
-  new Map(filesOf(settings).map((file) => [file, readFileSync(file)]));
+  new Map(tlsFilesOf(settings).map((file) => [file, readFileSync(file)]));
 
 const settingsOf = (flags: readonly string[]): TlsSettings => loadConfig(flags, {}).config.security.clients;
 

@@ -6,7 +6,7 @@ import { TCP_OPTIONS } from "../../db/adapters/index.ts";
 import { withLookup } from "../../platform/dns/index.ts";
 import { hostsIn, opensslErrorOn, presentedOn } from "../../platform/pki/index.ts";
 import { callerProblem } from "./caller-address.ts";
-import type { Decision, Identity } from "./certificate-policy.ts";
+import type { PolicyDecision, VerifiedIdentity } from "./certificate-policy.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";
 import { startServerHandshake } from "./server-handshake.ts";
 import type { TlsContext } from "./tls-context.ts";
@@ -42,7 +42,7 @@ export interface AcceptorOptions {
 export class SecureSockets {
   readonly #options: SecureSocketsOptions;
   /** Connections whose other end has shown a certificate. */
-  readonly #proven = new Map<TLSSocket, Identity>();
+  readonly #proven = new Map<TLSSocket, VerifiedIdentity>();
   readonly #queue = new HandshakeQueue();
   readonly #stepMsMax: number;
   #context: TlsContext;
@@ -128,8 +128,8 @@ export class SecureSockets {
   #decide(
     socket: TLSSocket,
     { opensslError, host }: Readonly<Record<"opensslError" | "host", string | undefined>>,
-  ): Decision {
-    let decision: Decision;
+  ): PolicyDecision {
+    let decision: PolicyDecision;
     try {
       decision = this.#context.policy.decide(presentedOn(socket, opensslError), host);
     } catch {
@@ -146,7 +146,7 @@ export class SecureSockets {
   /** `decision` is undefined if callers need no certificate. */
   async #admit(
     socket: TLSSocket,
-    { decision, address }: { readonly decision: Decision | undefined; readonly address: string },
+    { decision, address }: { readonly decision: PolicyDecision | undefined; readonly address: string },
     { secured, dismiss }: AcceptorOptions,
   ): Promise<void> {
     const late = setTimeout(() => this.#refuse(socket, "its address could not be looked up in time"), this.#stepMsMax);
@@ -160,7 +160,7 @@ export class SecureSockets {
     dismiss(socket, refusal);
   }
 
-  async #refusalOf(decision: Decision, address: string): Promise<string | undefined> {
+  async #refusalOf(decision: PolicyDecision, address: string): Promise<string | undefined> {
     if (decision.type !== "accepted") return decision.reason;
     if (!this.#options.checksCallerAddress) return undefined;
     return await callerProblem(hostsIn(decision.identity.chain[0]), address);

@@ -15,7 +15,7 @@ import { Reloaded, type ReloadedOptions } from "./reloaded.ts";
 import { secretIn } from "./secret-file.ts";
 import { SecureSockets } from "./secure-sockets.ts";
 import { withSelfSigned } from "./self-signed.ts";
-import { createTlsContext, type Expiry, filesOf, type TlsContext } from "./tls-context.ts";
+import { type CertificateExpiry, createTlsContext, type TlsContext, tlsFilesOf } from "./tls-context.ts";
 import { weaknessesOf } from "./weaknesses.ts";
 
 /** TLS for clients, or for peers. */
@@ -81,7 +81,7 @@ export class Security {
   }
 
   /** One for each file. */
-  get expiries(): readonly Expiry[] {
+  get expiries(): readonly CertificateExpiry[] {
     const { clients, peers } = this.#parts;
     const all = [clients, peers].flatMap(({ context }) => context.value.expiries);
     return [...new Map(all.map((expiry) => [expiry.file, expiry])).values()];
@@ -110,20 +110,20 @@ async function openSide(settings: TlsSettings, log: Logger): Promise<Side> {
   const failures = new RefusalLog((address, reason) =>
     log.warn({ address, reason }, `rejected connection on ${side} endpoint: TLS handshake failed`),
   );
-  const tellMistakes = ({ mistakes }: TlsContext): void => {
+  const logMistakes = ({ mistakes }: TlsContext): void => {
     for (const mistake of mistakes) log.warn(mistake);
   };
   const trustedPem = side === "peer" && settings.caFile !== undefined ? await loadTrustedPemWriter() : undefined;
   const context = await openFiles<TlsContext>(`TLS for ${side}s`, {
-    files: filesOf(settings),
+    files: tlsFilesOf(settings),
     make: (files) => createTlsContext(settings, files, trustedPem),
     changed(changed) {
-      tellMistakes(changed);
+      logMistakes(changed);
       sockets.replaceContext(changed);
     },
     log: log.child({ side }), // both sides often use the same files, and each reports their changes
   });
-  tellMistakes(context.value);
+  logMistakes(context.value);
   const refused = (address: string, reason: string | undefined): void => failures.refused(address, reason);
   const warnings = new RefusalLog((address, reason) =>
     log.warn({ address, reason }, "accepted a peer's certificate that etcd would refuse"),

@@ -21,7 +21,7 @@ import { CertificatePolicy } from "./certificate-policy.ts";
 export type FileContents = ReadonlyMap<string, Buffer>;
 
 /** When the certificate in a file expires. */
-export interface Expiry {
+export interface CertificateExpiry {
   readonly file: string;
   readonly expiresMs: number;
 }
@@ -35,7 +35,7 @@ export interface TlsContext {
   /** Called members need one. */
   readonly checksCalled: boolean;
   readonly policy: CertificatePolicy;
-  readonly expiries: readonly Expiry[];
+  readonly expiries: readonly CertificateExpiry[];
   /** Files that are usable, but not entirely, or not for what they are set. One line each, with what to do. */
   readonly mistakes: readonly string[];
 }
@@ -46,7 +46,7 @@ interface KeyPair extends CertificateFile {
 }
 
 /** The files that `createTlsContext` needs. */
-export function filesOf({ certificate, callingCertificate, caFile, crlFile }: TlsSettings): readonly string[] {
+export function tlsFilesOf({ certificate, callingCertificate, caFile, crlFile }: TlsSettings): readonly string[] {
   const pairs = [certificate, callingCertificate].flatMap((pair) =>
     pair === undefined ? [] : [pair.certFile, pair.keyFile],
   );
@@ -144,7 +144,7 @@ function read<T>(file: string, files: FileContents, parse: (bytes: Buffer) => T)
 function expiriesOf(
   own: readonly (CertificateFile | undefined)[],
   cas: CertificateFile | undefined,
-): readonly Expiry[] {
+): readonly CertificateExpiry[] {
   const endOf = ({ x509 }: Certificate): number => x509.validToDate.getTime();
   const chains = [...new Set(own)].filter((one) => one !== undefined);
   return [

@@ -1,13 +1,13 @@
 // What the settings leave open to everyone who reaches a port. The log says so at every start.
 import type { ServerConfig } from "../config/server-config.ts";
-import { type Endpoint, isSecure } from "../config/values.ts";
+import { isSecure, type ParsedUrl } from "../config/values.ts";
 
 type Settings = Pick<ServerConfig, "listenClientUrls" | "listenPeerUrls" | "security">;
 
 /** One line each, with what to do. */
 export function weaknessesOf({ listenClientUrls, listenPeerUrls, security }: Settings): readonly string[] {
   const { clients, peers, peerSecretFile, allowsInsecurePeers } = security;
-  const isProven = (endpoint: Endpoint): boolean =>
+  const isProven = (endpoint: ParsedUrl): boolean =>
     peerSecretFile !== undefined || (isSecure(endpoint) && peers.requiresCertificate);
   const open = listenPeerUrls.filter((endpoint) => isExposed(endpoint) && !isProven(endpoint)).map(({ url }) => url);
   const plain = listenClientUrls.filter((endpoint) => isExposed(endpoint) && !isSecure(endpoint)).map(({ url }) => url);
@@ -29,6 +29,6 @@ export function weaknessesOf({ listenClientUrls, listenPeerUrls, security }: Set
 }
 
 /** Other machines can reach it. */
-function isExposed({ host, socketFile }: Endpoint): boolean {
+function isExposed({ host, socketFile }: ParsedUrl): boolean {
   return socketFile === undefined && host !== "localhost" && host !== "::1" && !host.startsWith("127.");
 }

@@ -2,11 +2,11 @@
 
 import { monotonicMs } from "../../db/adapters/index.ts";
 import type { Method } from "../../db/api/index.ts";
-import type { Link, Second, Standing } from "./status.ts";
+import type { LinkChange, RoleChange, Second } from "./status.ts";
 
 /** As far back as the page looks, and a little more. */
 const KEPT_MS = 310_000;
-const STANDINGS_MAX = 1000;
+const ROLE_CHANGES_MAX = 1000;
 /** Four buckets for each doubling, from 1/16 ms to over an hour: the error is at most 19 %. */
 const BUCKETS = 104;
 
@@ -20,7 +20,7 @@ const KINDS: ReadonlyMap<string, "reads" | "writes"> = new Map([
 
 /** The part of a replica that is looked at. */
 export interface ObservedReplica {
-  readonly role: Exclude<Standing["role"], "learner">;
+  readonly role: Exclude<RoleChange["role"], "learner">;
   readonly isLearner: boolean;
   readonly term: number;
   readonly leader: string | undefined;
@@ -31,8 +31,8 @@ export class Activity {
   readonly #latencies = new Uint32Array(BUCKETS);
   readonly #syncs = { count: 0, ms: 0 };
   #seconds: Second[] = [];
-  #standings: Standing[] = [];
-  #links: Link[] = [];
+  #standings: RoleChange[] = [];
+  #links: LinkChange[] = [];
   readonly #connected = new Set<string>();
 
   /** A call has succeeded. */
@@ -57,7 +57,7 @@ export class Activity {
     const role = replica.isLearner ? "learner" : replica.role;
     if (last?.term === term && last.leader === leader && last.role === role) return;
     this.#standings.push({ at: monotonicMs(), role, term, leader });
-    if (this.#standings.length > STANDINGS_MAX) this.#standings.shift();
+    if (this.#standings.length > ROLE_CHANGES_MAX) this.#standings.shift();
   }
 
   /** Call it once a second, with the members that respond now. */
@@ -86,11 +86,11 @@ export class Activity {
     return count <= 0 ? [] : this.#seconds.slice(-count);
   }
 
-  get standings(): readonly Standing[] {
+  get standings(): readonly RoleChange[] {
     return this.#standings;
   }
 
-  get links(): readonly Link[] {
+  get links(): readonly LinkChange[] {
     return this.#links;
   }
 

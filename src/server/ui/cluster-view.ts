@@ -15,10 +15,10 @@ import { type Recorded, traceOf } from "./cluster-trace.ts";
 import { lastOf, secondsMissing, withEarlier } from "./known-seconds.ts";
 import { EXPIRING_PATH, LeaseView } from "./lease-view.ts";
 import type { MemberRecording, Recorder } from "./recorder.ts";
-import type { ClusterFigures, ListedMember, MemberFigures, Rights } from "./status.ts";
+import type { ClusterStatus, ListedMember, MemberReport, Rights } from "./status.ts";
 
 /** The paths on the peer port. */
-const FIGURES_PATH = "/figures";
+const REPORT_PATH = "/figures";
 const RECORDING_PATH = "/recording";
 
 /** An answer that takes longer is shown with the next one, if the last one is recent. */
@@ -39,12 +39,12 @@ export interface ViewParts {
 
 /** What is known of another member. */
 interface Known {
-  figures?: MemberFigures;
+  figures?: MemberReport;
   answeredAt?: number;
   asking?: { readonly since: number; readonly done: Promise<void> } | undefined;
   hasFailed?: boolean;
   /** When the last question ended, with an answer or without. */
-  toldAt?: number;
+  settledAt?: number;
 }
 
 export class ClusterView {
@@ -77,12 +77,12 @@ export class ClusterView {
   answer({ pathname, searchParams }: URL): Promise<string> | string | undefined {
     if (pathname === EXPIRING_PATH)
       return this.#leases.expiring(searchParams.get("user") ?? undefined).then((ids) => JSON.stringify(ids));
-    if (pathname === FIGURES_PATH) return JSON.stringify(this.ownFigures(Number(searchParams.get("seconds")) || 0));
+    if (pathname === REPORT_PATH) return JSON.stringify(this.ownReport(Number(searchParams.get("seconds")) || 0));
     return pathname === RECORDING_PATH ? JSON.stringify(this.#parts.recorder.recording()) : undefined;
   }
 
   /** This member's figures, with the last `seconds`. */
-  ownFigures(seconds: number): MemberFigures {
+  ownReport(seconds: number): MemberReport {
     const { member, replica, activity } = this.#parts;
     const { store } = member.watchable;
     const { dbSize, quotaBytes } = member.status();
@@ -109,12 +109,12 @@ export class ClusterView {
   }
 
   /** All members. Those that don't answer at once are as they last were. */
-  async clusterFigures(seconds: number): Promise<ClusterFigures> {
+  async clusterStatus(seconds: number): Promise<ClusterStatus> {
     const { member, config } = this.#parts;
     const members = member.cluster.members();
     const others = members.filter(({ id }) => id !== member.memberId);
     await Promise.all(others.map(({ id, peerUrls }) => this.#ask(id, peerUrls)));
-    const own = { isUp: true, figures: this.ownFigures(seconds), ageMs: 0 };
+    const own = { isUp: true, figures: this.ownReport(seconds), ageMs: 0 };
     const listed = members.map(({ id, name, clientUrls, peerUrls, isLearner }): ListedMember => {
       const answer = id === member.memberId ? own : this.#answerOf(id, seconds);
       return { id: idText(id), name, clientUrls, peerUrls, isLearner, ...answer };
@@ -182,7 +182,7 @@ export class ClusterView {
   async #ask(id: bigint, peerUrls: readonly string[]): Promise<void> {
     const known = this.#known(id);
     const now = monotonicMs();
-    const isRecent = now - (known.toldAt ?? Number.NEGATIVE_INFINITY) < 2 * SILENT_MS;
+    const isRecent = now - (known.settledAt ?? Number.NEGATIVE_INFINITY) < 2 * SILENT_MS;
     known.asking ??= { since: now, done: this.#answer(known, peerUrls) };
     const { promise: late, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, isRecent ? ANSWER_MS_MAX : SILENT_MS + 1);
@@ -192,19 +192,19 @@ export class ClusterView {
 
   async #answer(known: Known, peerUrls: readonly string[]): Promise<void> {
     const missing = secondsMissing(known.answeredAt && monotonicMs() - known.answeredAt);
-    const figures = await this.#figuresAt(peerUrls, missing);
+    const figures = await this.#reportAt(peerUrls, missing);
     known.asking = undefined;
     known.hasFailed = figures === undefined;
-    known.toldAt = monotonicMs();
+    known.settledAt = monotonicMs();
     if (figures === undefined) return;
     known.figures = withEarlier(figures, known.figures);
     known.answeredAt = monotonicMs();
   }
 
-  async #figuresAt(peerUrls: readonly string[], seconds: number): Promise<MemberFigures | undefined> {
-    const text = await this.#askAt(peerUrls, `${FIGURES_PATH}?seconds=${seconds}`);
+  async #reportAt(peerUrls: readonly string[], seconds: number): Promise<MemberReport | undefined> {
+    const text = await this.#askAt(peerUrls, `${REPORT_PATH}?seconds=${seconds}`);
     const answer = text === undefined ? undefined : parsed(text);
-    return figuresSchema.safeParse(answer).success ? (answer as MemberFigures) : undefined;
+    return reportSchema.safeParse(answer).success ? (answer as MemberReport) : undefined;
   }
 
   async #askLeader(path: string): Promise<unknown> {
@@ -226,7 +226,7 @@ export class ClusterView {
 }
 
 /** Only members are asked, and the page shows whatever they say as text: their form is not checked in full. */
-const figuresSchema = z.looseObject({
+const reportSchema = z.looseObject({
   now: z.number(),
   run: z.string(),
   standing: z.looseObject({ term: z.number() }),

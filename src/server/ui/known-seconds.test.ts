@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { lastOf, secondsMissing, withEarlier } from "./known-seconds.ts";
-import type { MemberFigures } from "./status.ts";
+import type { MemberReport } from "./status.ts";
 
-function figures(run: string, from: number, to: number): MemberFigures {
+function figures(run: string, from: number, to: number): MemberReport {
   const seconds = Array.from({ length: to - from + 1 }, (_, place) => ({
     at: (from + place) * 1000,
     reads: 0,

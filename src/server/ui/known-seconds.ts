@@ -1,6 +1,6 @@
 // The seconds that another member has told. Each page needs others: one that was just opened all of them, the next one only the last. So this member
 // remembers them, and asks for those that it doesn't know yet.
-import type { MemberFigures, Second } from "./status.ts";
+import type { MemberReport, Second } from "./status.ts";
 
 /** As many as a member keeps, and a few more. */
 const SECONDS_MAX = 320;
@@ -11,7 +11,7 @@ export function secondsMissing(ageMs: number | undefined): number {
 }
 
 /** An answer with the seconds of the earlier ones. A member that was restarted has another clock, and begins anew. */
-export function withEarlier(figures: MemberFigures, earlier: MemberFigures | undefined): MemberFigures {
+export function withEarlier(figures: MemberReport, earlier: MemberReport | undefined): MemberReport {
   if (earlier?.run !== figures.run) return figures;
   const begin = figures.seconds[0]?.at ?? Number.POSITIVE_INFINITY;
   const seconds = [...earlier.seconds.filter(({ at }) => at < begin), ...figures.seconds];

@@ -9,7 +9,7 @@ import { keyInterval, type LeaseId } from "../../db/mvcc/index.ts";
 import type { Replica } from "../../db/replica/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { describeLease, LEASES_LISTED_MAX, type MayRead, rankLeases, surveyContests } from "./lease-survey.ts";
-import type { LeaseFigures } from "./status.ts";
+import type { LeaseOverview } from "./status.ts";
 
 /** The path on the peer port. Its answer has lease ids only. */
 export const EXPIRING_PATH = "/expiring-leases";
@@ -25,7 +25,7 @@ export interface LeaseViewParts {
   readonly askLeader: (path: string) => Promise<unknown>;
 }
 
-type Survey = Omit<LeaseFigures, "times">;
+type Survey = Omit<LeaseOverview, "times">;
 
 export class LeaseView {
   readonly #parts: LeaseViewParts;
@@ -37,7 +37,7 @@ export class LeaseView {
   }
 
   /** `timed`: more leases whose time is wanted. As with LeaseTimeToLive, any user may ask for that. Rejects with RpcError. */
-  async figures(principal: Principal | undefined, timed: readonly LeaseId[]): Promise<LeaseFigures> {
+  async overview(principal: Principal | undefined, timed: readonly LeaseId[]): Promise<LeaseOverview> {
     const { member } = this.#parts;
     const isCurrent = member.leader !== 0n && (await inTime(member.linearize().then(() => true))) === true;
     const users = versionOf(member.auth);
@@ -112,7 +112,7 @@ export class LeaseView {
     return expiringSchema.safeParse(answer).data?.flatMap(leaseIdOf);
   }
 
-  async #timesOf(ids: ReadonlySet<LeaseId>): Promise<LeaseFigures["times"]> {
+  async #timesOf(ids: ReadonlySet<LeaseId>): Promise<LeaseOverview["times"]> {
     const { leases } = this.#parts.member;
     const times = await inTime(Promise.all([...ids].map((id) => leases.timeToLive(id))));
     const known = (times ?? []).filter((time) => time !== undefined);

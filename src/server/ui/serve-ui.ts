@@ -47,7 +47,7 @@ export async function serveUi(
       send(response, { status: 200, type: "application/jsonl", text: await view.trace() });
     else if (url.pathname === RIGHTS_PATH) json(response, 200, view.rightsOf(principal));
     else if (url.pathname === LEASES_PATH) json(response, 200, await leasesFor(principal, view, url));
-    else json(response, 200, await view.clusterFigures(secondsIn(url)));
+    else json(response, 200, await view.clusterStatus(secondsIn(url)));
   } catch (error) {
     failure = error;
     if (!(error instanceof RpcError)) throw error;
@@ -64,7 +64,7 @@ function leasesFor(principal: Principal | undefined, { leases }: ClusterView, { 
   const timed = asked.flatMap(leaseIdOf);
   if (timed.length < asked.length || timed.length > TIMED_MAX)
     throw new RpcError("out-of-range", `"time" takes a hexadecimal lease id, at most ${TIMED_MAX} times`);
-  return leases.figures(principal, timed);
+  return leases.overview(principal, timed);
 }
 
 /** The number of seconds that a question asks for. */

@@ -1,7 +1,7 @@
 // The answers to GET /ui/figures, /ui/rights and /ui/leases. Types only: the page in web/ uses them, too.
 
 /** Times are in ms on the clock of the member that tells them: only differences count. */
-export interface ClusterFigures {
+export interface ClusterStatus {
   /** The member that answers, by its id in hexadecimal like all ids here. */
   readonly self: string;
   /** --ui=write */
@@ -22,18 +22,18 @@ export interface ListedMember {
   /** It has answered the last question, or is connected and has never answered any. */
   readonly isUp: boolean;
   /** Its last answer; absent if there was none since this member started. */
-  readonly figures?: MemberFigures | undefined;
+  readonly figures?: MemberReport | undefined;
   /** How old that is. */
   readonly ageMs?: number | undefined;
 }
 
-export interface MemberFigures {
+export interface MemberReport {
   /** Now, on this member's clock. */
   readonly now: number;
   /** Distinguishes this run of the member from earlier ones. */
   readonly run: string;
   /** What it is now. */
-  readonly standing: Standing;
+  readonly standing: RoleChange;
   readonly commitIndex: number;
   readonly appliedIndex: number;
   /** Of the log, committed or not. */
@@ -50,13 +50,13 @@ export interface MemberFigures {
   /** The last seconds, oldest first; as many as were asked for, and no more than the member keeps. */
   readonly seconds: readonly Second[];
   /** When its standing changed within the kept time, oldest first. The first one is how the kept time began. */
-  readonly standings: readonly Standing[];
+  readonly standings: readonly RoleChange[];
   /** When it lost or found another member within the kept time. */
-  readonly links: readonly Link[];
+  readonly links: readonly LinkChange[];
 }
 
 /** A member's part in Raft from a moment on. */
-export interface Standing {
+export interface RoleChange {
   readonly at: number;
   readonly role: "leader" | "follower" | "candidate" | "pre-candidate" | "learner";
   readonly term: number;
@@ -64,7 +64,7 @@ export interface Standing {
   readonly leader?: string | undefined;
 }
 
-export interface Link {
+export interface LinkChange {
   readonly at: number;
   readonly member: string;
   readonly isConnected: boolean;
@@ -98,7 +98,7 @@ export interface KeySpan {
 }
 
 /** The counts cover all leases that the user may see; the lists are bounded. */
-export interface LeaseFigures {
+export interface LeaseOverview {
   /** False: no majority has confirmed this member's state, which may be old. */
   readonly isCurrent: boolean;
   /** The user may not read all keys, so there may be more than is counted. */

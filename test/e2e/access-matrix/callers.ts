@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { decodeJwt, SignJWT, UnsecuredJWT } from "jose";
-import type { Credentials } from "../../../src/server/certificates/index.ts";
+import type { CertifiedKey } from "../../../src/server/certificates/index.ts";
 import { CERTIFICATES, type GuardedCluster, TOKEN_TTL_SECONDS } from "./guarded-cluster.ts";
 import type { Level } from "./requests.ts";
 import { Stage } from "./secrets.ts";
@@ -11,7 +11,7 @@ export interface Caller {
   readonly name: string;
   readonly token?: string;
   /** A caller with a certificate uses TLS. */
-  readonly certificate?: Credentials;
+  readonly certificate?: CertifiedKey;
   readonly has: Level;
   /** The last stage in which it could read everything. */
   readonly permittedUntil: Stage;

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { decodeProposal } from "../../../src/db/replica/commands/command-codec.ts";
 import { Cluster as ClusterService, Maintenance } from "../../../src/protocol/etcd/proto/index.ts";
 import { dataLayout, readIdentity } from "../../../src/server/bootstrap/index.ts";
-import { type Credentials, createAuthority, issueCertificate } from "../../../src/server/certificates/index.ts";
+import { type CertifiedKey, createAuthority, issueCertificate } from "../../../src/server/certificates/index.ts";
 import { readLog } from "../../../src/server/storage/read-only-files.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
@@ -37,7 +37,7 @@ export const CERTIFICATES = {
   root: await issueCertificate(authority, { name: "root" }),
   unpermitted: await issueCertificate(authority, { name: UNPERMITTED_USER.name }),
   stranger: await issueCertificate(authority, { name: "stranger" }),
-} satisfies Record<string, Credentials>;
+} satisfies Record<string, CertifiedKey>;
 
 export class GuardedCluster {
   readonly tokenKind: TokenKind;

@@ -1,5 +1,5 @@
 // Who led when. What a member can't tell itself, because it was restarted or is down, the others have seen.
-import type { Standing } from "../../../src/server/ui/status.ts";
+import type { RoleChange } from "../../../src/server/ui/status.ts";
 import type { ClusterState, Span } from "../cluster-state.ts";
 
 const FINDING_MS = 3000;
@@ -34,7 +34,7 @@ function laneOf(state: ClusterState, { id, isUp, now }: { id: string; isUp: bool
   return spans.filter(({ from, to }) => to > from);
 }
 
-function spansOf(standings: readonly Standing[], end: number): Span[] {
+function spansOf(standings: readonly RoleChange[], end: number): Span[] {
   return standings.map(({ at, role, term }, place) => ({ from: at, to: standings[place + 1]?.at ?? end, role, term }));
 }
 

@@ -4,21 +4,21 @@ import path from "node:path";
 import { inputErrorOf } from "../../../platform/input/index.ts";
 import {
   CertificateError,
+  type CertifiedKey,
   type CredentialFiles,
-  type Credentials,
   writeCredentials,
 } from "../../../server/certificates/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { programName } from "../../package.ts";
 
 /** The files of a member or client. Users may have names that no file can have. */
-export function filesOf(directory: string, name: string): CredentialFiles {
+export function credentialFilesIn(directory: string, name: string): CredentialFiles {
   const base = path.join(directory, name.replaceAll(/[^\p{L}\p{N}._@+=-]/gu, "_"));
   return { certFile: `${base}.crt`, keyFile: `${base}.key` };
 }
 
 export function authorityFiles(directory: string): CredentialFiles {
-  return filesOf(directory, "ca");
+  return credentialFilesIn(directory, "ca");
 }
 
 /** The files of a certificate whose own file is known: the key lies beside it. */
@@ -28,7 +28,7 @@ export function filesBeside(certFile: string): CredentialFiles {
 }
 
 /** Throws ConfigError if there is no authority in the directory. */
-export function readAuthority(directory: string): Credentials {
+export function readAuthority(directory: string): CertifiedKey {
   try {
     return readCredentials(authorityFiles(directory));
   } catch (error) {
@@ -39,12 +39,12 @@ export function readAuthority(directory: string): Credentials {
 }
 
 /** Throws ConfigError if one of the files cannot be read. */
-export function readCredentials({ certFile, keyFile }: CredentialFiles): Credentials {
-  return { cert: readText(certFile), key: readText(keyFile) };
+export function readCredentials({ certFile, keyFile }: CredentialFiles): CertifiedKey {
+  return { cert: readPemFile(certFile), key: readPemFile(keyFile) };
 }
 
 /** One character per byte, for the PEM reader, which knows the encodings. Throws ConfigError if the file cannot be read. */
-export function readText(file: string): string {
+export function readPemFile(file: string): string {
   try {
     return readFileSync(file, "latin1");
   } catch (error) {
@@ -53,7 +53,7 @@ export function readText(file: string): string {
 }
 
 /** Writes new files. Throws ConfigError if one of them exists. */
-export function keepCredentials(credentials: Credentials, files: CredentialFiles): void {
+export function keepCredentials(credentials: CertifiedKey, files: CredentialFiles): void {
   try {
     writeCredentials(credentials, files);
   } catch (error) {

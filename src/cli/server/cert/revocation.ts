@@ -16,13 +16,13 @@ import {
 } from "../../../platform/pki/index.ts";
 import {
   CertificateError,
-  type Credentials,
+  type CertifiedKey,
   certificateFacts,
   isIssuedBy,
   replaceFile,
   revokeCertificates,
 } from "../../../server/certificates/index.ts";
-import { readText } from "./certificate-files.ts";
+import { readPemFile } from "./certificate-files.ts";
 
 /** Collects the values of a flag that may be repeated. Programs print serial numbers as hexadecimal digits, some with colons. */
 export function addSerials(text: string, before: readonly string[] = []): readonly string[] {
@@ -38,22 +38,22 @@ export function revocationListFile(directory: string): string {
 /** Adds certificates to a list, which is created if there is none. Returns how many it has then. */
 export async function extendList(
   listFile: string,
-  { authority, serialNumbers }: { readonly authority: Credentials; readonly serialNumbers: readonly string[] },
+  { authority, serialNumbers }: { readonly authority: CertifiedKey; readonly serialNumbers: readonly string[] },
 ): Promise<number> {
-  const before = existsSync(listFile) ? readText(listFile) : undefined;
+  const before = existsSync(listFile) ? readPemFile(listFile) : undefined;
   const list = await revokeCertificates(authority, { serialNumbers, list: before });
   replaceFile(listFile, list);
   return listsIn(list).reduce((count, { serialNumbers }) => count + serialNumbers.size, 0);
 }
 
 /** The serial numbers of a certificate, and of those that it has replaced. Throws CertificateError if another authority signed it. */
-export function serialNumbersOf(certFile: string, authority: Credentials): readonly string[] {
-  const text = readText(certFile);
+export function serialNumbersOf(certFile: string, authority: CertifiedKey): readonly string[] {
+  const text = readPemFile(certFile);
   const [current] = certificateFacts(text);
   if (current === undefined || !isIssuedBy(text, authority))
     throw new CertificateError("another authority signed it; name the directory of that one with --dir");
   const replaced = replacedFile(certFile);
-  return [current, ...(existsSync(replaced) ? certificateFacts(readText(replaced)) : [])].map(
+  return [current, ...(existsSync(replaced) ? certificateFacts(readPemFile(replaced)) : [])].map(
     ({ serialNumber }) => serialNumber,
   );
 }
@@ -61,16 +61,16 @@ export function serialNumbersOf(certFile: string, authority: Credentials): reado
 /** Replaces a certificate by a renewed one with the same key. */
 export function replaceCertificate(
   certFile: string,
-  { before, renewed }: Readonly<Record<"before" | "renewed", Credentials>>,
+  { before, renewed }: Readonly<Record<"before" | "renewed", CertifiedKey>>,
 ): void {
   appendFileSync(replacedFile(certFile), certificatesIn(before.cert)[0].toString(), { flush: true });
   replaceFile(certFile, renewed.cert);
 }
 
 /** False if there is no list. Throws CertificateError if it is damaged. */
-export function isRevoked({ cert }: Credentials, listFile: string): boolean {
+export function isRevoked({ cert }: CertifiedKey, listFile: string): boolean {
   if (!existsSync(listFile)) return false;
-  const lists = listsIn(readText(listFile));
+  const lists = listsIn(readPemFile(listFile));
   const [own, ...chain] = certificatesIn(cert);
   const certificate = parseCertificate(own);
   // A root's list has the numbers of the certificates that it signed, and one of them may equal its own.

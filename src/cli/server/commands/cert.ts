@@ -15,12 +15,12 @@ import { programName } from "../../package.ts";
 import { shellWords } from "../../shell-words.ts";
 import {
   authorityFiles,
+  credentialFilesIn,
   filesBeside,
-  filesOf,
   keepCredentials,
   readAuthority,
   readCredentials,
-  readText,
+  readPemFile,
 } from "../cert/certificate-files.ts";
 import { describeCertificate, isExpired, validityOf } from "../cert/certificate-text.ts";
 import { addHosts, hostsOfMember } from "../cert/hosts.ts";
@@ -93,7 +93,7 @@ function memberCommand(): Command {
       creating(async () => {
         const hosts = hostsOfMember(name, host);
         const member = await issueCertificate(readAuthority(dir), { name, hosts, days });
-        const { certFile, keyFile } = filesOf(dir, name);
+        const { certFile, keyFile } = credentialFilesIn(dir, name);
         keepCredentials(member, { certFile, keyFile });
         const { certFile: caFile } = authorityFiles(dir);
         print(`${certFile}: ${validityOf(member.cert)} for ${hosts.join(", ")}`);
@@ -117,7 +117,7 @@ function clientCommand(): Command {
     .action((name: string, { dir, days }: CertFlags) =>
       creating(async () => {
         const client = await issueCertificate(readAuthority(dir), { name, days });
-        const { certFile, keyFile } = filesOf(dir, name);
+        const { certFile, keyFile } = credentialFilesIn(dir, name);
         keepCredentials(client, { certFile, keyFile });
         const { certFile: caFile } = authorityFiles(dir);
         print(`${certFile}: ${validityOf(client.cert)} for the user ${printable(name)}`);
@@ -203,7 +203,7 @@ function showCommand(): Command {
     .addHelpText("after", "\nExit status: 0 all certificates are valid, 1 one has expired, 2 a file cannot be read")
     .action(async (files: readonly string[]) => {
       for (const file of files) {
-        for (const facts of await inFile(file, () => certificateFacts(readText(file)))) {
+        for (const facts of await inFile(file, () => certificateFacts(readPemFile(file)))) {
           process.stdout.write(describeCertificate(file, facts));
           if (isExpired(facts)) process.exitCode = 1;
         }

@@ -2,13 +2,13 @@
 import { existsSync, rmSync } from "node:fs";
 import path from "node:path";
 import {
+  type CertifiedKey,
   type CredentialFiles,
-  type Credentials,
   createAuthority,
   issueCertificate,
   writeCredentials,
 } from "../../../server/certificates/index.ts";
-import { authorityFiles, filesOf, readCredentials } from "../cert/certificate-files.ts";
+import { authorityFiles, credentialFilesIn, readCredentials } from "../cert/certificate-files.ts";
 import { hostsOfMember } from "../cert/hosts.ts";
 
 /** As long as the authority: there is no one to renew them. */
@@ -19,7 +19,7 @@ const CLIENT = "root";
 /** Where the certificates of a member are, or without a name those of clients. */
 export function certificateFiles(directory: string, member = CLIENT): CredentialFiles & { readonly caFile: string } {
   const certificates = path.join(directory, "certs");
-  return { ...filesOf(certificates, member), caFile: authorityFiles(certificates).certFile };
+  return { ...credentialFilesIn(certificates, member), caFile: authorityFiles(certificates).certFile };
 }
 
 /** Creates what is missing. Throws ConfigError if the authority is there and cannot be read. */
@@ -34,7 +34,7 @@ export async function keepCertificates(directory: string, members: readonly stri
 }
 
 /** The certificate is written last: a key without one is what an interrupted start has left. */
-async function createMissing(files: CredentialFiles, create: () => Promise<Credentials>): Promise<void> {
+async function createMissing(files: CredentialFiles, create: () => Promise<CertifiedKey>): Promise<void> {
   if (existsSync(files.certFile)) return;
   rmSync(files.keyFile, { force: true });
   writeCredentials(await create(), files);
