@@ -2,7 +2,7 @@
 // that combinations differ, not only amounts (swarm testing, Groce et al. 2012).
 import { Prng } from "../../base/index.ts";
 import { NEWEST_VERSION } from "../../db/replica/index.ts";
-import { logUniform } from "./distributions.ts";
+import { logUniform } from "./faults/distributions.ts";
 import {
   type ClientSettings,
   heldTypes,

@@ -3,9 +3,9 @@
 
 import { Prng } from "../../base/index.ts";
 import { isJoint } from "../../raft/index.ts";
-import { perform } from "./actions.ts";
-import type { Decision, OutsiderState, Outsiders } from "./decisions.ts";
-import { committedMembership } from "./invariants/ghost.ts";
+import { perform } from "./faults/actions.ts";
+import type { Decision, OutsiderState, Outsiders } from "./faults/decisions.ts";
+import { committedMembership } from "./invariants/ground-truth.ts";
 import type { Machine } from "./machine/machine.ts";
 import { linksWhere } from "./network/partitions.ts";
 import { isQuorumOf } from "./quorums.ts";

@@ -3,7 +3,7 @@
 
 import type { PeerMessage, ReplicaLimits } from "../../db/replica/index.ts";
 import type { Message, RaftOptions } from "../../raft/index.ts";
-import type { Step } from "./decisions.ts";
+import type { Step } from "./faults/decisions.ts";
 
 /** Messages without which a cluster still has a leader that commits, so that there is something to be late for. */
 export const heldTypes = [

@@ -2,12 +2,12 @@
 
 import { AssertionError } from "../../base/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
-import { perform } from "./actions.ts";
-import { Chaos } from "./chaos.ts";
-import { DrawnChoices, ReplayedChoices } from "./choices.ts";
 import type { Coverage } from "./coverage.ts";
-import type { Action, Decision, Outsiders } from "./decisions.ts";
 import { drawSettings, type SystemName } from "./draw-settings.ts";
+import { perform } from "./faults/actions.ts";
+import { Chaos } from "./faults/chaos.ts";
+import { DrawnChoices, ReplayedChoices } from "./faults/choices.ts";
+import type { Action, Decision, Outsiders } from "./faults/decisions.ts";
 import { drawOutsiders, proveLife, type Recovery } from "./liveness.ts";
 import { electionMs, type Settings } from "./settings.ts";
 import { RuleBroken, type Violation } from "./violation.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TraceEvent } from "../trace/index.ts";
-import { defaultDatabase, defaultSettings, runScenario, type Scenario } from "./shrink/scenario.ts";
+import { defaultDatabase, defaultSettings, runScenario, type Scenario } from "./scenario.ts";
 import { SteppedRun } from "./stepped-run.ts";
 
 const nodes = ["a1", "a2", "a3"];

@@ -1,7 +1,7 @@
 // A scenario that runs in portions, as the playground needs it.
 import type { TraceEvent } from "../trace/index.ts";
-import type { Decision } from "./decisions.ts";
-import type { Scenario } from "./shrink/scenario.ts";
+import type { Decision } from "./faults/decisions.ts";
+import type { Scenario } from "./scenario.ts";
 import { createWorld, noteViolation, planActions } from "./simulate-seed.ts";
 import { Gauges, type Reading } from "./tracing/gauges.ts";
 import type { Violation } from "./violation.ts";

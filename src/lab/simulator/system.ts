@@ -3,7 +3,7 @@ import type { Prng } from "../../base/index.ts";
 import type { Entry, LogIndex, Term } from "../../raft/index.ts";
 import type { TraceEntry } from "../trace/index.ts";
 import type { ClientHistory } from "./clients/history.ts";
-import type { Action, Deed } from "./decisions.ts";
+import type { Action, Deed } from "./faults/decisions.ts";
 import type { Machine, Place } from "./machine/machine.ts";
 import type { Rates } from "./settings.ts";
 

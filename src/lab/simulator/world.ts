@@ -11,19 +11,19 @@ import {
   type Snapshot,
 } from "../../raft/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
-import type { Choices, EndpointNames } from "./choices.ts";
 import { Client, type ClientPort, type Outcome, type Pending } from "./clients/client.ts";
 import type { ClientRequest, ClientResponse } from "./clients/client-messages.ts";
 import { History } from "./clients/history.ts";
 import { CoreSystem } from "./core/core-system.ts";
 import { CoverageCounter } from "./coverage.ts";
 import { DatabaseSystem } from "./database/database-system.ts";
-import { isBoundary } from "./decisions.ts";
 import { EventQueue } from "./event-queue.ts";
+import type { Choices, EndpointNames } from "./faults/choices.ts";
+import { isBoundary } from "./faults/decisions.ts";
 import { Sessions } from "./invariants/client-rules.ts";
-import { committedMembership } from "./invariants/ghost.ts";
+import { committedMembership } from "./invariants/ground-truth.ts";
 import { committedPrefixIsEqual } from "./invariants/log-rules.ts";
-import { isOfRaft, RaftWatch, type RaftWatchListener } from "./invariants/raft-watch.ts";
+import { isOfRaft, RaftWatch, type RaftWatchListener } from "./invariants/raft-invariants.ts";
 import type { Input, Shown, WatchedReplica } from "./invariants/watched-replica.ts";
 import type { Machine, Surroundings } from "./machine/machine.ts";
 import type { CrashDamage } from "./machine/machine-disk.ts";

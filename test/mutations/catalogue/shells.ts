@@ -3,7 +3,7 @@ import type { PlantedBug } from "../planted-bug.ts";
 
 const MACHINE = "src/lab/simulator/machine/machine.ts";
 const PIPELINE = "src/lab/simulator/core/ready-pipeline.ts";
-const LOG = "src/lab/simulator/core/replica-log.ts";
+const LOG = "src/lab/simulator/core/core-log.ts";
 const WAL = "src/db/wal/wal.ts";
 const RECOVERY = "src/db/wal/recovery.ts";
 const STORE = "src/lab/simulator/core/key-value-store.ts";

@@ -32,7 +32,7 @@ const oneVoteAsserted = {
 /** With a bug switched on, the oracles report a broken rule instead of throwing it, so that the run goes on to the harm. */
 const toleratedRules: readonly Switch[] = [
   {
-    file: "src/lab/simulator/invariants/ghost.ts",
+    file: "src/lab/simulator/invariants/ground-truth.ts",
     find: 'throw new RuleBroken("ghost", rule, detail);',
     replace: `const error = new RuleBroken("ghost", rule, detail); if (globalThis.plantedBug) return globalThis.tolerate(error); throw error;`,
   },

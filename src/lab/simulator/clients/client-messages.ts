@@ -1,7 +1,7 @@
 // What clients and replicas say to each other.
 import type { LogIndex } from "../../../raft/index.ts";
 import type { WriteResult } from "../core/key-value-store.ts";
-import type { OperationRequest } from "../decisions.ts";
+import type { OperationRequest } from "../faults/decisions.ts";
 
 /** One attempt of one operation; a retry has the same `seq`. */
 export interface ClientRequest {

@@ -1,6 +1,7 @@
 // A client: one operation at a time, asked again elsewhere when no answer comes, and in the end given up, its outcome unknown.
-import type { OperationRequest } from "../decisions.ts";
+
 import type { EventQueue } from "../event-queue.ts";
+import type { OperationRequest } from "../faults/decisions.ts";
 import type { ClientSettings } from "../settings.ts";
 import type { ClientAnswer, ClientRequest, ClientResponse } from "./client-messages.ts";
 

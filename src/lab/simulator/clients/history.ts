@@ -10,10 +10,10 @@ import {
   partitionBy,
 } from "../../checker/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
-import type { OperationRequest } from "../decisions.ts";
 import type { EventQueue } from "../event-queue.ts";
+import type { OperationRequest } from "../faults/decisions.ts";
 import { acknowledgedIsCommitted, type Session, type Sessions, tookEffectAt } from "../invariants/client-rules.ts";
-import type { Ghost } from "../invariants/ghost.ts";
+import type { Ghost } from "../invariants/ground-truth.ts";
 import { RuleBroken } from "../violation.ts";
 import type { Client, Outcome, Pending } from "./client.ts";
 import type { ClientAnswer } from "./client-messages.ts";

@@ -4,7 +4,7 @@ import { decodeText, encodeText } from "../../../base/index.ts";
 import type { KeyEvent, WatcherEvent, WatchRequest, WatchStream } from "../../../db/mvcc/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
 import type { Member, MemberProcess } from "../database/member.ts";
-import { violated } from "../invariants/ghost.ts";
+import { violated } from "../invariants/ground-truth.ts";
 import { ALL_KEYS, isSameKv, type Ledger, lineOfKv } from "../invariants/ledger.ts";
 import type { Surroundings } from "../machine/machine.ts";
 

@@ -8,11 +8,11 @@ import { WatchedNode } from "../invariants/watched-node.ts";
 import { firstShown } from "../invariants/watched-replica.ts";
 import { Machine, type Place, type Surroundings } from "../machine/machine.ts";
 import type { CrashDamage, CrashFate } from "../machine/machine-disk.ts";
+import { ReplicaLog } from "./core-log.ts";
 import type { CoreProcess } from "./core-process.ts";
 import type { CoreService } from "./core-service.ts";
 import { KeyValueStore } from "./key-value-store.ts";
 import { ReadyPipeline, type StateMachineListener } from "./ready-pipeline.ts";
-import { ReplicaLog } from "./replica-log.ts";
 
 /** Here all messages come from members, and no disk forgets what it has acknowledged: a warning is a bug. */
 const logger: Logger = {

@@ -2,12 +2,12 @@
 // Readys overlap, and between two steps the process may die.
 import { assert } from "../../../base/index.ts";
 import type { Entry, ReadState, Ready, Snapshot } from "../../../raft/index.ts";
-import type { Boundary } from "../decisions.ts";
+import type { Boundary } from "../faults/decisions.ts";
 import type { Surroundings } from "../machine/machine.ts";
 import { decodeCommand } from "./command.ts";
+import type { ReplicaLog } from "./core-log.ts";
 import type { CoreMachine, CoreProcess, Underway } from "./core-process.ts";
 import { KeyValueStore, type WriteResult } from "./key-value-store.ts";
-import type { ReplicaLog } from "./replica-log.ts";
 
 /** What a state machine tells about itself, when it has just happened. */
 export interface StateMachineListener {

@@ -1,6 +1,6 @@
 // The rules of the core's state machines (§5.4.3), and the oracle that compares state hashes.
 import type { LogIndex } from "../../../raft/index.ts";
-import { type Ghost, violated } from "../invariants/ghost.ts";
+import { type Ghost, violated } from "../invariants/ground-truth.ts";
 import type { WatchedReplica } from "../invariants/watched-replica.ts";
 import { RuleBroken } from "../violation.ts";
 import type { CoreProcess } from "./core-process.ts";

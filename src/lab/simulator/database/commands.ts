@@ -4,7 +4,7 @@ import { decodeText, encodeText } from "../../../base/index.ts";
 import { type AuthChange, type Permission, ROOT } from "../../../db/auth/index.ts";
 import type { RequestOp } from "../../../db/mvcc/index.ts";
 import { type MemberAttributes, type MemberCommand, memberIdOf } from "../../../db/replica/index.ts";
-import type { MemberRequest } from "../decisions.ts";
+import type { MemberRequest } from "../faults/decisions.ts";
 
 /** The role of Ann. */
 export const ROLE = "writer";

@@ -1,6 +1,6 @@
 // What is done to whole members at random times, besides what is done to any machine: by holders of leases, by watchers and by an operator.
 import { memberIdOf } from "../../../db/replica/index.ts";
-import type { MemberRequest } from "../decisions.ts";
+import type { MemberRequest } from "../faults/decisions.ts";
 import type { ChaosPorts, Deeds } from "../system.ts";
 import type { Member, MemberProcess } from "./member.ts";
 

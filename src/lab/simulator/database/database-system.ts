@@ -13,9 +13,9 @@ import type { TraceEntry } from "../../trace/index.ts";
 import type { ClientRequest } from "../clients/client-messages.ts";
 import type { ClientHistory } from "../clients/history.ts";
 import { Watcher } from "../clients/watcher.ts";
-import type { Action, MemberRequest } from "../decisions.ts";
+import type { Action, MemberRequest } from "../faults/decisions.ts";
 import { noteCommand } from "../invariants/client-rules.ts";
-import { violated } from "../invariants/ghost.ts";
+import { violated } from "../invariants/ground-truth.ts";
 import { LeasePromises } from "../invariants/lease-rules.ts";
 import { Ledger, requireLeasesOfKeys } from "../invariants/ledger.ts";
 import { Permissions } from "../invariants/permission-rules.ts";
@@ -27,9 +27,9 @@ import type { ChaosPorts, Deeds, EndingWorld, StoreContents, System } from "../s
 import { attributesOf, commandOf, GUARDED_KEY, ROLE, textOf, USERS } from "./commands.ts";
 import { contentsOf } from "./contents.ts";
 import { DatabaseChaos } from "./database-chaos.ts";
-import { bringToRest } from "./ending.ts";
 import { Member, type MemberListener, type MemberProcess } from "./member.ts";
 import { MemberService, proposalName } from "./member-service.ts";
+import { bringToRest } from "./quiesce.ts";
 
 /** Watchers take what has come, and holders of leases look at them, this often. */
 const WATCH_EVERY_MS = 60;

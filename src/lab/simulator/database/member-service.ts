@@ -2,7 +2,7 @@
 import { decodeText, encodeText } from "../../../base/index.ts";
 import type { MemberCommand, MemberCommandResult } from "../../../db/replica/index.ts";
 import type { ClientAnswer, ClientRequest } from "../clients/client-messages.ts";
-import type { OperationRequest } from "../decisions.ts";
+import type { OperationRequest } from "../faults/decisions.ts";
 import { readSeesCommitted } from "../invariants/client-rules.ts";
 import type { Surroundings } from "../machine/machine.ts";
 import type { Member, MemberProcess } from "./member.ts";

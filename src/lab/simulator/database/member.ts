@@ -15,9 +15,9 @@ import {
 } from "../../../db/replica/index.ts";
 import { CorruptionError, type OpenedWal, type Recovered, Wal, type Work } from "../../../db/wal/index.ts";
 import type { RaftNode } from "../../../raft/index.ts";
-import type { Death } from "../choices.ts";
 import type { ClientRequest } from "../clients/client-messages.ts";
-import type { Boundary, Step } from "../decisions.ts";
+import type { Death } from "../faults/choices.ts";
+import type { Boundary, Step } from "../faults/decisions.ts";
 import { LogImage } from "../invariants/log-image.ts";
 import { WatchedNode } from "../invariants/watched-node.ts";
 import { firstShown } from "../invariants/watched-replica.ts";

@@ -1,7 +1,7 @@
 // The rules of Raft, for one state of a cluster and the step that led there. They share no code with src/raft.
-import { violated } from "../invariants/ghost.ts";
+import { violated } from "../invariants/ground-truth.ts";
 import type { LocalState } from "./automaton.ts";
-import type { Mail } from "./mail.ts";
+import type { Mail } from "./message-sets.ts";
 
 /** An entry that was committed, as LocalState.log writes it. */
 export interface Committed {

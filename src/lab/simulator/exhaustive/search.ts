@@ -7,7 +7,7 @@ import { assert } from "../../../base/index.ts";
 import { membershipOf } from "../../../raft/index.ts";
 import { RuleBroken, type Violation } from "../violation.ts";
 import { Automaton, type Input, type LocalState, type Step, TIMEOUT_MS } from "./automaton.ts";
-import { Mail } from "./mail.ts";
+import { Mail } from "./message-sets.ts";
 import { type Committed, requireRules } from "./rules.ts";
 
 /** How often something happens in one run, at most. */

@@ -2,8 +2,8 @@
 import type { LogIndex } from "../../../raft/index.ts";
 import type { Command } from "../core/command.ts";
 import type { WriteResult } from "../core/key-value-store.ts";
-import type { OperationRequest } from "../decisions.ts";
-import { type Ghost, keyOf, violated } from "./ghost.ts";
+import type { OperationRequest } from "../faults/decisions.ts";
+import { type Ghost, keyOf, violated } from "./ground-truth.ts";
 
 /** What the ghost knows of one client operation. */
 export interface Session {

@@ -1,7 +1,7 @@
 // The rules of terms, votes and leaders (§5.2, §5.4.1), and of what a message may promise.
 import { durabilityPromisedBy, type HardState, type Message } from "../../../raft/index.ts";
 import { isQuorumOf } from "../quorums.ts";
-import { type Ghost, keyOf, violated, votersText } from "./ghost.ts";
+import { type Ghost, keyOf, violated, votersText } from "./ground-truth.ts";
 import type { Shown, WatchedReplica } from "./watched-replica.ts";
 
 /** R1, §5.2: at most one leader can be elected in a term, ever. */

@@ -1,6 +1,6 @@
 // The rules of leases: none ends before what its holder was promised, and one that nobody keeps alive does end.
 import type { CoverageCounter } from "../coverage.ts";
-import { violated } from "./ghost.ts";
+import { violated } from "./ground-truth.ts";
 import type { RunningMember } from "./store-rules.ts";
 
 interface Promised {

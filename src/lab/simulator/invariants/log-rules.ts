@@ -9,7 +9,7 @@ import {
   type Term,
 } from "../../../raft/index.ts";
 import { isQuorumOf } from "../quorums.ts";
-import { committedHash, type Ghost, keyOf, violated, votersText } from "./ghost.ts";
+import { committedHash, type Ghost, keyOf, violated, votersText } from "./ground-truth.ts";
 import type { LogImage } from "./log-image.ts";
 import type { Shown, WatchedReplica } from "./watched-replica.ts";
 

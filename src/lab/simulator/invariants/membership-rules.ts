@@ -1,7 +1,7 @@
 // The rules of configurations (§6; dissertation §4).
 import { isJoint, isVoter, type Ready, sameMembership } from "../../../raft/index.ts";
 import { haveDisjointQuorums } from "../quorums.ts";
-import { committedMembership, type Ghost, violated } from "./ghost.ts";
+import { committedMembership, type Ghost, violated } from "./ground-truth.ts";
 import type { Shown, WatchedReplica } from "./watched-replica.ts";
 
 /**

@@ -1,5 +1,5 @@
 // The rule of permissions: once a change of them is answered, the old one counts nowhere any more, whatever member gets the request.
-import { violated } from "./ghost.ts";
+import { violated } from "./ground-truth.ts";
 
 /** Times in virtual ms. Undefined: it was never answered, and may happen at any later time. */
 interface Change {

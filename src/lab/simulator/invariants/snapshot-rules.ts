@@ -1,6 +1,6 @@
 // The rules of snapshots (§7).
 import { type LogIndex, type Snapshot, sameMembership } from "../../../raft/index.ts";
-import { committedMembership, type Ghost, violated } from "./ghost.ts";
+import { committedMembership, type Ghost, violated } from "./ground-truth.ts";
 import type { WatchedReplica } from "./watched-replica.ts";
 
 /** R16, §7: a snapshot stands for a committed prefix of the log, with its last term and its membership. */

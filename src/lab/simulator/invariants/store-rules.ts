@@ -3,7 +3,7 @@ import { finish } from "../../../base/index.ts";
 import type { ClientOperation } from "../clients/history.ts";
 import type { Member, MemberProcess } from "../database/member.ts";
 import { RuleBroken } from "../violation.ts";
-import { violated } from "./ghost.ts";
+import { violated } from "./ground-truth.ts";
 import type { Ledger } from "./ledger.ts";
 
 /** A member whose process runs. */

@@ -3,14 +3,14 @@
 import type { PeerMessage } from "../../../db/replica/index.ts";
 import type { Recovered } from "../../../db/wal/index.ts";
 import type { LogIndex, Membership } from "../../../raft/index.ts";
-import type { Choices, Death } from "../choices.ts";
 import type { ClientRequest, ClientResponse } from "../clients/client-messages.ts";
 import type { CoverageCounter } from "../coverage.ts";
 import type { EventQueue } from "../event-queue.ts";
+import type { Choices, Death } from "../faults/choices.ts";
 import { HASH_START } from "../hash.ts";
 import type { Sessions } from "../invariants/client-rules.ts";
 import { LogImage } from "../invariants/log-image.ts";
-import type { RaftWatch } from "../invariants/raft-watch.ts";
+import type { RaftWatch } from "../invariants/raft-invariants.ts";
 import type { NodeListener } from "../invariants/watched-node.ts";
 import type { Durable, Shown, WatchedReplica } from "../invariants/watched-replica.ts";
 import type { ClockSettings, Settings } from "../settings.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { type Choices, DrawnChoices, ReplayedChoices } from "../choices.ts";
 import { CoverageCounter } from "../coverage.ts";
-import type { Decision } from "../decisions.ts";
 import { drawSettings } from "../draw-settings.ts";
 import { EventQueue } from "../event-queue.ts";
+import { type Choices, DrawnChoices, ReplayedChoices } from "../faults/choices.ts";
+import type { Decision } from "../faults/decisions.ts";
 import type { Settings } from "../settings.ts";
 import { Network, RELEASED_AFTER_MS, type Sent } from "./network.ts";
 

@@ -1,7 +1,8 @@
 // Carries messages between replicas and clients: late, out of order, twice or never.
-import { type Choices, type EndpointNames, linkNumber } from "../choices.ts";
+
 import type { CoverageCounter } from "../coverage.ts";
 import type { EventQueue } from "../event-queue.ts";
+import { type Choices, type EndpointNames, linkNumber } from "../faults/choices.ts";
 
 /** Why a message does not arrive. */
 export type LossReason = "loss" | "partition";

@@ -2,8 +2,8 @@
 
 import { messageOf } from "../../../base/index.ts";
 import { raftConfig } from "../../../raft/index.ts";
+import { defaultDatabase, defaultSettings, type Scenario } from "../scenario.ts";
 import type { Settings } from "../settings.ts";
-import { defaultDatabase, defaultSettings, type Scenario } from "../shrink/scenario.ts";
 import type { Violation } from "../violation.ts";
 import { type ScenarioText, scenarioSchema } from "./scenario-schema.ts";
 

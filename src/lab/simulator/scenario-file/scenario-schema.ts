@@ -1,7 +1,7 @@
 // The shape of a scenario file: every field with its type and range. Anything else in a file is an error.
 import * as z from "zod";
-import { boundaries } from "../decisions.ts";
-import { defaultDatabase } from "../shrink/scenario.ts";
+import { boundaries } from "../faults/decisions.ts";
+import { defaultDatabase } from "../scenario.ts";
 
 const whole = (from: number, to: number) => {
   const error = `must be a whole number from ${from} to ${to}`;

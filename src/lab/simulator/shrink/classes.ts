@@ -1,5 +1,5 @@
 // Removes decisions: whole classes at once, then whatever else is not needed.
-import type { Decision } from "../decisions.ts";
+import type { Decision } from "../faults/decisions.ts";
 import { removeParts } from "./remove-parts.ts";
 import type { Search, Steps } from "./search.ts";
 

@@ -1,7 +1,7 @@
 // Makes the cluster smaller: fewer replicas, fewer clients, fewer cut links.
-import type { Decision } from "../decisions.ts";
+import type { Decision } from "../faults/decisions.ts";
+import type { Scenario } from "../scenario.ts";
 import { removeParts } from "./remove-parts.ts";
-import type { Scenario } from "./scenario.ts";
 import type { Search, Steps } from "./search.ts";
 
 /** Takes away one replica after the other, the last ones first. */

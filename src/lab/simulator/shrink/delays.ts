@@ -1,6 +1,6 @@
 // Finds the network's usual delay: where nearly every message has a delay of its own, few of them matter.
-import type { Decision } from "../decisions.ts";
-import type { Scenario } from "./scenario.ts";
+import type { Decision } from "../faults/decisions.ts";
+import type { Scenario } from "../scenario.ts";
 import type { Search, Steps } from "./search.ts";
 
 /** Fewer message decisions than this are removed one by one as quickly. */

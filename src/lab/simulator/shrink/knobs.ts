@@ -1,6 +1,7 @@
 // Makes the settings plainer: every one that the failure does not need gets its default.
+
+import { defaultDatabase, defaultSettings } from "../scenario.ts";
 import type { DatabaseSettings, Settings } from "../settings.ts";
-import { defaultDatabase, defaultSettings } from "./scenario.ts";
 import type { Search, Steps } from "./search.ts";
 
 /** The parts of the settings whose fields are tried one by one. */

@@ -1,5 +1,5 @@
 // Makes single decisions plainer: round and small numbers, no damage, messages lost rather than late.
-import type { Decision } from "../decisions.ts";
+import type { Decision } from "../faults/decisions.ts";
 import type { Search, Steps } from "./search.ts";
 
 /** Tries plainer forms of each decision, the plainest first, until one is accepted. */

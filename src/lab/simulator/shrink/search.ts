@@ -1,7 +1,7 @@
 // The state of a shrinking: the smallest scenario that still fails the same way, and what trying costs.
-import type { Action, Decision } from "../decisions.ts";
+import type { Action, Decision } from "../faults/decisions.ts";
+import { runScenario, type Scenario } from "../scenario.ts";
 import type { Violation } from "../violation.ts";
-import { runScenario, type Scenario } from "./scenario.ts";
 
 /** What counts as the same failure: the same oracle with the same rule, or only the same oracle. */
 export type Sameness = "rule" | "oracle";

@@ -1,11 +1,12 @@
 // Shrinks a failing run: from everything that a seed chose to the little that the failure needs.
+
+import { runScenario, type Scenario } from "../scenario.ts";
 import type { Violation } from "../violation.ts";
 import { removeClasses, removeDecisions } from "./classes.ts";
 import { removeClients, removeCuts, removeNodes } from "./cluster.ts";
 import { usualDelay } from "./delays.ts";
 import { plainSettings } from "./knobs.ts";
 import { plainDecisions } from "./numbers.ts";
-import { runScenario, type Scenario } from "./scenario.ts";
 import { type Sameness, Search, type Steps } from "./search.ts";
 import { closeGaps, endSooner } from "./time.ts";
 

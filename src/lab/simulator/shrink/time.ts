@@ -1,6 +1,6 @@
 // Makes the run shorter: it ends sooner, and less time passes between what happens in it.
-import type { Decision } from "../decisions.ts";
-import type { Scenario } from "./scenario.ts";
+import type { Decision } from "../faults/decisions.ts";
+import type { Scenario } from "../scenario.ts";
 import { endingAt, isAction, type Search, type Steps } from "./search.ts";
 
 /** Shares of the safety phase that may be enough, the shortest first. */

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TraceEvent } from "../../trace/index.ts";
-import type { Decision, OperationRequest } from "../decisions.ts";
-import { defaultDatabase, defaultSettings, runScenario, type Scenario } from "../shrink/scenario.ts";
+import type { Decision, OperationRequest } from "../faults/decisions.ts";
+import { defaultDatabase, defaultSettings, runScenario, type Scenario } from "../scenario.ts";
 import { SteppedRun } from "../stepped-run.ts";
 import type { Reading } from "./gauges.ts";
 

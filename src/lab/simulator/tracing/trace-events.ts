@@ -1,10 +1,10 @@
 // What happens between the endpoints of a simulated run, and to them, as events of the trace format.
 import type { PeerMessage } from "../../../db/replica/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../trace/index.ts";
-import type { EndpointNames } from "../choices.ts";
 import type { Outcome } from "../clients/client.ts";
 import type { ClientRequest, ClientResponse } from "../clients/client-messages.ts";
-import type { Action, OperationRequest } from "../decisions.ts";
+import type { EndpointNames } from "../faults/choices.ts";
+import type { Action, OperationRequest } from "../faults/decisions.ts";
 import type { Sent } from "../network/network.ts";
 import type { Settings } from "../settings.ts";
 

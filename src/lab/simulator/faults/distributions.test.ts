@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { Prng } from "../../base/index.ts";
+import { Prng } from "../../../base/index.ts";
 import { exponential, heavyTailed, logUniform } from "./distributions.ts";
 
 test("waiting times are those that the natural logarithm gives", () => {

@@ -13,7 +13,7 @@ import {
 } from "../../../raft/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
 import * as elections from "./election-rules.ts";
-import { committedHash, type Ghost, newGhost, replicaOf, violated } from "./ghost.ts";
+import { committedHash, type Ghost, newGhost, replicaOf, violated } from "./ground-truth.ts";
 import type { LogImage } from "./log-image.ts";
 import * as logs from "./log-rules.ts";
 import * as memberships from "./membership-rules.ts";

@@ -4,8 +4,8 @@
 // decision departs from a default: without decisions nobody asks anything, nothing fails, and every message takes `delayMs`. So any list
 // can be replayed, with any of its decisions left out: what has no decision takes the default, and a decision about something that
 // does not come about (the 90th message on a link that carries 50) is passed over.
-import type { MembershipChange } from "../../raft/index.ts";
-import type { WriteKind } from "./core/command.ts";
+import type { MembershipChange } from "../../../raft/index.ts";
+import type { WriteKind } from "../core/command.ts";
 
 /**
  * What a client asks. A cas writes `value` if the key holds `expected`, a create if there is no such key. The core knows no delete and no

@@ -1,9 +1,9 @@
 // A scenario: everything that determines one run, small enough to be read and edited.
-import { NEWEST_VERSION } from "../../../db/replica/index.ts";
-import type { TraceEvent } from "../../trace/index.ts";
-import type { Decision } from "../decisions.ts";
-import type { DatabaseSettings, Settings } from "../settings.ts";
-import { type SeedReport, simulateSeed } from "../simulate-seed.ts";
+import { NEWEST_VERSION } from "../../db/replica/index.ts";
+import type { TraceEvent } from "../trace/index.ts";
+import type { Decision } from "./faults/decisions.ts";
+import type { DatabaseSettings, Settings } from "./settings.ts";
+import { type SeedReport, simulateSeed } from "./simulate-seed.ts";
 
 /** One run, to be replayed. Election timeouts come from the seed, everything else from the settings and the decisions. */
 export interface Scenario {

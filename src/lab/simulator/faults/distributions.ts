@@ -1,6 +1,6 @@
 // Random amounts from basic arithmetic only: Math.log and its kin may differ in the last digit from one engine to the next, and one
 // digit changes a run.
-import type { Prng } from "../../base/index.ts";
+import type { Prng } from "../../../base/index.ts";
 
 const LN2 = Math.LN2;
 

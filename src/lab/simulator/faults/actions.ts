@@ -1,10 +1,10 @@
 // Everything that can be done to a world at a time of its own: operations, faults, an operator's wishes.
-import { changeMembership, isJoint, type Membership, type MembershipChange } from "../../raft/index.ts";
-import type { CoverageCounter } from "./coverage.ts";
+import { changeMembership, isJoint, type Membership, type MembershipChange } from "../../../raft/index.ts";
+import type { CoverageCounter } from "../coverage.ts";
+import { isQuorumOf } from "../quorums.ts";
+import * as trace from "../tracing/trace-events.ts";
+import { canDoWithout, NOTED, type World } from "../world.ts";
 import type { Action } from "./decisions.ts";
-import { isQuorumOf } from "./quorums.ts";
-import * as trace from "./tracing/trace-events.ts";
-import { canDoWithout, NOTED, type World } from "./world.ts";
 
 /** Does what a decision says; one that makes no sense here and now does nothing. */
 export function perform(world: World, action: Action): void {

@@ -1,17 +1,17 @@
 // What is done to a cluster in the safety phase of a seed: load and faults at random times, as actions that a list could replay.
 
-import { Prng } from "../../base/index.ts";
-import type { MembershipChange } from "../../raft/index.ts";
+import { Prng } from "../../../base/index.ts";
+import type { MembershipChange } from "../../../raft/index.ts";
+import type { Machine } from "../machine/machine.ts";
+import { RELEASED_AFTER_MS } from "../network/network.ts";
+import { drawCut, linksWhere } from "../network/partitions.ts";
+import { electionMs, type Rates } from "../settings.ts";
+import type { Deeds } from "../system.ts";
+import type { World } from "../world.ts";
 import { perform } from "./actions.ts";
 import { deathFields, drawDeath } from "./choices.ts";
 import type { Action, Decision, Deed, OperationRequest } from "./decisions.ts";
 import { exponential } from "./distributions.ts";
-import type { Machine } from "./machine/machine.ts";
-import { RELEASED_AFTER_MS } from "./network/network.ts";
-import { drawCut, linksWhere } from "./network/partitions.ts";
-import { electionMs, type Rates } from "./settings.ts";
-import type { Deeds } from "./system.ts";
-import type { World } from "./world.ts";
 
 export class Chaos {
   readonly #world: World;

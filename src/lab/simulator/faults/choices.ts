@@ -1,9 +1,9 @@
 // Where every choice of a run comes from: drawn from the seed, or replayed from a list of decisions. The engine asks this port and
 // nothing else. Without `record` a choice costs a few draws and no memory.
-import { Prng } from "../../base/index.ts";
+import { Prng } from "../../../base/index.ts";
+import { electionMs, type Settings, usualMs } from "../settings.ts";
 import type { Boundary, Decision, Incident, Step } from "./decisions.ts";
 import { heavyTailed } from "./distributions.ts";
-import { electionMs, type Settings, usualMs } from "./settings.ts";
 
 /** How a process dies. */
 export interface Death {
