@@ -33,6 +33,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "lab/trace": ["base"],
   "lab/explain": ["base", ...TRACES],
   "lab/simulator": ["base", "raft", ...STORAGE, "db/replica", ...TRACES],
+  "lab/campaign": ["base", "platform/input", "lab/trace", "lab/simulator", "course"],
 
   course: ["base", "platform/input", "raft", ...TRACES, "lab/explain"],
 
@@ -46,6 +47,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     ...TRACES,
     "lab/explain",
     "lab/simulator",
+    "lab/campaign",
     "course",
   ],
 };
@@ -53,7 +55,17 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 const LAYERS = Object.keys(MAY_IMPORT);
 
 /** The layers whose files may import `node:*`. */
-const MAY_USE_NODE = [...PLATFORM, "protocol/etcd", "db/adapters", "db/api", "client", "server", "course", "cli"];
+const MAY_USE_NODE = [
+  ...PLATFORM,
+  "protocol/etcd",
+  "db/adapters",
+  "db/api",
+  "client",
+  "server",
+  "lab/campaign",
+  "course",
+  "cli",
+];
 
 /** Packages whose code is bundled (scripts/bundle/main.mjs): users do not install them. The others for development are tools. */
 const BUNDLED = [

@@ -4,7 +4,7 @@
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { mergeReports, reliabilityRows } from "../src/cli/lab/simulate/reliability.ts";
-import { parseReport } from "../src/cli/lab/simulate/report.ts";
+import { parseReport } from "../src/lab/campaign/report.ts";
 
 const ROOT = path.dirname(import.meta.dirname);
 const PAGE = path.join(ROOT, "docs", "reliability.md");

@@ -39,7 +39,7 @@ async function bundlePrograms(directory) {
     entryPoints: {
       keelson: "src/cli/main.ts",
       "3700kvstore": "src/course/replica/main.ts",
-      worker: "src/cli/lab/simulate/worker.ts",
+      worker: "src/lab/campaign/worker.ts",
     },
     outdir: directory,
     // Below node_modules no package.json says that these are modules.

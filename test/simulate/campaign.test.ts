@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { Campaign, type CampaignOptions, type CampaignState } from "../../src/cli/lab/simulate/campaign.ts";
-import type { ClusterJob } from "../../src/cli/lab/simulate/job.ts";
-import { provenance } from "../../src/cli/lab/simulate/provenance.ts";
-import { reportOf } from "../../src/cli/lab/simulate/report.ts";
 import { formatCampaign } from "../../src/cli/lab/simulate/summary.ts";
-import type { FailedSeed } from "../../src/cli/lab/simulate/tally.ts";
+import { Campaign, type CampaignOptions, type CampaignState } from "../../src/lab/campaign/campaign.ts";
+import type { ClusterJob } from "../../src/lab/campaign/job.ts";
+import { provenanceOf } from "../../src/lab/campaign/provenance.ts";
+import { reportOf } from "../../src/lab/campaign/report.ts";
+import type { FailedSeed } from "../../src/lab/campaign/tally.ts";
 import type { Oddity } from "./odd-worker.ts";
 
 const JOB: ClusterJob = { kind: "cluster", twice: false };
@@ -23,11 +23,7 @@ function oddCampaign(options: Pick<CampaignOptions, "seeds"> & Partial<CampaignO
     jobs: 2,
     taskLimitMs: 60_000,
     stopOnFailure: false,
-    display: { write: () => {} },
-    describe: (failed) => {
-      told.push(failed);
-      return failed.rule;
-    },
+    onFailure: (failed) => told.push(failed),
     program: fileURLToPath(new URL("odd-worker.ts", import.meta.url)),
     ...options,
   });
@@ -41,7 +37,7 @@ function oraclesOf({ totals }: CampaignState): Record<string, string> {
 function textOf(state: CampaignState): string {
   const origin = {
     command: "",
-    provenance: provenance(),
+    provenance: provenanceOf({ root: import.meta.dirname, version: "0.0.0" }),
     startedAt: "",
     job: { kind: "cluster", twice: false } as const,
   };

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
 import { simulateCommand } from "../../src/cli/lab/commands/simulate.ts";
-import type { CampaignReport } from "../../src/cli/lab/simulate/report.ts";
+import type { CampaignReport } from "../../src/lab/campaign/report.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../bin/keelson", import.meta.url));
 const directory = mkdtempSync(path.join(tmpdir(), "keelson-simulate-"));

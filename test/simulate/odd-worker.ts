@@ -1,6 +1,6 @@
 // A worker of `keelson simulate` whose runs are made up: most are sound, at once.
-import type { RunTask, TaskReport } from "../../src/cli/lab/simulate/job.ts";
-import { serve } from "../../src/cli/lab/simulate/serve.ts";
+import type { RunTask, TaskReport } from "../../src/lab/campaign/job.ts";
+import { serve } from "../../src/lab/campaign/serve.ts";
 
 /** What goes wrong with a seed. */
 export type Oddity = "violation" | "throws" | "dies" | "hangs";

@@ -4,8 +4,8 @@ import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { mergeReports, reliabilityRows } from "../../src/cli/lab/simulate/reliability.ts";
-import type { CampaignReport } from "../../src/cli/lab/simulate/report.ts";
-import { NO_TOTALS, Tally } from "../../src/cli/lab/simulate/tally.ts";
+import type { CampaignReport } from "../../src/lab/campaign/report.ts";
+import { NO_TOTALS, Tally } from "../../src/lab/campaign/tally.ts";
 
 /** The report of a campaign over `from` .. `to`, with made-up runs; seed 13 violates a rule. */
 function report({ from, to, commit = "0123456789ab" }: { from: number; to: number; commit?: string }): CampaignReport {

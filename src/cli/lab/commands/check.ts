@@ -2,6 +2,7 @@
 import path from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { printable, printableLines } from "../../../base/index.ts";
+import { StatusLines } from "../../../course/terminal/index.ts";
 import {
   type CellValue,
   checkRecorded,
@@ -139,8 +140,8 @@ class Stopwatch {
   readonly #file: string;
   readonly #began = performance.now();
   readonly #limitMs: number;
+  readonly #status = new StatusLines(process.stderr);
   #nextReport = 1000;
-  #hasReported = false;
 
   constructor(file: string, limitSeconds: number) {
     this.#file = file;
@@ -151,15 +152,14 @@ class Stopwatch {
     const elapsed = performance.now() - this.#began;
     if (process.stderr.isTTY && elapsed > this.#nextReport) {
       this.#nextReport = elapsed + 500;
-      this.#hasReported = true;
       const millions = (stepsSoFar / 1e6).toFixed(1);
-      process.stderr.write(`\r\u001b[K${this.#file}: ${(elapsed / 1000).toFixed(0)} s, ${millions} million steps`);
+      this.#status.show([`${this.#file}: ${(elapsed / 1000).toFixed(0)} s, ${millions} million steps`]);
     }
     return elapsed > this.#limitMs;
   }
 
   end(): void {
-    if (this.#hasReported) process.stderr.write("\r\u001b[K");
+    this.#status.close();
   }
 }
 

@@ -15,7 +15,7 @@ import { ConfigError, existingFile } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { viewRun } from "../../site/index.ts";
 import { traced } from "../../traced-run.ts";
-import { Account, outcomeText } from "../scenario-text.ts";
+import { outcomeText, ScenarioTranscript } from "../simulate/scenario-text.ts";
 import { storyOfRun } from "../trace/explained.ts";
 
 interface ReplayFlags {
@@ -61,7 +61,7 @@ function replay(files: readonly string[], flags: ReplayFlags): void {
   if (flags.trace !== undefined && files.length > 1) throw new ConfigError("--trace needs a single scenario file");
   const loaded = files.map((file) => ({ file, ...read(file) }));
   const results = loaded.map(({ file, scenario, expect }) => {
-    const account = new Account(scenario);
+    const account = new ScenarioTranscript(scenario);
     const report = traced(flags.trace, (write) => {
       return runScenario(scenario, (event) => {
         account.take(event);

@@ -3,6 +3,8 @@ import { writeFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Command } from "commander";
 import { messageOf } from "../../../base/index.ts";
+import { StatusLines } from "../../../course/terminal/index.ts";
+import { SEED_MAX } from "../../../lab/campaign/index.ts";
 import {
   drawSettings,
   type Sameness,
@@ -17,8 +19,7 @@ import {
 import { formatScenarioFile, parseScenarioFile } from "../../../lab/simulator/scenario-file/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import { packageVersion, programName } from "../../package.ts";
-import { SEED_MAX } from "../simulate/seed-ranges.ts";
-import { systemOption } from "../simulate/system-option.ts";
+import { systemOption } from "../simulate/options.ts";
 
 interface ShrinkFlags {
   readonly seed: number;
@@ -94,34 +95,26 @@ async function shrinkUntil(
     interrupted.yet = true;
   };
   process.once("SIGINT", interrupt).once("SIGTERM", interrupt);
-  const show = progressLine();
+  const status = new StatusLines(process.stderr);
+  let latest: ShrinkProgress | undefined;
+  status.showPeriodically(() => (latest === undefined ? [] : [formatShrinking(latest)]));
   try {
     for (const steps = shrinking(start, { same }); ; ) {
       const { done, value } = steps.next();
       if (done === true) return { last: value, how: "nothing more can go" };
-      show(value);
+      latest = value;
       await nextTurn();
       if (interrupted.yet) return { last: value, how: "interrupted" };
       if (performance.now() >= until) return { last: value, how: "time is up" };
     }
   } finally {
     process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
-    if (process.stderr.isTTY) process.stderr.write("\r\u001b[K");
+    status.close();
   }
 }
 
-const REDRAW_MS = 200;
-const PLAIN_LINE_MS = 10_000;
-
-function progressLine(): (progress: ShrinkProgress) => void {
-  let shownAt = performance.now();
-  return ({ stage, replays, best }) => {
-    const { isTTY, columns = 80 } = process.stderr;
-    if (performance.now() - shownAt < (isTTY ? REDRAW_MS : PLAIN_LINE_MS)) return;
-    shownAt = performance.now();
-    const text = `${best.decisions.length} decisions, ${best.settings.nodes.length} replicas; ${replays} replays; trying ${stage}`;
-    process.stderr.write(isTTY ? `\r\u001b[K${text.slice(0, columns - 1)}` : `${text}\n`);
-  };
+function formatShrinking({ stage, replays, best }: ShrinkProgress): string {
+  return `${best.decisions.length} decisions, ${best.settings.nodes.length} replicas; ${replays} replays; trying ${stage}`;
 }
 
 function textOf({ best, violation }: ShrinkProgress, { seed }: SeedReport): string {

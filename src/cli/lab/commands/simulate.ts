@@ -5,16 +5,29 @@ import os from "node:os";
 import path from "node:path";
 import { Command, InvalidArgumentError } from "commander";
 import { messageOf } from "../../../base/index.ts";
-import { wantsColors } from "../../../course/terminal/index.ts";
+import { StatusLines, wantsColors } from "../../../course/terminal/index.ts";
+import {
+  Campaign,
+  type CampaignReport,
+  type CampaignState,
+  type Job,
+  provenanceOf,
+  ReportError,
+  readEarlier,
+  reportedJob,
+  reportOf,
+  SEED_MAX,
+  type SeedRange,
+  stateOf,
+  writeReport,
+} from "../../../lab/campaign/index.ts";
 import type { Bounds, SystemName } from "../../../lab/simulator/index.ts";
 import { loadConfigs } from "../../course/course-configs.ts";
 import { ConfigError, integer, type ValueParser } from "../../flags.ts";
-import { manualPage, programName } from "../../package.ts";
+import { manualPage, PACKAGE_ROOT, packageVersion, programName } from "../../package.ts";
 import { shellWords } from "../../shell-words.ts";
 import { viewRun } from "../../site/index.ts";
-import { Campaign, type CampaignState } from "../simulate/campaign.ts";
 import { bounds, DEFAULT_BOUNDS, formatExhaustive, runExhaustive } from "../simulate/exhaustive.ts";
-import type { Job } from "../simulate/job.ts";
 import {
   explainClusterSeed,
   formatClusterSeed,
@@ -22,11 +35,9 @@ import {
   runClusterSeed,
   runConfigSeed,
 } from "../simulate/one-seed.ts";
-import { provenance } from "../simulate/provenance.ts";
-import { readEarlier, reportedJob, reportOf, stateOf, writeReport } from "../simulate/report.ts";
-import { parseSeedRange, SEED_MAX, type SeedRange } from "../simulate/seed-ranges.ts";
+import { parseSeedRange, systemOption } from "../simulate/options.ts";
+import { formatProgress } from "../simulate/progress.ts";
 import { formatCampaign, formatFailure } from "../simulate/summary.ts";
-import { systemOption } from "../simulate/system-option.ts";
 
 interface SimulateFlags {
   readonly system: SystemName;
@@ -178,10 +189,10 @@ async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
   if (file !== undefined) requireWritable(file);
   const origin = {
     command: `keelson ${shellWords(process.argv.slice(2))}`,
-    provenance: provenance(),
+    provenance: provenanceOf({ root: PACKAGE_ROOT, version: packageVersion() }),
     job: reportedJob(job),
   };
-  const earlier = flags.resume && file !== undefined ? readEarlier(file, origin) : undefined;
+  const earlier = flags.resume && file !== undefined ? reportToResume(file, origin) : undefined;
   const whole = { ...origin, startedAt: earlier?.startedAt ?? new Date().toISOString() };
   const write = (state: CampaignState) => {
     if (file === undefined) return;
@@ -192,6 +203,7 @@ async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
     }
   };
   const look = { job, program: programName() };
+  const status = new StatusLines(process.stderr);
   const campaign = new Campaign({
     job,
     seeds: seedsOf(flags),
@@ -200,16 +212,25 @@ async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
     taskLimitMs: flags.limit * 1000,
     stopOnFailure: flags.stopOnFailure ?? false,
     ...(earlier && { earlier: stateOf(earlier) }),
-    display: process.stderr,
-    describe: (failed) => formatFailure(failed, { ...look, colors: wantsColors(process.stderr, process.env) }),
+    onFailure: (failed) =>
+      status.print(formatFailure(failed, { ...look, colors: wantsColors(process.stderr, process.env) })),
     checkpoint: write,
   });
   const signal = interruptOnSignals(campaign);
-  const state = await campaign.run();
+  status.showPeriodically(() => [formatProgress(campaign.progress, status.width)]);
+  const state = await campaign.run().finally(() => status.close());
   write(state);
   const report = reportOf(state, whole);
   const colors = wantsColors(process.stdout, process.env);
   finish(json ? toJson(report) : formatCampaign(report, { ...look, colors }), !report.passed, signal.status);
+}
+
+function reportToResume(file: string, wanted: Pick<CampaignReport, "job" | "provenance">): CampaignReport | undefined {
+  try {
+    return readEarlier(file, wanted);
+  } catch (error) {
+    throw error instanceof ReportError ? new ConfigError(error.message) : error;
+  }
 }
 
 /** Without a range, `--minutes` explores: it begins where nobody has been. */

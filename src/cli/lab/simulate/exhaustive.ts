@@ -1,6 +1,7 @@
 // `keelson simulate --exhaustive`: shows the search, and ends it when its time is up or the user has seen enough.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { InvalidArgumentError } from "commander";
+import { StatusLines } from "../../../course/terminal/index.ts";
 import {
   type Bounds,
   type ExhaustiveProgress,
@@ -8,7 +9,7 @@ import {
   searchExhaustively,
 } from "../../../lab/simulator/index.ts";
 import type { ValueParser } from "../../flags.ts";
-import { formatDuration } from "./progress.ts";
+import { formatElapsed } from "./progress.ts";
 
 /** Finished in a few minutes. */
 export const DEFAULT_BOUNDS: Bounds = { timeouts: 2, proposals: 1, crashes: 1 };
@@ -41,6 +42,7 @@ export async function runExhaustive(
 ): Promise<ExhaustiveReport> {
   const began = performance.now();
   const steps = searchExhaustively(within);
+  const status = new StatusLines(process.stderr);
   let shownAt = began;
   try {
     for (;;) {
@@ -51,12 +53,12 @@ export async function runExhaustive(
       if (signal.aborted || now - began >= limitMs) return { ...value, ...report, path: [], isComplete: false };
       if (now - shownAt >= REDRAW_MS) {
         shownAt = now;
-        show(value);
+        if (status.width !== undefined) status.show([formatStates(value)]);
         await nextTurn();
       }
     }
   } finally {
-    if (process.stderr.isTTY) process.stderr.write("\r\u001b[K");
+    status.close();
   }
 }
 
@@ -79,7 +81,7 @@ export function formatExhaustive({
       : "a rule is BROKEN";
   return [
     `3 replicas, up to ${times(timeouts, "timeout")}, ${times(proposals, "proposal")} and ${times(crashes, "crash", "crashes")}; messages lost, late and repeated`,
-    `${states.toLocaleString("en-US")} states, ${steps.toLocaleString("en-US")} steps in ${formatDuration(wallMs)}: ${outcome}`,
+    `${states.toLocaleString("en-US")} states, ${steps.toLocaleString("en-US")} steps in ${formatElapsed(wallMs)}: ${outcome}`,
     ...(violation === undefined ? [] : [`${violation.oracle}: ${violation.rule}: ${violation.detail}`]),
     ...path.map((step, at) => `${String(at + 1).padStart(4)}  ${step}`),
   ].join("\n");
@@ -89,7 +91,6 @@ function times(count: number, one: string, several = `${one}s`): string {
   return `${count} ${count === 1 ? one : several}`;
 }
 
-function show({ states, open }: ExhaustiveProgress): void {
-  if (!process.stderr.isTTY) return;
-  process.stderr.write(`\r\u001b[K${states.toLocaleString("en-US")} states, ${open.toLocaleString("en-US")} open`);
+function formatStates({ states, open }: ExhaustiveProgress): string {
+  return `${states.toLocaleString("en-US")} states, ${open.toLocaleString("en-US")} open`;
 }

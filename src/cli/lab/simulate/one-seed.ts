@@ -3,11 +3,10 @@ import { runOwnReplica } from "../../../course/distribution/index.ts";
 import { formatRun } from "../../../course/report/index.ts";
 import { type LoadedConfig, type RunResult, runEventOf } from "../../../course/runner/index.ts";
 import { paintFor } from "../../../course/terminal/index.ts";
+import { type ClusterJob, runClusterTask, type TaskReport } from "../../../lab/campaign/index.ts";
 import { packageVersion } from "../../package.ts";
 import { traced } from "../../traced-run.ts";
 import { storyOfRun } from "../trace/explained.ts";
-import type { ClusterJob, TaskReport } from "./job.ts";
-import { runClusterTask } from "./run-task.ts";
 import { formatFailure, type SummaryOptions } from "./summary.ts";
 
 /** Runs one seed of the cluster simulator. */

@@ -1,7 +1,9 @@
 // The display of a campaign, on a terminal of every width, and on none.
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
-import { CampaignDisplay, type CampaignProgress, formatDuration } from "./progress.ts";
+import { StatusLines } from "../../../course/terminal/index.ts";
+import type { CampaignProgress } from "../../../lab/campaign/index.ts";
+import { formatElapsed, formatProgress } from "./progress.ts";
 
 const HALF_WAY: CampaignProgress = {
   runs: 500,
@@ -17,7 +19,8 @@ function written(progress: CampaignProgress, { ms, columns }: { ms: number; colu
   mock.timers.enable({ apis: ["setInterval"] });
   let text = "";
   const stream = { isTTY: columns !== undefined, columns, write: (more: string) => (text += more) };
-  const display = new CampaignDisplay(stream, () => progress);
+  const display = new StatusLines(stream);
+  display.showPeriodically(() => [formatProgress(progress, display.width)]);
   mock.timers.tick(ms);
   display.close();
   mock.timers.reset();
@@ -45,7 +48,7 @@ test("elsewhere it writes a plain line now and then", () => {
 });
 
 test("durations read as clocks do", () => {
-  assert.deepEqual([0, 59_400, 60_000, 3_599_999, 3_725_000].map(formatDuration), [
+  assert.deepEqual([0, 59_400, 60_000, 3_599_999, 3_725_000].map(formatElapsed), [
     "0:00",
     "0:59",
     "1:00",

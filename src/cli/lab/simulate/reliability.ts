@@ -1,10 +1,15 @@
 // Reports of campaigns as the tables of docs/reliability.md. Reports over different seeds of the same code are parts of one campaign. Pure.
+
+import {
+  addTotals,
+  type CampaignReport,
+  formatSeedRange,
+  ratesOf,
+  SeedSet,
+  timeAtShare,
+} from "../../../lab/campaign/index.ts";
 import { unwanted } from "../../../lab/simulator/index.ts";
-import { quantile } from "./histogram.ts";
-import { formatDuration } from "./progress.ts";
-import { type CampaignReport, figuresOf } from "./report.ts";
-import { formatSeedRange, SeedSet } from "./seed-ranges.ts";
-import { addTotals } from "./tally.ts";
+import { formatElapsed } from "./progress.ts";
 
 /** A campaign, whose seeds may have run in several parts. */
 export interface MergedCampaign extends Pick<CampaignReport, "provenance" | "job" | "totals" | "wallMs"> {
@@ -49,7 +54,7 @@ export function reliabilityRows(campaigns: readonly MergedCampaign[]): string {
 
 function figures(campaign: MergedCampaign): string {
   const { provenance, totals, wallMs, seeds, commands } = campaign;
-  const { virtualHours, timesRealTimePerCore, eventsPerSecond } = figuresOf(totals, wallMs);
+  const { virtualHours, timesRealTimePerCore, eventsPerSecond } = ratesOf(totals, wallMs);
   const clean =
     totals.failing === 0 ? `; fewer than ${bound(totals.runs)} of all seeds fail, 95 % sure, under these faults` : "";
   const code = provenance.commit ?? `keelson ${provenance.version}`;
@@ -67,7 +72,7 @@ function figures(campaign: MergedCampaign): string {
     ["all logs equal after healing", recovery(totals.converged)],
     [
       "wall time",
-      `${formatDuration(wallMs)} on ${provenance.cores} cores: ${count(timesRealTimePerCore)} times real time per core`,
+      `${formatElapsed(wallMs)} on ${provenance.cores} cores: ${count(timesRealTimePerCore)} times real time per core`,
     ],
     ["commit", `${code}, Node ${provenance.node}, ${provenance.platform}`],
     ["trace digest", `\`${totals.traceDigest}\``],
@@ -90,7 +95,7 @@ function title({ job, totals }: MergedCampaign): string {
 }
 
 function recovery(times: CampaignReport["totals"]["converged"]): string {
-  const [median, p99, p999, longest] = [0.5, 0.99, 0.999, 1].map((share) => count(quantile(times, share) ?? 0));
+  const [median, p99, p999, longest] = [0.5, 0.99, 0.999, 1].map((share) => count(timeAtShare(times, share) ?? 0));
   return `median ${median}, p99 ${p99}, p99.9 ${p999}, longest ${longest} virtual ms`;
 }
 

@@ -2,14 +2,17 @@
 
 import { formatDistributions } from "../../../course/distribution/index.ts";
 import { type Paint, paintFor } from "../../../course/terminal/index.ts";
+import {
+  type CampaignReport,
+  type FailedSeed,
+  formatSeedRange,
+  type Histogram,
+  type Job,
+  timeAtShare,
+} from "../../../lab/campaign/index.ts";
 import { unwanted } from "../../../lab/simulator/index.ts";
 import { shellWords } from "../../shell-words.ts";
-import { type Histogram, quantile } from "./histogram.ts";
-import type { Job } from "./job.ts";
-import { formatDuration } from "./progress.ts";
-import type { CampaignReport } from "./report.ts";
-import { formatSeedRange } from "./seed-ranges.ts";
-import type { FailedSeed } from "./tally.ts";
+import { formatElapsed } from "./progress.ts";
 
 /** More failing seeds than this are only counted. */
 const FAILURES_SHOWN = 20;
@@ -87,7 +90,7 @@ function headline({ totals, seeds, wallMs, provenance, interrupted, job }: Campa
   const early = interrupted ? `${paint("fair", "interrupted")}, ` : "";
   const twice = job.twice ? ", each executed twice" : "";
   const code = provenance.commit ?? `keelson ${provenance.version}`;
-  return `${which}: ${early}${count(runs)} runs${twice}, ${outcome}, in ${formatDuration(wallMs)} (${code}, Node ${provenance.node})`;
+  return `${which}: ${early}${count(runs)} runs${twice}, ${outcome}, in ${formatElapsed(wallMs)} (${code}, Node ${provenance.node})`;
 }
 
 function figureLines({ totals, figures, wallMs, job }: CampaignReport): readonly string[] {
@@ -115,10 +118,10 @@ function leastLines({ leastSafetyMs, leastOperations }: CampaignReport["totals"]
 
 function recoveryLines({ firstWrite, converged }: CampaignReport["totals"]): readonly string[] {
   const times = (of: Histogram) => {
-    const [median, p99, max] = [0.5, 0.99, 1].map((share) => count(quantile(of, share) ?? 0));
+    const [median, p99, max] = [0.5, 0.99, 1].map((share) => count(timeAtShare(of, share) ?? 0));
     return `median ${median}, p99 ${p99}, longest ${max} ms`;
   };
-  if (quantile(converged, 1) === undefined) return [];
+  if (timeAtShare(converged, 1) === undefined) return [];
   return [`  after healing first write: ${times(firstWrite)}`, `                all agree:   ${times(converged)}`];
 }
 

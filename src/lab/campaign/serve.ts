@@ -1,7 +1,14 @@
 // A worker's loop: takes tasks from the process that started it, and ends when that process does.
 
-import { stackOf } from "../../../base/index.ts";
-import { type Answer, failedReport, type Job, type Order, type RunTask, type TaskReport } from "./job.ts";
+import { stackOf } from "../../base/index.ts";
+import {
+  failedReport,
+  type Job,
+  type RunTask,
+  type TaskReport,
+  type WorkerRequest,
+  type WorkerResponse,
+} from "./job.ts";
 
 /** Serves tasks over the channel of a forked process; `prepare` makes a job ready to run its tasks. */
 export function serve(prepare: (job: Job) => RunTask): void {
@@ -9,7 +16,7 @@ export function serve(prepare: (job: Job) => RunTask): void {
     throw new Error("a task came before its job");
   };
   process.on("message", (message: unknown) => {
-    const order = message as Order; // the other end is our own
+    const order = message as WorkerRequest; // the other end is our own
     if (order.type === "job") {
       run = prepare(order.job);
       answer({ type: "ready" });
@@ -34,6 +41,6 @@ function runSafely(run: () => TaskReport): TaskReport {
   }
 }
 
-function answer(message: Answer): void {
+function answer(message: WorkerResponse): void {
   process.send?.(message);
 }

@@ -1,11 +1,11 @@
 // Runs one seed: of the cluster simulator, or of a config of the course.
 import { createHash } from "node:crypto";
-import { runOwnReplica, sampleOf } from "../../../course/distribution/index.ts";
-import type { CourseConfig, RunResult } from "../../../course/runner/index.ts";
-import { simulateSeed } from "../../../lab/simulator/index.ts";
-import { encodeTraceEvent, type TraceEvent } from "../../../lab/trace/index.ts";
+import { runOwnReplica, sampleOf } from "../../course/distribution/index.ts";
+import type { CourseConfig, RunResult } from "../../course/runner/index.ts";
+import { simulateSeed } from "../simulator/index.ts";
+import { encodeTraceEvent, type TraceEvent } from "../trace/index.ts";
 import { withFormerNames } from "./former-names.ts";
-import type { ClusterJob, CourseJob, Failure, Job, RunTask, Task, TaskReport } from "./job.ts";
+import type { ClusterJob, CourseJob, Job, RunTask, SeedFailure, Task, TaskReport } from "./job.ts";
 
 /** Is told every event of a run. */
 export type Observe = (event: TraceEvent) => void;
@@ -56,7 +56,7 @@ function hashedRun(config: CourseConfig, seed: string): TaskReport {
 function courseReport(run: RunResult, traceHash: string): TaskReport {
   const sample = sampleOf(run);
   const failed = run.checks.find(({ passed }) => !passed);
-  const failure: Failure | undefined = failed && {
+  const failure: SeedFailure | undefined = failed && {
     oracle: "checks",
     rule: failed.name,
     detail: sample.reason ?? failed.detail,

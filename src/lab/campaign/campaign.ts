@@ -1,8 +1,7 @@
 // A campaign: many seeds on all cores, added up as they come in. Any end but a crash of this process leaves a result.
-import type { RunSample } from "../../../course/distribution/index.ts";
-import { memberSituations, situations } from "../../../lab/simulator/index.ts";
+import type { RunSample } from "../../course/distribution/index.ts";
+import { memberSituations, situations } from "../simulator/index.ts";
 import type { Job, Task, TaskReport } from "./job.ts";
-import { CampaignDisplay, type CampaignProgress, type DisplayStream } from "./progress.ts";
 import { type SeedRange, SeedSet } from "./seed-ranges.ts";
 import { type FailedSeed, NO_TOTALS, Tally, type Totals } from "./tally.ts";
 import { WorkerPool } from "./worker-pool.ts";
@@ -21,9 +20,8 @@ export interface CampaignOptions {
   readonly stopOnFailure: boolean;
   /** What an earlier part of the campaign has done. */
   readonly earlier?: CampaignState;
-  readonly display: DisplayStream;
-  /** A failure as lines for the display. */
-  readonly describe: (failed: FailedSeed) => string;
+  /** Called for each failing seed, as soon as it has failed. */
+  readonly onFailure: (failed: FailedSeed) => void;
   /** Called now and then, so that what is done survives whatever happens. */
   readonly checkpoint?: (state: CampaignState) => void;
   /** Another worker program than ours. */
@@ -40,6 +38,18 @@ export interface CampaignState {
   readonly isInterrupted: boolean;
   /** Of a course job, one for each run. */
   readonly samples: readonly RunSample[];
+}
+
+/** How far a campaign is. */
+export interface CampaignProgress {
+  readonly runs: number;
+  /** undefined: only time limits it. */
+  readonly total: number | undefined;
+  readonly failing: number;
+  readonly virtualMs: number;
+  /** Wall time since it began, and how long it may take, if that is limited. */
+  readonly elapsedMs: number;
+  readonly limitMs: number | undefined;
 }
 
 const CHECKPOINT_MS = 20_000;
@@ -68,7 +78,6 @@ export class Campaign {
   /** The first one early: it shows that there will be others. */
   #checkpointAt = 0;
   #isInterrupted = false;
-  #display: CampaignDisplay | undefined;
 
   constructor(options: CampaignOptions) {
     this.#options = options;
@@ -91,16 +100,22 @@ export class Campaign {
     });
   }
 
+  get progress(): CampaignProgress {
+    const { runs, virtualMs, failing } = this.#tally.totals;
+    return {
+      runs: runs - this.#earlierRuns,
+      total: this.#total,
+      failing,
+      virtualMs: virtualMs - this.#earlierVirtualMs,
+      elapsedMs: this.#elapsedMs(),
+      limitMs: this.#options.limitMs,
+    };
+  }
+
   /** Runs all seeds, or as many as time and interruptions allow. */
   async run(): Promise<CampaignState> {
     this.#startedAt = performance.now();
-    const display = new CampaignDisplay(this.#options.display, () => this.#progress());
-    this.#display = display;
-    try {
-      await this.#pool.run();
-    } finally {
-      display.close();
-    }
+    await this.#pool.run();
     return this.#state();
   }
 
@@ -135,12 +150,12 @@ export class Campaign {
   }
 
   #add(task: Task, { report, busyMs }: { readonly report: TaskReport; readonly busyMs: number }): void {
-    const { job, describe, stopOnFailure, checkpoint } = this.#options;
+    const { job, onFailure, stopOnFailure, checkpoint } = this.#options;
     const config = job.kind === "course" ? job.configs[task.config]?.path : undefined;
     const failed = this.#tally.add(task, { report, busyMs, ...(config !== undefined && { config }) });
     this.#noteDone(task);
     if (failed !== undefined) {
-      this.#display?.print(describe(failed));
+      onFailure(failed);
       if (stopOnFailure) this.interrupt();
     }
     if (this.#elapsedMs() < this.#checkpointAt) return;
@@ -178,17 +193,5 @@ export class Campaign {
 
   #elapsedMs(): number {
     return performance.now() - this.#startedAt;
-  }
-
-  #progress(): CampaignProgress {
-    const { runs, virtualMs, failing } = this.#tally.totals;
-    return {
-      runs: runs - this.#earlierRuns,
-      total: this.#total,
-      failing,
-      virtualMs: virtualMs - this.#earlierVirtualMs,
-      elapsedMs: this.#elapsedMs(),
-      limitMs: this.#options.limitMs,
-    };
   }
 }

@@ -1,5 +1,5 @@
 // Version 0.1.0 counted what happens to members under other names. Programs that read its reports find them in today's as well.
-import type { Situation } from "../../../lab/simulator/index.ts";
+import type { Situation } from "../simulator/index.ts";
 
 const FORMER_NAMES: Readonly<Record<string, Situation>> = {
   "power lost while writing": "crashes while writing",

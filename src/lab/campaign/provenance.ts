@@ -3,7 +3,6 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";
-import { PACKAGE_ROOT, packageVersion } from "../../package.ts";
 
 /** Where a result comes from. */
 export interface Provenance {
@@ -16,10 +15,10 @@ export interface Provenance {
 }
 
 /** The provenance of what this process computes. */
-export function provenance(): Provenance {
-  const commit = commitOfSources();
+export function provenanceOf({ root, version }: { readonly root: string; readonly version: string }): Provenance {
+  const commit = commitOfSources(root);
   return {
-    version: packageVersion(),
+    version,
     ...(commit !== undefined && { commit }),
     node: process.version,
     platform: `${process.platform} ${process.arch}`,
@@ -28,13 +27,13 @@ export function provenance(): Provenance {
 }
 
 /** Only a clone has one; a project that the package is installed in may have commits of its own. */
-function commitOfSources(): string | undefined {
-  if (!existsSync(path.join(PACKAGE_ROOT, ".git"))) return undefined;
-  const commit = git("rev-parse", "--short=12", "HEAD");
-  return commit && `${commit}${git("status", "--porcelain", "--", "src") === "" ? "" : "+"}`;
+function commitOfSources(root: string): string | undefined {
+  if (!existsSync(path.join(root, ".git"))) return undefined;
+  const commit = git(root, "rev-parse", "--short=12", "HEAD");
+  return commit && `${commit}${git(root, "status", "--porcelain", "--", "src") === "" ? "" : "+"}`;
 }
 
-function git(...words: readonly string[]): string | undefined {
-  const { status, stdout } = spawnSync("git", words, { cwd: PACKAGE_ROOT, encoding: "utf8" });
+function git(root: string, ...words: readonly string[]): string | undefined {
+  const { status, stdout } = spawnSync("git", words, { cwd: root, encoding: "utf8" });
   return status === 0 ? stdout.trim() : undefined;
 }

@@ -2,8 +2,8 @@
 import { type ChildProcess, fork } from "node:child_process";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
-import { asError } from "../../../base/index.ts";
-import { type Answer, failedReport, type Job, type Order, type Task, type TaskReport } from "./job.ts";
+import { asError } from "../../base/index.ts";
+import { failedReport, type Job, type Task, type TaskReport, type WorkerRequest, type WorkerResponse } from "./job.ts";
 
 /** Beside the task in hand a worker has one waiting, so that it never waits itself. */
 const TASKS_PER_WORKER = 2;
@@ -29,7 +29,9 @@ export interface PoolOptions {
 }
 
 /** The program beside this file, .ts, and in a bundle, .mjs. */
-const OWN_PROGRAM = fileURLToPath(new URL(`./worker${path.extname(import.meta.url)}`, import.meta.url));
+const OWN_PROGRAM = fileURLToPath(
+  new URL(`../../cli/lab/simulate/worker${path.extname(import.meta.url)}`, import.meta.url),
+);
 
 /** Runs all tasks. Use it once. */
 export class WorkerPool {
@@ -99,7 +101,7 @@ export class WorkerPool {
     }
   }
 
-  #heard(worker: Worker, answer: Answer): void {
+  #heard(worker: Worker, answer: WorkerResponse): void {
     worker.silentMs = 0;
     if (answer.type === "ready") {
       worker.isReady = true;
@@ -155,7 +157,7 @@ export class WorkerPool {
 }
 
 interface WorkerListener {
-  readonly onAnswer: (answer: Answer) => void;
+  readonly onAnswer: (answer: WorkerResponse) => void;
   readonly onExit: (how: string) => void;
 }
 
@@ -175,7 +177,7 @@ class Worker {
     this.#child.stderr?.setEncoding("utf8").on("data", (text: string) => {
       this.stderr = (this.stderr + text).slice(-STDERR_KEPT);
     });
-    this.#child.on("message", (message: unknown) => onAnswer(message as Answer)); // the other end is our own
+    this.#child.on("message", (message: unknown) => onAnswer(message as WorkerResponse)); // the other end is our own
     this.#child.on("error", (error) => {
       if (this.#child.pid === undefined) onExit(error.message);
     });
@@ -193,7 +195,7 @@ class Worker {
   }
 
   /** What cannot be sent was lost with the worker, and its end tells so. */
-  send(order: Order): void {
+  send(order: WorkerRequest): void {
     this.#child.send(order, () => {});
   }
 

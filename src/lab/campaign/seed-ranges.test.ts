@@ -1,27 +1,8 @@
 // Ranges of seeds against sets of numbers.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Prng } from "../../../base/index.ts";
-import { formatSeedRange, parseSeedRange, SeedSet } from "./seed-ranges.ts";
-
-test("reads ranges and single seeds, and writes them as they were", () => {
-  for (const text of ["1..1000", "0..0", "7", "999999999999"]) {
-    const { from, to } = parseSeedRange(text);
-    assert.equal(formatSeedRange({ from, to }), text === "0..0" ? "0" : text);
-  }
-});
-
-for (const [text, reason] of [
-  ["9..3", /ends before it begins.*3\.\.9/],
-  ["1..", /a range as 1\.\.1000/],
-  ["-4", /a range/],
-  ["1...5", /a range/],
-  ["a..b", /a range/],
-  ["1..9999999999999", /12 digits/],
-  ["", /a range/],
-] as const) {
-  test(`"${text}" is refused`, () => assert.throws(() => parseSeedRange(text), reason));
-}
+import { Prng } from "../../base/index.ts";
+import { SeedSet } from "./seed-ranges.ts";
 
 test("a set of seeds holds what was added, in any order, as whole ranges", () => {
   const seed = process.env["KEELSON_SEED"] ?? "1";

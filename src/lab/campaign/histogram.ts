@@ -1,4 +1,5 @@
 // Times as counts in buckets: quantiles of millions of runs in a few hundred numbers, which can be added up and continued. Pure.
+import { histogramQuantile } from "../../base/index.ts";
 
 /** Upper bounds of buckets in ms -> how many times fell into them. Plain JSON. */
 export type Histogram = Readonly<Record<string, number>>;
@@ -20,15 +21,8 @@ export function addHistograms(one: Histogram, other: Histogram): Histogram {
 }
 
 /** The time in ms that this share (0 .. 1) of all did not exceed; undefined of nothing. */
-export function quantile(histogram: Histogram, share: number): number | undefined {
-  const buckets = Object.entries(histogram)
-    .map(([bound, count]) => ({ bound: Number(bound), count }))
-    .sort((one, other) => one.bound - other.bound);
-  const rank = share * buckets.reduce((sum, { count }) => sum + count, 0);
-  let seen = 0;
-  for (const { bound, count } of buckets) {
-    seen += count;
-    if (seen >= rank) return bound;
-  }
-  return undefined;
+export function timeAtShare(histogram: Histogram, share: number): number | undefined {
+  const buckets = Object.entries(histogram).map(([bound, count]) => [Number(bound), count] as const);
+  buckets.sort(([one], [other]) => one - other);
+  return histogramQuantile(buckets, share);
 }

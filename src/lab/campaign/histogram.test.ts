@@ -1,10 +1,10 @@
 // Quantiles from buckets against quantiles of the times themselves.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Prng } from "../../../base/index.ts";
-import { addTime, type Histogram, quantile } from "./histogram.ts";
+import { Prng } from "../../base/index.ts";
+import { addTime, type Histogram, timeAtShare } from "./histogram.ts";
 
-test("nothing has no quantiles", () => assert.equal(quantile({}, 0.5), undefined));
+test("nothing has no quantiles", () => assert.equal(timeAtShare({}, 0.5), undefined));
 
 test("a quantile is the time at its rank, rounded up to a bucket", () => {
   const seed = process.env["KEELSON_SEED"] ?? "1";
@@ -14,7 +14,7 @@ test("a quantile is the time at its rank, rounded up to a bucket", () => {
   const sorted = times.toSorted((one, other) => one - other);
   for (const share of [0.001, 0.5, 0.9, 0.99, 1]) {
     const exact = sorted[Math.ceil(share * sorted.length) - 1] ?? Number.NaN;
-    const found = quantile(histogram, share) ?? Number.NaN;
+    const found = timeAtShare(histogram, share) ?? Number.NaN;
     assert.ok(found >= exact && found < exact + 50, `KEELSON_SEED=${seed}: ${share} is ${exact}, found ${found}`);
   }
 });

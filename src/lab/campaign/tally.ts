@@ -1,11 +1,11 @@
 // What a campaign adds up while its seeds come in. Its size does not grow with the number of seeds, but for failures and samples.
 import { createHash } from "node:crypto";
-import type { RunSample } from "../../../course/distribution/index.ts";
+import type { RunSample } from "../../course/distribution/index.ts";
 import { addHistograms, addTime, type Histogram } from "./histogram.ts";
-import type { Failure, Task, TaskReport } from "./job.ts";
+import type { SeedFailure, Task, TaskReport } from "./job.ts";
 
 /** A seed that failed. */
-export interface FailedSeed extends Failure {
+export interface FailedSeed extends SeedFailure {
   readonly seed: string;
   /** The config's path in a course campaign. */
   readonly config?: string;

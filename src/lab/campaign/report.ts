@@ -1,9 +1,8 @@
 // The result of a campaign as one JSON file: written now and then and in the end, read again to continue. docs/simulator.md describes it.
 import { existsSync, renameSync, statSync, writeFileSync } from "node:fs";
-import { messageOf } from "../../../base/index.ts";
-import { type ConfigDistribution, distributionsOf } from "../../../course/distribution/index.ts";
-import { readTextFile } from "../../../platform/input/index.ts";
-import { ConfigError } from "../../flags.ts";
+import { messageOf } from "../../base/index.ts";
+import { type ConfigDistribution, distributionsOf } from "../../course/distribution/index.ts";
+import { readTextFile } from "../../platform/input/index.ts";
 import type { CampaignState } from "./campaign.ts";
 import type { Job } from "./job.ts";
 import type { Provenance } from "./provenance.ts";
@@ -29,7 +28,7 @@ export interface CampaignReport {
   /** The seeds that ran, as ranges without gaps. */
   readonly seeds: readonly SeedRange[];
   readonly totals: Totals;
-  readonly figures: Figures;
+  readonly figures: CampaignRates;
   /** Of a course job, for each config. */
   readonly distributions?: readonly ConfigDistribution[];
 }
@@ -43,13 +42,18 @@ export interface ReportedJob {
 }
 
 /** Rates that follow from the totals. */
-export interface Figures {
+export interface CampaignRates {
   readonly virtualHours: number;
   /** Virtual time per wall time of all workers together, and of one worker while it is busy. */
   readonly timesRealTime: number;
   readonly timesRealTimePerCore: number;
   readonly eventsPerSecond: number;
   readonly runsPerSecond: number;
+}
+
+/** A report file that is unreadable, or belongs to another campaign. */
+export class ReportError extends Error {
+  override readonly name = "ReportError";
 }
 
 /** Makes the report of a campaign. */
@@ -67,13 +71,13 @@ export function reportOf(
     wallMs: Math.round(wallMs),
     seeds: done.ranges,
     totals,
-    figures: figuresOf(totals, wallMs),
+    figures: ratesOf(totals, wallMs),
     ...(samples.length > 0 && { distributions: distributionsOf(samples) }),
   };
 }
 
 /** The rates of a campaign that took `wallMs`. */
-export function figuresOf({ virtualMs, busyMs, events, runs }: Totals, wallMs: number): Figures {
+export function ratesOf({ virtualMs, busyMs, events, runs }: Totals, wallMs: number): CampaignRates {
   const per = (amount: number, of: number) => (of === 0 ? 0 : amount / of);
   return {
     virtualHours: virtualMs / 3_600_000,
@@ -98,7 +102,7 @@ export function writeReport(file: string, report: CampaignReport): void {
   renameSync(unfinished, file);
 }
 
-/** Reads the report that a campaign is to continue; undefined if there is none yet. Throws ConfigError if it is of something else. */
+/** Reads the report that a campaign is to continue; undefined if there is none yet. Throws ReportError if it is of something else. */
 export function readEarlier(
   file: string,
   wanted: Pick<CampaignReport, "job" | "provenance">,
@@ -107,12 +111,12 @@ export function readEarlier(
   const report = parseReport(file);
   const { job, provenance } = report;
   if (JSON.stringify(job) !== JSON.stringify(wanted.job)) {
-    throw new ConfigError(`--resume: ${file} is of another campaign (${JSON.stringify(job)}); give another --report`);
+    throw new ReportError(`--resume: ${file} is of another campaign (${JSON.stringify(job)}); give another --report`);
   }
   if (job.kind === "course")
-    throw new ConfigError("--resume: a campaign of configs is short and starts anew; leave it out");
+    throw new ReportError("--resume: a campaign of configs is short and starts anew; leave it out");
   const [then, now] = [codeOf(provenance), codeOf(wanted.provenance)];
-  if (then !== now) throw new ConfigError(`--resume: ${file} is of ${then}, this is ${now}; give another --report`);
+  if (then !== now) throw new ReportError(`--resume: ${file} is of ${then}, this is ${now}; give another --report`);
   return report;
 }
 
@@ -125,16 +129,16 @@ function codeOf({ version, commit, node }: Provenance): string {
   return `keelson ${version}${commit === undefined ? "" : ` at commit ${commit}`} on Node ${node}`;
 }
 
-/** Reads a report; throws ConfigError when the file holds none. */
+/** Reads a report; throws ReportError when the file holds none. */
 export function parseReport(file: string): CampaignReport {
   let parsed: unknown;
   try {
     parsed = JSON.parse(readTextFile(file));
   } catch (error) {
-    throw new ConfigError(`cannot read ${file}: ${messageOf(error)}`);
+    throw new ReportError(`cannot read ${file}: ${messageOf(error)}`);
   }
   if (isReport(parsed)) return parsed;
-  throw new ConfigError(`${file} is no report of a campaign, version 1`);
+  throw new ReportError(`${file} is no report of a campaign, version 1`);
 }
 
 /** The file is this program's own; its format and version vouch for the rest. */

@@ -1,6 +1,6 @@
 // What passes between the command and its workers, all of it plain JSON: the job once, then tasks and their reports.
-import type { RunSample } from "../../../course/distribution/index.ts";
-import type { LoadedConfig } from "../../../course/runner/index.ts";
+import type { RunSample } from "../../course/distribution/index.ts";
+import type { LoadedConfig } from "../../course/runner/index.ts";
 
 /** Clusters under faults drawn from each seed: of the bare Raft core, or of whole members with log, store, leases and watches. */
 export interface ClusterJob {
@@ -29,7 +29,7 @@ export interface Task {
 }
 
 /** Why a seed failed. */
-export interface Failure {
+export interface SeedFailure {
   /** Who noticed: an oracle of the simulator, "checks" of the course, "determinism", or what ended the run: "exception", "died", "hung". */
   readonly oracle: string;
   /** The rule that was broken, by its short name. */
@@ -42,7 +42,7 @@ export interface Failure {
 
 /** What came of a task. */
 export interface TaskReport {
-  readonly failure?: Failure;
+  readonly failure?: SeedFailure;
   readonly virtualMs: number;
   /** Of this, under faults and load. */
   readonly safetyMs: number;
@@ -63,14 +63,16 @@ export interface TaskReport {
 export type RunTask = (task: Task) => TaskReport;
 
 /** To a worker. */
-export type Order = { readonly type: "job"; readonly job: Job } | { readonly type: "task"; readonly task: Task };
+export type WorkerRequest =
+  | { readonly type: "job"; readonly job: Job }
+  | { readonly type: "task"; readonly task: Task };
 
 /** From a worker: that it is ready for tasks, then one report for each task in order. `busyMs` is wall time. */
-export type Answer =
+export type WorkerResponse =
   | { readonly type: "ready" }
   | { readonly type: "report"; readonly report: TaskReport; readonly busyMs: number };
 
 /** The report of a task that gave none. */
-export function failedReport(failure: Failure): TaskReport {
+export function failedReport(failure: SeedFailure): TaskReport {
   return { failure, virtualMs: 0, safetyMs: 0, events: 0, operations: 0, coverage: {}, traceHash: "" };
 }

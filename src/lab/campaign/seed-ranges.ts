@@ -1,5 +1,4 @@
 // Sets of seeds that are mostly whole ranges: which to run, and which are done.
-import { InvalidArgumentError } from "commander";
 
 /** Seeds `from` .. `to`, both included. */
 export interface SeedRange {
@@ -9,16 +8,6 @@ export interface SeedRange {
 
 /** Seeds are counted with doubles and written as decimals: beyond this they would not be exact. */
 export const SEED_MAX = 999_999_999_999;
-
-/** Reads "1..1000", or "7" for a single seed; throws InvalidArgumentError saying what is allowed. */
-export function parseSeedRange(text: string): SeedRange {
-  const match = /^(\d{1,12})(?:\.\.(\d{1,12}))?$/.exec(text);
-  if (match === null) throw new InvalidArgumentError("Allowed: a range as 1..1000, or one seed; 12 digits at most.");
-  const from = Number(match[1]);
-  const to = Number(match[2] ?? match[1]);
-  if (from > to) throw new InvalidArgumentError(`It ends before it begins. Allowed: ${to}..${from}.`);
-  return { from, to };
-}
 
 /** A range as it is written. */
 export function formatSeedRange({ from, to }: SeedRange): string {
