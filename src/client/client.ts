@@ -12,7 +12,7 @@ import {
   type PutOptions,
   putRequest,
   rangeRequest,
-} from "./kv/kv.ts";
+} from "./kv/options.ts";
 import type { DeleteResult, GetResult, PutResult } from "./kv/results.ts";
 import { Txn } from "./kv/txn.ts";
 import { grantLease, KeptLease, type LeaseTime } from "./lease.ts";

@@ -10,7 +10,7 @@ export type { Credentials } from "./connection/sign-in.ts";
 export { addressOf, EndpointError } from "./endpoint.ts";
 export { CompactedError, IndeterminateError, RestoredError } from "./errors.ts";
 export { type Bytes, type Header, type KeyRange, type KeySelection, type KeyValue, keyRange } from "./kv/key-value.ts";
-export type { DeleteOptions, GetOptions, PutOptions } from "./kv/kv.ts";
+export type { DeleteOptions, GetOptions, PutOptions } from "./kv/options.ts";
 export type { DeleteResult, GetResult, OperationResult, PutResult, TxnResult } from "./kv/results.ts";
 export {
   type Comparison,

@@ -8,8 +8,8 @@ import {
 } from "../protocol/etcd/proto/index.ts";
 import type { CallOptions, Connection } from "./connection/connection.ts";
 import { rpcErrorOf } from "./errors.ts";
-import { Expiry } from "./expiry.ts";
 import { StreamError } from "./grpc/call-stream.ts";
+import { Expiry } from "./lease-expiry.ts";
 import { pacersOf } from "./pacer.ts";
 import { performance } from "./real-time.ts";
 import { expectAnswer, within } from "./within.ts";

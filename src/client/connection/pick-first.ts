@@ -3,12 +3,12 @@ import { LinkedAbort } from "../abort.ts";
 import type { Endpoint } from "../endpoint.ts";
 import { UnreachableError } from "../errors.ts";
 import type { Channel } from "../grpc/channel.ts";
-import { dial, isSameAddress, type Link } from "../grpc/dial.ts";
 import type { LivenessOptions } from "../grpc/liveness.ts";
 import { performance } from "../real-time.ts";
 import type { TlsConnector } from "../tls/tls-connector.ts";
 import { expectAnswer, within } from "../within.ts";
 import { CallQueue, type Place } from "./call-queue.ts";
+import { dial, isSameAddress, type Link } from "./dial.ts";
 import { headersOf } from "./request-headers.ts";
 
 export interface PickFirstOptions extends LivenessOptions {

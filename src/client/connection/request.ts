@@ -2,12 +2,12 @@
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import { IndeterminateError, leavesMember, meaningOf, rpcErrorOf, type UnreachableError } from "../errors.ts";
-import type { Link } from "../grpc/dial.ts";
 import type { Failure } from "../grpc/outcome.ts";
 import { PATIENCE_MS } from "../grpc/unanswered-calls.ts";
 import type { Outcome } from "../grpc/unary-call.ts";
 import { performance } from "../real-time.ts";
 import { expectAnswer, TIMER_MS_MAX, within } from "../within.ts";
+import type { Link } from "./dial.ts";
 import type { PickFirst } from "./pick-first.ts";
 import { headersOf } from "./request-headers.ts";
 

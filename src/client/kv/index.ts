@@ -7,8 +7,8 @@ import type {
   TxnRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
 import type { CallOptions, Connection } from "../connection/connection.ts";
-import { encodeDelete, encodePut, encodeRange, encodeTxn } from "./kv-requests.ts";
-import { decodeDelete, decodePut, decodeRange, decodeTxn } from "./kv-responses.ts";
+import { decodeDelete, decodePut, decodeRange, decodeTxn } from "./decode.ts";
+import { encodeDelete, encodePut, encodeRange, encodeTxn } from "./encode.ts";
 import type { DeleteResult, GetResult, PutResult, TxnResult } from "./results.ts";
 
 type Call = Pick<CallOptions, "signal" | "timeoutMs">;

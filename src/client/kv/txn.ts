@@ -10,7 +10,14 @@ import {
 import type { Connection } from "../connection/connection.ts";
 import { commitTxn } from "./index.ts";
 import { type Bytes, bytesOf, type KeySelection, keyRange } from "./key-value.ts";
-import { type DeleteOptions, deleteRequest, type GetOptions, type PutOptions, putRequest, rangeRequest } from "./kv.ts";
+import {
+  type DeleteOptions,
+  deleteRequest,
+  type GetOptions,
+  type PutOptions,
+  putRequest,
+  rangeRequest,
+} from "./options.ts";
 import type { TxnResult } from "./results.ts";
 
 /** A condition of a transaction. Made by `compare`. */

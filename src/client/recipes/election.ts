@@ -4,7 +4,7 @@ import type { Connection } from "../connection/connection.ts";
 import { CompactedError, isOutage } from "../errors.ts";
 import { range } from "../kv/index.ts";
 import { type Bytes, type Header, type KeyValue, textOf } from "../kv/key-value.ts";
-import { rangeRequest } from "../kv/kv.ts";
+import { rangeRequest } from "../kv/options.ts";
 import { compare, op, Txn } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";

@@ -4,7 +4,7 @@ import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Connection } from "../connection/connection.ts";
 import { commitTxn, range } from "../kv/index.ts";
 import { type Bytes, bytesOf, type KeyValue, textOf } from "../kv/key-value.ts";
-import { rangeRequest } from "../kv/kv.ts";
+import { rangeRequest } from "../kv/options.ts";
 import { type Comparison, compare, type Operation, op, txnRequest } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
 import { yieldToOthers } from "./conflict.ts";

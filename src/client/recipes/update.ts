@@ -3,7 +3,7 @@
 import type { Connection } from "../connection/connection.ts";
 import { commitTxn, range } from "../kv/index.ts";
 import { type Bytes, bytesOf, KeyValue } from "../kv/key-value.ts";
-import { rangeRequest } from "../kv/kv.ts";
+import { rangeRequest } from "../kv/options.ts";
 import { compare, op, txnRequest } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
 import { type Turns, yieldToOthers } from "./conflict.ts";

@@ -8,7 +8,7 @@ import type { Connection } from "../connection/connection.ts";
 import { CompactedError, isOutage } from "../errors.ts";
 import { commitTxn, range } from "../kv/index.ts";
 import { type Bytes, bytesOf, type Header, type KeyValue } from "../kv/key-value.ts";
-import { rangeRequest } from "../kv/kv.ts";
+import { rangeRequest } from "../kv/options.ts";
 import { compare, op, txnRequest } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";

@@ -10,7 +10,7 @@ import type { Connection } from "../connection/connection.ts";
 import { CompactedError } from "../errors.ts";
 import { range } from "../kv/index.ts";
 import { type Bytes, isInRange, type KeyRange, type KeySelection, keyRange } from "../kv/key-value.ts";
-import { rangeRequest } from "../kv/kv.ts";
+import { rangeRequest } from "../kv/options.ts";
 import { performance } from "../real-time.ts";
 import { within } from "../within.ts";
 import { NoProgressError } from "./progress.ts";

@@ -2,7 +2,7 @@
 // another member, from a revision long past, would end with CompactedError, though it missed nothing. So it asks.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Connection } from "../connection/connection.ts";
-import type { Link } from "../grpc/dial.ts";
+import type { Link } from "../connection/dial.ts";
 import { clearInterval, setInterval } from "../real-time.ts";
 
 /**

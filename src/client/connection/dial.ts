@@ -3,11 +3,11 @@ import net, { type Socket } from "node:net";
 import { assert } from "../../base/index.ts";
 import { RESOLVER } from "../../platform/dns/index.ts";
 import type { Endpoint } from "../endpoint.ts";
+import { Channel } from "../grpc/channel.ts";
+import type { LivenessOptions } from "../grpc/liveness.ts";
 import { connectionProblem } from "../tls/connection-problem.ts";
 import type { TlsConnector } from "../tls/tls-connector.ts";
-import { Channel } from "./channel.ts";
 import { firstOf } from "./first-of.ts";
-import type { LivenessOptions } from "./liveness.ts";
 
 /** A connection over which its server has introduced itself. A hung process still accepts connections, and sends nothing on them. */
 export interface Link {

@@ -12,10 +12,10 @@ import {
   TxnRequestSchema,
   TxnResponseSchema,
 } from "../../protocol/etcd/proto/index.ts";
+import { decodeDelete, decodePut, decodeRange, decodeTxn } from "./decode.ts";
+import { encodePut, encodeRange, encodeTxn } from "./encode.ts";
 import { headerOf, KeyValue } from "./key-value.ts";
-import { putRequest, rangeRequest } from "./kv.ts";
-import { encodePut, encodeRange, encodeTxn } from "./kv-requests.ts";
-import { decodeDelete, decodePut, decodeRange, decodeTxn } from "./kv-responses.ts";
+import { putRequest, rangeRequest } from "./options.ts";
 import { compare, op, txnRequest } from "./txn.ts";
 
 /** Asserts that the library reads `bytes` as the message that `init` stands for. */
