@@ -4,21 +4,21 @@ import { AuthCalls } from "./auth.ts";
 import { ClusterCalls } from "./cluster.ts";
 import { Connection, type ConnectionOptions } from "./connection/connection.ts";
 import { deleteRange, put, range } from "./kv/index.ts";
-import { type Bytes, type Header, headerOf, type KeyValue } from "./kv/key-value.ts";
+import { type Bytes, type Header, type KeyValue, toHeader } from "./kv/key-value.ts";
 import {
   type DeleteOptions,
-  deleteRequest,
   type GetOptions,
   type PutOptions,
-  putRequest,
-  rangeRequest,
+  toDeleteRequest,
+  toPutRequest,
+  toRangeRequest,
 } from "./kv/options.ts";
 import type { DeleteResult, GetResult, PutResult } from "./kv/results.ts";
 import { Txn } from "./kv/txn.ts";
-import { grantLease, KeptLease, type LeaseTime } from "./lease.ts";
+import { KeptLease, type LeaseTime, requestLease } from "./lease.ts";
 import { MaintenanceCalls } from "./maintenance.ts";
 import { requireNode } from "./node-version.ts";
-import { Turns } from "./recipes/conflict.ts";
+import { KeyedMutex } from "./recipes/conflict.ts";
 import { Leadership, leaderOf, observeLeader } from "./recipes/election.ts";
 import { Lock, type LockHolder, type LockOptions, lockHolder } from "./recipes/lock.ts";
 import { type Transaction, transaction } from "./recipes/transaction.ts";
@@ -45,7 +45,7 @@ export class Client implements AsyncDisposable {
   readonly cluster: ClusterCalls;
   readonly auth: AuthCalls;
   readonly maintenance: MaintenanceCalls;
-  readonly #updates = new Turns();
+  readonly #updates = new KeyedMutex();
 
   /** Connects with the first call. Throws EndpointError, TlsOptionsError, and an Error if Node.js is too old. */
   constructor(options: ConnectionOptions) {
@@ -66,12 +66,12 @@ export class Client implements AsyncDisposable {
   }
 
   async put(key: Bytes, value: Bytes, options: PutOptions & Cancellable = {}): Promise<PutResult> {
-    return await put(this.connection, putRequest(key, value, options), { signal: options.signal });
+    return await put(this.connection, toPutRequest(key, value, options), { signal: options.signal });
   }
 
   /** The key, or the keys that the options select. */
   async get(key: Bytes, options: GetOptions & Cancellable = {}): Promise<GetResult> {
-    return await range(this.connection, rangeRequest(key, options), { signal: options.signal });
+    return await range(this.connection, toRangeRequest(key, options), { signal: options.signal });
   }
 
   /** One key; undefined: it does not exist. */
@@ -80,7 +80,7 @@ export class Client implements AsyncDisposable {
   }
 
   async delete(key: Bytes, options: DeleteOptions & Cancellable = {}): Promise<DeleteResult> {
-    return await deleteRange(this.connection, deleteRequest(key, options), { signal: options.signal });
+    return await deleteRange(this.connection, toDeleteRequest(key, options), { signal: options.signal });
   }
 
   /**
@@ -88,7 +88,7 @@ export class Client implements AsyncDisposable {
    * somebody was faster; undefined leaves the key as it is. Resolves with the key as it is then, with the same lease.
    */
   async update(key: Bytes, change: Change, { signal }: Cancellable = {}): Promise<KeyValue | undefined> {
-    return await update(this.connection, { key, change, turns: this.#updates, signal });
+    return await update(this.connection, { key, change, mutex: this.#updates, signal });
   }
 
   /**
@@ -109,7 +109,7 @@ export class Client implements AsyncDisposable {
     { physical = false, signal }: { readonly physical?: boolean | undefined } & Cancellable = {},
   ): Promise<Header> {
     const request = { revision: BigInt(revision), physical };
-    return headerOf((await this.connection.unary(KV.method.compact, request, { kind: "write", signal })).header);
+    return toHeader((await this.connection.unary(KV.method.compact, request, { kind: "write", signal })).header);
   }
 
   /** What has happened to a key, or to a range, oldest first, as far as it was not compacted away. Ends with the present. */
@@ -134,14 +134,14 @@ export class Client implements AsyncDisposable {
     ttlSeconds: number,
     { id, signal }: { readonly id?: bigint | undefined } & Cancellable = {},
   ): Promise<{ readonly id: bigint; readonly ttlSeconds: number }> {
-    const granted = await grantLease(this.connection, { ttlSeconds, id, signal });
+    const granted = await requestLease(this.connection, { ttlSeconds, id, signal });
     return { id: granted.id, ttlSeconds: granted.ttlSeconds };
   }
 
   /** Ends a lease and deletes its keys. */
   async revokeLease(id: bigint, { signal }: Cancellable = {}): Promise<Header> {
     const { header } = await this.connection.unary(Lease.method.leaseRevoke, { ID: id }, { kind: "write", signal });
-    return headerOf(header);
+    return toHeader(header);
   }
 
   async leaseTime(

@@ -1,7 +1,7 @@
 // What can become of a call: an answer, a refusal, or no knowledge at all.
 import { RPC_CODES, type RpcCode, RpcError } from "../protocol/etcd/index.ts";
 import { etcdCodeOf } from "./etcd-codes.ts";
-import type { Failure } from "./grpc/outcome.ts";
+import type { CallFailure } from "./grpc/outcome.ts";
 
 /**
  * A write of unknown outcome: it was sent, and no answer says whether it was applied. It may have been, or may be yet.
@@ -76,7 +76,7 @@ export function isOutage(error: unknown): boolean {
 }
 
 /** A failure as the API's error; codes that etcd never uses become "unknown". */
-export function rpcErrorOf(failure: Failure | { readonly code: number; readonly details: string }): RpcError {
+export function rpcErrorOf(failure: CallFailure | { readonly code: number; readonly details: string }): RpcError {
   if ("reason" in failure) return new RpcError("unavailable", failure.reason);
   return new RpcError(CODE_BY_STATUS.get(statusOf(failure)) ?? "unknown", failure.details);
 }
@@ -87,7 +87,7 @@ function statusOf({ code, details }: { readonly code: number; readonly details: 
 }
 
 /** When in doubt, "unknown". `isOnlyOne`: the client knows no other member to ask. */
-export function meaningOf(failure: Failure, { isOnlyOne }: { readonly isOnlyOne: boolean }): FailureMeaning {
+export function meaningOf(failure: CallFailure, { isOnlyOne }: { readonly isOnlyOne: boolean }): FailureMeaning {
   if (failure.type !== "status") return failure.type === "unsent" ? "unsent" : "unknown";
   const { details } = failure;
   const code = statusOf(failure);
@@ -101,6 +101,6 @@ export function meaningOf(failure: Failure, { isOnlyOne }: { readonly isOnlyOne:
 }
 
 /** Whether the member that answered so is to be left for another one. A lost connection is left by itself. */
-export function leavesMember(failure: Failure): boolean {
+export function leavesMember(failure: CallFailure): boolean {
   return failure.type === "status" && [...NOT_NOW, ...LOST_TOUCH].some((text) => failure.details.startsWith(text));
 }

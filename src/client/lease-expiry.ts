@@ -5,7 +5,7 @@ import { clearTimeout, performance, RealDate, setTimeout } from "./real-time.ts"
 import { TIMER_MS_MAX } from "./within.ts";
 
 /** Until when a lease lasts for certain, by the clocks of this machine. */
-export class Expiry {
+export class LeaseExpiry {
   readonly #controller = new AbortController();
   /** On both clocks: that of performance.now stands still while a machine sleeps. */
   #monotonicMs = Number.POSITIVE_INFINITY;

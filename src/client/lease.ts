@@ -9,7 +9,7 @@ import {
 import type { CallOptions, Connection } from "./connection/connection.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
-import { Expiry } from "./lease-expiry.ts";
+import { LeaseExpiry } from "./lease-expiry.ts";
 import { pacersOf } from "./pacer.ts";
 import { performance } from "./real-time.ts";
 import { expectAnswer, within } from "./within.ts";
@@ -154,7 +154,7 @@ export interface GrantOptions extends Pick<CallOptions, "signal" | "timeoutMs"> 
 }
 
 /** A lease as it is granted. Its time counts from the first request that may have been carried out. */
-export async function grantLease(
+export async function requestLease(
   connection: Connection,
   { ttlSeconds, id: chosen = 0n, ...call }: GrantOptions,
 ): Promise<RenewedLease> {
@@ -187,7 +187,7 @@ export class KeptLease implements AsyncDisposable {
   readonly ttlSeconds: number;
   readonly #connection: Connection;
   readonly #end = new AbortController();
-  readonly #expiry = new Expiry();
+  readonly #expiry = new LeaseExpiry();
 
   constructor(connection: Connection, lease: RenewedLease) {
     this.#connection = connection;
@@ -202,7 +202,7 @@ export class KeptLease implements AsyncDisposable {
    * writes do.
    */
   static async grant(connection: Connection, options: GrantOptions): Promise<KeptLease> {
-    return new KeptLease(connection, await grantLease(connection, options));
+    return new KeptLease(connection, await requestLease(connection, options));
   }
 
   /**

@@ -4,7 +4,7 @@ import { onAbort } from "./abort.ts";
 import type { CallOptions, Connection } from "./connection/connection.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
-import { type Header, headerOf } from "./kv/key-value.ts";
+import { type Header, toHeader } from "./kv/key-value.ts";
 
 /** A member's state. Sizes in bytes. */
 export interface EndpointStatus {
@@ -35,7 +35,7 @@ export class MaintenanceCalls {
   async status({ signal }: Cancellable = {}): Promise<EndpointStatus> {
     const status = await this.#connection.unary(Maintenance.method.status, {}, { kind: "read", signal });
     return {
-      header: headerOf(status.header),
+      header: toHeader(status.header),
       version: status.version,
       dbSize: Number(status.dbSize),
       dbSizeInUse: Number(status.dbSizeInUse),

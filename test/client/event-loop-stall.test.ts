@@ -21,7 +21,7 @@ async function memberInThread(): Promise<Member> {
   return { port, counts, [Symbol.asyncDispose]: async () => void (await thread.terminate()) };
 }
 
-function standStill(ms: number): void {
+function stallEventLoop(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
@@ -36,7 +36,7 @@ test("an answer that came while the program stood still counts, though its time 
   await nextTurn(); // it is sent
   Atomics.wait(counts, 1, 0); // it is answered
   const connections = counts[0]; // on a busy machine, the client has dialled both names
-  standStill(TIMEOUT_MS + 100);
+  stallEventLoop(TIMEOUT_MS + 100);
   assert.equal((await write).header?.revision, 2n);
   await client.get("k");
   assert.equal(counts[0], connections);
@@ -47,6 +47,6 @@ test("a program that computes for longer than its client looks for a member stil
   await using client = new Client({ endpoints: [`127.0.0.1:${member.port}`], dialTimeoutMs: 2000 });
   const read = client.get("k");
   await nextTurn();
-  standStill(2500);
+  stallEventLoop(2500);
   assert.equal((await read).count, 0);
 });

@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { status } from "@grpc/grpc-js";
 import { Client, CompactedError, RpcError, type Watcher } from "../../src/client/index.ts";
-import { tellsTrueProgress } from "../../src/client/watch/progress.ts";
+import { hasReliableProgress } from "../../src/client/watch/progress.ts";
 import { watchMessages } from "../../src/client/watch/watch-messages.ts";
 import { serveMember } from "../api/memory-member.ts";
 import { Cable } from "./cable.ts";
@@ -180,8 +180,8 @@ test("a watch of keys that rest asks how far it has come, and outlives a compact
 
 test("only members that never tell progress ahead of events are asked for it", () => {
   const trusted = ["3.4.25", "3.4.31", "3.5.8", "3.5.21", "3.6.0", "4.0.0"];
-  assert.deepEqual(trusted.filter(tellsTrueProgress), trusted);
-  assert.deepEqual(["3.3.99", "3.4.23", "3.5.7", "", "unknown"].filter(tellsTrueProgress), []);
+  assert.deepEqual(trusted.filter(hasReliableProgress), trusted);
+  assert.deepEqual(["3.3.99", "3.4.23", "3.5.7", "", "unknown"].filter(hasReliableProgress), []);
 });
 
 test("a message without events says how far the watch has come", async () => {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
-import { tellsTrueProgress } from "../../src/client/watch/progress.ts";
+import { hasReliableProgress } from "../../src/client/watch/progress.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { collect } from "../support/collect.ts";
 import { etcdVersion, skipWithout } from "../support/programs.ts";
@@ -29,7 +29,7 @@ test("the history of a key in etcd ends, or is refused", { skip: skipWithout("et
     const read = async (): Promise<void> => {
       for await (const { events } of ann.history("a")) changes.push(...events.map(({ type }) => type));
     };
-    if (tellsTrueProgress(etcdVersion())) {
+    if (hasReliableProgress(etcdVersion())) {
       await read();
       assert.deepEqual(changes, ["put", "delete"]);
     } else {

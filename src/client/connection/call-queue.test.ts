@@ -8,7 +8,7 @@ test("each free stream wakes one call: urgent ones first, the others in order, a
   const woken: string[] = [];
   for (const name of ["first", "gone", "second", "urgent", "third"]) {
     const place = queue.enter({ isUrgent: name === "urgent" });
-    void place.turn.then(() => woken.push(name));
+    void place.admitted.then(() => woken.push(name));
     if (name === "gone") place.leave();
   }
   queue.admit(3);

@@ -2,9 +2,9 @@
 import type { UnreachableError } from "../errors.ts";
 
 /** A call's place in the queue. */
-export interface Place {
+export interface QueuedCall {
   /** Resolves when a stream is free, or with the reason why no member was found. Another call may take the stream first. */
-  readonly turn: Promise<UnreachableError | undefined>;
+  readonly admitted: Promise<UnreachableError | undefined>;
   leave(): void;
 }
 
@@ -19,11 +19,11 @@ export class CallQueue {
     return this.#urgent.size + this.#others.size === 0;
   }
 
-  enter({ isUrgent }: { readonly isUrgent: boolean }): Place {
+  enter({ isUrgent }: { readonly isUrgent: boolean }): QueuedCall {
     const calls = isUrgent ? this.#urgent : this.#others;
     const { promise, resolve } = Promise.withResolvers<UnreachableError | undefined>();
     calls.add(resolve);
-    return { turn: promise, leave: () => void calls.delete(resolve) };
+    return { admitted: promise, leave: () => void calls.delete(resolve) };
   }
 
   /** Wakes one call for each free stream. */

@@ -17,13 +17,13 @@ import { EndpointError, endpointOf } from "../endpoint.ts";
 import { rpcErrorOf } from "../errors.ts";
 import { CallStream } from "../grpc/call-stream.ts";
 import type { Channel } from "../grpc/channel.ts";
-import type { Outcome } from "../grpc/unary-call.ts";
+import type { CallOutcome } from "../grpc/unary-call.ts";
 import { performance } from "../real-time.ts";
 import { TlsConnector } from "../tls/tls-connector.ts";
 import type { TlsOptions } from "../tls/tls-options.ts";
-import { isSameAddress, type Link } from "./dial.ts";
-import { type Farewell, PickFirst } from "./pick-first.ts";
-import { openStream, type Request, send } from "./request.ts";
+import { isSameAddress, type MemberLink } from "./dial.ts";
+import { type CleanupRequest, PickFirst } from "./pick-first.ts";
+import { openStream, type Request, sendWithRetries } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
 import { type Credentials, SignIn } from "./sign-in.ts";
 
@@ -68,7 +68,7 @@ interface StreamOptions extends Omit<CallOptions, "kind"> {
 }
 
 /** The part of a link that a program passes back. Programs' types must not depend on the rest of a channel. */
-interface StreamLink extends Omit<Link, "channel"> {
+interface StreamLink extends Omit<MemberLink, "channel"> {
   readonly channel: { readonly canOpen: boolean; call(...args: Parameters<Channel["call"]>): void };
 }
 
@@ -90,7 +90,7 @@ export class Connection {
   readonly lateAfterMs: number;
   readonly #signIn: SignIn | undefined;
   readonly #end = new AbortController();
-  readonly #farewells = new Set<Farewell>();
+  readonly #cleanups = new Set<CleanupRequest>();
   readonly #versions = new WeakMap<StreamLink["channel"], Promise<string | undefined>>();
 
   /** Throws EndpointError for an endpoint that cannot be one, TlsOptionsError for certificates that cannot be used. Connects with the first call. */
@@ -126,18 +126,18 @@ export class Connection {
   /** Ends all calls under way: writes that were sent reject with IndeterminateError, everything else with "cancelled". */
   close(): void {
     this.#end.abort();
-    this.#members.close([...this.#farewells]);
+    this.#members.close([...this.#cleanups]);
     this.#bypass.close([]);
   }
 
   /**
-   * Has `close()` send a request, for what would otherwise stay behind and block others: the place of somebody who does not wait any longer.
+   * Has `close()` sendWithRetries a request, for what would otherwise stay behind and block others: the place of somebody who does not wait any longer.
    * Gives what takes that back.
    */
   atClose<I extends DescMessage>(method: DescMethodUnary<I, DescMessage>, request: MessageInitShape<I>): () => void {
-    const farewell = { path: pathOf(method), message: toBinary(method.input, create(method.input, request)) };
-    this.#farewells.add(farewell);
-    return () => void this.#farewells.delete(farewell);
+    const cleanup = { path: pathOf(method), message: toBinary(method.input, create(method.input, request)) };
+    this.#cleanups.add(cleanup);
+    return () => void this.#cleanups.delete(cleanup);
   }
 
   /**
@@ -162,9 +162,9 @@ export class Connection {
     options: CallOptions & { readonly key?: Uint8Array | undefined },
   ): Promise<Uint8Array> {
     const call = (metadata: CallOptions["metadata"]) =>
-      send(this.#members, this.#requestOf(path, message, { ...options, metadata }));
+      sendWithRetries(this.#members, this.#requestOf(path, message, { ...options, metadata }));
     try {
-      return await (this.#signIn?.signed(options, call) ?? call(options.metadata));
+      return await (this.#signIn?.withToken(options, call) ?? call(options.metadata));
     } catch (error) {
       if (error instanceof RpcError) error.call = nameOf(path, options.key);
       throw error;
@@ -184,7 +184,7 @@ export class Connection {
       readonly owesAnswer?: boolean | undefined;
       readonly bypass?: boolean | undefined;
     },
-  ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly endpoint: Link }> {
+  ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly endpoint: MemberLink }> {
     const { stream, link } = await this.#stream(method, options);
     return { stream, endpoint: link };
   }
@@ -218,12 +218,12 @@ export class Connection {
       requireLeader: false,
       metadata,
     });
-    const ask = ({ channel, endpoint }: StreamLink): Promise<Outcome> =>
+    const ask = ({ channel, endpoint }: StreamLink): Promise<CallOutcome> =>
       new Promise((finished) => {
         channel.call(headersOf({ ...request, endpoint }), request.message, { isMovable: true, finished });
       });
     // Watchers may take all streams of their connection, and keep it open after a GOAWAY. Another connection to that address answers for it.
-    const askOther = (other: Link) => (isSameAddress(other, link) ? ask(other) : undefined);
+    const askOther = (other: MemberLink) => (isSameAddress(other, link) ? ask(other) : undefined);
     const outcome = await (link.channel.canOpen ? ask(link) : openStream(this.#members, request, askOther));
     if (outcome === undefined) return undefined;
     if (outcome instanceof Uint8Array) return fromBinary(status.output, outcome).version;
@@ -241,7 +241,7 @@ export class Connection {
   async #stream<I extends DescMessage, O extends DescMessage>(
     method: DescMethodBiDiStreaming<I, O> | DescMethodServerStreaming<I, O>,
     { owesAnswer = false, bypass = false, ...options }: StreamOptions,
-  ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly link: Link }> {
+  ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly link: MemberLink }> {
     const metadata = (await this.#signIn?.metadata(options)) ?? options.metadata;
     const request = this.#requestOf(pathOf(method), new Uint8Array(0), { ...options, metadata, kind: "read" });
     const codec = {
@@ -259,7 +259,7 @@ export class Connection {
     const { authenticate } = Auth.method;
     const message = toBinary(authenticate.input, create(authenticate.input, { name, password }));
     const request = this.#requestOf(pathOf(authenticate), message, { kind: "read" });
-    return fromBinary(authenticate.output, await send(this.#members, request)).token;
+    return fromBinary(authenticate.output, await sendWithRetries(this.#members, request)).token;
   }
 
   #requestOf(path: string, message: Uint8Array, options: CallOptions): Request {

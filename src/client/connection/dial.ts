@@ -10,7 +10,7 @@ import type { TlsConnector } from "../tls/tls-connector.ts";
 import { firstOf } from "./first-of.ts";
 
 /** A connection over which its server has introduced itself. A hung process still accepts connections, and sends nothing on them. */
-export interface Link {
+export interface MemberLink {
   readonly channel: Channel;
   readonly endpoint: Endpoint;
   /** The one of the endpoint's addresses that is connected. */
@@ -36,7 +36,7 @@ export interface DialOptions extends LivenessOptions {
  * The first connection on which a server speaks HTTP/2; earlier endpoints are tried first. Names are looked up at each call. Rejects with
  * an AggregateError: one error for each endpoint, in their order.
  */
-export function dial(endpoints: readonly Endpoint[], options: DialOptions): Promise<Link> {
+export function dial(endpoints: readonly Endpoint[], options: DialOptions): Promise<MemberLink> {
   const { staggerMs, lastAddresses } = options;
   const tries = endpoints.map((endpoint) => async (signal: AbortSignal) => {
     const addresses = [...(await RESOLVER.addressesOf(endpoint.host, signal))];
@@ -53,7 +53,7 @@ export function dial(endpoints: readonly Endpoint[], options: DialOptions): Prom
   return firstOf(tries, { delayMs: staggerMs, signal: options.signal });
 }
 
-type Target = Pick<Link, "endpoint" | "address">;
+type Target = Pick<MemberLink, "endpoint" | "address">;
 
 /** Whether two connections were made to the same server, or the same balancer. */
 export function isSameAddress(one: Target, other: Target): boolean {

@@ -7,8 +7,8 @@ import type { LivenessOptions } from "../grpc/liveness.ts";
 import { performance } from "../real-time.ts";
 import type { TlsConnector } from "../tls/tls-connector.ts";
 import { expectAnswer, within } from "../within.ts";
-import { CallQueue, type Place } from "./call-queue.ts";
-import { dial, isSameAddress, type Link } from "./dial.ts";
+import { CallQueue, type QueuedCall } from "./call-queue.ts";
+import { dial, isSameAddress, type MemberLink } from "./dial.ts";
 import { headersOf } from "./request-headers.ts";
 
 export interface PickFirstOptions extends LivenessOptions {
@@ -28,7 +28,7 @@ const NOT_IN_TIME = "no connection in time";
 const NO_STREAMS = "the server accepts no calls on a new connection";
 
 /** A request to be sent without waiting for its answer. */
-export interface Farewell {
+export interface CleanupRequest {
   /** "/package.Service/Method". */
   readonly path: string;
   readonly message: Uint8Array;
@@ -42,7 +42,7 @@ export class PickFirst {
   /** Addresses that were left, the latest last: an endpoint may have several. */
   #leftAddresses: readonly string[] = [];
   /** Connections to the member in use. One suffices until its server allows no more streams on it. */
-  #links: readonly Link[] = [];
+  #links: readonly MemberLink[] = [];
   /** Connections that were left, on which calls may still be under way. */
   #left: readonly Channel[] = [];
   readonly #queue = new CallQueue();
@@ -57,7 +57,7 @@ export class PickFirst {
   }
 
   /** A connection on which a call can be made now. */
-  get link(): Link | undefined {
+  get link(): MemberLink | undefined {
     return this.#links.find(({ channel }) => channel.canOpen);
   }
 
@@ -67,10 +67,10 @@ export class PickFirst {
   }
 
   /** Queues a call that found no `link`. Connections are added while calls are queued. */
-  enqueue(call: { readonly isUrgent: boolean }): Place {
-    const place = this.#queue.enter(call);
+  enqueue(call: { readonly isUrgent: boolean }): QueuedCall {
+    const queued = this.#queue.enter(call);
     if (!this.#isSearching) void this.#search();
-    return place;
+    return queued;
   }
 
   /**
@@ -90,9 +90,9 @@ export class PickFirst {
     return new UnreachableError(this.#endpoints.map(({ text }) => [text, NOT_IN_TIME]));
   }
 
-  /** Ends all calls; `farewells` are still sent, if a member is in use. */
-  close(farewells: readonly Farewell[]): void {
-    let unsent = farewells;
+  /** Ends all calls; `cleanups` are still sent, if a member is in use. */
+  close(cleanups: readonly CleanupRequest[]): void {
+    let unsent = cleanups;
     for (const { channel, endpoint } of this.#links) {
       const headersFor = (path: string) => headersOf({ path, endpoint, requireLeader: false });
       const sent = channel.finish(unsent.map(({ path, message }) => ({ headers: headersFor(path), message })));
@@ -126,7 +126,7 @@ export class PickFirst {
     await within(undefined, { timeMs: performance.now() + REDIAL_PAUSE_MS, signals: [this.#end.signal] });
   }
 
-  async #dial(): Promise<Link | UnreachableError> {
+  async #dial(): Promise<MemberLink | UnreachableError> {
     const endpoints = this.#endpoints;
     this.#options.tls?.refresh();
     using end = new LinkedAbort([this.#end.signal]);
@@ -150,7 +150,7 @@ export class PickFirst {
     }
   }
 
-  #use(link: Link): void {
+  #use(link: MemberLink): void {
     this.#connectedMs = performance.now();
     this.#drop(({ channel }) => !channel.isUsable);
     this.#links = [...this.#links, link];
@@ -166,17 +166,17 @@ export class PickFirst {
     else this.#drop((one) => one === link);
   }
 
-  #dropAllLike(link: Link): void {
+  #dropAllLike(link: MemberLink): void {
     this.#drop((other) => isSameAddress(other, link));
   }
 
   /** Its address is tried last from now on. */
-  #demote({ endpoint, address }: Link): void {
+  #demote({ endpoint, address }: MemberLink): void {
     this.#endpoints = [...this.#endpoints.filter((one) => one !== endpoint), endpoint];
     this.#leftAddresses = [...this.#leftAddresses.filter((one) => one !== address), address];
   }
 
-  #drop(isDropped: (link: Link) => boolean): void {
+  #drop(isDropped: (link: MemberLink) => boolean): void {
     const dropped = this.#links.filter(isDropped);
     for (const link of dropped) {
       this.#demote(link);

@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Outcome } from "../grpc/unary-call.ts";
+import type { CallOutcome } from "../grpc/unary-call.ts";
 import type { PickFirst } from "./pick-first.ts";
-import { send } from "./request.ts";
+import { sendWithRetries } from "./request.ts";
 
 test("when a pause uses up the time, the error is that of the last try, and no further one is sent", async (t) => {
   let nowMs = 0;
   t.mock.method(performance, "now", () => nowMs);
   let tries = 0;
-  const call = (_headers: unknown, _message: unknown, { finished }: { finished: (outcome: Outcome) => void }) => {
+  const call = (_headers: unknown, _message: unknown, { finished }: { finished: (outcome: CallOutcome) => void }) => {
     const details = ++tries <= 2 ? "the proxy answered 502" : "context deadline exceeded";
     nowMs += 495; // the second try leaves 10 ms, less than the pause after it
     queueMicrotask(() => finished({ type: "status", code: 14, details }));
   };
   const link = { channel: { call }, endpoint: { authority: "127.0.0.1:1" }, isOnlyOne: true };
-  const sent = send({ link } as unknown as PickFirst, {
+  const sent = sendWithRetries({ link } as unknown as PickFirst, {
     path: "/etcdserverpb.KV/Range",
     message: new Uint8Array(0),
     kind: "read",

@@ -2,12 +2,12 @@
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import { IndeterminateError, leavesMember, meaningOf, rpcErrorOf, type UnreachableError } from "../errors.ts";
-import type { Failure } from "../grpc/outcome.ts";
-import { PATIENCE_MS } from "../grpc/unanswered-calls.ts";
-import type { Outcome } from "../grpc/unary-call.ts";
+import type { CallFailure } from "../grpc/outcome.ts";
+import { UNANSWERED_MS_MAX } from "../grpc/unanswered-calls.ts";
+import type { CallOutcome } from "../grpc/unary-call.ts";
 import { performance } from "../real-time.ts";
 import { expectAnswer, TIMER_MS_MAX, within } from "../within.ts";
-import type { Link } from "./dial.ts";
+import type { MemberLink } from "./dial.ts";
 import type { PickFirst } from "./pick-first.ts";
 import { headersOf } from "./request-headers.ts";
 
@@ -32,26 +32,26 @@ export interface Request {
 /** A pause before the third try and each further one; doubled each time. */
 const PAUSE_MS = { first: 20, last: 500 };
 /** A timer that comes so late says that the program stood still. */
-const STANDSTILL_MS = 100;
+const STALL_MS = 100;
 /** What etcd's clients say. */
-const LATE: Outcome = { type: "status", code: 4, details: "context deadline exceeded" };
+const TIMED_OUT: CallOutcome = { type: "status", code: 4, details: "context deadline exceeded" };
 const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
-const GIVEN_UP: Outcome = { type: "lost", reason: "the program gave up waiting for the answer" };
+const CANCELLED: CallOutcome = { type: "lost", reason: "the program gave up waiting for the answer" };
 
 /** The answer's bytes. Rejects as `Connection.unary` does. */
-export async function send(members: PickFirst, request: Request): Promise<Uint8Array> {
+export async function sendWithRetries(members: PickFirst, request: Request): Promise<Uint8Array> {
   const { kind, deadlineMs } = request;
   let { dialDeadlineMs } = request;
   /** An earlier try of an idempotent write may have been carried out: no later one can say that nothing was. */
-  let doubt: IndeterminateError | undefined;
+  let indeterminate: IndeterminateError | undefined;
   /** What a member said that did nothing: a better reason than that no other one could be reached afterwards. */
   let refusal: RpcError | undefined;
   for (let tries = 1; ; tries++) {
-    throwIfOver(request, doubt);
+    throwIfCancelled(request, indeterminate);
     let link = linkFor(members, request);
     while (link === undefined) {
-      await waitForLink(members, { ...request, dialDeadlineMs }, { doubt, refusal });
-      throwIfOver(request, doubt);
+      await waitForLink(members, { ...request, dialDeadlineMs }, { indeterminate, refusal });
+      throwIfCancelled(request, indeterminate);
       link = linkFor(members, request);
     }
     const sentMs = performance.now();
@@ -60,27 +60,27 @@ export async function send(members: PickFirst, request: Request): Promise<Uint8A
     const nowMs = performance.now();
     if (showsBadMember(link, outcome, { sentMs, endedMs: nowMs })) members.leave(link);
     const meaning = isBusySignIn(request, outcome) ? "not-now" : meaningOf(outcome, link);
-    if (meaning === "refused") throw Object.assign(rpcErrorOf(outcome), doubt && { cause: doubt });
+    if (meaning === "refused") throw Object.assign(rpcErrorOf(outcome), indeterminate && { cause: indeterminate });
 
     const error = cancellation(request) ?? rpcErrorOf(outcome);
     if (meaning === "not-now") refusal = error;
-    if (meaning === "unknown" && kind !== "read") doubt = new IndeterminateError(error.code, error.message);
+    if (meaning === "unknown" && kind !== "read") indeterminate = new IndeterminateError(error.code, error.message);
     const isFinal = (meaning === "unknown" && kind === "write") || nowMs >= deadlineMs || error.code === "cancelled";
-    if (isFinal) throw doubt ?? error;
+    if (isFinal) throw indeterminate ?? error;
     dialDeadlineMs = deadlineMs; // the cluster is there: patience is worth it
     // A proxy that limits the calls per connection refuses the surplus with each GOAWAY. Longer pauses would only leave it idle.
     if (meaning === "unsent") tries = Math.min(tries, 2);
     await pause(tries, request);
     // A try without time could only report a timeout, which would hide this cause.
     if (Math.max(nowMs + pauseMs(tries), performance.now()) >= deadlineMs)
-      throw doubt ?? cancellation(request) ?? error;
+      throw indeterminate ?? cancellation(request) ?? error;
   }
 }
 
 /** Opens a stream at the member in use. `open` runs in the turn in which the connection has a free stream. */
-export async function openStream<T>(members: PickFirst, request: Request, open: (link: Link) => T): Promise<T> {
+export async function openStream<T>(members: PickFirst, request: Request, open: (link: MemberLink) => T): Promise<T> {
   for (;;) {
-    throwIfOver(request, undefined);
+    throwIfCancelled(request, undefined);
     const link = linkFor(members, request);
     if (link !== undefined) return open(link);
     await waitForLink(members, request, {});
@@ -89,27 +89,27 @@ export async function openStream<T>(members: PickFirst, request: Request, open: 
 
 /** Whether a failed try is reason to take another member. */
 function showsBadMember(
-  { channel }: Link,
-  failure: Failure,
+  { channel }: MemberLink,
+  failure: CallFailure,
   times: { readonly sentMs: number; readonly endedMs: number },
 ): boolean {
-  if (failure !== LATE && failure !== GIVEN_UP) return leavesMember(failure);
-  return channel.unanswered.add(times) || (failure === LATE && times.endedMs - times.sentMs >= PATIENCE_MS);
+  if (failure !== TIMED_OUT && failure !== CANCELLED) return leavesMember(failure);
+  return channel.unanswered.add(times) || (failure === TIMED_OUT && times.endedMs - times.sentMs >= UNANSWERED_MS_MAX);
 }
 
 /** A member whose queue of sign-ins is full has room again when a burst has passed. */
-function isBusySignIn({ path }: Request, failure: Failure): boolean {
+function isBusySignIn({ path }: Request, failure: CallFailure): boolean {
   return path === AUTHENTICATE && failure.type === "status" && failure.details === "etcdserver: too many requests";
 }
 
 /** What is known from earlier tries of a request. */
-interface Past {
-  readonly doubt?: IndeterminateError | undefined;
+interface EarlierAttempts {
+  readonly indeterminate?: IndeterminateError | undefined;
   readonly refusal?: RpcError | undefined;
 }
 
 /** The connection for a request, valid until the next `await`: other calls may then take its last stream. A write can't be retried, so it takes no risk. */
-function linkFor({ link }: PickFirst, { kind }: Request): Link | undefined {
+function linkFor({ link }: PickFirst, { kind }: Request): MemberLink | undefined {
   return kind === "write" && link?.channel.needsProof === true ? undefined : link;
 }
 
@@ -117,53 +117,57 @@ function linkFor({ link }: PickFirst, { kind }: Request): Link | undefined {
  * Waits until `linkFor` has a connection. Rejects when the time for that is over: with what is known of the `past`, else with UnreachableError. If the
  * program stood still meanwhile, the time begins again: no member could be heard.
  */
-async function waitForLink(members: PickFirst, request: Request, { doubt, refusal }: Past): Promise<void> {
+async function waitForLink(
+  members: PickFirst,
+  request: Request,
+  { indeterminate, refusal }: EarlierAttempts,
+): Promise<void> {
   const { deadlineMs, isUrgent = false } = request;
   const signals = [request.signal, request.closed];
   const beganMs = performance.now();
-  const patienceMs = request.dialDeadlineMs - beganMs;
+  const dialTimeoutMs = request.dialDeadlineMs - beganMs;
   // The dial timeout is for a cluster that can't be reached, not for one that is busy.
   let timeMs = members.wasReachedSince(beganMs) ? deadlineMs : request.dialDeadlineMs;
   let unreachable: UnreachableError | undefined;
   for (let failures = 0; linkFor(members, request) === undefined; ) {
     const unproved = members.link?.channel;
-    const place = unproved === undefined ? members.enqueue({ isUrgent }) : undefined;
-    const failure = await within(place?.turn ?? unproved?.prove().then(() => undefined), { timeMs, signals });
-    place?.leave();
-    throwIfOver(request, doubt);
+    const queued = unproved === undefined ? members.enqueue({ isUrgent }) : undefined;
+    const failure = await within(queued?.admitted ?? unproved?.prove().then(() => undefined), { timeMs, signals });
+    queued?.leave();
+    throwIfCancelled(request, indeterminate);
     unreachable = failure ?? unreachable; // the last search may not end in time
     const nowMs = performance.now();
     if (members.wasReachedSince(beganMs)) timeMs = deadlineMs;
-    else if (nowMs - timeMs > STANDSTILL_MS) timeMs = Math.min(deadlineMs, nowMs + patienceMs);
-    if (nowMs >= timeMs) throw doubt ?? refusal ?? unreachable ?? members.notInTime();
+    else if (nowMs - timeMs > STALL_MS) timeMs = Math.min(deadlineMs, nowMs + dialTimeoutMs);
+    if (nowMs >= timeMs) throw indeterminate ?? refusal ?? unreachable ?? members.notInTime();
     if (failure !== undefined) await pause(++failures + 1, { ...request, deadlineMs: timeMs }); // a longer one would look like a standstill
-    throwIfOver(request, doubt);
+    throwIfCancelled(request, indeterminate);
   }
 }
 
 /** One try. A request that is not waited for any longer is reset: a member that hangs must not carry it out when it wakes. */
-function attempt({ channel, endpoint, isOnlyOne }: Link, request: Request): Promise<Outcome> {
+function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request): Promise<CallOutcome> {
   const { kind, signal, deadlineMs, message } = request;
   const headers = headersOf({ ...request, endpoint });
   return new Promise((resolve) => {
-    const settle = (outcome: Outcome): void => {
+    const settle = (outcome: CallOutcome): void => {
       stopWaiting?.();
       stopListening?.();
       resolve(outcome);
     };
     const stream = channel.call(headers, message, { isMovable: kind !== "write", finished: settle });
-    const stop = (outcome: Outcome): void => {
+    const stop = (outcome: CallOutcome): void => {
       stream.reset();
       settle(outcome);
     };
-    const stopListening = signal && onAbort(signal, () => stop(GIVEN_UP));
+    const stopListening = signal && onAbort(signal, () => stop(CANCELLED));
     const wait = ({ isRepeatable }: { readonly isRepeatable: boolean }): (() => void) | undefined => {
       const waitMs = timeFor(deadlineMs - performance.now(), { isRepeatable });
       if (waitMs > TIMER_MS_MAX) return undefined;
       return expectAnswer(waitMs, () => {
         // A long answer on a slow link would take as long from another member.
         if (isRepeatable && stream.hasResponse) stopWaiting = wait({ isRepeatable: false });
-        else stop(LATE);
+        else stop(TIMED_OUT);
       });
     };
     let stopWaiting = wait({ isRepeatable: kind !== "write" && !isOnlyOne });
@@ -176,9 +180,9 @@ export function timeFor(leftMs: number, { isRepeatable }: { readonly isRepeatabl
 }
 
 /** Nothing is sent after the end of the client, or of the program's patience. */
-function throwIfOver(request: Request, doubt: IndeterminateError | undefined): void {
+function throwIfCancelled(request: Request, indeterminate: IndeterminateError | undefined): void {
   const error = cancellation(request);
-  if (error !== undefined) throw doubt ?? error;
+  if (error !== undefined) throw indeterminate ?? error;
 }
 
 function cancellation({ closed, signal }: Request): RpcError | undefined {

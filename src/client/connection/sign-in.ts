@@ -11,7 +11,7 @@ export interface Credentials {
 
 type Metadata = Readonly<Record<string, string>> | undefined;
 
-interface Unsigned {
+interface CallContext {
   readonly metadata?: Metadata;
   /** Ends this call's wait for the token. The call then rejects as cancelled, before anything is sent. */
   readonly signal?: AbortSignal | undefined;
@@ -35,19 +35,19 @@ export class SignIn {
   }
 
   /** Makes a call with a token in its metadata. */
-  async signed<Answer>(unsigned: Unsigned, call: (metadata: Metadata) => Promise<Answer>): Promise<Answer> {
+  async withToken<Answer>(context: CallContext, call: (metadata: Metadata) => Promise<Answer>): Promise<Answer> {
     const token = this.#current();
     try {
-      return await call(await withToken(unsigned, token));
+      return await call(await addToken(context, token));
     } catch (error) {
       if (!this.refuses(error, token)) throw error;
-      return call(await this.metadata(unsigned));
+      return call(await this.metadata(context));
     }
   }
 
   /** The metadata with a token, for a stream. */
-  metadata(unsigned: Unsigned): Promise<Metadata> {
-    return withToken(unsigned, this.#current());
+  metadata(context: CallContext): Promise<Metadata> {
+    return addToken(context, this.#current());
   }
 
   /** Whether an error speaks of the token. It is then forgotten, unless somebody else has fetched a new one. */
@@ -67,7 +67,7 @@ export class SignIn {
   }
 }
 
-async function withToken({ metadata, signal }: Unsigned, pending: Promise<string | undefined>): Promise<Metadata> {
+async function addToken({ metadata, signal }: CallContext, pending: Promise<string | undefined>): Promise<Metadata> {
   const token = await (signal ? within(pending, { timeMs: Number.POSITIVE_INFINITY, signals: [signal] }) : pending);
   return token === undefined ? metadata : { ...metadata, token };
 }

@@ -8,7 +8,7 @@ import { clearTimeout, performance, RealDate, setImmediate, setTimeout } from ".
 import { TIMER_MS_MAX } from "../within.ts";
 import { Liveness, type LivenessOptions, type Owed } from "./liveness.ts";
 import { UnansweredCalls } from "./unanswered-calls.ts";
-import { type Outcome, UnaryCall } from "./unary-call.ts";
+import { type CallOutcome, UnaryCall } from "./unary-call.ts";
 
 export interface ChannelOptions extends LivenessOptions {
   /** The server has introduced itself: calls can be made. */
@@ -44,7 +44,7 @@ const PROOF_LASTS_MS = 5000;
 /** The proof ends earlier when nothing arrives for so long: a short freeze is enough to miss the end of a connection. */
 const QUIET_MS_MAX = 1000;
 /** How long a connection that is to be closed may take for the answers to its last requests, and for what is still to be written. */
-const FAREWELL_MS = 500;
+const CLOSE_TIMEOUT_MS = 500;
 
 export class Channel {
   /** Called when a stream has ended, and another can be opened in its place. */
@@ -144,7 +144,7 @@ export class Channel {
   call(
     headers: Uint8Array,
     message: Uint8Array,
-    { isMovable, finished }: { readonly isMovable: boolean; readonly finished: (outcome: Outcome) => void },
+    { isMovable, finished }: { readonly isMovable: boolean; readonly finished: (outcome: CallOutcome) => void },
   ): ClientStream {
     const stream = this.#open(headers, new UnaryCall(finished), isMovable ? "movable call" : "call");
     stream.sendData(prefixOf(message));
@@ -175,7 +175,7 @@ export class Channel {
   }
 
   /**
-   * Ends all calls as lost, sends last requests, and closes the connection when they are answered, or after FAREWELL_MS. Returns the number
+   * Ends all calls as lost, sends last requests, and closes the connection when they are answered, or after CLOSE_TIMEOUT_MS. Returns the number
    * of requests that the server's limit of streams allowed.
    */
   finish(requests: readonly LastRequest[]): number {
@@ -206,7 +206,7 @@ export class Channel {
 
   #destroyLate(): void {
     if (this.#socket.destroyed) return;
-    const late = setTimeout(() => this.destroy(), FAREWELL_MS);
+    const late = setTimeout(() => this.destroy(), CLOSE_TIMEOUT_MS);
     this.#socket.once("close", () => clearTimeout(late));
   }
 

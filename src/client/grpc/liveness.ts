@@ -21,7 +21,7 @@ export interface LivenessOptions {
   readonly silentAfterMs: number;
 }
 
-export interface Judgement {
+export interface LivenessVerdict {
   readonly verdict: "fine" | "ping" | "silent";
   /** When to ask again. Infinity: after the next `began`. */
   readonly againMs: number;
@@ -32,9 +32,9 @@ const PING_PAUSE_MS = 5000;
 /** A connection with nothing but watches is pinged this often. */
 const WATCH_PING_MS = 6000;
 /** While no call waits for an answer, there is time to be sure: a wrong verdict makes all watchers resume. */
-const WATCH_PATIENCE = 4;
+const WATCH_TIMEOUT_FACTOR = 4;
 const URGENCY: Readonly<Record<Owed, number>> = { nothing: 0, events: 1, start: 2, answers: 3 };
-const AT_REST: Judgement = { verdict: "fine", againMs: Number.POSITIVE_INFINITY };
+const AT_REST: LivenessVerdict = { verdict: "fine", againMs: Number.POSITIVE_INFINITY };
 
 /** One connection's. Times are of one clock, which the caller reads. */
 export class Liveness {
@@ -99,13 +99,13 @@ export class Liveness {
   }
 
   /** `open`: what the server owes to the open streams. */
-  judge(nowMs: number, open: Owed): Judgement {
+  judge(nowMs: number, open: Owed): LivenessVerdict {
     if (URGENCY[open] > URGENCY[this.#debt]) this.#debt = open;
     if (this.#debt === "nothing") return AT_REST;
     const { silentAfterMs } = this.#options;
     if (this.#suspectedMs !== undefined) {
-      const patienceMs = this.#debt === "answers" ? silentAfterMs : silentAfterMs * WATCH_PATIENCE;
-      const leftMs = this.#suspectedMs + patienceMs - nowMs;
+      const timeoutMs = this.#debt === "answers" ? silentAfterMs : silentAfterMs * WATCH_TIMEOUT_FACTOR;
+      const leftMs = this.#suspectedMs + timeoutMs - nowMs;
       return leftMs <= 0 ? { verdict: "silent", againMs: 0 } : { verdict: "fine", againMs: leftMs };
     }
     const needsPing = !this.#isPingPending;

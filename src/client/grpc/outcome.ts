@@ -2,7 +2,7 @@
 import type { HeaderField, StreamEnd } from "../../protocol/http2/index.ts";
 
 /** How a call ended other than with an answer. */
-export type Failure =
+export type CallFailure =
   /** The server's status; never 0. */
   | { readonly type: "status"; readonly code: number; readonly details: string }
   /** The server has certainly not looked at the request. */
@@ -47,7 +47,7 @@ export class StatusReader {
   }
 
   /** Undefined: the call succeeded. */
-  failure(end: StreamEnd): Failure | undefined {
+  failure(end: StreamEnd): CallFailure | undefined {
     if (this.#code === OK) return undefined;
     if (this.#code !== undefined) return { type: "status", code: this.#code, details: this.#details };
     if (end.type === "refused") return { type: "unsent", reason: "the server refused the stream" };

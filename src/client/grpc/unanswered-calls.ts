@@ -1,7 +1,7 @@
 // Detects a server that answers pings but no calls, such as a proxy in front of a hung member, when each call is too short to show it.
 
 /** A server that leaves calls unanswered for so long is left, though it may answer pings. */
-export const PATIENCE_MS = 500;
+export const UNANSWERED_MS_MAX = 500;
 
 /** The calls on one connection that were cancelled or timed out since its last answer. */
 export class UnansweredCalls {
@@ -16,12 +16,12 @@ export class UnansweredCalls {
     this.#firstEndedMs = Number.POSITIVE_INFINITY;
   }
 
-  /** Counts a call. True: calls have waited for PATIENCE_MS, one after another. A single call may be slow for reasons of its own. */
+  /** Counts a call. True: calls have waited for UNANSWERED_MS_MAX, one after another. A single call may be slow for reasons of its own. */
   add({ sentMs, endedMs }: { readonly sentMs: number; readonly endedMs: number }): boolean {
     this.#waitedMs += endedMs - Math.max(sentMs, this.#countedUntilMs);
     this.#countedUntilMs = endedMs;
     const followsAnother = sentMs >= this.#firstEndedMs;
     this.#firstEndedMs = Math.min(this.#firstEndedMs, endedMs);
-    return followsAnother && this.#waitedMs >= PATIENCE_MS;
+    return followsAnother && this.#waitedMs >= UNANSWERED_MS_MAX;
   }
 }

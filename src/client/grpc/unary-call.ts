@@ -6,20 +6,20 @@ import {
   type ResponseListener,
   type StreamEnd,
 } from "../../protocol/http2/index.ts";
-import { type Failure, StatusReader } from "./outcome.ts";
+import { type CallFailure, StatusReader } from "./outcome.ts";
 
 /** The answer's bytes, or why there is none. */
-export type Outcome = Uint8Array | Failure;
+export type CallOutcome = Uint8Array | CallFailure;
 
 /** Collects the answer; `finished` is called once. */
 export class UnaryCall implements ResponseListener {
-  readonly #finished: (outcome: Outcome) => void;
+  readonly #finished: (outcome: CallOutcome) => void;
   readonly #status = new StatusReader();
   #message: Uint8Array | undefined;
   #reader: MessageReader | undefined;
   #isUnreadable = false;
 
-  constructor(finished: (outcome: Outcome) => void) {
+  constructor(finished: (outcome: CallOutcome) => void) {
     this.#finished = finished;
   }
 

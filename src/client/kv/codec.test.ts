@@ -13,10 +13,10 @@ import {
   TxnResponseSchema,
 } from "../../protocol/etcd/proto/index.ts";
 import { decodeDelete, decodePut, decodeRange, decodeTxn } from "./decode.ts";
-import { encodePut, encodeRange, encodeTxn } from "./encode.ts";
-import { headerOf, KeyValue } from "./key-value.ts";
-import { putRequest, rangeRequest } from "./options.ts";
-import { compare, op, txnRequest } from "./txn.ts";
+import { encodePutRequest, encodeRangeRequest, encodeTxnRequest } from "./encode.ts";
+import { KeyValue, toHeader } from "./key-value.ts";
+import { toPutRequest, toRangeRequest } from "./options.ts";
+import { compare, op, toTxnRequest } from "./txn.ts";
 
 /** Asserts that the library reads `bytes` as the message that `init` stands for. */
 function assertSame<S extends DescMessage>(schema: S, bytes: Uint8Array, init: MessageInitShape<S>): void {
@@ -30,17 +30,23 @@ const long = "k".repeat(300);
 
 test("requests are written as the library writes them, whatever is left out", () => {
   const puts = [
-    putRequest("", "", {}),
-    putRequest(long, "v", { lease: 2n ** 62n + 5n, prevKv: true, ignoreLease: true }),
+    toPutRequest("", "", {}),
+    toPutRequest(long, "v", { lease: 2n ** 62n + 5n, prevKv: true, ignoreLease: true }),
   ];
-  for (const put of puts) assertSame(PutRequestSchema, encodePut(put), put);
+  for (const put of puts) assertSame(PutRequestSchema, encodePutRequest(put), put);
   const ranges = [
-    rangeRequest("k", {}),
-    rangeRequest(long, { prefix: true, limit: 2 ** 40, revision: 7, sortBy: "value", order: "descend" }),
-    rangeRequest("", { fromKey: true, serializable: true, keysOnly: true, minModRevision: 1, maxCreateRevision: 300 }),
+    toRangeRequest("k", {}),
+    toRangeRequest(long, { prefix: true, limit: 2 ** 40, revision: 7, sortBy: "value", order: "descend" }),
+    toRangeRequest("", {
+      fromKey: true,
+      serializable: true,
+      keysOnly: true,
+      minModRevision: 1,
+      maxCreateRevision: 300,
+    }),
   ];
-  for (const range of ranges) assertSame(RangeRequestSchema, encodeRange(range), range);
-  const txn = txnRequest({
+  for (const range of ranges) assertSame(RangeRequestSchema, encodeRangeRequest(range), range);
+  const txn = toTxnRequest({
     when: [
       compare.version("a", "=", 0),
       compare.value("b", "!=", ""),
@@ -50,7 +56,7 @@ test("requests are written as the library writes them, whatever is left out", ()
     do: [op.put(long, "v"), op.txn({ do: [op.get("k")], otherwise: [op.delete("k", { prevKv: true })] })],
     otherwise: [op.get("", { prefix: true })],
   });
-  assertSame(TxnRequestSchema, encodeTxn(txn), txn);
+  assertSame(TxnRequestSchema, encodeTxnRequest(txn), txn);
 });
 
 const header = { clusterId: 2n ** 64n - 1n, memberId: 2n ** 63n, revision: 2n ** 52n, raftTerm: 3n };
@@ -67,7 +73,7 @@ test("answers are read as the library reads them", () => {
   const put = create(PutResponseSchema, { header, prevKv: kv });
   const kvs = [create(PutResponseSchema, { prevKv: kv }).prevKv, create(PutResponseSchema, { prevKv: {} }).prevKv];
   const expected = kvs.map((one) => one && new KeyValue(one));
-  const expectedHeader = headerOf(put.header);
+  const expectedHeader = toHeader(put.header);
   for (let round = 0; round < 2; round++) {
     // The second time the ids are known.
     assert.deepEqual(decodePut(toBinary(PutResponseSchema, put)), { header: expectedHeader, prevKv: expected[0] });

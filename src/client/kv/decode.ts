@@ -2,7 +2,7 @@
 
 import { AssertionError, MessageReader } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
-import { AnswerHeader, type Header, KeyValue } from "./key-value.ts";
+import { type Header, KeyValue, ResultHeader } from "./key-value.ts";
 import type { DeleteResult, GetResult, OperationResult, PutResult, TxnResult } from "./results.ts";
 
 /** Reads an answer that came over the network: what is odd in it is an error of the call. */
@@ -120,7 +120,7 @@ function readHeader(bytes: Uint8Array): Header {
     else if (field === 4) header.raftTerm = reader.number();
     else reader.skip();
   }
-  return new AnswerHeader(header);
+  return new ResultHeader(header);
 }
 
 function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
@@ -130,4 +130,4 @@ function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
 }
 
 const NO_BYTES = new Uint8Array(0);
-const NO_HEADER = new AnswerHeader({ clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 });
+const NO_HEADER = new ResultHeader({ clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 });

@@ -19,7 +19,7 @@ function writerFor(...strings: readonly (Uint8Array | undefined)[]): MessageWrit
   return new MessageWriter(Buffer.allocUnsafe(bytes));
 }
 
-export function encodePut(request: MessageInitShape<typeof PutRequestSchema>): Uint8Array {
+export function encodePutRequest(request: MessageInitShape<typeof PutRequestSchema>): Uint8Array {
   const { key = NO_BYTES, value = NO_BYTES } = request;
   const writer = writerFor(key, value);
   writer.bytes(1, key);
@@ -31,7 +31,7 @@ export function encodePut(request: MessageInitShape<typeof PutRequestSchema>): U
   return writer.written();
 }
 
-export function encodeRange(request: MessageInitShape<typeof RangeRequestSchema>): Uint8Array {
+export function encodeRangeRequest(request: MessageInitShape<typeof RangeRequestSchema>): Uint8Array {
   const { key = NO_BYTES, rangeEnd = NO_BYTES } = request;
   const writer = writerFor(key, rangeEnd);
   writer.bytes(1, key);
@@ -50,7 +50,7 @@ export function encodeRange(request: MessageInitShape<typeof RangeRequestSchema>
   return writer.written();
 }
 
-export function encodeDelete(request: MessageInitShape<typeof DeleteRangeRequestSchema>): Uint8Array {
+export function encodeDeleteRequest(request: MessageInitShape<typeof DeleteRangeRequestSchema>): Uint8Array {
   const { key = NO_BYTES, rangeEnd = NO_BYTES } = request;
   const writer = writerFor(key, rangeEnd);
   writer.bytes(1, key);
@@ -59,7 +59,7 @@ export function encodeDelete(request: MessageInitShape<typeof DeleteRangeRequest
   return writer.written();
 }
 
-export function encodeTxn(request: MessageInitShape<typeof TxnRequestSchema>): Uint8Array {
+export function encodeTxnRequest(request: MessageInitShape<typeof TxnRequestSchema>): Uint8Array {
   const parts = [
     ...(request.compare ?? []).map((comparison) => [1, encodeCompare(comparison)] as const),
     ...(request.success ?? []).map((operation) => [2, encodeOperation(operation)] as const),
@@ -74,13 +74,13 @@ export function encodeTxn(request: MessageInitShape<typeof TxnRequestSchema>): U
 function encodeOperation({ request }: MessageInitShape<typeof RequestOpSchema>): Uint8Array {
   switch (request?.case) {
     case "requestRange":
-      return nested(1, encodeRange(request.value));
+      return nested(1, encodeRangeRequest(request.value));
     case "requestPut":
-      return nested(2, encodePut(request.value));
+      return nested(2, encodePutRequest(request.value));
     case "requestDeleteRange":
-      return nested(3, encodeDelete(request.value));
+      return nested(3, encodeDeleteRequest(request.value));
     case "requestTxn":
-      return nested(4, encodeTxn(request.value));
+      return nested(4, encodeTxnRequest(request.value));
     default:
       return NO_BYTES;
   }

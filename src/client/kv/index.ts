@@ -8,7 +8,7 @@ import type {
 } from "../../protocol/etcd/proto/index.ts";
 import type { CallOptions, Connection } from "../connection/connection.ts";
 import { decodeDelete, decodePut, decodeRange, decodeTxn } from "./decode.ts";
-import { encodeDelete, encodePut, encodeRange, encodeTxn } from "./encode.ts";
+import { encodeDeleteRequest, encodePutRequest, encodeRangeRequest, encodeTxnRequest } from "./encode.ts";
 import type { DeleteResult, GetResult, PutResult, TxnResult } from "./results.ts";
 
 type Call = Pick<CallOptions, "signal" | "timeoutMs">;
@@ -19,7 +19,7 @@ export async function put(
   call: Call,
 ): Promise<PutResult> {
   const options = { ...call, kind: "write", key: request.key } as const;
-  return decodePut(await connection.request("/etcdserverpb.KV/Put", encodePut(request), options));
+  return decodePut(await connection.request("/etcdserverpb.KV/Put", encodePutRequest(request), options));
 }
 
 export async function range(
@@ -28,7 +28,7 @@ export async function range(
   call: Call,
 ): Promise<GetResult> {
   const options = { ...call, kind: "read", key: request.key, requireLeader: request.serializable !== true } as const;
-  return decodeRange(await connection.request("/etcdserverpb.KV/Range", encodeRange(request), options));
+  return decodeRange(await connection.request("/etcdserverpb.KV/Range", encodeRangeRequest(request), options));
 }
 
 export async function deleteRange(
@@ -37,7 +37,7 @@ export async function deleteRange(
   call: Call,
 ): Promise<DeleteResult> {
   const options = { ...call, kind: "write", key: request.key } as const;
-  return decodeDelete(await connection.request("/etcdserverpb.KV/DeleteRange", encodeDelete(request), options));
+  return decodeDelete(await connection.request("/etcdserverpb.KV/DeleteRange", encodeDeleteRequest(request), options));
 }
 
 export async function commitTxn(
@@ -45,5 +45,5 @@ export async function commitTxn(
   request: MessageInitShape<typeof TxnRequestSchema>,
   call: Call & Pick<CallOptions, "kind">,
 ): Promise<TxnResult> {
-  return decodeTxn(await connection.request("/etcdserverpb.KV/Txn", encodeTxn(request), call));
+  return decodeTxn(await connection.request("/etcdserverpb.KV/Txn", encodeTxnRequest(request), call));
 }

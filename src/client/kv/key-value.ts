@@ -47,12 +47,12 @@ export class KeyValue {
 
   /** The key as text; bytes that are not UTF-8 become U+FFFD. */
   get keyText(): string {
-    return textOf(this.key);
+    return toText(this.key);
   }
 
   /** The value as text; bytes that are not UTF-8 become U+FFFD. */
   get text(): string {
-    return textOf(this.value);
+    return toText(this.value);
   }
 }
 
@@ -63,7 +63,7 @@ const NO_BYTES = new Uint8Array(0);
 const OPEN_END = Uint8Array.of(0);
 
 /** Throws TypeError for anything else, which JavaScript programs may give: stored, it would be an empty value, or not what was meant. */
-export function bytesOf(bytes: Bytes): Uint8Array {
+export function toBytes(bytes: Bytes): Uint8Array {
   if (typeof bytes === "string") return ENCODER.encode(bytes);
   if (bytes instanceof Uint8Array) return bytes;
   throw new TypeError(`keys and values are strings or Uint8Arrays, not ${kindOf(bytes)}`);
@@ -73,12 +73,12 @@ function kindOf(value: unknown): string {
   return typeof value === "object" && value !== null ? (value.constructor?.name ?? "object") : String(value);
 }
 
-export function textOf(bytes: Uint8Array): string {
+export function toText(bytes: Uint8Array): string {
   return DECODER.decode(bytes);
 }
 
 /** A header that JSON.stringify can write. */
-export class AnswerHeader implements Header {
+export class ResultHeader implements Header {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly revision: number;
@@ -97,8 +97,8 @@ export class AnswerHeader implements Header {
   }
 }
 
-export function headerOf(header: ResponseHeader | undefined): Header {
-  return new AnswerHeader({
+export function toHeader(header: ResponseHeader | undefined): Header {
+  return new ResultHeader({
     clusterId: header?.clusterId ?? 0n,
     memberId: header?.memberId ?? 0n,
     revision: Number(header?.revision ?? 0n),
@@ -126,8 +126,8 @@ export interface KeyRange {
 export function keyRange(key: Bytes, { prefix, fromKey, rangeEnd }: KeySelection): KeyRange {
   const ways = [prefix === true, fromKey === true, rangeEnd !== undefined].filter(Boolean).length;
   if (ways > 1) throw new TypeError("prefix, fromKey and rangeEnd exclude each other");
-  const begin = bytesOf(key);
-  if (rangeEnd !== undefined) return { key: begin, rangeEnd: bytesOf(rangeEnd) };
+  const begin = toBytes(key);
+  if (rangeEnd !== undefined) return { key: begin, rangeEnd: toBytes(rangeEnd) };
   if (prefix !== true && fromKey !== true) return { key: begin, rangeEnd: NO_BYTES };
   if (begin.length === 0) return { key: OPEN_END, rangeEnd: OPEN_END };
   return { key: begin, rangeEnd: prefix === true ? endOfPrefix(begin) : OPEN_END };

@@ -7,7 +7,7 @@ import {
   RangeRequest_SortTarget,
   type RangeRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
-import { type Bytes, bytesOf, type KeySelection, keyRange } from "./key-value.ts";
+import { type Bytes, type KeySelection, keyRange, toBytes } from "./key-value.ts";
 
 export interface PutOptions {
   /** The lease to attach the key to; must exist. Left out: the key has none afterwards. */
@@ -52,10 +52,10 @@ const SORT_TARGETS = {
   value: RangeRequest_SortTarget.VALUE,
 };
 
-export function putRequest(key: Bytes, value: Bytes, options: PutOptions): MessageInitShape<typeof PutRequestSchema> {
+export function toPutRequest(key: Bytes, value: Bytes, options: PutOptions): MessageInitShape<typeof PutRequestSchema> {
   return {
-    key: bytesOf(key),
-    value: bytesOf(value),
+    key: toBytes(key),
+    value: toBytes(value),
     lease: options.lease ?? 0n,
     prevKv: options.prevKv ?? false,
     ignoreValue: options.ignoreValue ?? false,
@@ -63,7 +63,7 @@ export function putRequest(key: Bytes, value: Bytes, options: PutOptions): Messa
   };
 }
 
-export function rangeRequest(key: Bytes, options: GetOptions): MessageInitShape<typeof RangeRequestSchema> {
+export function toRangeRequest(key: Bytes, options: GetOptions): MessageInitShape<typeof RangeRequestSchema> {
   return {
     ...keyRange(key, options),
     limit: BigInt(options.limit ?? 0),
@@ -87,6 +87,6 @@ function sortOrder({ order, sortBy }: GetOptions): RangeRequest_SortOrder {
   return RangeRequest_SortOrder.NONE;
 }
 
-export function deleteRequest(key: Bytes, options: DeleteOptions): MessageInitShape<typeof DeleteRangeRequestSchema> {
+export function toDeleteRequest(key: Bytes, options: DeleteOptions): MessageInitShape<typeof DeleteRangeRequestSchema> {
   return { ...keyRange(key, options), prevKv: options.prevKv ?? false };
 }

@@ -9,14 +9,14 @@ import {
 } from "../../protocol/etcd/proto/index.ts";
 import type { Connection } from "../connection/connection.ts";
 import { commitTxn } from "./index.ts";
-import { type Bytes, bytesOf, type KeySelection, keyRange } from "./key-value.ts";
+import { type Bytes, type KeySelection, keyRange, toBytes } from "./key-value.ts";
 import {
   type DeleteOptions,
-  deleteRequest,
   type GetOptions,
   type PutOptions,
-  putRequest,
-  rangeRequest,
+  toDeleteRequest,
+  toPutRequest,
+  toRangeRequest,
 } from "./options.ts";
 import type { TxnResult } from "./results.ts";
 
@@ -46,7 +46,7 @@ export const compare = {
   modRevision: (key: Bytes, relation: Relation, revision: number, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.MOD, { case: "modRevision", value: BigInt(revision) }),
   value: (key: Bytes, relation: Relation, value: Bytes, keys: KeySelection = {}): Comparison =>
-    comparison(key, keys, relation, Compare_CompareTarget.VALUE, { case: "value", value: bytesOf(value) }),
+    comparison(key, keys, relation, Compare_CompareTarget.VALUE, { case: "value", value: toBytes(value) }),
   lease: (key: Bytes, relation: Relation, lease: bigint, keys: KeySelection = {}): Comparison =>
     comparison(key, keys, relation, Compare_CompareTarget.LEASE, { case: "lease", value: lease }),
 };
@@ -54,16 +54,16 @@ export const compare = {
 /** Operations, carried out in the order given; a get sees what came before it in the same transaction. */
 export const op = {
   put: (key: Bytes, value: Bytes, options: PutOptions = {}): Operation => ({
-    request: { case: "requestPut", value: putRequest(key, value, options) },
+    request: { case: "requestPut", value: toPutRequest(key, value, options) },
   }),
   get: (key: Bytes, options: GetOptions = {}): Operation => ({
-    request: { case: "requestRange", value: rangeRequest(key, options) },
+    request: { case: "requestRange", value: toRangeRequest(key, options) },
   }),
   delete: (key: Bytes, options: DeleteOptions = {}): Operation => ({
-    request: { case: "requestDeleteRange", value: deleteRequest(key, options) },
+    request: { case: "requestDeleteRange", value: toDeleteRequest(key, options) },
   }),
   /** A transaction within the transaction; all conditions are looked at before anything is done. */
-  txn: (txn: TxnParts): Operation => ({ request: { case: "requestTxn", value: txnRequest(txn) } }),
+  txn: (txn: TxnParts): Operation => ({ request: { case: "requestTxn", value: toTxnRequest(txn) } }),
 };
 
 /** If all of `when` hold, `do` is done, else `otherwise`. */
@@ -104,7 +104,7 @@ export class Txn {
 
   /** Sends it. Rejects as the client's other writes do; a transaction of gets only is a read. */
   async commit({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<TxnResult> {
-    const request = txnRequest({ when: this.#when, do: this.#do, otherwise: this.#otherwise });
+    const request = toTxnRequest({ when: this.#when, do: this.#do, otherwise: this.#otherwise });
     return commitTxn(this.#connection, request, { kind: kindOf(request), signal });
   }
 }
@@ -119,7 +119,7 @@ export function kindOf(request: MessageInitShape<typeof TxnRequestSchema>): "rea
   return reads ? "read" : "write";
 }
 
-export function txnRequest({ when, do: then, otherwise }: TxnParts): MessageInitShape<typeof TxnRequestSchema> {
+export function toTxnRequest({ when, do: then, otherwise }: TxnParts): MessageInitShape<typeof TxnRequestSchema> {
   return { compare: [...(when ?? [])], success: [...(then ?? [])], failure: [...(otherwise ?? [])] };
 }
 

@@ -12,7 +12,7 @@ const PAUSE_MS_MAX = 2000;
  * Waits after the `conflicts`-th conflict, so that others can finish: a random time, on average as long as the failed try took, which is doubled with
  * each conflict. Ends early with the signal.
  */
-export async function yieldToOthers(
+export async function backOff(
   connection: Connection,
   { conflicts, beganMs, signal }: { conflicts: number; beganMs: number; signal: AbortSignal | undefined },
 ): Promise<void> {
@@ -24,19 +24,19 @@ export async function yieldToOthers(
 }
 
 /** Changes of the same thing within one client, one after the other: they need not conflict at all. */
-export class Turns {
+export class KeyedMutex {
   /** Never reject. */
   readonly #last = new Map<string, Promise<unknown>>();
 
   /** Waits until the changes before have ended, or until one of the signals is aborted: then `action` has to see to that. */
-  take<T>(name: string, action: () => Promise<T>, signals: readonly (AbortSignal | undefined)[]): Promise<T> {
+  run<T>(name: string, action: () => Promise<T>, signals: readonly (AbortSignal | undefined)[]): Promise<T> {
     const before = this.#last.get(name);
-    const turn =
+    const result =
       before === undefined ? action() : within(before, { timeMs: Number.POSITIVE_INFINITY, signals }).then(action);
-    const last = Promise.allSettled([before, turn]).then(() => {
+    const last = Promise.allSettled([before, result]).then(() => {
       if (this.#last.get(name) === last) this.#last.delete(name);
     });
     this.#last.set(name, last);
-    return turn;
+    return result;
   }
 }

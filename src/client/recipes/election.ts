@@ -3,12 +3,12 @@ import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Connection } from "../connection/connection.ts";
 import { CompactedError, isOutage } from "../errors.ts";
 import { range } from "../kv/index.ts";
-import { type Bytes, type Header, type KeyValue, textOf } from "../kv/key-value.ts";
-import { rangeRequest } from "../kv/options.ts";
+import { type Bytes, type Header, type KeyValue, toText } from "../kv/key-value.ts";
+import { toRangeRequest } from "../kv/options.ts";
 import { compare, op, Txn } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
-import { type Contender, type Place, queuePrefix, type Turn, winTurn } from "./wait-queue.ts";
+import { type Acquisition, acquire, type Contender, type QueueEntry, queuePrefix } from "./wait-queue.ts";
 
 /** The leadership that a campaign has won, until it is resigned or lost. */
 export class Leadership implements AsyncDisposable {
@@ -18,20 +18,20 @@ export class Leadership implements AsyncDisposable {
   readonly header: Header;
   readonly #connection: Connection;
   readonly #lease: KeptLease;
-  readonly #place: Place;
+  readonly #entry: QueueEntry;
 
-  private constructor(connection: Connection, lease: KeptLease, { place, header }: Turn) {
+  private constructor(connection: Connection, lease: KeptLease, { entry, header }: Acquisition) {
     this.#connection = connection;
     this.#lease = lease;
-    this.#place = place;
-    this.key = textOf(place.key);
-    this.revision = place.revision;
+    this.#entry = entry;
+    this.key = toText(entry.key);
+    this.revision = entry.revision;
     this.header = header;
   }
 
   /** Waits to become leader under `lease`, which the leadership owns. */
   static async campaign(connection: Connection, contender: Contender): Promise<Leadership> {
-    return new Leadership(connection, contender.lease, await winTurn(connection, contender));
+    return new Leadership(connection, contender.lease, await acquire(connection, contender));
   }
 
   /** Aborted when the leadership is lost: stop at once, somebody else may lead. */
@@ -41,7 +41,7 @@ export class Leadership implements AsyncDisposable {
 
   /** Changes the value that all see. Rejects with RpcError "failed-precondition" if the leadership is lost. */
   async proclaim(value: Bytes, { signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
-    const { key, revision } = this.#place;
+    const { key, revision } = this.#entry;
     const { succeeded } = await new Txn(this.#connection)
       .when(compare.createRevision(key, "=", revision))
       .do(op.put(key, value, { lease: this.#lease.id }))
@@ -111,7 +111,7 @@ async function leaderNow(
   name: Bytes,
   signal: AbortSignal | undefined,
 ): Promise<{ readonly leader: KeyValue | undefined; readonly header: Header }> {
-  const request = rangeRequest(queuePrefix(name), { prefix: true, limit: 1, sortBy: "create", order: "ascend" });
+  const request = toRangeRequest(queuePrefix(name), { prefix: true, limit: 1, sortBy: "create", order: "ascend" });
   const { kvs, header } = await range(connection, request, { signal });
   return { leader: kvs[0], header };
 }

@@ -2,11 +2,11 @@
 import { hostname } from "node:os";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Connection } from "../connection/connection.ts";
-import { type Bytes, type Header, textOf } from "../kv/key-value.ts";
+import { type Bytes, type Header, toText } from "../kv/key-value.ts";
 import { type Comparison, compare } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
-import { firstInQueue, type Turn, tryTurn, winTurn } from "./wait-queue.ts";
+import { type Acquisition, acquire, firstInQueue, tryAcquire } from "./wait-queue.ts";
 
 export interface LockOptions {
   /** How long the lock outlives its holder; 60 s. */
@@ -42,24 +42,24 @@ export class Lock implements AsyncDisposable {
   readonly #lease: KeptLease;
   readonly #watcher: Watcher;
 
-  private constructor(connection: Connection, lease: KeptLease, { place, header }: Turn) {
+  private constructor(connection: Connection, lease: KeptLease, { entry, header }: Acquisition) {
     this.#lease = lease;
-    this.key = textOf(place.key);
-    this.revision = place.revision;
+    this.key = toText(entry.key);
+    this.revision = entry.revision;
     this.header = header;
-    this.#watcher = new Watcher(connection, place.key, { startRevision: header.revision + 1, without: "puts" });
+    this.#watcher = new Watcher(connection, entry.key, { startRevision: header.revision + 1, without: "puts" });
     this.#loseWithKey().catch(() => undefined); // the lease tells whatever the watch cannot
   }
 
   /** Waits for the lock; it is then held under `lease`, which the lock owns: it is revoked with it. */
   static async acquire(connection: Connection, session: LockSession): Promise<Lock> {
-    return new Lock(connection, session.lease, await winTurn(connection, { ...session, value: ownValue() }));
+    return new Lock(connection, session.lease, await acquire(connection, { ...session, value: ownValue() }));
   }
 
   /** The lock if it is free; else undefined, and the lease is revoked. */
   static async tryAcquire(connection: Connection, session: LockSession): Promise<Lock | undefined> {
-    const turn = await tryTurn(connection, { ...session, value: ownValue() });
-    return turn && new Lock(connection, session.lease, turn);
+    const acquisition = await tryAcquire(connection, { ...session, value: ownValue() });
+    return acquisition && new Lock(connection, session.lease, acquisition);
   }
 
   /** Aborted when the lock is lost: stop at once, somebody else may hold it. */

@@ -3,11 +3,11 @@
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Connection } from "../connection/connection.ts";
 import { commitTxn, range } from "../kv/index.ts";
-import { type Bytes, bytesOf, type KeyValue, textOf } from "../kv/key-value.ts";
-import { rangeRequest } from "../kv/options.ts";
-import { type Comparison, compare, type Operation, op, txnRequest } from "../kv/txn.ts";
+import { type Bytes, type KeyValue, toBytes, toText } from "../kv/key-value.ts";
+import { toRangeRequest } from "../kv/options.ts";
+import { type Comparison, compare, type Operation, op, toTxnRequest } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
-import { yieldToOthers } from "./conflict.ts";
+import { backOff } from "./conflict.ts";
 
 /** What a function given to `client.transaction` works with. */
 export interface Transaction {
@@ -38,7 +38,7 @@ export async function transaction<T>(
     } catch (error) {
       if (!isCompacted(error)) throw error; // its revision is gone: as good as a conflict
     }
-    await yieldToOthers(connection, { conflicts, beganMs, signal });
+    await backOff(connection, { conflicts, beganMs, signal });
   }
 }
 
@@ -61,16 +61,16 @@ class Attempt implements Transaction {
     const name = nameOf(key);
     const written = this.#writes.get(name);
     if (written !== undefined) return written.value;
-    return (await this.#read(name, bytesOf(key)))?.value;
+    return (await this.#read(name, toBytes(key)))?.value;
   }
 
   async getText(key: Bytes): Promise<string | undefined> {
     const value = await this.get(key);
-    return value && textOf(value);
+    return value && toText(value);
   }
 
   put(key: Bytes, value: Bytes, { lease }: { readonly lease?: bigint | undefined } = {}): void {
-    this.#writes.set(nameOf(key), { value: bytesOf(value), operation: op.put(key, value, { lease }) });
+    this.#writes.set(nameOf(key), { value: toBytes(value), operation: op.put(key, value, { lease }) });
   }
 
   delete(key: Bytes): void {
@@ -80,7 +80,7 @@ class Attempt implements Transaction {
   /** False: something that was read has changed. */
   async commit(): Promise<boolean> {
     if (this.#writes.size === 0) return true; // all reads are of one revision
-    const request = txnRequest({
+    const request = toTxnRequest({
       when: this.#unchanged(),
       do: [...this.#writes.values()].map((write) => write.operation),
     });
@@ -91,7 +91,7 @@ class Attempt implements Transaction {
   async #read(name: string, key: Uint8Array): Promise<KeyValue | undefined> {
     const known = this.#reads.get(name);
     if (known !== undefined) return known.kv;
-    const request = rangeRequest(key, { revision: this.#revision });
+    const request = toRangeRequest(key, { revision: this.#revision });
     const { kvs, header } = await range(this.#connection, request, { signal: this.#signal });
     if (this.#revision === 0) this.#revision = header.revision;
     const [kv] = kvs;
@@ -106,7 +106,7 @@ class Attempt implements Transaction {
 
 /** Tells any two keys apart. */
 function nameOf(key: Bytes): string {
-  return Buffer.from(bytesOf(key)).toString("latin1");
+  return Buffer.from(toBytes(key)).toString("latin1");
 }
 
 function isCompacted(error: unknown): boolean {

@@ -1,5 +1,5 @@
 // The recipe behind locks and elections, the one that etcd's clients and its Lock and Election services use: whoever's key under a prefix
-// was created first has the turn. Programs in any language that use it can stand in one queue.
+// was created first has the acquisition. Programs in any language that use it can stand in one queue.
 
 import { assert } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
@@ -7,80 +7,80 @@ import { LinkedAbort } from "../abort.ts";
 import type { Connection } from "../connection/connection.ts";
 import { CompactedError, isOutage } from "../errors.ts";
 import { commitTxn, range } from "../kv/index.ts";
-import { type Bytes, bytesOf, type Header, type KeyValue } from "../kv/key-value.ts";
-import { rangeRequest } from "../kv/options.ts";
-import { compare, op, txnRequest } from "../kv/txn.ts";
+import { type Bytes, type Header, type KeyValue, toBytes } from "../kv/key-value.ts";
+import { toRangeRequest } from "../kv/options.ts";
+import { compare, op, toTxnRequest } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
 
-/** A place in the queue: a key of one's own under the prefix. */
-export interface Place {
+/** A entry in the queue: a key of one's own under the prefix. */
+export interface QueueEntry {
   readonly key: Uint8Array;
-  /** The revision that created the key: grows with each turn, so it can fence off those who had it before. */
+  /** The revision that created the key: grows with each acquisition, so it can fence off those who had it before. */
   readonly revision: number;
   readonly header: Header;
 }
 
 /** `name/`, the prefix of the queue. */
 export function queuePrefix(name: Bytes): Uint8Array {
-  return concatenated(bytesOf(name), bytesOf("/"));
+  return concatenated(toBytes(name), toBytes("/"));
 }
 
 export interface Contender {
   readonly name: Bytes;
-  /** What all see at its place. */
+  /** What all see at its entry. */
   readonly value: Bytes;
-  /** Stands for the place: it is revoked when that is given up. */
+  /** Stands for the entry: it is revoked when that is given up. */
   readonly lease: KeptLease;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A place whose turn it is. */
-export interface Turn {
-  readonly place: Place;
+/** A entry whose acquisition it is. */
+export interface Acquisition {
+  readonly entry: QueueEntry;
   readonly header: Header;
 }
 
-/** Waits for the turn. Rejects as soon as the signal is aborted, with its reason. */
-export async function winTurn(connection: Connection, contender: Contender): Promise<Turn> {
-  const turn = await contend(connection, contender, { isPatient: true });
-  assert(turn !== undefined, "who waits gets a turn, or an error");
-  return turn;
+/** Waits for the acquisition. Rejects as soon as the signal is aborted, with its reason. */
+export async function acquire(connection: Connection, contender: Contender): Promise<Acquisition> {
+  const acquisition = await contend(connection, contender, { waits: true });
+  assert(acquisition !== undefined, "a wait ends with the lock or with an error");
+  return acquisition;
 }
 
-/** The turn, if nobody else has it; else undefined. */
-export function tryTurn(connection: Connection, contender: Contender): Promise<Turn | undefined> {
-  return contend(connection, contender, { isPatient: false });
+/** The acquisition, if nobody else has it; else undefined. */
+export function tryAcquire(connection: Connection, contender: Contender): Promise<Acquisition | undefined> {
+  return contend(connection, contender, { waits: false });
 }
 
 /**
- * Takes a place. If no turn comes of it, the place is given up in the background, or by `client.close()`: left behind, it would block others until the
+ * Takes a entry. If no acquisition comes of it, the entry is given up in the background, or by `client.close()`: left behind, it would block others until the
  * lease ends.
  */
 async function contend(
   connection: Connection,
   { name, value, lease, signal }: Contender,
-  { isPatient }: { readonly isPatient: boolean },
-): Promise<Turn | undefined> {
+  { waits }: { readonly waits: boolean },
+): Promise<Acquisition | undefined> {
   using end = new LinkedAbort([lease.lost, signal]);
   const over = end.signal;
   const keep = lease.revokeAtClose();
-  let turn: Turn | undefined;
+  let acquisition: Acquisition | undefined;
   try {
-    const place = await takePlace(connection, { name, value, lease: lease.id, signal: over });
-    const header = await awaitTurnThroughOutages(connection, { name, place, signal: over, isPatient });
-    if (header !== undefined) turn = { place, header };
-    return turn;
+    const entry = await enqueue(connection, { name, value, lease: lease.id, signal: over });
+    const header = await waitThroughOutages(connection, { name, entry, signal: over, waits });
+    if (header !== undefined) acquisition = { entry, header };
+    return acquisition;
   } catch (error) {
     throw over.aborted ? over.reason : error;
   } finally {
-    if (turn === undefined) lease.revoke().then(keep, () => undefined);
+    if (acquisition === undefined) lease.revoke().then(keep, () => undefined);
     else keep();
   }
 }
 
 /** Puts a key of `lease` into the queue, with `value`, or finds the one that it has there: so it can be repeated. */
-async function takePlace(
+async function enqueue(
   connection: Connection,
   {
     name,
@@ -88,9 +88,9 @@ async function takePlace(
     lease,
     signal,
   }: { readonly name: Bytes; readonly value: Bytes; readonly lease: bigint; readonly signal: AbortSignal },
-): Promise<Place> {
-  const key = concatenated(queuePrefix(name), bytesOf(lease.toString(16)));
-  const request = txnRequest({
+): Promise<QueueEntry> {
+  const key = concatenated(queuePrefix(name), toBytes(lease.toString(16)));
+  const request = toTxnRequest({
     when: [compare.createRevision(key, "=", 0)],
     do: [op.put(key, value, { lease })],
     otherwise: [op.get(key)],
@@ -106,52 +106,52 @@ async function takePlace(
 
 interface Wait {
   readonly name: Bytes;
-  readonly place: Place;
+  readonly entry: QueueEntry;
   readonly signal: AbortSignal;
-  readonly isPatient: boolean;
+  readonly waits: boolean;
 }
 
-/** As awaitTurn. While no member answers, the place remains for as long as its lease lasts, and so does the wait: each call of it has its own time. */
-async function awaitTurnThroughOutages(connection: Connection, wait: Wait): Promise<Header | undefined> {
+/** As waitUntilFirst. While no member answers, the entry remains for as long as its lease lasts, and so does the wait: each call of it has its own time. */
+async function waitThroughOutages(connection: Connection, wait: Wait): Promise<Header | undefined> {
   for (;;) {
     try {
-      return await awaitTurn(connection, wait);
+      return await waitUntilFirst(connection, wait);
     } catch (error) {
-      if (!isOutage(error) || !wait.isPatient) throw error;
+      if (!isOutage(error) || !wait.waits) throw error;
     }
   }
 }
 
 /**
- * Waits until no key of the queue is older than `place`; undefined: one is, and the caller is not patient. Rejects with RpcError "not-found" when the own
+ * Waits until no key of the queue is older than `entry`; undefined: one is, and the caller is not patient. Rejects with RpcError "not-found" when the own
  * key is gone: its lease has ended meanwhile.
  */
-async function awaitTurn(
+async function waitUntilFirst(
   connection: Connection,
-  { name, place, signal, isPatient }: Wait,
+  { name, entry, signal, waits }: Wait,
 ): Promise<Header | undefined> {
   for (;;) {
     signal.throwIfAborted();
-    const before = await lastBefore(connection, { name, revision: place.revision, signal });
+    const before = await lastBefore(connection, { name, revision: entry.revision, signal });
     if (before.kv === undefined) break;
-    if (!isPatient) return undefined;
+    if (!waits) return undefined;
     await awaitDeletion(connection, { key: before.kv.key, startRevision: before.header.revision + 1, signal });
   }
   // The own key may have gone while waiting, and with it everybody's reason to wait for us.
-  const own = await range(connection, rangeRequest(place.key, {}), { signal });
-  if (own.kvs[0]?.createRevision !== place.revision) {
+  const own = await range(connection, toRangeRequest(entry.key, {}), { signal });
+  if (own.kvs[0]?.createRevision !== entry.revision) {
     throw new RpcError("not-found", "the lease ended while waiting for the turn");
   }
   return own.header;
 }
 
-/** The place whose turn it is; undefined: the queue is empty. */
+/** The entry whose acquisition it is; undefined: the queue is empty. */
 export async function firstInQueue(
   connection: Connection,
   name: Bytes,
   { signal }: { readonly signal?: AbortSignal | undefined } = {},
 ): Promise<KeyValue | undefined> {
-  const request = rangeRequest(queuePrefix(name), { prefix: true, limit: 1, sortBy: "create", order: "ascend" });
+  const request = toRangeRequest(queuePrefix(name), { prefix: true, limit: 1, sortBy: "create", order: "ascend" });
   return (await range(connection, request, { signal })).kvs[0];
 }
 
@@ -159,7 +159,7 @@ async function lastBefore(
   connection: Connection,
   { name, revision, signal }: { readonly name: Bytes; readonly revision: number; readonly signal: AbortSignal },
 ): Promise<{ readonly kv: KeyValue | undefined; readonly header: Header }> {
-  const request = rangeRequest(queuePrefix(name), {
+  const request = toRangeRequest(queuePrefix(name), {
     prefix: true,
     limit: 1,
     sortBy: "create",

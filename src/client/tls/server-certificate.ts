@@ -12,7 +12,7 @@ import {
 } from "../../platform/pki/index.ts";
 import { RealDate } from "../real-time.ts";
 
-export interface Expectation {
+export interface ExpectedServer {
   readonly serverName: string;
   /** Undefined: the public CAs that Node trusts, which only OpenSSL knows. */
   readonly trusted: readonly Certificate[] | undefined;
@@ -35,7 +35,7 @@ const PROBLEM_BY_OPENSSL_ERROR: Readonly<Record<string, string>> = {
 };
 
 /** Why the certificate is refused, with the cure; undefined if it is accepted. It continues "the server's certificate". */
-export function serverProblem(socket: TLSSocket, { serverName, trusted }: Expectation): string | undefined {
+export function serverProblem(socket: TLSSocket, { serverName, trusted }: ExpectedServer): string | undefined {
   try {
     const presented = presentedOn(socket, opensslErrorOn(socket));
     return chainProblem(presented, trusted) ?? nameProblem(presented.certificates[0], serverName);
@@ -44,7 +44,7 @@ export function serverProblem(socket: TLSSocket, { serverName, trusted }: Expect
   }
 }
 
-function chainProblem(presented: Presented, trusted: Expectation["trusted"]): string | undefined {
+function chainProblem(presented: Presented, trusted: ExpectedServer["trusted"]): string | undefined {
   const { opensslError } = presented;
   if (trusted === undefined)
     return opensslError && (PROBLEM_BY_OPENSSL_ERROR[opensslError] ?? `is not valid (${opensslError})`);

@@ -10,7 +10,7 @@ import type { Connection } from "../connection/connection.ts";
 import { CompactedError } from "../errors.ts";
 import { range } from "../kv/index.ts";
 import { type Bytes, isInRange, type KeyRange, type KeySelection, keyRange } from "../kv/key-value.ts";
-import { rangeRequest } from "../kv/options.ts";
+import { toRangeRequest } from "../kv/options.ts";
 import { performance } from "../real-time.ts";
 import { within } from "../within.ts";
 import { NoProgressError } from "./progress.ts";
@@ -42,7 +42,7 @@ export async function* history(
   key: Bytes,
   { signal, ...selection }: HistoryOptions,
 ): AsyncGenerator<WatchedChange, void, undefined> {
-  const { header } = await range(connection, rangeRequest(key, { ...selection, countOnly: true }), { signal });
+  const { header } = await range(connection, toRangeRequest(key, { ...selection, countOnly: true }), { signal });
   const [keys, to] = [keyRange(key, selection), header.revision];
   let noProgress: NoProgressError | undefined;
   for (let from = EMPTY_REVISION + 1; from <= to; ) {

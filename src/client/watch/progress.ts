@@ -2,14 +2,14 @@
 // another member, from a revision long past, would end with CompactedError, though it missed nothing. So it asks.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Connection } from "../connection/connection.ts";
-import type { Link } from "../connection/dial.ts";
+import type { MemberLink } from "../connection/dial.ts";
 import { clearInterval, setInterval } from "../real-time.ts";
 
 /**
  * Whether the answer to such a question never comes before the events that it says were sent. etcd mended that in 3.4.25 and 3.5.8
  * (etcd#15220): before, a watch that believed it lost events.
  */
-export function tellsTrueProgress(version: string): boolean {
+export function hasReliableProgress(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
   if (major !== 3) return major > 3;
   if (minor < 4 || Number.isNaN(patch)) return false;
@@ -25,8 +25,8 @@ export class NoProgressError extends RpcError {
 }
 
 /** Throws if a member of this version can't be asked. One that didn't tell its version will be asked for it again. */
-export function requireTrueProgress(version: string | undefined): void {
-  if (version !== undefined && !tellsTrueProgress(version)) throw new NoProgressError(`etcd ${version}`);
+export function requireReliableProgress(version: string | undefined): void {
+  if (version !== undefined && !hasReliableProgress(version)) throw new NoProgressError(`etcd ${version}`);
 }
 
 /** Asks through one stream, as long as nothing is heard on it. */
@@ -34,13 +34,13 @@ export class ProgressRequests {
   readonly #timer: NodeJS.Timeout;
   #isQuiet = true;
 
-  constructor(connection: Connection, link: Link, { everyMs, ask }: { everyMs: number; ask: () => void }) {
-    const askIfTrue = async (): Promise<void> => {
+  constructor(connection: Connection, link: MemberLink, { everyMs, ask }: { everyMs: number; ask: () => void }) {
+    const askIfReliable = async (): Promise<void> => {
       const version = await connection.versionOf(link);
-      if (version !== undefined && tellsTrueProgress(version)) ask();
+      if (version !== undefined && hasReliableProgress(version)) ask();
     };
     this.#timer = setInterval(() => {
-      if (this.#isQuiet) void askIfTrue();
+      if (this.#isQuiet) void askIfReliable();
       this.#isQuiet = true;
     }, everyMs).unref();
   }

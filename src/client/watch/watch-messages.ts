@@ -17,7 +17,7 @@ import { StreamError } from "../grpc/call-stream.ts";
 import { pacersOf } from "../pacer.ts";
 import { performance } from "../real-time.ts";
 import { expectAnswer, within } from "../within.ts";
-import { NoProgressError, ProgressRequests, requireTrueProgress } from "./progress.ts";
+import { NoProgressError, ProgressRequests, requireReliableProgress } from "./progress.ts";
 import { WatchedHistory } from "./watched-history.ts";
 
 export interface WatchMessagesOptions {
@@ -72,13 +72,13 @@ export async function* watchMessages(
   const { signal } = end;
   const position = new WatchPosition(request.startRevision ?? 0n);
   const history = new WatchedHistory();
-  const patientUntilMs = performance.now() + connection.requestTimeoutMs;
+  const createDeadlineMs = performance.now() + connection.requestTimeoutMs;
   let isLost = false;
   for (let losses = 0; !signal.aborted; losses += 1) {
     let reason = "the member closed the connection";
     try {
       // A new watcher that gets no slot in its time tries without one, and so learns why the others fail.
-      const deadlineMs = position.isCreated ? Number.POSITIVE_INFINITY : patientUntilMs;
+      const deadlineMs = position.isCreated ? Number.POSITIVE_INFINITY : createDeadlineMs;
       using slot = await pacersOf(connection).watches.acquire({ deadlineMs, signals: [signal] });
       if (signal.aborted) return;
       for await (const response of oneStream(connection, position.continued(request), { ...options, signal })) {
@@ -99,8 +99,8 @@ export async function* watchMessages(
       if (signal.aborted) return;
       if (!(error instanceof RpcError)) throw error;
       if (FINAL_CODES.includes(error.code) && !connection.refusesToken(error)) throw error;
-      const isPatient = performance.now() < patientUntilMs && !(error instanceof UnreachableError);
-      if (!position.isCreated && !isPatient) throw error;
+      const mayRetry = performance.now() < createDeadlineMs && !(error instanceof UnreachableError);
+      if (!position.isCreated && !mayRetry) throw error;
       reason = error.message;
     }
     if (position.isCreated && !isLost && !signal.aborted) {
@@ -145,7 +145,7 @@ async function* oneStream(
         answered();
         const isProxy = response.watchId !== WATCH_ID;
         if (needsProgress && isProxy) throw new NoProgressError("the gRPC proxy");
-        if (needsProgress) requireTrueProgress(await connection.versionOf(endpoint));
+        if (needsProgress) requireReliableProgress(await connection.versionOf(endpoint));
         if (!isProxy && !signal.aborted)
           progress ??= new ProgressRequests(connection, endpoint, { everyMs: progressEveryMs, ask });
       }
@@ -204,8 +204,8 @@ class WatchPosition {
     const isProgress = this.#fragments.length === 0 && response.events.length === 0;
     this.#fragments = [];
     // A message without events says that all events up to its revision have been sent.
-    const told = isProgress ? revision : (events.at(-1)?.kv?.modRevision ?? 0n);
-    if (told >= this.#next) this.#next = told + 1n;
+    const delivered = isProgress ? revision : (events.at(-1)?.kv?.modRevision ?? 0n);
+    if (delivered >= this.#next) this.#next = delivered + 1n;
     return events.length === 0 && !isProgress ? undefined : { ...response, events };
   }
 }

@@ -10,7 +10,7 @@ import {
 } from "../../protocol/etcd/proto/index.ts";
 import { LinkedAbort } from "../abort.ts";
 import type { Connection } from "../connection/connection.ts";
-import { type Bytes, type Header, headerOf, type KeySelection, KeyValue, keyRange } from "../kv/key-value.ts";
+import { type Bytes, type Header, type KeySelection, KeyValue, keyRange, toHeader } from "../kv/key-value.ts";
 import { watchMessages } from "./watch-messages.ts";
 
 export interface WatchOptions extends KeySelection {
@@ -85,7 +85,7 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
 }
 
 export function changeOf({ header, events }: WatchResponse): WatchedChange {
-  return { header: headerOf(header), events: events.map(eventOf) };
+  return { header: toHeader(header), events: events.map(eventOf) };
 }
 
 function createRequest(key: Bytes, options: WatchOptions): MessageInitShape<typeof WatchCreateRequestSchema> {
