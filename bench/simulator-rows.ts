@@ -3,7 +3,7 @@
 // simulator.ts runs it.
 import os from "node:os";
 import Table from "cli-table3";
-import { defaultDatabase, drawSettings, type Settings, simulateSeed } from "../src/lab/simulator/index.ts";
+import { defaultDatabase, drawSettings, type RunSettings, simulateSeed } from "../src/lab/simulator/index.ts";
 
 const HEARTBEAT_MS = 100;
 const OPERATIONS_PER_SECOND = 50;
@@ -16,7 +16,7 @@ if (!(seconds > 0 && Number.isInteger(runs) && runs > 0)) {
 
 const calm = goalSettings(seconds * 1000);
 const members = wholeMembers(calm);
-const rows: readonly (readonly [string, (seed: string) => Settings])[] = [
+const rows: readonly (readonly [string, (seed: string) => RunSettings])[] = [
   ["core: goal, calm", () => calm],
   ["core: goal, faults", (seed) => withFaults(calm, drawSettings(seed))],
   ["core: swarm", (seed) => drawSettings(seed)],
@@ -63,7 +63,7 @@ interface Measured {
   readonly cpuMs: number;
 }
 
-function measure(seed: string, settings: (seed: string) => Settings): Measured {
+function measure(seed: string, settings: (seed: string) => RunSettings): Measured {
   const startedAt = performance.now();
   const cpu = process.cpuUsage();
   const { violation, virtualMs, operations, events } = simulateSeed(seed, { settings: settings(seed) });
@@ -74,7 +74,7 @@ function measure(seed: string, settings: (seed: string) => Settings): Measured {
 }
 
 /** Nothing fails, and a message takes 5 ms. */
-function goalSettings(safetyMs: number): Settings {
+function goalSettings(safetyMs: number): RunSettings {
   const nodes = ["n1", "n2", "n3", "n4", "n5"];
   const { process: drawn, clients } = drawSettings("1");
   return {
@@ -103,7 +103,7 @@ function goalSettings(safetyMs: number): Settings {
 }
 
 /** The same cluster and load, of whole members with the limits that the database has by default. */
-function wholeMembers(goal: Settings): Settings {
+function wholeMembers(goal: RunSettings): RunSettings {
   const nodes = ["a1", "a2", "a3", "a4", "a5"];
   const { tickMs, electionTimeoutTicks, heartbeatTicks } = goal.raft;
   const raft = {
@@ -115,6 +115,6 @@ function wholeMembers(goal: Settings): Settings {
 }
 
 /** The same cluster and load with the faults that another seed drew. */
-function withFaults(goal: Settings, { network, process: processes, rates }: Settings): Settings {
+function withFaults(goal: RunSettings, { network, process: processes, rates }: RunSettings): RunSettings {
   return { ...goal, network, process: processes, rates: { ...rates, operation: goal.rates.operation } };
 }

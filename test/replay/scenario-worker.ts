@@ -1,6 +1,6 @@
 // Runs in a worker: patches what it loads, then runs a scenario.
 import { parentPort, workerData } from "node:worker_threads";
-import type { Scenario, Violation } from "../../src/lab/simulator/index.ts";
+import type { RuleViolation, Scenario } from "../../src/lab/simulator/index.ts";
 import { patchModules } from "../mutations/patched-modules.ts";
 import type { Patch } from "../mutations/planted-bug.ts";
 
@@ -12,7 +12,7 @@ export interface ScenarioTask {
 
 /** What came of it. */
 export interface ScenarioNews {
-  readonly violation: Violation | undefined;
+  readonly violation: RuleViolation | undefined;
 }
 
 const { patches, scenario } = workerData as ScenarioTask;

@@ -1,6 +1,6 @@
 // Runs in a worker: patches what it loads, looks for the first of some seeds that is violated, and shrinks it.
 import { parentPort, workerData } from "node:worker_threads";
-import type { Scenario, SystemName, Violation } from "../../src/lab/simulator/index.ts";
+import type { RuleViolation, Scenario, SystemName } from "../../src/lab/simulator/index.ts";
 import { patchModules } from "../mutations/patched-modules.ts";
 import type { Patch } from "../mutations/planted-bug.ts";
 
@@ -18,7 +18,7 @@ export interface ShrinkNews {
   readonly seeds: number;
   readonly shrunk?: {
     readonly scenario: Scenario;
-    readonly violation: Violation;
+    readonly violation: RuleViolation;
     /** Decisions before. */
     readonly recorded: number;
     readonly replays: number;

@@ -19,7 +19,7 @@ import {
   type DatabaseSystem,
   type Decision,
   defaultSettings,
-  type Member,
+  type SimulatedMember,
   type Waiting,
 } from "../../src/lab/simulator/index.ts";
 
@@ -41,11 +41,11 @@ interface ClusterOptions {
 
 /** A member, and the machine that it runs on. */
 export class Host {
-  readonly member: Member;
+  readonly member: SimulatedMember;
   readonly id: MemberId;
   readonly #firstMembers: readonly MemberAttributes[];
 
-  constructor(member: Member, firstMembers: readonly MemberAttributes[]) {
+  constructor(member: SimulatedMember, firstMembers: readonly MemberAttributes[]) {
     this.member = member;
     this.#firstMembers = firstMembers;
     this.id = member.memberId;
@@ -169,7 +169,7 @@ export class Cluster {
     this.#world = createWorld({ seed: `${seed}`, settings, schedule });
     this.#system = this.#world.system as DatabaseSystem;
     this.hosts = this.#system.members.map((member) => new Host(member, this.#system.firstMembers));
-    if (!isWatched) for (const name of WATCHING) Object.assign(this.#world.watch, { [name]: () => undefined });
+    if (!isWatched) for (const name of WATCHING) Object.assign(this.#world.invariants, { [name]: () => undefined });
     this.#system.begin();
   }
 

@@ -5,8 +5,8 @@ import {
   defaultDatabase,
   defaultSettings,
   drawSettings,
+  type RunSettings,
   runScenario,
-  type Settings,
   scenarioOf,
   simulateSeed,
 } from "../../src/lab/simulator/index.ts";
@@ -21,7 +21,7 @@ const NARROW_SEEDS = Array.from({ length: 40 }, (_, at) => `${at + 1}`).filter(
 
 /** The rule that three members break on links of 100 kB/s, without any fault. */
 function ruleBrokenBy(transport: TransportKind): string | undefined {
-  const settings: Settings = {
+  const settings: RunSettings = {
     ...defaultSettings,
     nodes: NODES,
     voters: NODES,

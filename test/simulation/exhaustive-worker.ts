@@ -1,13 +1,13 @@
 // Runs in a worker: patches what it loads, then searches exhaustively.
 import { parentPort, workerData } from "node:worker_threads";
-import type { Bounds, ExhaustiveResult } from "../../src/lab/simulator/index.ts";
+import type { ExhaustiveResult, SearchBounds } from "../../src/lab/simulator/index.ts";
 import { patchModules } from "../mutations/patched-modules.ts";
 import type { Patch } from "../mutations/planted-bug.ts";
 
 /** What a worker is to do. */
 export interface ExhaustiveTask {
   readonly patches: readonly Patch[];
-  readonly bounds: Bounds;
+  readonly bounds: SearchBounds;
 }
 
 const { patches, bounds } = workerData as ExhaustiveTask;

@@ -1,6 +1,6 @@
 // The page's model: a run that is known some seconds ahead, the moment that is shown, and the branches that the visitor's acts have made.
 import { Recording } from "../../src/lab/explain/index.ts";
-import type { Scenario, Violation } from "../../src/lab/simulator/index.ts";
+import type { RuleViolation, Scenario } from "../../src/lab/simulator/index.ts";
 import type { Act } from "./acts.ts";
 import { demonstrationOf, endOf } from "./bugs/demonstrations.ts";
 import { harmsOf } from "./bugs/harm.ts";
@@ -35,7 +35,7 @@ interface Run {
   readonly recording: Recording;
   readonly readings: Readings;
   reachedMs: number;
-  violation?: Violation;
+  violation?: RuleViolation;
 }
 
 export interface Branch {
@@ -102,7 +102,7 @@ export class Playground {
   }
 
   /** The broken rule that ended the shown run. */
-  get violation(): Violation | undefined {
+  get violation(): RuleViolation | undefined {
     return this.#shown.violation;
   }
 

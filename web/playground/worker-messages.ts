@@ -1,5 +1,5 @@
 // The messages between the page and its worker.
-import type { Reading, Scenario, Violation } from "../../src/lab/simulator/index.ts";
+import type { GaugeReading, RuleViolation, Scenario } from "../../src/lab/simulator/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 
 /** What the page asks for. A newer run takes the place of the one before. */
@@ -22,10 +22,10 @@ export type News =
       readonly type: "events";
       readonly run: number;
       readonly events: readonly TraceEvent[];
-      readonly readings: readonly Reading[];
+      readonly readings: readonly GaugeReading[];
       readonly reachedMs: number;
       /** Nothing follows: a rule broke. With a planted bug the run goes on instead, and only its trace has the violation. */
-      readonly violation?: Violation;
+      readonly violation?: RuleViolation;
     }
   /** The scenario as a file, and the hash that `keelson replay` prints for it. */
   | { readonly type: "written"; readonly text: string; readonly traceHash: string }

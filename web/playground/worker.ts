@@ -1,7 +1,7 @@
 // Runs the simulator beside the page, so that the page never waits for it.
 
 import { messageOf } from "../../src/base/index.ts";
-import { type Reading, runScenario, SteppedRun } from "../../src/lab/simulator/index.ts";
+import { type GaugeReading, runScenario, SteppedRun } from "../../src/lab/simulator/index.ts";
 import { formatScenarioFile, parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 import { switchOn } from "./bugs/planted-bugs.ts";
@@ -20,7 +20,7 @@ interface Current {
 
 let current: Current | undefined;
 let events: TraceEvent[] = [];
-let readings: Reading[] = [];
+let readings: GaugeReading[] = [];
 let isPlanned = false;
 
 function tell(news: News): void {

@@ -1,7 +1,7 @@
 // What the future asks for: an operation that is yet to see a state needs an operation that is yet to make it. Knowing that, a search
 // turns back at once where it would only fail much later.
 
-import { END, type Entries } from "./entries.ts";
+import { END, type EntryList } from "./entries.ts";
 import type { Machine, StateFacts } from "./model.ts";
 
 /**
@@ -10,7 +10,7 @@ import type { Machine, StateFacts } from "./model.ts";
  * out and put back in reverse order.
  */
 export class Demand {
-  readonly #entries: Entries;
+  readonly #entries: EntryList;
   readonly #facts: StateFacts;
   readonly #needs: Chains;
   readonly #makes: Chains;
@@ -18,7 +18,7 @@ export class Demand {
 
   /** `isAbsorbed`: whether an operation had its moment already, and so needs nothing any more. */
   constructor(
-    entries: Entries,
+    entries: EntryList,
     {
       machine,
       end,
@@ -83,7 +83,7 @@ function wholeStates(machine: Machine): StateFacts {
 }
 
 /** All operations by call: both rows of the entries are, so they are merged. */
-export function byCall(entries: Entries): Int32Array {
+export function byCall(entries: EntryList): Int32Array {
   const { closedCount, operationCount } = entries;
   const order = new Int32Array(operationCount);
   let [closed, open] = [0, closedCount];

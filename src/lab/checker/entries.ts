@@ -10,7 +10,7 @@ export const END = -1;
  * Operations are numbered in two rows, both in order of their calls: those of known outcome 0 .. closedCount - 1, then those of
  * unknown outcome. The first row's calls and returns form one list of entries in order of time; the second row's calls another.
  */
-export class Entries {
+export class EntryList {
   readonly closedCount: number;
   readonly operationCount: number;
   /** Index into the history of each operation. */

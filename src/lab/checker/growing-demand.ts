@@ -2,7 +2,7 @@
 // that is yet to be written. The counterpart of demand.ts for machines whose states are built upon.
 
 import { byCall, Chains } from "./demand.ts";
-import { END, type Entries } from "./entries.ts";
+import { END, type EntryList } from "./entries.ts";
 import type { Machine, StateGrowth } from "./model.ts";
 
 /** How many of the next operations are asked after each choice for what they need. */
@@ -10,7 +10,7 @@ const ASKED = 64;
 
 /** Knows which operations have taken effect, and what the others need. Operations that return after `end` need nothing. */
 export class GrowingDemand {
-  readonly #entries: Entries;
+  readonly #entries: EntryList;
   readonly #growth: StateGrowth;
   /** The state that each operation needs; END for none. */
   readonly #needed: Int32Array;
@@ -18,7 +18,7 @@ export class GrowingDemand {
   readonly #makes: Chains;
 
   constructor(
-    entries: Entries,
+    entries: EntryList,
     { machine, growth, end }: { readonly machine: Machine; readonly growth: StateGrowth; readonly end: number },
   ) {
     this.#entries = entries;

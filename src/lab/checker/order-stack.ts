@@ -1,7 +1,7 @@
 // The order that a search has built: operations that took effect one after another, and absorbed ones that fit in between.
 
 /** Operations in the order in which they take effect, in the search's numbering. */
-export type Order = Int32Array;
+export type OperationOrder = Int32Array;
 
 /** An operation that took effect where it stands. */
 const PLAIN = -1;
@@ -84,13 +84,13 @@ export class OrderStack {
   }
 
   /** The operations passed, in the order in which they take effect. */
-  order(): Order {
+  order(): OperationOrder {
     return orderOf(this.#operations.subarray(0, this.#depth), this.#keys);
   }
 }
 
 /** Sorts by key, in linear time: no key is beyond 3 * (length + 1). */
-function orderOf(operations: Int32Array, keys: Int32Array): Order {
+function orderOf(operations: Int32Array, keys: Int32Array): OperationOrder {
   const keyAt = (depth: number): number => {
     const key = keys[depth] ?? PLAIN;
     return key === PLAIN ? 3 * depth + 3 : key;

@@ -1,9 +1,9 @@
 // The search itself, up to one entry of a history: settling, choosing, and going back; iterative, with a bound on its work.
 
-import { END, type Entries } from "./entries.ts";
+import { END, type EntryList } from "./entries.ts";
 import type { Timeline } from "./history.ts";
 import { ILLEGAL, type Machine } from "./model.ts";
-import type { Order } from "./order-stack.ts";
+import type { OperationOrder } from "./order-stack.ts";
 import { Position } from "./search-position.ts";
 import { type Crossroads, WorthTrying } from "./worth-trying.ts";
 
@@ -22,7 +22,7 @@ export type SearchStop = "steps" | "memory" | "time";
 
 /** What searching a history up to one of its entries found. */
 export type PrefixResult = { readonly steps: number; readonly configurations: number } & (
-  | { readonly kind: "order"; readonly order: Order }
+  | { readonly kind: "order"; readonly order: OperationOrder }
   | { readonly kind: "none" }
   | { readonly kind: "stopped"; readonly reason: SearchStop }
 );
@@ -40,7 +40,7 @@ const DONE = -2;
  */
 export class PrefixSearch {
   readonly #position: Position;
-  readonly #entries: Entries;
+  readonly #entries: EntryList;
   readonly #worth: WorthTrying;
   readonly #limits: SearchLimits;
   readonly #end: number;

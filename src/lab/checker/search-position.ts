@@ -2,7 +2,7 @@
 
 import { ConfigurationSet } from "./configurations.ts";
 import { Demand } from "./demand.ts";
-import { END, Entries } from "./entries.ts";
+import { END, EntryList } from "./entries.ts";
 import { GrowingDemand } from "./growing-demand.ts";
 import type { Timeline } from "./history.ts";
 import type { Machine, SearchedTimes } from "./model.ts";
@@ -14,7 +14,7 @@ import { OrderStack } from "./order-stack.ts";
  * it returns; when it returns without, that moment was its own.
  */
 export class Position {
-  readonly entries: Entries;
+  readonly entries: EntryList;
   readonly machine: Machine;
   /** By operation, in the numbering of Entries. */
   readonly isRead: Uint8Array;
@@ -35,7 +35,7 @@ export class Position {
     timeline: Timeline,
     { machine, end, bytesMax }: { readonly machine: Machine; readonly end: number; readonly bytesMax: number },
   ) {
-    this.entries = new Entries(timeline);
+    this.entries = new EntryList(timeline);
     this.machine = machine;
     const { closedCount, operationCount, historyIndex } = this.entries;
     const wordsMax = Math.floor(bytesMax / 8);
@@ -139,7 +139,7 @@ export class Position {
 }
 
 /** When each operation, by index into the history, is called, and due in a search up to the entry `end`. */
-function timesOf(entries: Entries, end: number): SearchedTimes {
+function timesOf(entries: EntryList, end: number): SearchedTimes {
   const called = new Float64Array(entries.operationCount);
   const due = new Float64Array(entries.operationCount).fill(Infinity);
   entries.historyIndex.forEach((index, operation) => {

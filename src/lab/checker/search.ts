@@ -3,10 +3,10 @@
 // what changes nothing takes effect as soon as it can; a write waits until it must take effect or somebody makes use of it; and a write
 // that was overwritten at once, or that wrote what was there, need not be tried at all (it is "absorbed", see search-position.ts).
 
-import { Entries } from "./entries.ts";
+import { EntryList } from "./entries.ts";
 import { type Operation, timelineOf } from "./history.ts";
 import { ILLEGAL, type Machine } from "./model.ts";
-import type { Order } from "./order-stack.ts";
+import type { OperationOrder } from "./order-stack.ts";
 import { type PrefixResult, PrefixSearch, type SearchLimits, type SearchStop } from "./prefix-search.ts";
 
 /** One operation of a legal order: its index among the operations searched, and the state after it. */
@@ -59,7 +59,7 @@ export function search(
     return found;
   };
   const whole = searchTo(2 * timeline.closed.length);
-  const entries = new Entries(timeline);
+  const entries = new EntryList(timeline);
   if (whole.kind === "order")
     return { verdict: "linearizable", order: statesAlong(whole.order, entries, machine), ...spent };
   if (whole.kind === "stopped") return { verdict: "unknown", reason: whole.reason, ...spent };
@@ -75,13 +75,13 @@ export function search(
  * linearizable, so halving finds it; when a limit ends that early, the return is a later one.
  */
 function firstFailure(
-  entries: Entries,
+  entries: EntryList,
   machine: Machine,
   searchTo: (end: number) => PrefixResult,
 ): { readonly prefix: readonly PlacedOperation[]; readonly blocked: number } {
   const returns = Array.from(entries.event.keys()).filter((entry) => (entries.event[entry] ?? 0) < 0);
   let legal = -1;
-  let order: Order = new Int32Array(0);
+  let order: OperationOrder = new Int32Array(0);
   let failed = returns.length - 1;
   while (failed - legal > 1) {
     const middle = (legal + failed) >> 1;
@@ -100,7 +100,7 @@ function firstFailure(
   return { prefix, blocked: entries.historyIndex[blocked] ?? 0 };
 }
 
-function statesAlong(order: Order, { historyIndex }: Entries, machine: Machine): readonly PlacedOperation[] {
+function statesAlong(order: OperationOrder, { historyIndex }: EntryList, machine: Machine): readonly PlacedOperation[] {
   let state = machine.initialState;
   return Array.from(order, (number) => {
     const operation = historyIndex[number] ?? 0;
@@ -112,7 +112,7 @@ function statesAlong(order: Order, { historyIndex }: Entries, machine: Machine):
 /** An order with whatever else was called before a return and fits behind it: the search itself places only what it must. */
 function extended(
   order: readonly PlacedOperation[],
-  { entries, machine, blocking }: { readonly entries: Entries; readonly machine: Machine; readonly blocking: number },
+  { entries, machine, blocking }: { readonly entries: EntryList; readonly machine: Machine; readonly blocking: number },
 ): readonly PlacedOperation[] {
   const { event, historyIndex } = entries;
   const placed = new Set(order.map(({ operation }) => operation));

@@ -10,7 +10,7 @@ import {
   type NetworkSettings,
   type ProcessSettings,
   type Rates,
-  type Settings,
+  type RunSettings,
 } from "./settings.ts";
 
 /** What runs on the machines: the bare core, or whole members of the database. */
@@ -21,7 +21,7 @@ const ELECTION_TICKS = 10;
 const ELECTION_MS = TICK_MS * ELECTION_TICKS;
 
 /** What a seed need not draw. */
-export interface Wanted {
+export interface FixedSettings {
   /** Default: the bare core. */
   readonly system?: SystemName | undefined;
   /** So many begin; those that may join later stay as many. */
@@ -29,7 +29,7 @@ export interface Wanted {
 }
 
 /** Draws the settings of a seed. */
-export function drawSettings(seed: string, { system, voters }: Wanted = {}): Settings {
+export function drawSettings(seed: string, { system, voters }: FixedSettings = {}): RunSettings {
   const prng = new Prng(`${seed}/settings`);
   const drawn = system === "members" ? withStreams(new Prng(`${seed}/lanes`), drawMembers(prng)) : drawCore(prng);
   const settings = withDeathNotices(new Prng(`${seed}/deaths`), drawn);
@@ -37,7 +37,7 @@ export function drawSettings(seed: string, { system, voters }: Wanted = {}): Set
 }
 
 /** Nodes that serve reads by lease must not believe them. */
-function withDeathNotices(prng: Prng, settings: Settings): Settings {
+function withDeathNotices(prng: Prng, settings: RunSettings): RunSettings {
   if (!prng.chance(settings.raft.leaseReads === true ? 0.1 : 0.3)) return settings;
   const deathNotice = logUniform(prng, { from: ELECTION_MS, to: 20 * ELECTION_MS });
   return { ...settings, rates: { ...settings.rates, deathNotice } };
@@ -47,14 +47,14 @@ function withDeathNotices(prng: Prng, settings: Settings): Settings {
  * Nine in ten clusters expect streams, as the server does; four of them have links of limited bandwidth. The tenth repeats entries after a
  * timeout, as earlier releases do. The network keeps all its faults: safety relies on no stream.
  */
-function withStreams(prng: Prng, settings: Settings): Settings {
+function withStreams(prng: Prng, settings: RunSettings): RunSettings {
   const isNarrow = prng.chance(0.4);
   if (!isNarrow && prng.chance(1 / 6)) return settings;
   const network = isNarrow ? { ...settings.network, bytesPerMs: prng.pick([30, 100]) } : settings.network;
   return { ...settings, raft: { ...settings.raft, transport: "stream" }, network };
 }
 
-function resized(settings: Settings, voters: number): Settings {
+function resized(settings: RunSettings, voters: number): RunSettings {
   const { nodes, voters: drawn, database } = settings;
   const all = namesOf(database === undefined ? "n" : "a", voters + nodes.length - drawn.length);
   return { ...settings, nodes: all, voters: all.slice(0, voters) };
@@ -65,14 +65,14 @@ function namesOf(letter: "n" | "a", count: number): string[] {
   return Array.from({ length: count }, (_, at) => `${letter}${at + 1}`);
 }
 
-function drawCore(prng: Prng): Settings {
+function drawCore(prng: Prng): RunSettings {
   const general = drawGeneral(prng);
-  if (prng.chance(0.35)) return temptingLeases(prng, general);
+  if (prng.chance(0.35)) return stressingLeases(prng, general);
   if (!prng.chance(0.15)) return general;
   return { ...general, network: { ...general.network, heldType: prng.pick(heldTypes) } };
 }
 
-function drawGeneral(prng: Prng): Settings {
+function drawGeneral(prng: Prng): RunSettings {
   const size = prng.pick([1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7, 9]);
   const spares = prng.integer({ from: 0, to: Math.min(3, 10 - size) });
   const nodes = namesOf("n", size + spares);
@@ -92,9 +92,9 @@ function drawGeneral(prng: Prng): Settings {
 }
 
 /** Quick worlds with leaders cut off and clocks as far apart as is allowed: they tempt a leader to trust its lease too long. */
-function temptingLeases(prng: Prng, general: Settings): Settings {
+function stressingLeases(prng: Prng, general: RunSettings): RunSettings {
   const nodes = namesOf("n", prng.integer({ from: 3, to: 5 }));
-  const { rates, network, farApart } = prng.pick(temptations);
+  const { rates, network, farApart } = prng.pick(leaseStresses);
   const drift = farApart === true ? 0.9 : prng.pick([0.1, 0.5, 0.5]);
   const slow = farApart === true ? prng.shuffle(nodes).slice(0, (nodes.length - 1) >> 1) : [];
   return {
@@ -119,7 +119,7 @@ function temptingLeases(prng: Prng, general: Settings): Settings {
 }
 
 /** What goes together in a seed that tempts leases. Few at a time: all together they keep each other from succeeding. */
-const temptations: readonly {
+const leaseStresses: readonly {
   readonly rates: Partial<Rates>;
   readonly network?: Partial<NetworkSettings>;
   /** A minority's clocks are at one end of a wide bound, the others at the other. Who is slow wins no election, but is handed the leadership. */
@@ -138,13 +138,13 @@ const temptations: readonly {
 /** Machines that may join later. */
 const SPARES = 6;
 
-function drawMembers(prng: Prng): Settings {
+function drawMembers(prng: Prng): RunSettings {
   const settings = drawDatabase(prng);
   return prng.chance(0.5) ? outOfStep(prng, settings) : settings;
 }
 
 /** Logs that are compacted while a follower still needs them, queues that are full at once, and messages that come when all has gone on. */
-function outOfStep(prng: Prng, { raft, network, database, ...others }: DatabaseRun): Settings {
+function outOfStep(prng: Prng, { raft, network, database, ...others }: DatabaseRun): RunSettings {
   const heldType = prng.chance(0.25) ? { heldType: prng.pick(heldTypesOfMembers) } : {};
   const limits = {
     pendingProposalsMax: prng.pick([3, 16_384]),
@@ -166,7 +166,7 @@ function outOfStep(prng: Prng, { raft, network, database, ...others }: DatabaseR
   };
 }
 
-type DatabaseRun = Settings & Required<Pick<Settings, "database">>;
+type DatabaseRun = RunSettings & Required<Pick<RunSettings, "database">>;
 
 /** Whole members: Raft as the database sets it, and limits so small that what happens rarely happens often. */
 function drawDatabase(prng: Prng): DatabaseRun {
@@ -230,7 +230,7 @@ function drawDatabase(prng: Prng): DatabaseRun {
   };
 }
 
-function drawRaft(prng: Prng): Settings["raft"] {
+function drawRaft(prng: Prng): RunSettings["raft"] {
   return {
     tickMs: TICK_MS,
     electionTimeoutTicks: ELECTION_TICKS,
@@ -253,7 +253,7 @@ function drawRaft(prng: Prng): Settings["raft"] {
 function drawClocks(
   prng: Prng,
   { nodes, drift, shares }: { nodes: readonly string[]; drift: number; shares: readonly number[] },
-): Settings["clocks"] {
+): RunSettings["clocks"] {
   const clock = () => ({ offsetMs: Math.floor(prng.float() * 3_600_000), speed: 1 + prng.pick(shares) * drift });
   return Object.fromEntries(nodes.map((id) => [id, clock()]));
 }

@@ -6,7 +6,7 @@ import { isJoint } from "../../raft/index.ts";
 import { perform } from "./faults/actions.ts";
 import type { Decision, OutsiderState, Outsiders } from "./faults/decisions.ts";
 import { committedMembership } from "./invariants/ground-truth.ts";
-import type { Machine } from "./machine/machine.ts";
+import type { SimulatedMachine } from "./machine/machine.ts";
 import { linksWhere } from "./network/partitions.ts";
 import { isQuorumOf } from "./quorums.ts";
 import { electionMs } from "./settings.ts";
@@ -39,13 +39,13 @@ export interface Recovery {
 }
 
 /** Heals a core and demands that it lives. Throws RuleBroken. */
-export function proveLife(world: World, outsiders: Outsiders | undefined): Recovery {
+export function checkLiveness(world: World, outsiders: Outsiders | undefined): Recovery {
   let healedAt = world.queue.now;
   let cut = heal(world, outsiders);
   let probeWithin = probeWithinMs(world);
   const hasWritten = probe(world);
   let commits = world.run(probeWithin, hasWritten);
-  if (!commits && !isAnyoneElectable(coreOf(world))) {
+  if (!commits && !hasElectableNode(coreOf(world))) {
     healedAt = world.queue.now;
     cut = heal(world, undefined);
     probeWithin = probeWithinMs(world);
@@ -70,18 +70,18 @@ export function proveLife(world: World, outsiders: Outsiders | undefined): Recov
   return { probeAfterMs, convergedAfterMs };
 }
 
-function coreOf(world: World): readonly Machine[] {
+function coreOf(world: World): readonly SimulatedMachine[] {
   return world.machines.filter(({ excluded, retired }) => !excluded && !retired);
 }
 
-function longestLogOf(core: readonly Machine[]): number {
+function longestLogOf(core: readonly SimulatedMachine[]): number {
   return Math.max(0, ...core.map(({ running }) => running?.node.lastIndex ?? 0));
 }
 
 function probeWithinMs(world: World): number {
   const core = coreOf(world);
   const longest = longestLogOf(core);
-  const uncommitted = Math.max(0, longest - world.watch.ghost.committed.length);
+  const uncommitted = Math.max(0, longest - world.invariants.truth.committed.length);
   const missing = longest - shortestVoterLog(world, core);
   const entries = uncommitted * ENTRY_BY_ROUND_TRIP + missing * ENTRY_BY_HEARTBEAT;
   return (PROBE_WITHIN + entries) * electionMs(world.settings);
@@ -91,7 +91,7 @@ function probeWithinMs(world: World): number {
  * Whether a member of the core has a log for which a quorum may vote. A promoted learner that doesn't know of its vote yet can't be elected,
  * and if a later leader, now an outsider, gave it an entry, it refuses all others. Raft has no remedy until such an outsider is back.
  */
-function isAnyoneElectable(core: readonly Machine[]): boolean {
+function hasElectableNode(core: readonly SimulatedMachine[]): boolean {
   const nodes = core.flatMap(({ id, running }) => (running === undefined ? [] : [{ id, ...running }]));
   return nodes.some(({ id, node: { membership }, handed: own }) => {
     const voting = nodes.filter(({ handed }) => {
@@ -109,7 +109,7 @@ function staysCalm(world: World, rule: string, event: string): void {
 }
 
 /** R21: an entry that needs several election timeouts on a link deposes no leader, and is sent to each follower once. */
-function writeLargeValue(world: World, core: readonly Machine[]): void {
+function writeLargeValue(world: World, core: readonly SimulatedMachine[]): void {
   const { bandwidth, leader, settings } = world;
   if (bandwidth === undefined || leader === undefined) return;
   const bytes = Math.ceil(LARGE_WRITE_TAKES * electionMs(settings) * bandwidth.bytesPerMs);
@@ -127,9 +127,9 @@ function writeLargeValue(world: World, core: readonly Machine[]): void {
 }
 
 /** R20: a follower that cannot reach the leader, but all others, deposes nobody, for they hear the leader. */
-function cutOffOneFollower(world: World, core: readonly Machine[], cut: readonly string[]): void {
+function cutOffOneFollower(world: World, core: readonly SimulatedMachine[], cut: readonly string[]): void {
   const { leader } = world;
-  const membership = committedMembership(world.watch.ghost);
+  const membership = committedMembership(world.invariants.truth);
   const others = (id: string) => new Set(core.map((replica) => replica.id).filter((other) => other !== id));
   const spare = core.find(({ id }) => {
     return id !== leader?.id && membership.voters.includes(id) && isQuorumOf(membership, others(id));
@@ -142,8 +142,8 @@ function cutOffOneFollower(world: World, core: readonly Machine[], cut: readonly
 }
 
 /** How far the log of the core's most backward voter goes: a quorum may need it, and must wait until it has caught up. */
-function shortestVoterLog(world: World, core: readonly Machine[]): number {
-  const { voters } = committedMembership(world.watch.ghost);
+function shortestVoterLog(world: World, core: readonly SimulatedMachine[]): number {
+  const { voters } = committedMembership(world.invariants.truth);
   const logs = core.filter(({ id }) => voters.includes(id)).map(({ running }) => running?.node.lastIndex ?? 0);
   return logs.length === 0 ? 0 : Math.min(...logs);
 }
@@ -180,7 +180,7 @@ function heal(world: World, outsiders: Outsiders | undefined): string[] {
   const [isolated, deaf, mute] = [inState("isolated"), inState("deaf"), inState("mute")];
   const isCut = (from: string, to: string) => isolated.has(from) || isolated.has(to) || mute.has(from) || deaf.has(to);
   if (out.length > 0) world.coverage.note("liveness with outsiders");
-  world.journal.tell(() => ({
+  world.journal.emit(() => ({
     type: "annotation",
     at: world.journal.at,
     text: "heal",
@@ -189,7 +189,7 @@ function heal(world: World, outsiders: Outsiders | undefined): string[] {
   }));
   const { nodes } = world.settings;
   const cut = linksWhere(nodes, isCut);
-  world.journal.tell(() => partition(world.journal.at, { cut, nodes }));
+  world.journal.emit(() => partition(world.journal.at, { cut, nodes }));
   world.choices.calm();
   world.network.heal(cut, LATE_ARRIVALS * electionMs(world.settings));
   for (const replica of world.machines) {
@@ -204,15 +204,15 @@ function heal(world: World, outsiders: Outsiders | undefined): string[] {
 
 /** A client writes until one of its writes is answered by a cluster that has committed it in the leader's own term. */
 function probe(world: World): () => boolean {
-  const { ghost } = world.watch;
+  const { truth } = world.invariants;
   const unit = electionMs(world.settings);
-  const before = ghost.committed.length;
+  const before = truth.committed.length;
   let wrote = false;
   let probes = 0;
   const ask = () => {
     const { leader } = world;
-    const last = ghost.committed[ghost.committed.length - 1];
-    wrote = ghost.committed.length > before && probes > 0 && last?.term === leader?.running?.node.term;
+    const last = truth.committed[truth.committed.length - 1];
+    wrote = truth.committed.length > before && probes > 0 && last?.term === leader?.running?.node.term;
     if (wrote) return;
     const client = world.clients.find(({ isIdle }) => isIdle);
     if (
@@ -228,11 +228,11 @@ function probe(world: World): () => boolean {
 }
 
 /** Whether every core member holds and has applied all that is committed, and nothing else, and no change is half done (M7). */
-function converged(world: World, core: readonly Machine[]): () => boolean {
-  const { ghost } = world.watch;
+function converged(world: World, core: readonly SimulatedMachine[]): () => boolean {
+  const { truth } = world.invariants;
   return () => {
-    const membership = committedMembership(ghost);
-    const last = ghost.committed.length;
+    const membership = committedMembership(truth);
+    const last = truth.committed.length;
     if (isJoint(membership) || world.leader === undefined || world.clients.some(({ isIdle }) => !isIdle)) return false;
     return core.every(({ id, running }) => {
       const isMember = membership.voters.includes(id) || membership.learners.includes(id);
@@ -250,6 +250,6 @@ function broken(rule: string, detail: string, world: World): never {
   throw new RuleBroken(
     "liveness",
     rule,
-    `${detail}: ${states.join("; ")}; committed ${world.watch.ghost.committed.length}`,
+    `${detail}: ${states.join("; ")}; committed ${world.invariants.truth.committed.length}`,
   );
 }

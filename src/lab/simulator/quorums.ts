@@ -20,10 +20,10 @@ export function haveDisjointQuorums(one: Membership, other: Membership): boolean
   const key = JSON.stringify([one.voters, one.votersOutgoing, other.voters, other.votersOutgoing]);
   const known = answers.get(key);
   if (known !== undefined) return known;
-  const everybody = [...new Set([one, other].flatMap(({ voters, votersOutgoing }) => [...voters, ...votersOutgoing]))];
-  const disjoint = subsetsOf(everybody).some((side) => {
+  const allVoters = [...new Set([one, other].flatMap(({ voters, votersOutgoing }) => [...voters, ...votersOutgoing]))];
+  const disjoint = subsetsOf(allVoters).some((side) => {
     const ids = new Set(side);
-    const rest = new Set(everybody.filter((id) => !ids.has(id)));
+    const rest = new Set(allVoters.filter((id) => !ids.has(id)));
     return isQuorumOf(one, ids) && isQuorumOf(other, rest);
   });
   answers.set(key, disjoint);

@@ -2,14 +2,14 @@
 import { NEWEST_VERSION } from "../../db/replica/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
 import type { Decision } from "./faults/decisions.ts";
-import type { DatabaseSettings, Settings } from "./settings.ts";
+import type { DatabaseSettings, RunSettings } from "./settings.ts";
 import { type SeedReport, simulateSeed } from "./simulate-seed.ts";
 
 /** One run, to be replayed. Election timeouts come from the seed, everything else from the settings and the decisions. */
 export interface Scenario {
   readonly seed: string;
   /** `settings.safetyMs` is how long the safety phase lasts; what only draws use (rates, shares) means nothing here. */
-  readonly settings: Settings;
+  readonly settings: RunSettings;
   /** Whether the cluster heals after the safety phase and must prove that it lives. */
   readonly liveness: boolean;
   /** In the order in which they come about. */
@@ -34,7 +34,7 @@ export function runScenario(
  * The settings that a scenario need not mention: three quick replicas and three clients. Shares and rates are zero, for a scenario draws
  * nothing.
  */
-export const defaultSettings: Settings = {
+export const defaultSettings: RunSettings = {
   nodes: ["n1", "n2", "n3"],
   voters: ["n1", "n2", "n3"],
   raft: {
@@ -89,7 +89,7 @@ export const defaultDatabase: DatabaseSettings = {
 };
 
 /** The same run with what only draws use at its default. */
-function withoutDraws(settings: Settings): Settings {
+function withoutDraws(settings: RunSettings): RunSettings {
   const { network, process, clients, rates, operationsMin } = defaultSettings;
   const { delayMs, bytesPerMs } = settings.network;
   const { gatherMs, syncMs, applyMs, pipelineMax, stateSurvives, snapshotEvery, keepEntries } = settings.process;

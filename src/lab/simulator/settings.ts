@@ -3,7 +3,7 @@
 
 import type { PeerMessage, ReplicaLimits } from "../../db/replica/index.ts";
 import type { Message, RaftOptions } from "../../raft/index.ts";
-import type { Step } from "./faults/decisions.ts";
+import type { TimedStep } from "./faults/decisions.ts";
 
 /** Messages without which a cluster still has a leader that commits, so that there is something to be late for. */
 export const heldTypes = [
@@ -136,7 +136,7 @@ export interface ClockSettings {
 }
 
 /** Everything that is decided before the run. */
-export interface Settings {
+export interface RunSettings {
   /** All replicas; those that are not voters at first may be added later. */
   readonly nodes: readonly string[];
   readonly voters: readonly string[];
@@ -155,12 +155,12 @@ export interface Settings {
 }
 
 /** The shortest election timeout of these settings, virtual ms: the unit of most durations. */
-export function electionMs({ raft }: Pick<Settings, "raft">): number {
+export function electionMs({ raft }: Pick<RunSettings, "raft">): number {
   return (raft.tickMs ?? 1) * (raft.electionTimeoutTicks ?? 1);
 }
 
 /** What a step takes when nothing happens to it, virtual ms. */
-export function usualMs({ process, database }: Pick<Settings, "process" | "database">, step: Step): number {
+export function usualMs({ process, database }: Pick<RunSettings, "process" | "database">, step: TimedStep): number {
   switch (step) {
     case "sync":
       return process.syncMs;

@@ -8,9 +8,9 @@ import { perform } from "./faults/actions.ts";
 import { Chaos } from "./faults/chaos.ts";
 import { DrawnChoices, ReplayedChoices } from "./faults/choices.ts";
 import type { Action, Decision, Outsiders } from "./faults/decisions.ts";
-import { drawOutsiders, proveLife, type Recovery } from "./liveness.ts";
-import { electionMs, type Settings } from "./settings.ts";
-import { RuleBroken, type Violation } from "./violation.ts";
+import { checkLiveness, drawOutsiders, type Recovery } from "./liveness.ts";
+import { electionMs, type RunSettings } from "./settings.ts";
+import { RuleBroken, type RuleViolation } from "./violation.ts";
 import { World } from "./world.ts";
 
 /** How to run a seed; nothing of it need be given. */
@@ -24,7 +24,7 @@ export interface SimulateOptions {
   /** How many replicas begin, instead of as many as the seed draws. */
   readonly voters?: number | undefined;
   /** The settings, instead of the ones that the seed draws. */
-  readonly settings?: Settings;
+  readonly settings?: RunSettings;
   /** Decisions to follow instead of drawing any; any part of a recorded list. The safety phase lasts until `safetyMs`. */
   readonly schedule?: readonly Decision[];
   /** With `schedule`: how long the safety phase was, virtual ms; the report of the recorded run says it. */
@@ -36,7 +36,7 @@ export interface SimulateOptions {
 /** What one seed gave. */
 export interface SeedReport {
   readonly seed: string;
-  readonly violation?: Violation;
+  readonly violation?: RuleViolation;
   readonly coverage: Coverage;
   /** Virtual time of the whole run, and of its safety phase as far as it came. */
   readonly virtualMs: number;
@@ -50,7 +50,7 @@ export interface SeedReport {
   /** How quickly the healed core came back; absent when it did not come to that. */
   readonly recovery?: Recovery;
   /** What the run was made of; with `record` or `schedule`. */
-  readonly settings: Settings;
+  readonly settings: RunSettings;
   readonly decisions?: readonly Decision[];
 }
 
@@ -88,7 +88,7 @@ export function createWorld({
   trace,
 }: {
   readonly seed: string;
-  readonly settings: Settings;
+  readonly settings: RunSettings;
   readonly schedule: readonly Decision[] | undefined;
   readonly record?: Decision[] | undefined;
   readonly trace?: SimulateOptions["trace"];
@@ -103,7 +103,7 @@ export function createWorld({
 
 interface Run {
   readonly seed: string;
-  readonly settings: Settings;
+  readonly settings: RunSettings;
   readonly record: Decision[] | undefined;
   readonly options: SimulateOptions;
 }
@@ -112,7 +112,7 @@ interface Run {
 interface Outcome {
   safetyMs?: number;
   recovery?: Recovery;
-  violation?: Violation;
+  violation?: RuleViolation;
 }
 
 /** Both phases; `outcome` says how far they came. Throws what an oracle throws. */
@@ -121,7 +121,7 @@ function live(world: World, run: Run, outcome: Outcome): void {
   const outsiders = run.options.schedule === undefined ? drawnSafety(world, run) : replayedSafety(world, run);
   outcome.safetyMs = world.queue.now;
   if (run.options.safetyOnly !== true) {
-    outcome.recovery = proveLife(world, outsiders);
+    outcome.recovery = checkLiveness(world, outsiders);
     world.end();
   }
   world.judgeHistory();
@@ -163,14 +163,14 @@ function attempt(world: World, run: Run): Outcome {
 }
 
 /** What an oracle has thrown, as a violation; the trace and the hash tell of it. Throws what no oracle throws. */
-export function noteViolation(world: World, error: unknown): Violation {
+export function noteViolation(world: World, error: unknown): RuleViolation {
   const violation = { ...violationOf(error), at: world.journal.at };
   world.journal.noteText(violation.rule);
-  world.journal.tell(() => ({ type: "violation", ...violation }));
+  world.journal.emit(() => ({ type: "violation", ...violation }));
   return violation;
 }
 
-function violationOf(error: unknown): Omit<Violation, "at"> {
+function violationOf(error: unknown): Omit<RuleViolation, "at"> {
   if (error instanceof RuleBroken) return { oracle: error.oracle, rule: error.rule, detail: error.message };
   if (error instanceof AssertionError) return { oracle: "assertion", rule: error.message, detail: error.message };
   if (error instanceof Error) {

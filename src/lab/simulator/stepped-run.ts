@@ -3,8 +3,8 @@ import type { TraceEvent } from "../trace/index.ts";
 import type { Decision } from "./faults/decisions.ts";
 import type { Scenario } from "./scenario.ts";
 import { createWorld, noteViolation, planActions } from "./simulate-seed.ts";
-import { Gauges, type Reading } from "./tracing/gauges.ts";
-import type { Violation } from "./violation.ts";
+import { type GaugeReading, Gauges } from "./tracing/gauges.ts";
+import type { RuleViolation } from "./violation.ts";
 import type { World } from "./world.ts";
 
 /** The safety phase of a scenario. Its events are those of `runScenario`, in whatever portions they are asked for. */
@@ -13,13 +13,13 @@ export class SteppedRun {
   readonly #decisions: readonly Decision[];
   readonly #gauges: Gauges | undefined;
   #isStarted = false;
-  #violation: Violation | undefined;
+  #violation: RuleViolation | undefined;
   #hasTolerated = false;
 
   constructor(
     { seed, settings, decisions }: Scenario,
     trace: (event: TraceEvent) => void,
-    report?: (reading: Reading) => void,
+    report?: (reading: GaugeReading) => void,
   ) {
     this.#world = createWorld({ seed, settings, schedule: decisions, trace });
     this.#decisions = decisions;
@@ -27,7 +27,7 @@ export class SteppedRun {
   }
 
   /** The broken rule that ended the run. */
-  get violation(): Violation | undefined {
+  get violation(): RuleViolation | undefined {
     return this.#violation;
   }
 

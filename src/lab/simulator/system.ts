@@ -3,8 +3,8 @@ import type { Prng } from "../../base/index.ts";
 import type { Entry, LogIndex, Term } from "../../raft/index.ts";
 import type { TraceEntry } from "../trace/index.ts";
 import type { ClientHistory } from "./clients/history.ts";
-import type { Action, Deed } from "./faults/decisions.ts";
-import type { Machine, Place } from "./machine/machine.ts";
+import type { Action, UntimedAction } from "./faults/decisions.ts";
+import type { MachineIdentity, SimulatedMachine } from "./machine/machine.ts";
 import type { Rates } from "./settings.ts";
 
 /** All that a world does not know of what runs on its machines. */
@@ -12,7 +12,7 @@ export interface System {
   /** Whom somebody has asked to add, to promote or to remove; that may still happen, and a learner may get its vote. */
   readonly changing?: { readonly joining: ReadonlySet<string>; readonly leaving: ReadonlySet<string> };
   /** A machine that has never run. */
-  machineAt(place: Place): Machine;
+  machineAt(place: MachineIdentity): SimulatedMachine;
   /** The machines have been started for the first time. */
   begin?(): void;
   /** Some leader has committed an entry, the first to do so. */
@@ -22,13 +22,13 @@ export interface System {
   /** A command of the log, for traces. */
   commandText(command: Uint8Array): Pick<TraceEntry, "text" | "key" | "operation">;
   /** What a running machine stores; `before` is the previous answer for the same process. Undefined: it can't be read now. */
-  contentsOf(machine: Machine, before: StoreContents | undefined): StoreContents | undefined;
+  contentsOf(machine: SimulatedMachine, before: StoreContents | undefined): StoreContents | undefined;
   /** Does what only this system knows; passes over everything else. */
   perform?(action: Action): void;
   /** What befalls this system at random times, in place of or besides what befalls any. */
-  chaos?(ports: ChaosPorts): Deeds;
+  chaos?(ports: ChaosPorts): SystemFaults;
   /** After the liveness phase: brings everything to its end, and judges it. Throws RuleBroken. */
-  end?(world: EndingWorld, history: ClientHistory): void;
+  end?(world: QuiescingWorld, history: ClientHistory): void;
 }
 
 /** A reading holds at most this many keys. */
@@ -46,27 +46,27 @@ export interface StoreContents {
   readonly ineffective: readonly { readonly index: LogIndex; readonly term: Term }[];
 }
 
-export interface Deeds {
+export interface SystemFaults {
   /** By the rate that says how often each is done. */
   readonly atRates: Readonly<Partial<Record<keyof Rates, () => void>>>;
   /** Asks a leader that the others have taken for dead about something that its successor may have done. */
-  readonly askReplaced?: (leader: Machine) => void;
+  readonly askReplaced?: (leader: SimulatedMachine) => void;
 }
 
 /** What a system's own deeds are done with. */
 export interface ChaosPorts {
   readonly prng: Prng;
-  readonly do: (deed: Deed) => void;
+  readonly do: (untimed: UntimedAction) => void;
   /** Does something later, unless the safety phase is over by then. */
   readonly after: (ms: number, act: () => void) => void;
-  readonly leader: () => Machine | undefined;
+  readonly leader: () => SimulatedMachine | undefined;
 }
 
 /** The world at its end. */
-export interface EndingWorld {
-  readonly leader: Machine | undefined;
+export interface QuiescingWorld {
+  readonly leader: SimulatedMachine | undefined;
   /** Nobody stays out any longer, and no link is cut. */
-  bringEverybodyBack(): void;
+  restoreAll(): void;
   /** Lets `duration` virtual ms pass, or less if `done` holds before; returns whether it did. */
   run(duration: number, done?: () => boolean): boolean;
 }

@@ -4,7 +4,7 @@
 export type Oracle = "ghost" | "linearizability" | "state-hash" | "liveness" | "assertion";
 
 /** A broken rule, as a report tells it. */
-export interface Violation {
+export interface RuleViolation {
   readonly oracle: Oracle;
   /** Short and stable, for example "R9 own-term commit". */
   readonly rule: string;

@@ -11,7 +11,7 @@ import {
   type Snapshot,
 } from "../../raft/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
-import { Client, type ClientPort, type Outcome, type Pending } from "./clients/client.ts";
+import { type ClientOutcome, type ClientPort, type PendingOperation, SimulatedClient } from "./clients/client.ts";
 import type { ClientRequest, ClientResponse } from "./clients/client-messages.ts";
 import { History } from "./clients/history.ts";
 import { CoreSystem } from "./core/core-system.ts";
@@ -20,18 +20,18 @@ import { DatabaseSystem } from "./database/database-system.ts";
 import { EventQueue } from "./event-queue.ts";
 import type { Choices, EndpointNames } from "./faults/choices.ts";
 import { isBoundary } from "./faults/decisions.ts";
-import { Sessions } from "./invariants/client-rules.ts";
+import { OperationTable } from "./invariants/client-rules.ts";
 import { committedMembership } from "./invariants/ground-truth.ts";
 import { committedPrefixIsEqual } from "./invariants/log-rules.ts";
-import { isOfRaft, RaftWatch, type RaftWatchListener } from "./invariants/raft-invariants.ts";
-import type { Input, Shown, WatchedReplica } from "./invariants/watched-replica.ts";
-import type { Machine, Surroundings } from "./machine/machine.ts";
+import { isRaftMessage, RaftInvariants, type RaftInvariantsListener } from "./invariants/raft-invariants.ts";
+import type { NodeInput, ObservedNode, WatchedReplica } from "./invariants/watched-replica.ts";
+import type { Environment, SimulatedMachine } from "./machine/machine.ts";
 import type { CrashDamage } from "./machine/machine-disk.ts";
 import { Bandwidth } from "./network/bandwidth.ts";
-import { Network, type NetworkObserver, type Sent } from "./network/network.ts";
+import { type NetworkObserver, type Sent, SimulatedNetwork } from "./network/network.ts";
 import { isQuorumOf } from "./quorums.ts";
-import type { Settings } from "./settings.ts";
-import type { EndingWorld, System } from "./system.ts";
+import type { RunSettings } from "./settings.ts";
+import type { QuiescingWorld, System } from "./system.ts";
 import { Journal } from "./tracing/journal.ts";
 import * as replicaTrace from "./tracing/replica-trace.ts";
 import * as trace from "./tracing/trace-events.ts";
@@ -53,28 +53,30 @@ export const NOTED = {
 
 export interface WorldOptions {
   readonly seed: string;
-  readonly settings: Settings;
+  readonly settings: RunSettings;
   readonly names: EndpointNames;
   readonly makeChoices: () => Choices;
   readonly trace: ((event: TraceEvent) => void) | undefined;
 }
 
-export class World implements Surroundings, RaftWatchListener, NetworkObserver<Carried>, ClientPort, EndingWorld {
+export class World
+  implements Environment, RaftInvariantsListener, NetworkObserver<Carried>, ClientPort, QuiescingWorld
+{
   readonly seed: string;
-  readonly settings: Settings;
+  readonly settings: RunSettings;
   readonly names: EndpointNames;
   readonly queue = new EventQueue();
   readonly coverage = new CoverageCounter();
-  readonly sessions = new Sessions();
+  readonly operationTable = new OperationTable();
   readonly choices: Choices;
   readonly journal: Journal;
-  readonly network: Network<Carried>;
+  readonly network: SimulatedNetwork<Carried>;
   /** Undefined: it is unlimited. */
   readonly bandwidth: Bandwidth | undefined;
-  readonly watch: RaftWatch;
+  readonly invariants: RaftInvariants;
   readonly system: System;
-  readonly machines: readonly Machine[];
-  readonly clients: readonly Client[];
+  readonly machines: readonly SimulatedMachine[];
+  readonly clients: readonly SimulatedClient[];
   readonly #history: History;
   operations = 0;
 
@@ -85,26 +87,33 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
     this.names = names;
     this.choices = options.makeChoices();
     this.journal = new Journal(options.trace, () => this.queue.now);
-    const { queue, choices, coverage, sessions } = this;
+    const { queue, choices, coverage, operationTable } = this;
     const membership = membershipOf(settings.voters);
-    this.network = new Network({ names, replicas: settings.nodes.length, queue, choices, coverage, observer: this });
+    this.network = new SimulatedNetwork({
+      names,
+      replicas: settings.nodes.length,
+      queue,
+      choices,
+      coverage,
+      observer: this,
+    });
     const { bytesPerMs } = settings.network;
     this.bandwidth = bytesPerMs === undefined ? undefined : new Bandwidth(queue, bytesPerMs);
-    this.watch = new RaftWatch({ nodes: settings.nodes, membership, coverage, listener: this });
-    this.#history = new History({ queue, coverage, sessions, ghost: this.watch.ghost });
+    this.invariants = new RaftInvariants({ nodes: settings.nodes, membership, coverage, listener: this });
+    this.#history = new History({ queue, coverage, operationTable, truth: this.invariants.truth });
     this.clients = Array.from({ length: settings.clients.count }, (_, number) => {
-      return new Client(number, {
+      return new SimulatedClient(number, {
         settings: settings.clients,
         queue,
         port: this,
         repeatsWrites: settings.database === undefined,
       });
     });
-    this.journal.tell(() => trace.runEvent({ seed, settings, clients: this.clients.map(({ name }) => name) }));
+    this.journal.emit(() => trace.runEvent({ seed, settings, clients: this.clients.map(({ name }) => name) }));
     const { database } = settings;
     this.system = database === undefined ? new CoreSystem(this) : new DatabaseSystem(this, database);
     this.machines = settings.nodes.map((id, number) => this.system.machineAt({ id, number, membership }));
-    this.watch.replicas = this.machines;
+    this.invariants.replicas = this.machines;
   }
 
   /** All machines start. */
@@ -125,8 +134,8 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
   }
 
   /** The machine that leads the highest term. */
-  get leader(): Machine | undefined {
-    let found: Machine | undefined;
+  get leader(): SimulatedMachine | undefined {
+    let found: SimulatedMachine | undefined;
     for (const machine of this.machines) {
       const node = machine.running?.node;
       if (node?.role === "leader" && node.term > (found?.running?.node.term ?? -1)) found = machine;
@@ -134,11 +143,11 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
     return found;
   }
 
-  machineOf(id: string): Machine | undefined {
+  machineOf(id: string): SimulatedMachine | undefined {
     return this.machines[this.settings.nodes.indexOf(id)];
   }
 
-  clientOf(name: string): Client | undefined {
+  clientOf(name: string): SimulatedClient | undefined {
     return this.clients[this.names.indexOf(name) - this.machines.length];
   }
 
@@ -147,7 +156,7 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
     this.system.end?.(this, this.#history);
   }
 
-  bringEverybodyBack(): void {
+  restoreAll(): void {
     this.network.partition([]);
     for (const machine of this.machines) {
       machine.excluded = false;
@@ -171,31 +180,31 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
     const { from, to, id } = sent;
     this.journal.note(NOTED.delivered, from, to, id);
     if (message.type === "ClientResponse") {
-      this.#tellDelivered(message, sent);
+      this.#traceDelivery(message, sent);
       this.clients[message.client]?.receive(message);
       return;
     }
     const machine = this.machines[to];
     if (machine?.running === undefined) {
       if (this.isTraced)
-        this.journal.tell(() => trace.dropped(this.journal.at, { sent, message, names: this.names, reason: "dead" }));
+        this.journal.emit(() => trace.dropped(this.journal.at, { sent, message, names: this.names, reason: "dead" }));
       return;
     }
-    this.#tellDelivered(message, sent);
+    this.#traceDelivery(message, sent);
     if (message.type === "ClientRequest") machine.serve(message);
     else if (this.machines[from] !== undefined)
       machine.receive(message, { from: this.machines[from], life: sent.life });
   }
 
-  #tellDelivered(message: Carried, sent: Sent): void {
-    if (this.isTraced) this.journal.tell(() => trace.delivered(this.journal.at, { sent, message, names: this.names }));
+  #traceDelivery(message: Carried, sent: Sent): void {
+    if (this.isTraced) this.journal.emit(() => trace.delivered(this.journal.at, { sent, message, names: this.names }));
   }
 
   dropped(message: Carried, sent: Sent, reason: "loss" | "partition"): void {
     this.journal.note(NOTED.dropped, sent.from, sent.to, sent.id);
     if (reason === "partition") this.coverage.note("messages lost in a partition");
     if (this.isTraced)
-      this.journal.tell(() => trace.dropped(this.journal.at, { sent, message, names: this.names, reason }));
+      this.journal.emit(() => trace.dropped(this.journal.at, { sent, message, names: this.names, reason }));
   }
 
   // ---- ClientPort
@@ -214,10 +223,10 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
     this.#transmit(request, { from: this.machines.length + request.client, to: target });
   }
 
-  invoked(client: Client, pending: Pending): void {
+  invoked(client: SimulatedClient, pending: PendingOperation): void {
     this.#history.invoked(client, pending);
     if (this.isTraced)
-      this.journal.tell(() =>
+      this.journal.emit(() =>
         trace.invoked(this.journal.at, {
           client: client.name,
           operation: operationId(client, pending),
@@ -226,10 +235,10 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
       );
   }
 
-  returned(client: Client, pending: Pending, outcome: Outcome): void {
+  returned(client: SimulatedClient, pending: PendingOperation, outcome: ClientOutcome): void {
     this.journal.note(NOTED.returned, client.number, pending.seq, outcome.type.length);
     if (this.isTraced)
-      this.journal.tell(() =>
+      this.journal.emit(() =>
         trace.returned(this.journal.at, { client: client.name, operation: operationId(client, pending), outcome }),
       );
     this.#history.returned(client, pending, outcome);
@@ -237,21 +246,21 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
 
   // ---- Surroundings
 
-  sent(machine: Machine, message: PeerMessage): void {
-    if (isOfRaft(message)) this.watch.sent(machine, message);
-    const to = this.watch.ghost.numbers.get(message.to);
+  sent(machine: SimulatedMachine, message: PeerMessage): void {
+    if (isRaftMessage(message)) this.invariants.sent(machine, message);
+    const to = this.invariants.truth.numbers.get(message.to);
     if (to !== undefined) this.#transmit(message, { from: machine.number, to, life: machine.lives });
   }
 
-  respond({ number }: Machine, response: ClientResponse): void {
+  respond({ number }: SimulatedMachine, response: ClientResponse): void {
     this.#transmit(response, { from: number, to: this.machines.length + response.client });
   }
 
-  applied({ number }: Machine, index: LogIndex, hash: number): void {
+  applied({ number }: SimulatedMachine, index: LogIndex, hash: number): void {
     this.journal.note(NOTED.applied, number, index, hash);
   }
 
-  crashed(machine: Machine, why: string, damage: CrashDamage): void {
+  crashed(machine: SimulatedMachine, why: string, damage: CrashDamage): void {
     const { lost, kept, torn } = damage;
     if (isBoundary(why)) this.coverage.note(`crashes ${why}`);
     else if (why === "any time") this.coverage.note("crashes at any time");
@@ -261,17 +270,17 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
     if (torn > 0) this.coverage.note("un-synced writes torn", torn);
     if (lost + kept + torn > 0) this.coverage.note("crashes while writing");
     this.journal.note(NOTED.crashed, machine.number, why.length, 0);
-    if (this.isTraced) this.journal.tellAll(replicaTrace.crashed(this.journal.at, { replica: machine, why, damage }));
+    if (this.isTraced) this.journal.emitAll(replicaTrace.crashed(this.journal.at, { replica: machine, why, damage }));
   }
 
-  learnt({ id: replica }: Machine, what: () => string): void {
-    this.journal.tell(() => ({ type: "annotation", at: this.journal.at, text: what(), topic: "client", replica }));
+  learnt({ id: replica }: SimulatedMachine, what: () => string): void {
+    this.journal.emit(() => ({ type: "annotation", at: this.journal.at, text: what(), topic: "client", replica }));
   }
 
   #transmit(message: Carried, { from, to, life = 1 }: { from: number; to: number; life?: number }): void {
     const sent: Sent = { from, to, life, id: this.network.newId() };
     this.journal.note(NOTED.sent, from, to, message.type.length);
-    if (this.isTraced) this.journal.tell(() => trace.sent(this.journal.at, { sent, message, names: this.names }));
+    if (this.isTraced) this.journal.emit(() => trace.sent(this.journal.at, { sent, message, names: this.names }));
     const isOfClient = message.type === "ClientRequest" || message.type === "ClientResponse";
     if (this.bandwidth === undefined || isOfClient) this.network.send(message, sent);
     else this.bandwidth.send(message, () => this.network.send(message, sent));
@@ -288,39 +297,39 @@ export class World implements Surroundings, RaftWatchListener, NetworkObserver<C
   }
 
   sweepIsDue(): void {
-    for (const machine of this.machines) committedPrefixIsEqual(this.watch.ghost, machine);
+    for (const machine of this.machines) committedPrefixIsEqual(this.invariants.truth, machine);
     this.system.sweep();
   }
 
   started(replica: WatchedReplica): void {
     this.journal.note(NOTED.started, replica.number, 0, 0);
-    if (this.isTraced) this.journal.tellAll(replicaTrace.started(this.journal.at, replica, this.system));
+    if (this.isTraced) this.journal.emitAll(replicaTrace.started(this.journal.at, replica, this.system));
   }
 
-  observed(replica: WatchedReplica, running: Shown, input: Input): void {
+  observed(replica: WatchedReplica, running: ObservedNode, input: NodeInput): void {
     const { node } = running;
-    if (this.isTraced) this.journal.tellAll(replicaTrace.observed(this.journal.at, { replica, running, input }));
+    if (this.isTraced) this.journal.emitAll(replicaTrace.observed(this.journal.at, { replica, running, input }));
     if (isChanged(running)) this.journal.note(NOTED.changed, replica.number, node.term, node.commitIndex);
   }
 
-  handedOut(replica: WatchedReplica, running: Shown, ready: Ready): void {
+  handedOut(replica: WatchedReplica, running: ObservedNode, ready: Ready): void {
     if (!this.isTraced) return;
-    this.journal.tellAll(replicaTrace.handedOut(this.journal.at, { replica, running, ready }, this.system));
+    this.journal.emitAll(replicaTrace.handedOut(this.journal.at, { replica, running, ready }, this.system));
   }
 
   persisted(replica: WatchedReplica, batches: readonly Batch[]): void {
-    if (this.isTraced) this.journal.tell(() => replicaTrace.persisted(this.journal.at, { replica, batches }));
+    if (this.isTraced) this.journal.emit(() => replicaTrace.persisted(this.journal.at, { replica, batches }));
   }
 
   compacted(replica: WatchedReplica, { lastIncludedIndex: to, lastIncludedTerm: term }: Snapshot): void {
     const log = [{ kind: "compact", to, term }] as const;
-    this.journal.tell(() => ({ type: "state", at: this.journal.at, replica: replica.id, log, why: "snapshot" }));
+    this.journal.emit(() => ({ type: "state", at: this.journal.at, replica: replica.id, log, why: "snapshot" }));
   }
 }
 
 /** Every configuration that somebody who is not lost for good may use now, and the committed one. */
-function configurationsInUse({ machines, watch }: World): Membership[] {
-  const inUse = new Set([committedMembership(watch.ghost)]);
+function configurationsInUse({ machines, invariants }: World): Membership[] {
+  const inUse = new Set([committedMembership(invariants.truth)]);
   for (const { retired, running, durable } of machines) {
     if (retired) continue;
     inUse.add(durable.log.membershipAt(durable.log.lastIndex));
@@ -332,7 +341,8 @@ function configurationsInUse({ machines, watch }: World): Membership[] {
 /** Whether the others could go on if these machines were gone, however the changes of members end that are under way. */
 export function canDoWithout(world: World, gone: readonly string[]): boolean {
   const { changing } = world.system;
-  const isThere = ({ id, retired }: Machine) => !retired && !gone.includes(id) && changing?.leaving.has(id) !== true;
+  const isThere = ({ id, retired }: SimulatedMachine) =>
+    !retired && !gone.includes(id) && changing?.leaving.has(id) !== true;
   const there = new Set(world.machines.filter(isThere).map(({ id }) => id));
   const joining = gone.filter((id) => changing?.joining.has(id) === true);
   return configurationsInUse(world).every((membership) => {
@@ -342,7 +352,7 @@ export function canDoWithout(world: World, gone: readonly string[]): boolean {
   });
 }
 
-function isChanged({ node, seen }: Shown): boolean {
+function isChanged({ node, seen }: ObservedNode): boolean {
   return (
     node.role !== seen.role ||
     node.term !== seen.term ||
@@ -357,6 +367,6 @@ function never(): boolean {
 }
 
 /** A number of its own for every operation of a run. */
-function operationId({ number }: Client, { seq }: Pending): number {
+function operationId({ number }: SimulatedClient, { seq }: PendingOperation): number {
   return seq * 64 + number;
 }

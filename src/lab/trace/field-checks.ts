@@ -5,7 +5,7 @@ import type { TraceEventType } from "./event.ts";
 export type FieldCheck = (value: unknown) => boolean;
 
 /** The fields of a line by name. */
-export type Fields = Readonly<Record<string, unknown>>;
+export type LineFields = Readonly<Record<string, unknown>>;
 
 /** One field of a kind of line. */
 export interface FieldRule {
@@ -213,7 +213,7 @@ export const FIELD_RULES: ReadonlyMap<string, readonly FieldRule[]> = new Map(
 );
 
 /** Whether a value is a JSON object. */
-export function isFields(value: unknown): value is Fields {
+export function isFields(value: unknown): value is LineFields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
@@ -242,7 +242,7 @@ function valuesAre(value: unknown, { holds }: FieldType): boolean {
   return isFields(value) && Object.values(value).every(holds);
 }
 
-function isLogChange(change: Fields): boolean {
+function isLogChange(change: LineFields): boolean {
   switch (change["kind"]) {
     case "append":
       return Array.isArray(change["entries"]) && change["entries"].every(ENTRY.holds);

@@ -1,6 +1,6 @@
 // Reads trace lines back; unknown kinds of events are kept out, so that a newer trace still shows what is understood.
 import { READABLE_VERSIONS, TRACE_FORMAT, type TraceEvent } from "./event.ts";
-import { FIELD_RULES, type Fields, isFields } from "./field-checks.ts";
+import { FIELD_RULES, isFields, type LineFields } from "./field-checks.ts";
 import type { Keyframe, TraceIndex } from "./keyframe.ts";
 
 /** A line's event, keyframe or index; "skip" for an empty line or a kind that is not known; or what is wrong with it. */
@@ -28,7 +28,10 @@ export function parseTraceLine(line: string): TraceParseResult {
   return parseFields(value, { type, at });
 }
 
-function parseFields(value: Fields, { type, at }: { readonly type: string; readonly at: number }): TraceParseResult {
+function parseFields(
+  value: LineFields,
+  { type, at }: { readonly type: string; readonly at: number },
+): TraceParseResult {
   const rules = FIELD_RULES.get(type);
   if (rules === undefined) return { kind: "skip", at };
   for (const { name, holds, optional, words } of rules) {
@@ -46,7 +49,7 @@ function parseFields(value: Fields, { type, at }: { readonly type: string; reado
   return { kind: "event", event: line as TraceEvent };
 }
 
-function refuseForeignTrace(run: Fields): string | undefined {
+function refuseForeignTrace(run: LineFields): string | undefined {
   const { format, version, at } = run;
   if (format !== TRACE_FORMAT) return `format is ${JSON.stringify(format)}, expected "${TRACE_FORMAT}"`;
   if (at !== 0) return `field "at" of the run line is ${String(at)}: a run begins at 0`;

@@ -1,5 +1,5 @@
 // The simulator's readings of a run, by moment: election timers, votes, stored values, and the entries that changed nothing.
-import type { Reading } from "../../../src/lab/simulator/index.ts";
+import type { GaugeReading } from "../../../src/lab/simulator/index.ts";
 
 interface EntryName {
   readonly index: number;
@@ -7,12 +7,12 @@ interface EntryName {
 }
 
 export class Readings {
-  readonly #byMember = new Map<string, Reading[]>();
+  readonly #byMember = new Map<string, GaugeReading[]>();
   /** When an entry was first applied without effect. */
   readonly #ineffectiveSince = new Map<string, number>();
 
   /** Takes the next reading, in order of time. */
-  add(reading: Reading): void {
+  add(reading: GaugeReading): void {
     const known = this.#byMember.get(reading.replica);
     if (known === undefined) this.#byMember.set(reading.replica, [reading]);
     else known.push(reading);
@@ -21,7 +21,7 @@ export class Readings {
     }
   }
 
-  of(member: string, ms: number): Reading | undefined {
+  of(member: string, ms: number): GaugeReading | undefined {
     return this.#byMember.get(member)?.findLast(({ at }) => at <= ms);
   }
 

@@ -1,7 +1,7 @@
 // The cluster at one moment: a row for each member, with its links, its role and timer, its log and its stored values.
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Reading } from "../../../src/lab/simulator/index.ts";
+import type { GaugeReading } from "../../../src/lab/simulator/index.ts";
 import type { TraceEntry } from "../../../src/lab/trace/index.ts";
 import { standingOf } from "../../shared/log-entry.ts";
 import { Entry } from "../../shared/log-row.tsx";
@@ -222,7 +222,7 @@ function RemarkText({ text, tally }: Remark): JSX.Element {
 }
 
 /** A member that is down has no store to read. */
-function Store({ store, linesMax }: { readonly store: Reading["store"]; readonly linesMax: number }): JSX.Element {
+function Store({ store, linesMax }: { readonly store: GaugeReading["store"]; readonly linesMax: number }): JSX.Element {
   const { values = [], keyCount = 0 } = store ?? {};
   const shown = values.slice(0, keyCount > linesMax ? linesMax - 1 : linesMax);
   return (

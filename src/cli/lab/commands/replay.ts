@@ -4,7 +4,7 @@ import { Command } from "commander";
 import { messageOf } from "../../../base/index.ts";
 import { runScenario, type SeedReport } from "../../../lab/simulator/index.ts";
 import {
-  type Expectation,
+  type ExpectedOutcome,
   isExpected,
   parseScenarioFile,
   type ScenarioFile,
@@ -83,7 +83,7 @@ function replay(files: readonly string[], flags: ReplayFlags): void {
   if (results.some(({ asExpected }) => !asExpected)) process.exitCode = 1;
 }
 
-function verdict(result: { file: string; expect: Expectation; report: SeedReport; asExpected: boolean }): string {
+function verdict(result: { file: string; expect: ExpectedOutcome; report: SeedReport; asExpected: boolean }): string {
   const { file, expect, report, asExpected } = result;
   const expected = expect === "passes" ? "no violation" : `${expect.oracle}: ${expect.rule}`;
   const word = asExpected ? "as expected" : `NOT AS EXPECTED (${expected})`;

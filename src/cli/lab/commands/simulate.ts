@@ -21,7 +21,7 @@ import {
   stateOf,
   writeReport,
 } from "../../../lab/campaign/index.ts";
-import type { Bounds, SystemName } from "../../../lab/simulator/index.ts";
+import type { SearchBounds, SystemName } from "../../../lab/simulator/index.ts";
 import { loadConfigs } from "../../course/course-configs.ts";
 import { ConfigError, integer, type ValueParser } from "../../flags.ts";
 import { manualPage, PACKAGE_ROOT, packageVersion, programName } from "../../package.ts";
@@ -41,7 +41,7 @@ import { formatCampaign, formatFailure } from "../simulate/summary.ts";
 
 interface SimulateFlags {
   readonly system: SystemName;
-  readonly exhaustive?: Bounds | true;
+  readonly exhaustive?: SearchBounds | true;
   readonly config?: readonly string[];
   readonly seeds?: SeedRange;
   readonly minutes?: number;
@@ -169,7 +169,7 @@ function runOne(job: Job, seed: string, { trace, json }: SimulateFlags): void {
   }
 }
 
-async function searchAll(asked: Bounds | true, { minutes: limit, json }: SimulateFlags): Promise<void> {
+async function searchAll(asked: SearchBounds | true, { minutes: limit, json }: SimulateFlags): Promise<void> {
   const stop = new AbortController();
   process.once("SIGINT", () => stop.abort()).once("SIGTERM", () => stop.abort());
   const within = asked === true ? DEFAULT_BOUNDS : asked;

@@ -3,28 +3,28 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { InvalidArgumentError } from "commander";
 import { StatusLines } from "../../../course/terminal/index.ts";
 import {
-  type Bounds,
   type ExhaustiveProgress,
   type ExhaustiveResult,
+  type SearchBounds,
   searchExhaustively,
 } from "../../../lab/simulator/index.ts";
 import type { ValueParser } from "../../flags.ts";
 import { formatElapsed } from "./progress.ts";
 
 /** Finished in a few minutes. */
-export const DEFAULT_BOUNDS: Bounds = { timeouts: 2, proposals: 1, crashes: 1 };
+export const DEFAULT_BOUNDS: SearchBounds = { timeouts: 2, proposals: 1, crashes: 1 };
 const REDRAW_MS = 1000;
 
 /** What a search came to. */
 export interface ExhaustiveReport extends ExhaustiveResult {
-  readonly bounds: Bounds;
+  readonly bounds: SearchBounds;
   /** Every state within the bounds was visited, or a rule is broken. */
   readonly isComplete: boolean;
   readonly wallMs: number;
 }
 
 /** Accepts timeouts=2,proposals=1,crashes=1; what isn't named keeps its default. */
-export const bounds: ValueParser<Bounds> = (text) => {
+export const bounds: ValueParser<SearchBounds> = (text) => {
   const given = text.split(",").map((part) => part.split("="));
   const isRight = ([name = "", value = ""]: readonly string[]) => name in DEFAULT_BOUNDS && /^[0-9]$/.test(value);
   if (!given.every(isRight)) {
@@ -37,7 +37,7 @@ export const bounds: ValueParser<Bounds> = (text) => {
 
 /** Searches until everything was visited, a rule is broken, or `limitMs` have passed. Signals get a turn in between. */
 export async function runExhaustive(
-  within: Bounds,
+  within: SearchBounds,
   { limitMs = Number.POSITIVE_INFINITY, signal }: { readonly limitMs?: number; readonly signal: AbortSignal },
 ): Promise<ExhaustiveReport> {
   const began = performance.now();

@@ -2,10 +2,10 @@
 
 import type { CellValue } from "../models/cell-value.ts";
 import { EdnReader, type EdnValue } from "./edn.ts";
-import { HistoryFormatError, quoted } from "./format-error.ts";
+import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { EventType, HistoryEvent } from "./history-event.ts";
 import { eventFields, needsOf } from "./needed-fields.ts";
-import { type Skipped, skipExtraValues, skipHelper } from "./skipped.ts";
+import { type SkippedInput, skipExtraValues, skipHelper } from "./skipped.ts";
 import { isStepList } from "./steps.ts";
 import { type Time, timeOf } from "./times.ts";
 
@@ -17,7 +17,7 @@ const TYPES: ReadonlyMap<string, EventType> = new Map([
 ]);
 
 /** The events of an EDN history, without those of the nemesis. Throws HistoryFormatError. */
-export function* readEdnHistory(text: string, skipped: Skipped): Generator<HistoryEvent> {
+export function* readEdnHistory(text: string, skipped: SkippedInput): Generator<HistoryEvent> {
   const reader = new EdnReader(text);
   for (let read = reader.next(); read !== undefined; read = reader.next()) {
     yield* eventsOf(read.value, { line: read.line, skipped });
@@ -26,18 +26,18 @@ export function* readEdnHistory(text: string, skipped: Skipped): Generator<Histo
 
 /** A field's name as EDN writes it. */
 export function ednFieldName(name: string): string {
-  return /^[\w./?!*+-]{1,60}$/.test(name) ? `:${name}` : name.startsWith('"') ? name : quoted(name);
+  return /^[\w./?!*+-]{1,60}$/.test(name) ? `:${name}` : name.startsWith('"') ? name : excerpt(name);
 }
 
 /** The line of the value that is being read. */
 interface Place {
   readonly line: number;
-  readonly skipped: Skipped;
+  readonly skipped: SkippedInput;
 }
 
 function* eventsOf(value: EdnValue, { line, skipped }: Place): Generator<HistoryEvent> {
   if (value.kind !== "map" && value.kind !== "vector" && value.kind !== "list") {
-    throw new HistoryFormatError(line, `expected a map of an operation, found ${quoted(describeEdn(value))}`);
+    throw new HistoryFormatError(line, `expected a map of an operation, found ${excerpt(describeEdn(value))}`);
   }
   const place = { line: value.line, skipped };
   const fields = value.kind === "map" ? fieldsOf(value) : rowOf(value.items, place);
@@ -61,9 +61,9 @@ type Fields = ReadonlyMap<string, EdnValue>;
 function fieldsOf({ entries, line }: EdnValue & { readonly kind: "map" }): Fields {
   const written = new Map<string, EdnValue>();
   for (const [key, value] of entries) {
-    const name = key.kind === "keyword" ? key.name.slice(1) : quoted(describeEdn(key));
+    const name = key.kind === "keyword" ? key.name.slice(1) : excerpt(describeEdn(key));
     const earlier = written.get(name);
-    if (earlier !== undefined && JSON.stringify(cellValueOf(earlier)) !== JSON.stringify(cellValueOf(value))) {
+    if (earlier !== undefined && JSON.stringify(cellValueOfEdn(earlier)) !== JSON.stringify(cellValueOfEdn(value))) {
       throw HistoryFormatError.repeatedField(line, ednFieldName(name));
     }
     written.set(name, value);
@@ -102,7 +102,7 @@ function eventOf(fields: Fields, place: Place): HistoryEvent | undefined {
     if (type === "invoke") skipHelper(skipped, { process: describeEdn(process), line });
     return undefined;
   }
-  const value = cellValueOf(fields.get("value"));
+  const value = cellValueOfEdn(fields.get("value"));
   const name = nameOf(fields.get("f"), value);
   skipped.fields.add({ line, names: [...fields.keys()], ...eventFields(type, needsOf(name, value)) });
   if (isNobody) throw new HistoryFormatError(line, "an operation has no :process");
@@ -113,7 +113,7 @@ function eventOf(fields: Fields, place: Place): HistoryEvent | undefined {
     process: describeEdn(process),
     type,
     name,
-    key: cellValueOf(fields.get("key")) ?? undefined,
+    key: cellValueOfEdn(fields.get("key")) ?? undefined,
     value: value ?? null,
     revision: revision === undefined ? undefined : Number(revision),
     time,
@@ -123,7 +123,7 @@ function eventOf(fields: Fields, place: Place): HistoryEvent | undefined {
 }
 
 function numberIn(fields: Fields, name: string, { line, skipped }: Place): Time | undefined {
-  const value = cellValueOf(fields.get(name)) ?? undefined;
+  const value = cellValueOfEdn(fields.get(name)) ?? undefined;
   const number = timeOf(value);
   if (value !== undefined && number === undefined) {
     skipped.warnings.add(name, line, () => `ignoring :${name}, which is not a number`);
@@ -137,7 +137,7 @@ function eventType(value: EdnValue | undefined): EventType | undefined {
 }
 
 function wrongType(value: EdnValue | undefined, line: number): HistoryFormatError {
-  const found = value === undefined ? "an operation has no :type" : `:type ${quoted(describeEdn(value))} is unknown`;
+  const found = value === undefined ? "an operation has no :type" : `:type ${excerpt(describeEdn(value))} is unknown`;
   return new HistoryFormatError(line, `${found}; allowed: :invoke, :ok, :fail, :info`);
 }
 
@@ -149,7 +149,7 @@ function nameOf(f: EdnValue | undefined, value: CellValue): string | undefined {
 }
 
 /** An EDN value as a value of a model: keywords keep their colon, maps and sets become sorted lists. */
-export function cellValueOf(value: EdnValue | undefined): CellValue {
+export function cellValueOfEdn(value: EdnValue | undefined): CellValue {
   if (value === undefined) return undefined;
   switch (value.kind) {
     case "nil":
@@ -164,11 +164,11 @@ export function cellValueOf(value: EdnValue | undefined): CellValue {
       return value.text;
     case "vector":
     case "list":
-      return value.items.map(cellValueOf);
+      return value.items.map(cellValueOfEdn);
     case "set":
-      return sorted(value.items.map(cellValueOf));
+      return sorted(value.items.map(cellValueOfEdn));
     case "map":
-      return sorted(value.entries.map(([key, held]) => [cellValueOf(key), cellValueOf(held)]));
+      return sorted(value.entries.map(([key, held]) => [cellValueOfEdn(key), cellValueOfEdn(held)]));
   }
 }
 
@@ -180,6 +180,6 @@ function sorted(values: readonly CellValue[]): readonly CellValue[] {
 }
 
 function describeEdn(value: EdnValue): string {
-  const cell = cellValueOf(value);
+  const cell = cellValueOfEdn(value);
   return typeof cell === "string" ? cell : (JSON.stringify(cell) ?? "nil");
 }

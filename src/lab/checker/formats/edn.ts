@@ -2,7 +2,7 @@
 // name or metadata is read over, and what stands for no plain value (a symbol, a regular expression) becomes its text.
 
 import { exactNumber } from "./exact-numbers.ts";
-import { HistoryFormatError, quoted } from "./format-error.ts";
+import { excerpt, HistoryFormatError } from "./format-error.ts";
 
 /** A value as it was written. Keywords keep their colon, so that `:a` and `"a"` differ. */
 export type EdnValue =
@@ -126,7 +126,7 @@ export class EdnReader {
       case "]":
       case ")":
       case "}":
-        throw this.#error(`${quoted(char)} closes nothing`);
+        throw this.#error(`${excerpt(char)} closes nothing`);
       default:
         return this.#plain(this.#token());
     }
@@ -156,7 +156,7 @@ export class EdnReader {
     const items: EdnValue[] = [];
     this.#at += 1;
     for (;;) {
-      if (!this.#skip()) throw new HistoryFormatError(line, `${quoted(opening)} is never closed`);
+      if (!this.#skip()) throw new HistoryFormatError(line, `${excerpt(opening)} is never closed`);
       if (this.#text[this.#at] === closing) break;
       items.push(this.#value());
     }
@@ -211,7 +211,7 @@ export class EdnReader {
       return this.#required("the quoted value");
     }
     const tag = this.#token();
-    return this.#required(`the value of the tag ${quoted(`#${tag}`)}`);
+    return this.#required(`the value of the tag ${excerpt(`#${tag}`)}`);
   }
 
   #character(): EdnValue {
@@ -225,7 +225,7 @@ export class EdnReader {
   #token(): string {
     const begin = this.#at;
     while (this.#at < this.#text.length && this.#meaning() === 0) this.#at += 1;
-    if (this.#at === begin) throw this.#error(`${quoted(this.#text[begin] ?? "")} begins no value`);
+    if (this.#at === begin) throw this.#error(`${excerpt(this.#text[begin] ?? "")} begins no value`);
     return this.#text.slice(begin, this.#at);
   }
 

@@ -21,7 +21,7 @@ export class HistoryFormatError extends Error {
 }
 
 /** A text of a file as it is shown in a reason: one line, cut when long. */
-export function quoted(text: string): string {
+export function excerpt(text: string): string {
   const visible = JSON.stringify(text);
   return visible.length <= 60 ? visible : `${visible.slice(0, 50)}..."`;
 }

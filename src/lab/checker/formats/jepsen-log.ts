@@ -5,11 +5,11 @@
 
 import type { CellValue } from "../models/cell-value.ts";
 import { EdnReader } from "./edn.ts";
-import { cellValueOf } from "./edn-history.ts";
-import { HistoryFormatError, quoted } from "./format-error.ts";
+import { cellValueOfEdn } from "./edn-history.ts";
+import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { EventType, HistoryEvent } from "./history-event.ts";
 import { linesOf } from "./lines.ts";
-import { type Skipped, skipExtraValues, skipHelper } from "./skipped.ts";
+import { type SkippedInput, skipExtraValues, skipHelper } from "./skipped.ts";
 
 /** A logger's name and what it says; then a process and a keyword make it an event. */
 const LOGGED = /\bjepsen\.[\w.-]+(?:\s*[-:])?\s+(?<said>.*)$/;
@@ -25,7 +25,7 @@ export function isJepsenEvent(line: string, { bare }: { readonly bare: boolean }
 }
 
 /** The events of a log, without those of the nemesis. Throws HistoryFormatError. */
-export function* readJepsenLog(text: string, skipped: Skipped): Generator<HistoryEvent> {
+export function* readJepsenLog(text: string, skipped: SkippedInput): Generator<HistoryEvent> {
   let number = 0;
   for (const line of linesOf(text)) {
     number += 1;
@@ -33,7 +33,7 @@ export function* readJepsenLog(text: string, skipped: Skipped): Generator<Histor
     const match = EVENT.exec(said);
     if (match === null) {
       if (ALMOST_EVENT.test(said)) {
-        skipped.warnings.add("line", number, () => `ignoring ${quoted(said)}: an event reads like "3 :ok :read 1"`);
+        skipped.warnings.add("line", number, () => `ignoring ${excerpt(said)}: an event reads like "3 :ok :read 1"`);
       }
       continue;
     }
@@ -60,14 +60,15 @@ function eventType(type: string, line: number): EventType {
 interface LoggedEvent {
   readonly type: string;
   readonly line: number;
-  readonly skipped: Skipped;
+  readonly skipped: SkippedInput;
 }
 
 function operationOf(rest: string, event: LoggedEvent): Pick<HistoryEvent, "name" | "key" | "value" | "revision"> {
   const { line } = event;
   const match = REST.exec(rest.trim());
   const name = match?.groups?.["name"];
-  if (name === undefined) throw new HistoryFormatError(line, `expected an operation like :read, found ${quoted(rest)}`);
+  if (name === undefined)
+    throw new HistoryFormatError(line, `expected an operation like :read, found ${excerpt(rest)}`);
   const value = loggedValue(match?.groups?.["values"] ?? "nil", event);
   return { name, key: undefined, value, revision: undefined };
 }
@@ -82,5 +83,5 @@ function loggedValue(text: string, { type, line, skipped }: LoggedEvent): CellVa
   if (first === undefined) return null;
   if (second !== undefined && (type === "invoke" || type === "ok")) skipExtraValues(skipped, line);
   const reason = third === undefined ? second : undefined;
-  return cellValueOf(type === "fail" ? (reason ?? first).value : first.value);
+  return cellValueOfEdn(type === "fail" ? (reason ?? first).value : first.value);
 }

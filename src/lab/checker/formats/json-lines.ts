@@ -3,12 +3,12 @@
 //   {"process":"a","type":"invoke","f":"read"}
 
 import type { CellValue } from "../models/cell-value.ts";
-import { HistoryFormatError, quoted } from "./format-error.ts";
+import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { EventType, HistoryEvent, RecordedOperation } from "./history-event.ts";
 import type { JsonFields, JsonLine } from "./json-objects.ts";
 import { CAUSE_FIELDS, eventFields, needsOf } from "./needed-fields.ts";
 import { pairEvents } from "./pairing.ts";
-import type { Skipped } from "./skipped.ts";
+import type { SkippedInput } from "./skipped.ts";
 import { isStepList } from "./steps.ts";
 import { clockOf, compareTimes, type Time, timeOf } from "./times.ts";
 import type { RecordFields } from "./unknown-fields.ts";
@@ -19,7 +19,7 @@ const OPERATION_FIELDS = ["process", "f", "key", "value", "call", "return", "out
 const UNSUCCESSFUL_OPERATION_FIELDS = [...OPERATION_FIELDS, ...CAUSE_FIELDS];
 
 /** The operations of our own format, without those of a process "nemesis". Throws HistoryFormatError. */
-export function readOwnOperations(lines: Iterable<JsonLine>, skipped: Skipped): readonly RecordedOperation[] {
+export function readOwnOperations(lines: Iterable<JsonLine>, skipped: SkippedInput): readonly RecordedOperation[] {
   const [first] = clientsOf(lines);
   if (first === undefined) return [];
   if (first.fields["type"] !== undefined) return pairEvents(eventsOf(lines, skipped));
@@ -61,11 +61,11 @@ function* clientsOf(lines: Iterable<JsonLine>): Generator<JsonLine> {
   }
 }
 
-function* eventsOf(lines: Iterable<JsonLine>, skipped: Skipped): Generator<HistoryEvent> {
+function* eventsOf(lines: Iterable<JsonLine>, skipped: SkippedInput): Generator<HistoryEvent> {
   for (const each of clientsOf(lines)) yield eventOf(each, skipped);
 }
 
-function eventOf({ fields, line }: JsonLine, skipped: Skipped): HistoryEvent {
+function eventOf({ fields, line }: JsonLine, skipped: SkippedInput): HistoryEvent {
   const type = TYPES.find((known) => known === fields["type"]);
   const value = valueIn(fields, "value");
   skipped.fields.add({ line, names: Object.keys(fields), ...eventFields(type, needsOf(fields["f"], value)) });
@@ -75,7 +75,7 @@ function eventOf({ fields, line }: JsonLine, skipped: Skipped): HistoryEvent {
   return { ...commonFields(fields, line), type, value: value ?? null, time, index, line };
 }
 
-function operationOf({ fields, line }: JsonLine, skipped: Skipped): TimedOperation {
+function operationOf({ fields, line }: JsonLine, skipped: SkippedInput): TimedOperation {
   skipped.fields.add({ line, names: Object.keys(fields), ...operationFields(fields) });
   const common = commonFields(fields, line);
   const invokedAt = timeIn(fields, "call", line);
@@ -119,7 +119,7 @@ function operationFields(fields: JsonFields): Omit<RecordFields, "line" | "names
 }
 
 /** An operation of unknown outcome has no answer. If the line has one and doesn't state the outcome, its `return` was forgotten. */
-function skipAnswer({ fields, line }: JsonLine, { warnings }: Skipped): void {
+function skipAnswer({ fields, line }: JsonLine, { warnings }: SkippedInput): void {
   const field = ["output", "revision"].find((name) => (fields[name] ?? undefined) !== undefined);
   if (field === undefined) return;
   if (fields["outcome"] !== "unknown") {
@@ -155,7 +155,7 @@ function timeIn(fields: JsonFields, name: string, line: number): Time | undefine
   const value = fields[name] ?? undefined;
   const time = timeOf(value);
   if (value === undefined || time !== undefined) return time;
-  throw new HistoryFormatError(line, `${quoted(name)} is not a number`);
+  throw new HistoryFormatError(line, `${excerpt(name)} is not a number`);
 }
 
 function numberIn(fields: JsonFields, name: string, line: number): number | undefined {
@@ -164,17 +164,17 @@ function numberIn(fields: JsonFields, name: string, line: number): number | unde
 }
 
 function valueIn(fields: JsonFields, name: string): CellValue {
-  return Object.hasOwn(fields, name) ? cellValueOf(fields[name]) : undefined;
+  return Object.hasOwn(fields, name) ? cellValueOfJson(fields[name]) : undefined;
 }
 
 /** A JSON value as a value of a model; objects become lists of pairs in order of their keys. */
-export function cellValueOf(value: unknown): CellValue {
+export function cellValueOfJson(value: unknown): CellValue {
   if (value === null || typeof value === "string" || typeof value === "number" || typeof value === "boolean") {
     return value;
   }
-  if (Array.isArray(value)) return value.map(cellValueOf);
+  if (Array.isArray(value)) return value.map(cellValueOfJson);
   if (typeof value !== "object") return undefined;
   return Object.entries(value)
     .sort(([left], [right]) => (left < right ? -1 : 1))
-    .map(([key, held]) => [key, cellValueOf(held)]);
+    .map(([key, held]) => [key, cellValueOfJson(held)]);
 }

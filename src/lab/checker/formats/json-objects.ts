@@ -2,7 +2,7 @@
 
 import { messageOf } from "../../../base/index.ts";
 import { parseExactJson } from "./exact-numbers.ts";
-import { HistoryFormatError, quoted } from "./format-error.ts";
+import { excerpt, HistoryFormatError } from "./format-error.ts";
 import { linesOf } from "./lines.ts";
 
 /** The fields of a JSON object. */
@@ -63,7 +63,7 @@ function objectOf(
   // Each name ends with a quote and a colon, so most objects need no second look.
   const repeated =
     (text.match(/"\s*:/g)?.length ?? 0) > Object.keys(value).length ? contradictedField(text) : undefined;
-  if (repeated !== undefined) throw HistoryFormatError.repeatedField(line, quoted(repeated));
+  if (repeated !== undefined) throw HistoryFormatError.repeatedField(line, excerpt(repeated));
   return { fields: value, line };
 }
 

@@ -1,12 +1,12 @@
 // The client operations of a trace of ours: its client-invoke and client-return events. See docs/trace-format.md.
 
-import { HistoryFormatError, quoted } from "./format-error.ts";
+import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { HistoryEvent, RecordedOperation } from "./history-event.ts";
-import { cellValueOf } from "./json-lines.ts";
+import { cellValueOfJson } from "./json-lines.ts";
 import type { JsonFields, JsonLine } from "./json-objects.ts";
 import { needsOf } from "./needed-fields.ts";
 import { pairEvents } from "./pairing.ts";
-import type { Skipped } from "./skipped.ts";
+import type { SkippedInput } from "./skipped.ts";
 
 const CALL_FIELDS = ["type", "at", "operation", "client", "name", "key", "value"];
 const RETURN_FIELDS = [...CALL_FIELDS, "outcome", "revision", "replica", "detail"];
@@ -17,7 +17,7 @@ export function isTrace(first: JsonLine): boolean {
 }
 
 /** The operations of a trace. Throws HistoryFormatError. */
-export function readTraceOperations(lines: Iterable<JsonLine>, skipped: Skipped): readonly RecordedOperation[] {
+export function readTraceOperations(lines: Iterable<JsonLine>, skipped: SkippedInput): readonly RecordedOperation[] {
   return pairEvents(eventsOf(lines, skipped), { byTime: true }).map((operation) => ({
     ...operation,
     process: clientOf(operation.process),
@@ -25,7 +25,7 @@ export function readTraceOperations(lines: Iterable<JsonLine>, skipped: Skipped)
 }
 
 /** An operation's number stands for its process, since one client may have several under way. */
-function* eventsOf(lines: Iterable<JsonLine>, skipped: Skipped): Generator<HistoryEvent> {
+function* eventsOf(lines: Iterable<JsonLine>, skipped: SkippedInput): Generator<HistoryEvent> {
   const calls = new Map<unknown, HistoryEvent>();
   let runs = 0;
   for (const { fields, line } of lines) {
@@ -47,7 +47,7 @@ function* eventsOf(lines: Iterable<JsonLine>, skipped: Skipped): Generator<Histo
       yield { ...call, type: endOf(fields, line), ...resultOf(fields, call.name), time: timeOf(fields, line), line };
     } else if (operation !== undefined && fields["client"] !== undefined) {
       const reason = (): string =>
-        `ignoring a line of type ${quoted(String(type))}: expected client-invoke or client-return`;
+        `ignoring a line of type ${excerpt(String(type))}: expected client-invoke or client-return`;
       skipped.warnings.add("type", line, reason);
     }
   }
@@ -60,8 +60,8 @@ function callOf(fields: JsonFields, line: number): HistoryEvent {
     process: `${String(operation)} ${String(client)}`,
     type: "invoke",
     name,
-    key: cellValueOf(key),
-    value: cellValueOf(value) ?? null,
+    key: cellValueOfJson(key),
+    value: cellValueOfJson(value) ?? null,
     revision: undefined,
     time: timeOf(fields, line),
     line,
@@ -75,14 +75,14 @@ function clientOf(process: string): string {
 function endOf({ outcome }: JsonFields, line: number): HistoryEvent["type"] {
   if (outcome === "ok" || outcome === "fail") return outcome;
   if (outcome === "unknown") return "info";
-  throw new HistoryFormatError(line, `outcome ${quoted(String(outcome))} is unknown; allowed: ok, fail, unknown`);
+  throw new HistoryFormatError(line, `outcome ${excerpt(String(outcome))} is unknown; allowed: ok, fail, unknown`);
 }
 
 function resultOf({ value, revision }: JsonFields, name: string): Pick<HistoryEvent, "value" | "revision"> {
   // The simulator's word for a cas that found another value; histories have false.
   const isRefusedCas = name === "cas" && value === "refused";
   return {
-    value: isRefusedCas ? false : cellValueOf(value),
+    value: isRefusedCas ? false : cellValueOfJson(value),
     revision: typeof revision === "number" ? revision : undefined,
   };
 }

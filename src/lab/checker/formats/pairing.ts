@@ -2,7 +2,7 @@
 
 import type { CellValue } from "../models/cell-value.ts";
 import { clockOfEvents, type Stamp } from "./event-order.ts";
-import { HistoryFormatError, quoted } from "./format-error.ts";
+import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { HistoryEvent, RecordedOperation } from "./history-event.ts";
 import { clockOf } from "./times.ts";
 
@@ -102,7 +102,7 @@ function ended({
     throw new HistoryFormatError(end.line, reason);
   }
   if (end.key !== undefined && JSON.stringify(end.key) !== JSON.stringify(call.key)) {
-    const keys = `key ${quoted(String(end.key))}, but began it with ${quoted(String(call.key))}`;
+    const keys = `key ${excerpt(String(end.key))}, but began it with ${excerpt(String(call.key))}`;
     throw new HistoryFormatError(end.line, `process ${end.process} ends ${end.name} with ${keys}`);
   }
   const outcome = outcomeOf(end);

@@ -1,7 +1,7 @@
 // Reads a history of any format that we know into recorded operations; what is malformed is told with its line.
 
 import { ednFieldName, readEdnHistory } from "./edn-history.ts";
-import { HistoryFormatError, quoted } from "./format-error.ts";
+import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { RecordedOperation } from "./history-event.ts";
 import { isJepsenEvent, readJepsenLog } from "./jepsen-log.ts";
 import { readOwnOperations } from "./json-lines.ts";
@@ -9,7 +9,7 @@ import { readJsonLines } from "./json-objects.ts";
 import { isTrace, readTraceOperations } from "./keelson-trace.ts";
 import { linesOf } from "./lines.ts";
 import { pairEvents } from "./pairing.ts";
-import type { Skipped } from "./skipped.ts";
+import type { SkippedInput } from "./skipped.ts";
 import { UnknownFields } from "./unknown-fields.ts";
 import { type HistoryWarning, Warnings } from "./warnings.ts";
 
@@ -55,7 +55,7 @@ function plainText(text: string): string {
 
 function historyOf(text: string): RecordedHistory {
   const format = formatOf(text);
-  const skipped = { fields: new UnknownFields(format === "edn" ? ednFieldName : quoted), warnings: new Warnings() };
+  const skipped = { fields: new UnknownFields(format === "edn" ? ednFieldName : excerpt), warnings: new Warnings() };
   let history: RecordedHistory;
   try {
     history = readAs(format, text, skipped);
@@ -66,7 +66,7 @@ function historyOf(text: string): RecordedHistory {
   return warnings.length === 0 ? history : { ...history, warnings };
 }
 
-function readAs(format: Exclude<HistoryFormat, "trace">, text: string, skipped: Skipped): RecordedHistory {
+function readAs(format: Exclude<HistoryFormat, "trace">, text: string, skipped: SkippedInput): RecordedHistory {
   switch (format) {
     case "jepsen-log":
       return { format, operations: pairEvents(readJepsenLog(text, skipped)) };
@@ -77,7 +77,7 @@ function readAs(format: Exclude<HistoryFormat, "trace">, text: string, skipped: 
   }
 }
 
-function readJsonHistory(text: string, skipped: Skipped): RecordedHistory {
+function readJsonHistory(text: string, skipped: SkippedInput): RecordedHistory {
   const lines = readJsonLines(text);
   const [first] = lines;
   if (first !== undefined && isTrace(first))

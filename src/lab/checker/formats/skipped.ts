@@ -4,18 +4,18 @@ import type { UnknownFields } from "./unknown-fields.ts";
 import type { Warnings } from "./warnings.ts";
 
 /** Collects everything that a reader skips, so that nothing is skipped silently. */
-export interface Skipped {
+export interface SkippedInput {
   readonly fields: UnknownFields;
   readonly warnings: Warnings;
 }
 
 /** Reports a call of a process that is skipped because it has a name, as the helpers of a Jepsen test do. */
-export function skipHelper({ warnings }: Skipped, { process, line }: { process: string; line: number }): void {
+export function skipHelper({ warnings }: SkippedInput, { process, line }: { process: string; line: number }): void {
   if (/^:?nemesis$/.test(process)) return;
   warnings.add("helper", line, () => `ignoring a call of process ${process}: give clients numbers, not keywords`);
 }
 
 /** Reports the values that follow the result of an event in a log or a row. */
-export function skipExtraValues({ warnings }: Skipped, line: number): void {
+export function skipExtraValues({ warnings }: SkippedInput, line: number): void {
   warnings.add("extra values", line, () => "ignoring what follows the value: write a key and a value as [key value]");
 }

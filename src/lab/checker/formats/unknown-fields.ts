@@ -8,7 +8,7 @@
 // cleared makes the history malformed. All other unknown fields share one warning.
 
 import { similarNames } from "../../../base/index.ts";
-import { HistoryFormatError, quoted } from "./format-error.ts";
+import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { HistoryWarning } from "./warnings.ts";
 
 /** The field names of one record, and what its format expects of it. */
@@ -47,7 +47,7 @@ export class UnknownFields {
   #latest: { readonly line: number; readonly names: readonly string[] } | undefined;
 
   /** `spell` writes a name as the format does. */
-  constructor(spell: (name: string) => string = quoted) {
+  constructor(spell: (name: string) => string = excerpt) {
     this.#spell = spell;
   }
 

@@ -4,7 +4,7 @@
 export type CellValue = string | number | boolean | null | undefined | readonly CellValue[];
 
 /** A value as the text that an append adds to. */
-export function textOf(value: CellValue): string {
+export function appendableText(value: CellValue): string {
   return value === undefined || value === null ? "" : String(value);
 }
 

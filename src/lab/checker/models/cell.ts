@@ -2,7 +2,7 @@
 // step is a few integer comparisons.
 
 import { ILLEGAL, type Machine, type StateGrowth } from "../model.ts";
-import { type CellValue, describeValue, textOf } from "./cell-value.ts";
+import { appendableText, type CellValue, describeValue } from "./cell-value.ts";
 import { SeenTexts, WrittenTexts } from "./seen-texts.ts";
 
 /** What an operation does to a cell; "any" as an outcome: nobody knows it. */
@@ -137,8 +137,8 @@ class CellMachine implements Machine {
     return {
       into: (state, later) =>
         state === later ||
-        (state !== this.#unseen && textOf(this.#values[later]).startsWith(textOf(this.#values[state]))),
-      beginningsOf: (state) => written.beginningsOf(textOf(this.#values[state])),
+        (state !== this.#unseen && appendableText(this.#values[later]).startsWith(appendableText(this.#values[state]))),
+      beginningsOf: (state) => written.beginningsOf(appendableText(this.#values[state])),
     };
   }
 
@@ -173,7 +173,7 @@ class CellMachine implements Machine {
     const step = state * 0x4000000 + suffix;
     const known = this.#appended.get(step);
     if (known !== undefined) return known;
-    const text = `${textOf(this.#values[state])}${textOf(this.#values[suffix])}`;
+    const text = `${appendableText(this.#values[state])}${appendableText(this.#values[suffix])}`;
     const after = this.#seen.hasOneFrom(text) ? this.#numberOf(text) : this.#unseen;
     // The text, its name in JSON, and what the tables need for it.
     this.#bytesAppended += 4 * text.length + 200;

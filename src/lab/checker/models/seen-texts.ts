@@ -1,13 +1,13 @@
 // Texts that grow by appends, and those that somebody saw: a text that begins none of these can only be overwritten.
 
-import { type CellValue, textOf } from "./cell-value.ts";
+import { appendableText, type CellValue } from "./cell-value.ts";
 
 /** A set of texts that tells which others are beginnings of them. */
 export class SeenTexts {
   readonly #sorted: readonly string[];
 
   constructor(values: Iterable<CellValue>) {
-    this.#sorted = [...new Set(Array.from(values, textOf))].sort();
+    this.#sorted = [...new Set(Array.from(values, appendableText))].sort();
   }
 
   /** Whether one of the texts begins with `text`: the first that does not come before it does, if any. */
@@ -29,7 +29,7 @@ export class WrittenTexts {
 
   constructor(written: Iterable<readonly [number, CellValue]>) {
     for (const [number, value] of written) {
-      const text = textOf(value);
+      const text = appendableText(value);
       const others = this.#numbers.get(text);
       if (others === undefined) this.#numbers.set(text, [number]);
       else others.push(number);

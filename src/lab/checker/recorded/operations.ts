@@ -1,6 +1,6 @@
 // Recorded operations as inputs and outputs of the models.
 
-import { HistoryFormatError, quoted } from "../formats/format-error.ts";
+import { excerpt, HistoryFormatError } from "../formats/format-error.ts";
 import type { RecordedOperation } from "../formats/history-event.ts";
 import type { Operation } from "../history.ts";
 import type { CellValue } from "../models/cell-value.ts";
@@ -182,10 +182,10 @@ function stepsOf(input: CellValue, line: number): readonly TransactionStep[] {
     const kind = typeof name === "string" ? STEP_KINDS.get(name.replace(/^:/, "")) : undefined;
     if (kind === undefined || key === undefined) {
       const known = [...STEP_KINDS.keys()].join(", ");
-      throw new HistoryFormatError(line, `step ${quoted(JSON.stringify(step) ?? "")} is unknown; known: ${known}`);
+      throw new HistoryFormatError(line, `step ${excerpt(JSON.stringify(step) ?? "")} is unknown; known: ${known}`);
     }
     if (extra.length > 0) {
-      const written = quoted(JSON.stringify(step));
+      const written = excerpt(JSON.stringify(step));
       throw new HistoryFormatError(line, `step ${written} has more than three parts; a cas is [cas key [from to]]`);
     }
     if (kind === "read") return { kind, key };
@@ -223,5 +223,5 @@ function plainValue(value: CellValue): CellValue {
 }
 
 function strange({ line, name }: RecordedOperation, verb: Verb): HistoryFormatError {
-  return new HistoryFormatError(line, `${quoted(name)} (${verb}) does not fit the model`);
+  return new HistoryFormatError(line, `${excerpt(name)} (${verb}) does not fit the model`);
 }

@@ -1,6 +1,6 @@
 // What recorded operations mean: the names that tools give to reads, writes and the rest, and the models that know them.
 
-import { HistoryFormatError, quoted } from "../formats/format-error.ts";
+import { excerpt, HistoryFormatError } from "../formats/format-error.ts";
 import type { RecordedOperation } from "../formats/history-event.ts";
 import { isStepList } from "../formats/steps.ts";
 import type { CellValue } from "../models/cell-value.ts";
@@ -109,7 +109,7 @@ export function verbsOf(operations: readonly RecordedOperation[]): readonly Verb
     const verb = verbOf(recorded.name, recorded.input);
     if (verb !== undefined) return { recorded, verb };
     const known = [...new Set(VERBS.values())].join(", ");
-    throw new HistoryFormatError(recorded.line, `operation ${quoted(recorded.name)} is unknown; known: ${known}`);
+    throw new HistoryFormatError(recorded.line, `operation ${excerpt(recorded.name)} is unknown; known: ${known}`);
   });
 }
 
@@ -120,7 +120,7 @@ export function requireKnown(operations: readonly VerbedOperation[], model: Mode
   const { line, name } = stranger.recorded;
   throw new HistoryFormatError(
     line,
-    `operation ${quoted(name)} is none of model ${model}: ${KNOWN_TO[model].join(", ")}`,
+    `operation ${excerpt(name)} is none of model ${model}: ${KNOWN_TO[model].join(", ")}`,
   );
 }
 

@@ -6,13 +6,13 @@ import type { ClientSettings } from "../settings.ts";
 import type { ClientAnswer, ClientRequest, ClientResponse } from "./client-messages.ts";
 
 /** How an operation ended for its client. "failed": certainly without effect. */
-export type Outcome =
+export type ClientOutcome =
   | { readonly type: "answered"; readonly answer: ClientAnswer }
   | { readonly type: "failed" }
   | { readonly type: "unknown" };
 
 /** One operation from the client's side. */
-export interface Pending {
+export interface PendingOperation {
   readonly seq: number;
   readonly request: OperationRequest;
   readonly invokedAt: number;
@@ -26,8 +26,8 @@ export interface Pending {
 /** What a client tells about itself, and what it sends. */
 export interface ClientPort {
   send(request: ClientRequest, target: number): void;
-  invoked(client: Client, pending: Pending): void;
-  returned(client: Client, pending: Pending, outcome: Outcome): void;
+  invoked(client: SimulatedClient, pending: PendingOperation): void;
+  returned(client: SimulatedClient, pending: PendingOperation, outcome: ClientOutcome): void;
   /** A replica by its id; undefined if there is none. */
   numberOf(id: string): number | undefined;
   readonly replicaCount: number;
@@ -36,7 +36,7 @@ export interface ClientPort {
 /** After a refusal a client waits this share of its patience, so that it does not run in circles. */
 const BACKOFF_SHARE = 0.1;
 
-export class Client {
+export class SimulatedClient {
   readonly number: number;
   readonly name: string;
   /** What it last saw, by key: what a cas may expect. */
@@ -46,7 +46,7 @@ export class Client {
   readonly #port: ClientPort;
   /** The store knows a write that comes again; otherwise it is sent once, and again only when it was refused for certain. */
   readonly #repeatsWrites: boolean;
-  #pending: Pending | undefined;
+  #pending: PendingOperation | undefined;
   #seq = 0;
 
   constructor(
@@ -69,7 +69,7 @@ export class Client {
   invoke(request: OperationRequest, target: number): boolean {
     if (this.#pending !== undefined) return false;
     const seq = ++this.#seq;
-    const pending: Pending = { seq, request, invokedAt: this.#queue.now, attempt: 0, target, open: 0 };
+    const pending: PendingOperation = { seq, request, invokedAt: this.#queue.now, attempt: 0, target, open: 0 };
     this.#pending = pending;
     this.#port.invoked(this, pending);
     this.#queue.after(this.#settings.giveUpMs, () => {
@@ -98,18 +98,18 @@ export class Client {
     if (this.#pending !== undefined) this.#giveUp(this.#pending);
   }
 
-  #ask(pending: Pending): void {
+  #ask(pending: PendingOperation): void {
     const { seq, request, target } = pending;
     const attempt = ++pending.attempt;
     pending.open++;
     this.#port.send({ type: "ClientRequest", client: this.number, seq, attempt, request }, target);
     if (request.kind !== "get" && !this.#repeatsWrites) return;
     // Twice as long each time: who repeats too eagerly fills the log with repetitions.
-    const patience = this.#settings.attemptMs * 2 ** Math.min(attempt - 1, 4);
-    this.#retry(pending, { after: patience, target: this.#next(target) });
+    const timeoutMs = this.#settings.attemptMs * 2 ** Math.min(attempt - 1, 4);
+    this.#retry(pending, { after: timeoutMs, target: this.#next(target) });
   }
 
-  #retry(pending: Pending, { after, target }: { after: number; target: number }): void {
+  #retry(pending: PendingOperation, { after, target }: { after: number; target: number }): void {
     const { attempt } = pending;
     this.#queue.after(after, () => {
       if (this.#pending !== pending || pending.attempt !== attempt) return;
@@ -122,11 +122,11 @@ export class Client {
     return (target + 1) % this.#port.replicaCount;
   }
 
-  #giveUp(pending: Pending): void {
+  #giveUp(pending: PendingOperation): void {
     this.#finish(pending, pending.open <= 0 ? { type: "failed" } : { type: "unknown" });
   }
 
-  #finish(pending: Pending, outcome: Outcome): void {
+  #finish(pending: PendingOperation, outcome: ClientOutcome): void {
     this.#pending = undefined;
     const { key, value } = pending.request;
     if (outcome.type === "answered") {

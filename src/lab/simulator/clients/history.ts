@@ -12,10 +12,15 @@ import {
 import type { CoverageCounter } from "../coverage.ts";
 import type { EventQueue } from "../event-queue.ts";
 import type { OperationRequest } from "../faults/decisions.ts";
-import { acknowledgedIsCommitted, type Session, type Sessions, tookEffectAt } from "../invariants/client-rules.ts";
-import type { Ghost } from "../invariants/ground-truth.ts";
+import {
+  acknowledgedIsCommitted,
+  type OperationFacts,
+  type OperationTable,
+  tookEffectAt,
+} from "../invariants/client-rules.ts";
+import type { GroundTruth } from "../invariants/ground-truth.ts";
 import { RuleBroken } from "../violation.ts";
-import type { Client, Outcome, Pending } from "./client.ts";
+import type { ClientOutcome, PendingOperation, SimulatedClient } from "./client.ts";
 import type { ClientAnswer } from "./client-messages.ts";
 
 export type ClientOperation = Operation<OperationRequest, ClientAnswer>;
@@ -35,26 +40,35 @@ export class History implements ClientHistory {
   readonly operations: ClientOperation[] = [];
   readonly refused: string[] = [];
   /** What the ghost knows of them. */
-  readonly #sessionOf = new Map<ClientOperation, Session>();
+  readonly #factsOf = new Map<ClientOperation, OperationFacts>();
   readonly #queue: EventQueue;
   readonly #coverage: CoverageCounter;
-  readonly #sessions: Sessions;
-  readonly #ghost: Ghost;
+  readonly #operationTable: OperationTable;
+  readonly #truth: GroundTruth;
 
-  constructor(world: { queue: EventQueue; coverage: CoverageCounter; sessions: Sessions; ghost: Ghost }) {
+  constructor(world: {
+    queue: EventQueue;
+    coverage: CoverageCounter;
+    operationTable: OperationTable;
+    truth: GroundTruth;
+  }) {
     this.#queue = world.queue;
     this.#coverage = world.coverage;
-    this.#sessions = world.sessions;
-    this.#ghost = world.ghost;
+    this.#operationTable = world.operationTable;
+    this.#truth = world.truth;
   }
 
-  invoked({ number }: Client, { seq }: Pending): void {
+  invoked({ number }: SimulatedClient, { seq }: PendingOperation): void {
     this.#coverage.note("operations begun");
-    this.#sessions.begin(number, seq, this.#ghost.committed.length);
+    this.#operationTable.begin(number, seq, this.#truth.committed.length);
   }
 
-  returned({ number, name }: Client, { seq, request, invokedAt }: Pending, outcome: Outcome): void {
-    const session = this.#sessions.of(number, seq);
+  returned(
+    { number, name }: SimulatedClient,
+    { seq, request, invokedAt }: PendingOperation,
+    outcome: ClientOutcome,
+  ): void {
+    const session = this.#operationTable.of(number, seq);
     if (outcome.type === "failed") {
       this.#coverage.note("operations that failed for certain");
       session.failed = true;
@@ -64,17 +78,17 @@ export class History implements ClientHistory {
     const returned = outcome.type === "answered" ? { at: this.#queue.now, output: outcome.answer } : undefined;
     const operation: ClientOperation = { process: name, input: request, invokedAt, returned };
     this.operations.push(operation);
-    this.#sessionOf.set(operation, session);
+    this.#factsOf.set(operation, session);
     if (returned?.output.type === "value") session.committedAt = returned.output.index;
     this.#coverage.note(returned === undefined ? "operations of unknown outcome" : "operations answered");
     if (returned === undefined || request.kind === "get") return;
-    acknowledgedIsCommitted(this.#ghost, session, `${describeRequest(request)} of ${name}`);
+    acknowledgedIsCommitted(this.#truth, session, `${describeRequest(request)} of ${name}`);
   }
 
   /** Throws RuleBroken when no order explains what the clients saw. */
   judge(): void {
     const decided = checkLinearizable(this.operations, (operation) => {
-      const session = this.#sessionOf.get(operation);
+      const session = this.#factsOf.get(operation);
       return session && tookEffectAt(session, operation.input.kind);
     });
     this.#coverage.note(decided ? "histories linearizable" : "histories too hard to check");

@@ -3,27 +3,27 @@
 import { decodeText, encodeText } from "../../../base/index.ts";
 import type { KeyEvent, WatcherEvent, WatchRequest, WatchStream } from "../../../db/mvcc/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
-import type { Member, MemberProcess } from "../database/member.ts";
+import type { MemberProcess, SimulatedMember } from "../database/member.ts";
 import { violated } from "../invariants/ground-truth.ts";
 import { ALL_KEYS, isSameKv, type Ledger, lineOfKv } from "../invariants/ledger.ts";
-import type { Surroundings } from "../machine/machine.ts";
+import type { Environment } from "../machine/machine.ts";
 
 /** Revision, kind, key and value, as one line. */
 type EventLine = string;
 
 /** What watchers ask for: everything, one key, and no deletions. */
-const WISHES: readonly WatchRequest[] = [
+const WATCH_REQUESTS: readonly WatchRequest[] = [
   { ...ALL_KEYS, prevKv: true },
   { key: encodeText("k0"), prevKv: true },
   { ...ALL_KEYS, noDelete: true },
 ];
 
-export class Watcher {
-  readonly #wish: WatchRequest;
+export class SimulatedWatcher {
+  readonly #request: WatchRequest;
   readonly #ledger: Ledger;
   readonly #coverage: CoverageCounter;
   readonly #name: string;
-  readonly #learnt: Surroundings["learnt"];
+  readonly #learnt: Environment["learnt"];
   readonly #events: EventLine[] = [];
   /** Versions that came as the ones before, of events that the ledger may not know yet. */
   readonly #previous: { readonly event: WatcherEvent; readonly isGone: boolean }[] = [];
@@ -31,17 +31,17 @@ export class Watcher {
   /** Revisions that were compacted before it saw them. */
   readonly #gaps: { readonly from: number; readonly to: number }[] = [];
   #stream: WatchStream | undefined;
-  #member: Member | undefined;
+  #member: SimulatedMember | undefined;
   #process: MemberProcess | undefined;
 
   /** `number` chooses what it asks for. */
   constructor(
     number: number,
-    { ledger, coverage, learnt }: Pick<Surroundings, "coverage" | "learnt"> & { readonly ledger: Ledger },
+    { ledger, coverage, learnt }: Pick<Environment, "coverage" | "learnt"> & { readonly ledger: Ledger },
   ) {
     this.#name = `w${number + 1}`;
     this.#learnt = learnt;
-    this.#wish = WISHES[number % WISHES.length] ?? ALL_KEYS;
+    this.#request = WATCH_REQUESTS[number % WATCH_REQUESTS.length] ?? ALL_KEYS;
     this.#ledger = ledger;
     this.#coverage = coverage;
   }
@@ -57,7 +57,7 @@ export class Watcher {
   }
 
   /** Goes on at this member, if it runs. */
-  open(member: Member): void {
+  open(member: SimulatedMember): void {
     const { running } = member;
     if (running === undefined) return;
     if (this.#process !== undefined) this.#coverage.note("watcher resumed at another member");
@@ -65,7 +65,7 @@ export class Watcher {
     this.#member = member;
     this.#process = running;
     this.#stream = running.replica.watchable.openStream();
-    this.#stream.watch({ ...this.#wish, startRevision: this.#next });
+    this.#stream.watch({ ...this.#request, startRevision: this.#next });
   }
 
   /** Takes what has come. */
@@ -94,7 +94,7 @@ export class Watcher {
       for (const event of response.events) {
         this.#events.push(line(response.revision, event.type, event.kv));
         const isGone = event.kv.modRevision - 1 < compactRevision;
-        if (this.#wish.prevKv === true) this.#previous.push({ event, isGone });
+        if (this.#request.prevKv === true) this.#previous.push({ event, isGone });
       }
     }
   }
@@ -120,7 +120,7 @@ export class Watcher {
   }
 
   #wants({ type, kv }: KeyEvent): boolean {
-    const { noDelete = false, key, rangeEnd } = this.#wish;
+    const { noDelete = false, key, rangeEnd } = this.#request;
     return !(noDelete && type === "delete") && (rangeEnd !== undefined || decodeText(kv.key) === decodeText(key));
   }
 
@@ -145,7 +145,7 @@ export class Watcher {
     this.#coverage.note("watcher ended by compaction");
     this.#gaps.push({ from: this.#next, to: compactRevision });
     this.#next = compactRevision;
-    this.#stream?.watch({ ...this.#wish, startRevision: this.#next });
+    this.#stream?.watch({ ...this.#request, startRevision: this.#next });
   }
 }
 

@@ -5,7 +5,7 @@ import { decodeAscii, encodeAscii } from "../ascii.ts";
 export type WriteKind = "put" | "append" | "cas";
 
 /** One write of one client's session. */
-export interface Command {
+export interface CoreCommand {
   readonly client: number;
   /** Grows with every operation of the client; a retry carries the same. */
   readonly seq: number;
@@ -23,7 +23,7 @@ export function isWriteKind(kind: string): kind is WriteKind {
   return KINDS.some((known) => known === kind);
 }
 
-export function encodeCommand({ client, seq, kind, key, value, expected }: Command): Uint8Array {
+export function encodeCommand({ client, seq, kind, key, value, expected }: CoreCommand): Uint8Array {
   const text = kind === "cas" ? `${value}\n${expected}` : value;
   const bytes = new Uint8Array(HEADER_BYTES + text.length);
   bytes[0] = client;
@@ -38,15 +38,15 @@ export function encodeCommand({ client, seq, kind, key, value, expected }: Comma
 }
 
 /** Replicas share the entries of one process, so most are read once. */
-const decoded = new WeakMap<Uint8Array, Command>();
+const decoded = new WeakMap<Uint8Array, CoreCommand>();
 
-export function decodeCommand(bytes: Uint8Array): Command {
+export function decodeCommand(bytes: Uint8Array): CoreCommand {
   const known = decoded.get(bytes);
   if (known !== undefined) return known;
   const text = decodeAscii(bytes.subarray(HEADER_BYTES));
   const kind = KINDS[bytes[4] ?? 0] ?? "put";
   const end = kind === "cas" ? text.indexOf("\n") : text.length;
-  const command: Command = {
+  const command: CoreCommand = {
     client: bytes[0] ?? 0,
     seq: ((bytes[1] ?? 0) << 16) | ((bytes[2] ?? 0) << 8) | (bytes[3] ?? 0),
     kind,

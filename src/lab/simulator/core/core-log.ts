@@ -9,7 +9,7 @@ const IDENTITY = { clusterId: 1n, memberId: 1n };
 const SEGMENT_BYTES = 4096;
 
 /** One write at a time: `begin...` does everything up to the first sync, `finish` the rest. */
-export class ReplicaLog {
+export class CoreLog {
   readonly #disk = new MachineDisk();
   #wal: Wal | undefined;
   /** Drawn anew for each opening, as the log wants it. */

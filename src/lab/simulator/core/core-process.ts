@@ -1,11 +1,11 @@
 // What a crash takes from a replica of the bare core.
 
 import type { Ready, Term } from "../../../raft/index.ts";
-import type { Machine, Process } from "../machine/machine.ts";
+import type { Process, SimulatedMachine } from "../machine/machine.ts";
 import type { KeyValueStore } from "./key-value-store.ts";
 
 export interface CoreProcess extends Process {
-  readonly underway: Underway[];
+  readonly underway: PendingReady[];
   /** Something is being written. */
   writing: boolean;
   store: KeyValueStore;
@@ -15,10 +15,10 @@ export interface CoreProcess extends Process {
 }
 
 /** A Ready that is being done. */
-export interface Underway {
+export interface PendingReady {
   readonly ready: Ready;
   stage: "handed" | "persisted" | "sent";
 }
 
 /** The machine that it runs on. */
-export type CoreMachine = Machine<CoreProcess>;
+export type CoreMachine = SimulatedMachine<CoreProcess>;

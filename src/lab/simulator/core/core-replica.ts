@@ -5,14 +5,14 @@ import type { Recovered } from "../../../db/wal/index.ts";
 import type { Logger, Message, Snapshot } from "../../../raft/index.ts";
 import type { ClientRequest } from "../clients/client-messages.ts";
 import { WatchedNode } from "../invariants/watched-node.ts";
-import { firstShown } from "../invariants/watched-replica.ts";
-import { Machine, type Place, type Surroundings } from "../machine/machine.ts";
+import { observeNode } from "../invariants/watched-replica.ts";
+import { type Environment, type MachineIdentity, SimulatedMachine } from "../machine/machine.ts";
 import type { CrashDamage, CrashFate } from "../machine/machine-disk.ts";
-import { ReplicaLog } from "./core-log.ts";
+import { CoreLog } from "./core-log.ts";
 import type { CoreProcess } from "./core-process.ts";
 import type { CoreService } from "./core-service.ts";
 import { KeyValueStore } from "./key-value-store.ts";
-import { ReadyPipeline, type StateMachineListener } from "./ready-pipeline.ts";
+import { CorePipeline, type StateMachineListener } from "./ready-pipeline.ts";
 
 /** Here all messages come from members, and no disk forgets what it has acknowledged: a warning is a bug. */
 const logger: Logger = {
@@ -22,21 +22,21 @@ const logger: Logger = {
   },
 };
 
-export class CoreReplica extends Machine<CoreProcess> {
-  readonly #log = new ReplicaLog();
-  readonly #pipeline: ReadyPipeline;
+export class CoreReplica extends SimulatedMachine<CoreProcess> {
+  readonly #log = new CoreLog();
+  readonly #pipeline: CorePipeline;
   readonly #service: CoreService;
   readonly #listener: StateMachineListener;
 
   constructor(
-    world: Surroundings,
-    place: Place,
+    world: Environment,
+    place: MachineIdentity,
     { service, listener }: { service: CoreService; listener: StateMachineListener },
   ) {
     super(world, place);
     this.#service = service;
     this.#listener = listener;
-    this.#pipeline = new ReadyPipeline(this, { world, listener, log: this.#log });
+    this.#pipeline = new CorePipeline(this, { world, listener, log: this.#log });
   }
 
   get isWriting(): boolean {
@@ -66,7 +66,7 @@ export class CoreReplica extends Machine<CoreProcess> {
     const options = { ...this.world.settings.raft, id: this.id, seed, logger };
     const node = new WatchedNode(this.nodeListener, options, past, this.clock);
     const running = {
-      ...firstShown(node, this.durable, state.appliedIndex),
+      ...observeNode(node, this.durable, state.appliedIndex),
       underway: [],
       writing: false,
       ...state,

@@ -2,7 +2,7 @@
 // machine.
 import type { Entry, ReadState, Term } from "../../../raft/index.ts";
 import type { ClientAnswer, ClientRequest } from "../clients/client-messages.ts";
-import type { Surroundings } from "../machine/machine.ts";
+import type { Environment } from "../machine/machine.ts";
 import { encodeCommand, isWriteKind } from "./command.ts";
 import type { CoreMachine, CoreProcess } from "./core-process.ts";
 import type { WriteResult } from "./key-value-store.ts";
@@ -15,10 +15,10 @@ class Waiting {
 }
 
 export class CoreService {
-  readonly #world: Surroundings;
+  readonly #world: Environment;
   readonly #waiting = new WeakMap<CoreProcess, Waiting>();
 
-  constructor(world: Surroundings) {
+  constructor(world: Environment) {
     this.#world = world;
   }
 

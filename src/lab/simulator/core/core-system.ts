@@ -3,7 +3,7 @@ import type { Entry, LogIndex, ReadState, Snapshot, Term } from "../../../raft/i
 import type { TraceEntry } from "../../trace/index.ts";
 import { describeRequest } from "../clients/history.ts";
 import { answersAlike, noteCommand, readSeesCommitted } from "../invariants/client-rules.ts";
-import type { Machine, Place, Surroundings } from "../machine/machine.ts";
+import type { Environment, MachineIdentity, SimulatedMachine } from "../machine/machine.ts";
 import { type StoreContents, type System, VALUES_MAX } from "../system.ts";
 import { decodeCommand } from "./command.ts";
 import type { CoreProcess } from "./core-process.ts";
@@ -14,26 +14,26 @@ import type { StateMachineListener } from "./ready-pipeline.ts";
 import { appliesInOrder, snapshotGivesStateBack, statesAreEqual } from "./state-machine-rules.ts";
 
 export class CoreSystem implements System, StateMachineListener {
-  readonly #world: Surroundings;
+  readonly #world: Environment;
   readonly #service: CoreService;
   readonly #replicas: CoreReplica[] = [];
   /** By index, the term of each entry that changed no key: a compare that failed, or a repeated write. */
   readonly #ineffective = new Map<LogIndex, Term>();
 
-  constructor(world: Surroundings) {
+  constructor(world: Environment) {
     this.#world = world;
     this.#service = new CoreService(world);
   }
 
-  machineAt(place: Place): CoreReplica {
+  machineAt(place: MachineIdentity): CoreReplica {
     const replica = new CoreReplica(this.#world, place, { service: this.#service, listener: this });
     this.#replicas.push(replica);
     return replica;
   }
 
   committed(entry: Entry): void {
-    const { sessions, coverage } = this.#world;
-    if (entry.type === "command" && noteCommand(sessions, decodeCommand(entry.command), entry.index)) {
+    const { operationTable, coverage } = this.#world;
+    if (entry.type === "command" && noteCommand(operationTable, decodeCommand(entry.command), entry.index)) {
       coverage.note("operations committed twice, applied once");
     }
   }
@@ -47,7 +47,7 @@ export class CoreSystem implements System, StateMachineListener {
     return { text: `${kind} k${key}=${value}`, key: `k${key}`, operation: seq * 64 + client };
   }
 
-  contentsOf({ number }: Machine, before: StoreContents | undefined): StoreContents | undefined {
+  contentsOf({ number }: SimulatedMachine, before: StoreContents | undefined): StoreContents | undefined {
     const running = this.#replicas[number]?.running;
     if (running === undefined) return undefined;
     const { store, appliedIndex } = running;
@@ -75,10 +75,10 @@ export class CoreSystem implements System, StateMachineListener {
     appliesInOrder(replica, running, index);
     this.#checkState(replica, running, index);
     if (entry.type === "command" && result !== undefined) {
-      const { sessions } = this.#world;
+      const { operationTable } = this.#world;
       const command = decodeCommand(entry.command);
-      answersAlike(sessions, { command, result, id: replica.id });
-      const isRepeated = (sessions.of(command.client, command.seq).committedAt ?? index) < index;
+      answersAlike(operationTable, { command, result, id: replica.id });
+      const isRepeated = (operationTable.of(command.client, command.seq).committedAt ?? index) < index;
       if (isRepeated || result === "refused" || result === "old") this.#ineffective.set(index, entry.term);
     }
     this.#world.applied(replica, index, running.store.hash);
@@ -88,12 +88,12 @@ export class CoreSystem implements System, StateMachineListener {
   readable(replica: CoreReplica, running: CoreProcess, read: ReadState): void {
     const asked = this.#service.readable(replica, running, read);
     if (asked === undefined) return;
-    const session = this.#world.sessions.of(asked.client, asked.seq);
+    const session = this.#world.operationTable.of(asked.client, asked.seq);
     const what = `${describeRequest(asked.request)} of c${asked.client + 1}`;
     readSeesCommitted(session, { id: replica.id, what, index: running.appliedIndex });
   }
 
   #checkState(replica: CoreReplica, running: CoreProcess, index: LogIndex): void {
-    statesAreEqual(this.#world.watch.ghost, replica, index, running.store.hash);
+    statesAreEqual(this.#world.invariants.truth, replica, index, running.store.hash);
   }
 }

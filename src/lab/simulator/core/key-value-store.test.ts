@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../../base/index.ts";
-import { type Command, decodeCommand, encodeCommand } from "./command.ts";
+import { type CoreCommand, decodeCommand, encodeCommand } from "./command.ts";
 import { KeyValueStore } from "./key-value-store.ts";
 
-const write = (client: number, seq: number, what: Partial<Command>): Command => {
+const write = (client: number, seq: number, what: Partial<CoreCommand>): CoreCommand => {
   return { client, seq, kind: "put", key: 0, value: "", expected: "", ...what };
 };
 

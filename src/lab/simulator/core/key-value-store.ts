@@ -2,7 +2,7 @@
 // applied once (dissertation §6.3), with a hash of everything it holds.
 import { decodeAscii, encodeAscii } from "../ascii.ts";
 import { HASH_START, hashText, mix } from "../hash.ts";
-import type { Command } from "./command.ts";
+import type { CoreCommand } from "./command.ts";
 
 /** What a write answers: "ok" for put and append, whether it wrote for a cas, "old" for what its client has long given up. */
 export type WriteResult = "ok" | "swapped" | "refused" | "old";
@@ -38,7 +38,7 @@ export class KeyValueStore {
   }
 
   /** Applies a write, once; a repetition is answered as the first time. */
-  apply(command: Command): WriteResult {
+  apply(command: CoreCommand): WriteResult {
     const { client, seq } = command;
     const session = this.#sessions.get(client);
     if (session !== undefined && seq <= session.seq) return seq === session.seq ? session.result : "old";
@@ -69,7 +69,7 @@ export class KeyValueStore {
     return store;
   }
 
-  #write({ kind, key, value, expected }: Command): WriteResult {
+  #write({ kind, key, value, expected }: CoreCommand): WriteResult {
     const before = this.#cells.get(key);
     switch (kind) {
       case "put":

@@ -3,10 +3,10 @@
 import { assert } from "../../../base/index.ts";
 import type { Entry, ReadState, Ready, Snapshot } from "../../../raft/index.ts";
 import type { Boundary } from "../faults/decisions.ts";
-import type { Surroundings } from "../machine/machine.ts";
+import type { Environment } from "../machine/machine.ts";
 import { decodeCommand } from "./command.ts";
-import type { ReplicaLog } from "./core-log.ts";
-import type { CoreMachine, CoreProcess, Underway } from "./core-process.ts";
+import type { CoreLog } from "./core-log.ts";
+import type { CoreMachine, CoreProcess, PendingReady } from "./core-process.ts";
 import { KeyValueStore, type WriteResult } from "./key-value-store.ts";
 
 /** What a state machine tells about itself, when it has just happened. */
@@ -22,17 +22,17 @@ export interface StateMachineListener {
 }
 
 /** One for each replica, over all its incarnations; what a crash loses is in `running`. */
-export class ReadyPipeline {
+export class CorePipeline {
   readonly #replica: CoreMachine;
-  readonly #world: Surroundings;
+  readonly #world: Environment;
   readonly #listener: StateMachineListener;
-  readonly #log: ReplicaLog;
+  readonly #log: CoreLog;
   readonly #counts = { sync: 0, apply: 0 };
   readonly #passed = new Map<Boundary, number>();
 
   constructor(
     replica: CoreMachine,
-    { world, log, listener }: { world: Surroundings; log: ReplicaLog; listener: StateMachineListener },
+    { world, log, listener }: { world: Environment; log: CoreLog; listener: StateMachineListener },
   ) {
     this.#replica = replica;
     this.#world = world;
@@ -85,7 +85,7 @@ export class ReadyPipeline {
     this.#log.beginAppend(ready);
     if (this.#diesAt("before persisting")) return;
     this.#sync(running, () => {
-      this.#world.watch.persisted(this.#replica, [ready]);
+      this.#world.invariants.persisted(this.#replica, [ready]);
       this.#persisted(running, next);
     });
   }
@@ -104,7 +104,7 @@ export class ReadyPipeline {
     });
   }
 
-  #persisted(running: CoreProcess, underway: Underway): void {
+  #persisted(running: CoreProcess, underway: PendingReady): void {
     underway.stage = "persisted";
     const { ready } = underway;
     if (this.#diesAt("after persisting")) return;

@@ -1,6 +1,6 @@
 // The rules of the core's state machines (§5.4.3), and the oracle that compares state hashes.
 import type { LogIndex } from "../../../raft/index.ts";
-import { type Ghost, violated } from "../invariants/ground-truth.ts";
+import { type GroundTruth, violated } from "../invariants/ground-truth.ts";
 import type { WatchedReplica } from "../invariants/watched-replica.ts";
 import { RuleBroken } from "../violation.ts";
 import type { CoreProcess } from "./core-process.ts";
@@ -14,7 +14,12 @@ export function appliesInOrder({ id }: WatchedReplica, { appliedIndex }: CorePro
 }
 
 /** S2: all replicas have the same state at the same applied index. */
-export function statesAreEqual({ committed }: Ghost, { id }: WatchedReplica, index: LogIndex, stateHash: number): void {
+export function statesAreEqual(
+  { committed }: GroundTruth,
+  { id }: WatchedReplica,
+  index: LogIndex,
+  stateHash: number,
+): void {
   const entry = committed[index - 1];
   if (entry === undefined) return;
   if (entry.stateHash === undefined) entry.stateHash = stateHash;

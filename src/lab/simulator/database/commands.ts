@@ -85,7 +85,7 @@ export const USERS: readonly AuthChange[] = [
 const SHOWN_BYTES_MAX = 1000;
 
 /** A command in words, for traces. */
-export function textOf(command: MemberCommand): string {
+export function describeCommand(command: MemberCommand): string {
   switch (command.type) {
     case "put":
       return `put ${decodeText(command.request.key)}=${valueText(command.request.value)}`;

@@ -1,8 +1,8 @@
 // What is done to whole members at random times, besides what is done to any machine: by holders of leases, by watchers and by an operator.
 import { memberIdOf } from "../../../db/replica/index.ts";
 import type { MemberRequest } from "../faults/decisions.ts";
-import type { ChaosPorts, Deeds } from "../system.ts";
-import type { Member, MemberProcess } from "./member.ts";
+import type { ChaosPorts, SystemFaults } from "../system.ts";
+import type { MemberProcess, SimulatedMember } from "./member.ts";
 
 /** The keys are shared, so that they go from one lease to another. */
 const HELD_KEYS = ["held a", "held b", "held c", "held d", "held e"];
@@ -10,7 +10,7 @@ const TTL_SECONDS = 4;
 
 /** Whom it is done to. */
 export interface Population {
-  readonly members: readonly Member[];
+  readonly members: readonly SimulatedMember[];
   readonly watchers: readonly unknown[];
 }
 
@@ -26,7 +26,7 @@ export class DatabaseChaos {
     this.#ports = ports;
   }
 
-  deeds(): Deeds {
+  faults(): SystemFaults {
     const atRates = {
       lease: () => this.#holdLease(),
       compaction: () => this.#compact(),
@@ -126,7 +126,7 @@ export class DatabaseChaos {
     this.#ports.do({ type: "request", node: node.id, request });
   }
 
-  #present(): readonly Member[] {
+  #present(): readonly SimulatedMember[] {
     return this.#population.members.filter(({ isInvited }) => isInvited);
   }
 

@@ -12,7 +12,7 @@ import { type Entry, members, membershipOf } from "../../../raft/index.ts";
 import type { TraceEntry } from "../../trace/index.ts";
 import type { ClientRequest } from "../clients/client-messages.ts";
 import type { ClientHistory } from "../clients/history.ts";
-import { Watcher } from "../clients/watcher.ts";
+import { SimulatedWatcher } from "../clients/watcher.ts";
 import type { Action, MemberRequest } from "../faults/decisions.ts";
 import { noteCommand } from "../invariants/client-rules.ts";
 import { violated } from "../invariants/ground-truth.ts";
@@ -20,16 +20,16 @@ import { LeasePromises } from "../invariants/lease-rules.ts";
 import { Ledger, requireLeasesOfKeys } from "../invariants/ledger.ts";
 import { Permissions } from "../invariants/permission-rules.ts";
 import { answersAgree, hashesAreEqual, runningMembers, storesAreEqual } from "../invariants/store-rules.ts";
-import type { Machine, Place, Surroundings } from "../machine/machine.ts";
+import type { Environment, MachineIdentity, SimulatedMachine } from "../machine/machine.ts";
 import { isQuorumOf } from "../quorums.ts";
 import type { DatabaseSettings } from "../settings.ts";
-import type { ChaosPorts, Deeds, EndingWorld, StoreContents, System } from "../system.ts";
-import { attributesOf, commandOf, GUARDED_KEY, ROLE, textOf, USERS } from "./commands.ts";
+import type { ChaosPorts, QuiescingWorld, StoreContents, System, SystemFaults } from "../system.ts";
+import { attributesOf, commandOf, describeCommand, GUARDED_KEY, ROLE, USERS } from "./commands.ts";
 import { contentsOf } from "./contents.ts";
 import { DatabaseChaos } from "./database-chaos.ts";
-import { Member, type MemberListener, type MemberProcess } from "./member.ts";
+import { type MemberListener, type MemberProcess, SimulatedMember } from "./member.ts";
 import { MemberService, proposalName } from "./member-service.ts";
-import { bringToRest } from "./quiesce.ts";
+import { quiesce } from "./quiesce.ts";
 
 /** Watchers take what has come, and holders of leases look at them, this often. */
 const WATCH_EVERY_MS = 60;
@@ -43,11 +43,11 @@ const OUTDATED_MS = 3000;
 const UPGRADE_MS = 100;
 
 export class DatabaseSystem implements System, MemberListener {
-  readonly members: Member[] = [];
+  readonly members: SimulatedMember[] = [];
   readonly changing = { joining: new Set<string>(), leaving: new Set<string>() };
-  readonly watchers: readonly Watcher[];
+  readonly watchers: readonly SimulatedWatcher[];
   readonly ledger = new Ledger();
-  readonly #world: Surroundings;
+  readonly #world: Environment;
   readonly #settings: DatabaseSettings;
   readonly #service: MemberService;
   readonly #leases: LeasePromises;
@@ -60,7 +60,7 @@ export class DatabaseSystem implements System, MemberListener {
   readonly #looks: Prng;
   readonly firstMembers: readonly MemberAttributes[];
 
-  constructor(world: Surroundings, settings: DatabaseSettings) {
+  constructor(world: Environment, settings: DatabaseSettings) {
     this.#world = world;
     this.#settings = settings;
     this.#service = new MemberService(world);
@@ -75,14 +75,14 @@ export class DatabaseSystem implements System, MemberListener {
     const learnt = world.learnt.bind(world);
     this.watchers = Array.from(
       { length: settings.watchers },
-      (_, number) => new Watcher(number, { ledger, coverage, learnt }),
+      (_, number) => new SimulatedWatcher(number, { ledger, coverage, learnt }),
     );
   }
 
-  machineAt(place: Place): Member {
+  machineAt(place: MachineIdentity): SimulatedMember {
     const isFirst = this.#world.settings.voters.includes(place.id);
     const past = isFirst ? { firstMembers: this.firstMembers } : { firstMembers: [], membership: membershipOf([]) };
-    const member = new Member(this.#world, { ...place, ...past, settings: this.#settings }, this);
+    const member = new SimulatedMember(this.#world, { ...place, ...past, settings: this.#settings }, this);
     this.members.push(member);
     return member;
   }
@@ -102,10 +102,10 @@ export class DatabaseSystem implements System, MemberListener {
     const asked = id && this.#service.requestOf(proposalName(id));
     if (asked === undefined) return;
     const { client, seq } = asked;
-    if (noteCommand(this.#world.sessions, asked, index)) {
+    if (noteCommand(this.#world.operationTable, asked, index)) {
       violated("L4 exactly once", `operation ${seq} of client ${client + 1} is committed again at ${index}`);
     }
-    this.#world.sessions.of(client, seq).result = "ok";
+    this.#world.operationTable.of(client, seq).result = "ok";
   }
 
   sweep({ isWhole = false } = {}): void {
@@ -123,11 +123,11 @@ export class DatabaseSystem implements System, MemberListener {
     const command = decodeProposal(bytes);
     const id = proposalIdOf(bytes);
     const asked = id && this.#service.requestOf(proposalName(id));
-    const text = command === undefined ? "unknown" : textOf(command);
+    const text = command === undefined ? "unknown" : describeCommand(command);
     return { text, ...(asked && { key: `k${asked.request.key}`, operation: asked.seq * 64 + asked.client }) };
   }
 
-  contentsOf({ number }: Machine, before: StoreContents | undefined): StoreContents | undefined {
+  contentsOf({ number }: SimulatedMachine, before: StoreContents | undefined): StoreContents | undefined {
     const running = this.members[number]?.running;
     return running && contentsOf(running.replica, before);
   }
@@ -150,12 +150,12 @@ export class DatabaseSystem implements System, MemberListener {
     }
   }
 
-  chaos(ports: ChaosPorts): Deeds {
-    return new DatabaseChaos(this, ports).deeds();
+  chaos(ports: ChaosPorts): SystemFaults {
+    return new DatabaseChaos(this, ports).faults();
   }
 
-  end(world: EndingWorld, history: ClientHistory): void {
-    bringToRest(world, this.members, this.#world.seed);
+  end(world: QuiescingWorld, history: ClientHistory): void {
+    quiesce(world, this.members, this.#world.seed);
     const revisions = runningMembers(this.members).map(({ running }) => running.replica.watchable.store.revision);
     const newest = Math.max(...revisions);
     if (!world.run(CAUGHT_UP_WITHIN_MS, () => this.watchers.every((watcher) => watcher.hasSeen(newest)))) {
@@ -169,11 +169,11 @@ export class DatabaseSystem implements System, MemberListener {
 
   // ---- MemberListener
 
-  asked(member: Member, request: ClientRequest): void {
+  asked(member: SimulatedMember, request: ClientRequest): void {
     this.#service.receive(member, request);
   }
 
-  delivered(member: Member, { replica }: MemberProcess, effects: Effects): void {
+  delivered(member: SimulatedMember, { replica }: MemberProcess, effects: Effects): void {
     const { coverage } = this.#world;
     if (effects.storeReplaced) coverage.note("store taken over from the leader");
     if (replica.watchable.store.isApplying) coverage.note("command carried out in several turns");
@@ -194,14 +194,14 @@ export class DatabaseSystem implements System, MemberListener {
     }
   }
 
-  #upgrade(member: Member | undefined): void {
+  #upgrade(member: SimulatedMember | undefined): void {
     if (member === undefined || member.version === NEWEST_VERSION) return;
     member.version = NEWEST_VERSION;
     this.#world.coverage.note("program upgraded");
     member.crash("is upgraded", { downMs: UPGRADE_MS, damage: undefined, processOnly: true });
   }
 
-  #memberOf(id: string): Member | undefined {
+  #memberOf(id: string): SimulatedMember | undefined {
     return this.members.find((member) => member.id === id);
   }
 
@@ -238,7 +238,7 @@ export class DatabaseSystem implements System, MemberListener {
     }
   }
 
-  #ask(member: Member | undefined, request: MemberRequest): void {
+  #ask(member: SimulatedMember | undefined, request: MemberRequest): void {
     const askedAt = this.#world.queue.now;
     // A member that stands still takes the request when it goes on.
     if (request.kind === "member-remove") this.changing.leaving.add(request.id);
@@ -251,7 +251,11 @@ export class DatabaseSystem implements System, MemberListener {
     });
   }
 
-  #keepAlive(member: Member, running: MemberProcess, { lease, askedAt }: { lease: number; askedAt: number }): void {
+  #keepAlive(
+    member: SimulatedMember,
+    running: MemberProcess,
+    { lease, askedAt }: { lease: number; askedAt: number },
+  ): void {
     const asked = running.replica.leaseKeepAlive(BigInt(lease), member.clock);
     if (asked === undefined) return;
     running.waiting.leases.set(asked, ({ time }) => {
@@ -265,7 +269,7 @@ export class DatabaseSystem implements System, MemberListener {
     });
   }
 
-  #createUsers(member: Member, running: MemberProcess): void {
+  #createUsers(member: SimulatedMember, running: MemberProcess): void {
     this.#service.signs = true;
     for (const change of USERS) {
       const proposed = running.replica.propose({ type: "auth", change, by: "cluster" }, member.clock);
@@ -286,7 +290,7 @@ export class DatabaseSystem implements System, MemberListener {
 
   /** She signs in at this member, as far as that knows her. */
   #putAsAnn(
-    member: Member,
+    member: SimulatedMember,
     running: MemberProcess,
     { value, askedAt }: { readonly value: string; readonly askedAt: number },
   ): void {
@@ -309,7 +313,7 @@ export class DatabaseSystem implements System, MemberListener {
   }
 
   #propose(
-    member: Member,
+    member: SimulatedMember,
     running: MemberProcess,
     { request, askedAt }: { request: Parameters<typeof commandOf>[0]; askedAt: number },
   ): void {
@@ -344,7 +348,7 @@ export class DatabaseSystem implements System, MemberListener {
   }
 
   #noteLock(
-    member: Member,
+    member: SimulatedMember,
     { result }: Extract<ProposalOutcome, { type: "applied" }>,
     request: Extract<MemberRequest, { lock: string }>,
   ): void {

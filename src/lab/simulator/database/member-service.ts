@@ -4,20 +4,20 @@ import type { MemberCommand, MemberCommandResult } from "../../../db/replica/ind
 import type { ClientAnswer, ClientRequest } from "../clients/client-messages.ts";
 import type { OperationRequest } from "../faults/decisions.ts";
 import { readSeesCommitted } from "../invariants/client-rules.ts";
-import type { Surroundings } from "../machine/machine.ts";
-import type { Member, MemberProcess } from "./member.ts";
+import type { Environment } from "../machine/machine.ts";
+import type { MemberProcess, SimulatedMember } from "./member.ts";
 
 /** A member gives a write up after this share of its client's patience: early enough to say that it will not happen. */
-const PATIENCE = 0.8;
+const TIMEOUT_SHARE = 0.8;
 
 export class MemberService {
   /** Somebody has asked to turn authentication on: commands need a signature from now on. */
   signs = false;
-  readonly #world: Surroundings;
+  readonly #world: Environment;
   /** Who asked for a proposal, by the name that it has in the log. */
   readonly #askedFor = new Map<string, ClientRequest>();
 
-  constructor(world: Surroundings) {
+  constructor(world: Environment) {
     this.#world = world;
   }
 
@@ -27,7 +27,7 @@ export class MemberService {
   }
 
   /** A request arrives at a running member. */
-  receive(member: Member, message: ClientRequest): void {
+  receive(member: SimulatedMember, message: ClientRequest): void {
     const command = commandOf(message.request);
     member.turn((running) => {
       if (command === undefined) this.#read(member, running, message);
@@ -35,7 +35,7 @@ export class MemberService {
     });
   }
 
-  #read(member: Member, running: MemberProcess, message: ClientRequest): void {
+  #read(member: SimulatedMember, running: MemberProcess, message: ClientRequest): void {
     const id = running.replica.readIndex(member.clock);
     if (id === undefined) {
       this.#answer(member, message, REFUSED);
@@ -51,7 +51,7 @@ export class MemberService {
   }
 
   #write(
-    member: Member,
+    member: SimulatedMember,
     running: MemberProcess,
     { message, command }: { message: ClientRequest; command: MemberCommand },
   ): void {
@@ -69,7 +69,7 @@ export class MemberService {
       if (outcome.type === "indeterminate" || (outcome.type === "applied" && isUnsigned(outcome.result))) return;
       this.#answer(member, message, outcome.type === "refused" ? REFUSED : answerTo(outcome.result));
     });
-    member.later(running, PATIENCE * this.#world.settings.clients.giveUpMs, () => {
+    member.later(running, TIMEOUT_SHARE * this.#world.settings.clients.giveUpMs, () => {
       if (!proposals.delete(id) || replica.abandon(id) === "unknown") return;
       this.#world.coverage.note("write withdrawn");
       this.#answer(member, message, REFUSED);
@@ -77,19 +77,19 @@ export class MemberService {
   }
 
   /** Answers a read from the store as it is now. */
-  #serve(member: Member, { replica }: MemberProcess, message: ClientRequest): void {
+  #serve(member: SimulatedMember, { replica }: MemberProcess, message: ClientRequest): void {
     const { client, seq, request } = message;
     const found = replica.watchable.store.range({ key: keyOf(request) });
     if (!("kvs" in found)) throw new Error("a read of the present is never refused");
     const [kv] = found.kvs;
     const index = replica.appliedIndex;
     const what = `get(k${request.key}) of c${client + 1}`;
-    readSeesCommitted(this.#world.sessions.of(client, seq), { id: member.id, what, index });
+    readSeesCommitted(this.#world.operationTable.of(client, seq), { id: member.id, what, index });
     const value = kv && decodeText(kv.value);
     this.#answer(member, message, { type: "value", value, index, revision: found.revision });
   }
 
-  #answer(member: Member, { client, seq, attempt }: ClientRequest, answer: ClientAnswer): void {
+  #answer(member: SimulatedMember, { client, seq, attempt }: ClientRequest, answer: ClientAnswer): void {
     this.#world.respond(member, { type: "ClientResponse", client, seq, attempt, answer });
   }
 }

@@ -17,11 +17,17 @@ import { CorruptionError, type OpenedWal, type Recovered, Wal, type Work } from 
 import type { RaftNode } from "../../../raft/index.ts";
 import type { ClientRequest } from "../clients/client-messages.ts";
 import type { Death } from "../faults/choices.ts";
-import type { Boundary, Step } from "../faults/decisions.ts";
+import type { Boundary, TimedStep } from "../faults/decisions.ts";
 import { LogImage } from "../invariants/log-image.ts";
 import { WatchedNode } from "../invariants/watched-node.ts";
-import { firstShown } from "../invariants/watched-replica.ts";
-import { Machine, type Place, type Process, type Sender, type Surroundings } from "../machine/machine.ts";
+import { observeNode } from "../invariants/watched-replica.ts";
+import {
+  type Environment,
+  type MachineIdentity,
+  type MessageOrigin,
+  type Process,
+  SimulatedMachine,
+} from "../machine/machine.ts";
 import { type CrashDamage, type CrashFate, MachineDisk } from "../machine/machine-disk.ts";
 import { MemoryEngines } from "../machine/memory-engines.ts";
 import { misread } from "../machine/misread.ts";
@@ -45,18 +51,18 @@ export interface MemberProcess extends Process {
   /** The latest life of each peer that it has heard from, by number. */
   readonly heardFrom: Map<number, number>;
   /** Something has happened since the effects were taken. */
-  hasNews: boolean;
+  hasEvents: boolean;
   isTurnPlanned: boolean;
 }
 
 export interface MemberListener {
   /** A client's request has arrived. */
-  asked(member: Member, request: ClientRequest): void;
+  asked(member: SimulatedMember, request: ClientRequest): void;
   /** All that was waited for has been answered. */
-  delivered(member: Member, running: MemberProcess, effects: Effects): void;
+  delivered(member: SimulatedMember, running: MemberProcess, effects: Effects): void;
 }
 
-export interface MemberPlace extends Place {
+export interface MemberIdentity extends MachineIdentity {
   /** Those that the cluster begins with; none for who joins later. */
   readonly firstMembers: readonly MemberAttributes[];
   readonly settings: DatabaseSettings;
@@ -64,11 +70,11 @@ export interface MemberPlace extends Place {
 
 const CLUSTER_ID = 7n;
 /** The server gives a proposal up after 5 s and two election timeouts. */
-const GIVEN_UP_MS = 6000;
+const PROPOSAL_TIMEOUT_MS = 6000;
 /** Work that nobody waits for comes this much after what else there is to do. */
 const MAINTENANCE_MS = 1;
 
-export class Member extends Machine<MemberProcess> {
+export class SimulatedMember extends SimulatedMachine<MemberProcess> {
   readonly memberId: MemberId;
   /** The newest version that its program supports. */
   version: number;
@@ -79,12 +85,12 @@ export class Member extends Machine<MemberProcess> {
   readonly #settings: DatabaseSettings;
   readonly #disk = new MachineDisk();
   #engines = new MemoryEngines();
-  readonly #counts: Record<Step | "start", number> = { sync: 0, apply: 0, background: 0, flush: 0, start: 0 };
+  readonly #counts: Record<TimedStep | "start", number> = { sync: 0, apply: 0, background: 0, flush: 0, start: 0 };
   readonly #passed = new Map<Boundary, number>();
   /** How the append that comes next will go, or the one that is under way. */
   #nextSync: { readonly ms: number; readonly failure: Death | undefined } | undefined;
 
-  constructor(world: Surroundings, place: MemberPlace, listener: MemberListener) {
+  constructor(world: Environment, place: MemberIdentity, listener: MemberListener) {
     super(world, place);
     this.memberId = memberIdOf(place.id);
     this.#firstMembers = place.firstMembers;
@@ -128,13 +134,13 @@ export class Member extends Machine<MemberProcess> {
   /** A learner that is down gets an empty disk: nobody has counted on what it promised. */
   replaceDisk(): void {
     this.loseDisk();
-    this.world.watch.forget(this.number);
+    this.world.invariants.forget(this.number);
     const log = new LogImage(this.membership);
     Object.assign(this.durable, { hardState: undefined, snapshot: undefined, log, writing: [] });
   }
 
   /** Each process connects anew, and whoever accepts that hears no more of the one before. */
-  receive(message: PeerMessage, { from, life }: Sender<Member>): void {
+  receive(message: PeerMessage, { from, life }: MessageOrigin<SimulatedMember>): void {
     this.turn(({ replica, heardFrom }) => {
       const known = heardFrom.get(from.number) ?? 0;
       if (life < known) return;
@@ -157,7 +163,7 @@ export class Member extends Machine<MemberProcess> {
   ): void {
     const { proposals } = running.waiting;
     proposals.set(id, heard);
-    this.later(running, GIVEN_UP_MS, () => {
+    this.later(running, PROPOSAL_TIMEOUT_MS, () => {
       if (proposals.delete(id)) running.replica.abandon(id);
     });
   }
@@ -185,7 +191,7 @@ export class Member extends Machine<MemberProcess> {
     if (replica.appliedIndex < replica.commitIndex) coverage.note("store behind its log at a start");
     if (replica.watchable.store.isCompacting) coverage.note("compaction interrupted by a crash");
     const running: MemberProcess = {
-      ...firstShown(node, this.durable, node.lastApplied),
+      ...observeNode(node, this.durable, node.lastApplied),
       replica,
       driver: new Driver(
         replica,
@@ -195,7 +201,7 @@ export class Member extends Machine<MemberProcess> {
       incarnation,
       heardFrom: new Map(),
       appliedIndex: replica.appliedIndex,
-      hasNews: false,
+      hasEvents: false,
       isTurnPlanned: false,
     };
     return { running, recovered };
@@ -226,12 +232,12 @@ export class Member extends Machine<MemberProcess> {
   }
 
   protected settle(running: MemberProcess): void {
-    running.hasNews = true;
+    running.hasEvents = true;
     if (running.isTurnPlanned) return;
     running.isTurnPlanned = true;
     this.later(running, this.isCalm ? 0 : this.world.settings.process.gatherMs, () => {
-      while (running.hasNews && this.running === running) {
-        running.hasNews = false;
+      while (running.hasEvents && this.running === running) {
+        running.hasEvents = false;
         running.driver.turn();
         running.appliedIndex = running.replica.appliedIndex;
       }
@@ -327,7 +333,7 @@ export class Member extends Machine<MemberProcess> {
       return false;
     }
     this.#disk.finishAppend();
-    this.world.watch.persisted(this, work.batches ?? []);
+    this.world.invariants.persisted(this, work.batches ?? []);
     return !this.#diesAt("after persisting");
   }
 

@@ -1,9 +1,9 @@
 // The end of a run of the database: everybody comes back, leases end, watchers catch up, and then all must agree.
 import { Prng } from "../../../base/index.ts";
 import { runningMembers } from "../invariants/store-rules.ts";
-import type { EndingWorld } from "../system.ts";
+import type { QuiescingWorld } from "../system.ts";
 import { RuleBroken } from "../violation.ts";
-import type { Member, MemberProcess } from "./member.ts";
+import type { MemberProcess, SimulatedMember } from "./member.ts";
 
 /** For every lease to end, the longest on its way there. */
 const LEASES_WITHIN_MS = 60_000;
@@ -13,9 +13,9 @@ const STEP_MS = 250;
 const AGREED_WITHIN_MS = 60_000;
 
 /** Brings the members to where all have applied the same, and nothing is under way. Throws RuleBroken. */
-export function bringToRest(world: EndingWorld, members: readonly Member[], seed: string): void {
+export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember[], seed: string): void {
   const prng = new Prng(`${seed}/ending`);
-  world.bringEverybodyBack();
+  world.restoreAll();
   const hasLeases = () => running(members).some(({ replica }) => replica.watchable.store.leases().length > 0);
   for (let ms = 0; hasLeases(); ms += STEP_MS) {
     tidyUp(world, members);
@@ -25,7 +25,7 @@ export function bringToRest(world: EndingWorld, members: readonly Member[], seed
   }
   const isSoon = () => {
     tidyUp(world, members);
-    return world.run(STEP_MS, () => isAtRest(world, members));
+    return world.run(STEP_MS, () => isQuiescent(world, members));
   };
   let isThere = false;
   for (let ms = 0; ms < AGREED_WITHIN_MS && !isThere; ms += STEP_MS) isThere = isSoon();
@@ -42,7 +42,7 @@ export function bringToRest(world: EndingWorld, members: readonly Member[], seed
  * What an operator tidies up: who was removed while it was down or cut off doesn't learn of it, for nobody speaks to it any more, and who lost
  * its disk still counts as a member.
  */
-function tidyUp(world: EndingWorld, members: readonly Member[]): void {
+function tidyUp(world: QuiescingWorld, members: readonly SimulatedMember[]): void {
   const leader = members.find((member) => member === world.leader);
   leader?.turn(({ node, replica }) => {
     if (node.commitIndex !== node.lastIndex) return;
@@ -56,13 +56,13 @@ function tidyUp(world: EndingWorld, members: readonly Member[]): void {
   });
 }
 
-function handOver(world: EndingWorld, target: Member): void {
+function handOver(world: QuiescingWorld, target: SimulatedMember): void {
   const { leader } = world;
   leader?.turn(({ node }) => node.transferLeadership(target.id, leader.clock));
 }
 
 /** Whoever belongs to the cluster runs, has applied all that is committed, and is known by its name; new voters have their vote. */
-function isAtRest({ leader }: EndingWorld, members: readonly Member[]): boolean {
+function isQuiescent({ leader }: QuiescingWorld, members: readonly SimulatedMember[]): boolean {
   const committed = leader?.running?.node.commitIndex;
   if (committed === undefined || leader?.running?.node.lastIndex !== committed) return false;
   const belonging = members.filter(({ isInvited, retired }) => isInvited && !retired);
@@ -72,7 +72,7 @@ function isAtRest({ leader }: EndingWorld, members: readonly Member[]): boolean 
   );
 }
 
-function requireNamesAndVotes(members: readonly Member[]): void {
+function requireNamesAndVotes(members: readonly SimulatedMember[]): void {
   for (const { id, running: process } of runningMembers(members)) {
     const [unnamed, waiting] = [unnamedIn(process), waitingIn(process)];
     if (unnamed !== undefined) broken("a member that published itself is known", `${id} does not know ${unnamed}`);
@@ -89,7 +89,7 @@ function waitingIn({ replica }: MemberProcess): bigint | undefined {
   return replica.members().find(({ id, isLearner }) => !isLearner && !voters.includes(id))?.id;
 }
 
-function running(members: readonly Member[]): readonly MemberProcess[] {
+function running(members: readonly SimulatedMember[]): readonly MemberProcess[] {
   return runningMembers(members).map((member) => member.running);
 }
 

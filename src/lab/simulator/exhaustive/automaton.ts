@@ -10,7 +10,7 @@ import {
 } from "../../../raft/index.ts";
 
 /** Something that happens to one replica. */
-export type Input =
+export type AutomatonInput =
   /** Its timer runs until it starts an election or, on a leader without answers, until it steps down. */
   | { readonly type: "timeout" }
   | { readonly type: "message"; readonly message: Message }
@@ -35,22 +35,22 @@ export interface LocalState {
   /** What a crash leaves. Between two steps everything is on the disk. */
   readonly disk: Disk;
   /** The earliest way to get there. */
-  way: Way;
+  way: Path;
 }
 
 /** The disk and the clock when a process started, and its inputs since. */
-interface Way {
+interface Path {
   readonly birth: { readonly disk: Disk; readonly at: number };
   readonly inputs: readonly TimedInput[];
 }
 
 interface TimedInput {
-  readonly input: Input;
+  readonly input: AutomatonInput;
   readonly at: number;
 }
 
 /** What an input leads to: the next state, and the messages that were sent. */
-export interface Step {
+export interface Transition {
   readonly next: LocalState;
   readonly sent: readonly Message[];
 }
@@ -83,7 +83,7 @@ export class Automaton {
    * Runs the node. `dies`: its process crashes before anything of this step is on the disk, and starts again. Throws AssertionError if an invariant
    * of the node breaks.
    */
-  step(state: LocalState, { input, at, dies = false }: TimedInput & { readonly dies?: boolean }): Step {
+  step(state: LocalState, { input, at, dies = false }: TimedInput & { readonly dies?: boolean }): Transition {
     const { id } = state;
     const { birth, inputs } = state.way;
     if (input.type === "restart") return { next: this.#restarted(id, state.disk, at), sent: [] };
@@ -126,7 +126,7 @@ export class Automaton {
   }
 }
 
-function lastAt({ birth, inputs }: Way): number {
+function lastAt({ birth, inputs }: Path): number {
   return inputs.at(-1)?.at ?? birth.at;
 }
 

@@ -1,7 +1,7 @@
 // All messages that were ever sent in a search, each with a number. A set of them is a bigint with these bits.
 import type { Message } from "../../../raft/index.ts";
 
-export class Mail {
+export class MessageSets {
   readonly #messages: Message[] = [];
   readonly #numbers = new Map<string, number>();
   /** By receiver, and by what shows that a node led a term. */

@@ -1,32 +1,32 @@
 // The rules of Raft, for one state of a cluster and the step that led there. They share no code with src/raft.
 import { violated } from "../invariants/ground-truth.ts";
 import type { LocalState } from "./automaton.ts";
-import type { Mail } from "./message-sets.ts";
+import type { MessageSets } from "./message-sets.ts";
 
 /** An entry that was committed, as LocalState.log writes it. */
-export interface Committed {
+export interface CommittedLine {
   readonly entry: string;
   /** The term of the replica that was the first to commit it. */
   readonly term: number;
 }
 
-export interface Situation {
+export interface ClusterState {
   readonly replicas: readonly LocalState[];
   readonly messages: bigint;
   /** Everything that was ever committed, in order. */
-  readonly committed: readonly Committed[];
+  readonly committed: readonly CommittedLine[];
 }
 
 /** Throws RuleBroken. Returns what is committed now. */
 export function requireRules(
-  { replicas, messages, committed }: Situation,
+  { replicas, messages, committed }: ClusterState,
   changed: LocalState,
-  mail: Mail,
-): readonly Committed[] {
+  messageSets: MessageSets,
+): readonly CommittedLine[] {
   const { id, log, term, isLeader, commitIndex } = changed;
   const others = replicas.filter((replica) => replica !== changed);
   if (isLeader) {
-    const rival = others.find((other) => (mail.ofLeader(other.id, term) & messages) !== 0n);
+    const rival = others.find((other) => (messageSets.ofLeader(other.id, term) & messages) !== 0n);
     if (rival !== undefined) violated("R1 election safety", `${id} and ${rival.id} lead term ${term}`);
     const missing = committed.findIndex((each, at) => each.term < term && log[at] !== each.entry);
     if (missing >= 0)

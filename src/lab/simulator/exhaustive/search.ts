@@ -5,13 +5,13 @@
 // their messages, whatever can happen with the smaller set can happen with the larger one.
 import { assert } from "../../../base/index.ts";
 import { membershipOf } from "../../../raft/index.ts";
-import { RuleBroken, type Violation } from "../violation.ts";
-import { Automaton, type Input, type LocalState, type Step, TIMEOUT_MS } from "./automaton.ts";
-import { Mail } from "./message-sets.ts";
-import { type Committed, requireRules } from "./rules.ts";
+import { RuleBroken, type RuleViolation } from "../violation.ts";
+import { Automaton, type AutomatonInput, type LocalState, TIMEOUT_MS, type Transition } from "./automaton.ts";
+import { MessageSets } from "./message-sets.ts";
+import { type CommittedLine, requireRules } from "./rules.ts";
 
 /** How often something happens in one run, at most. */
-export interface Bounds {
+export interface SearchBounds {
   readonly timeouts: number;
   readonly proposals: number;
   readonly crashes: number;
@@ -27,7 +27,7 @@ export interface ExhaustiveProgress {
 }
 
 export interface ExhaustiveResult extends ExhaustiveProgress {
-  readonly violation?: Pick<Violation, "oracle" | "rule" | "detail">;
+  readonly violation?: Pick<RuleViolation, "oracle" | "rule" | "detail">;
   /** What leads to the violation, step by step. */
   readonly path: readonly string[];
 }
@@ -41,7 +41,7 @@ const RESTART = { type: "restart" } as const;
 /** Something that happens to one replica. */
 interface Event {
   readonly place: number;
-  readonly input: Input;
+  readonly input: AutomatonInput;
   /** The process crashes before anything of this is on its disk. */
   readonly dies: boolean;
 }
@@ -50,27 +50,27 @@ interface Event {
 interface State {
   readonly replicas: readonly LocalState[];
   readonly messages: bigint;
-  readonly left: Bounds;
-  readonly committed: readonly Committed[];
+  readonly left: SearchBounds;
+  readonly committed: readonly CommittedLine[];
   /** All clocks show this. */
   readonly at: number;
   readonly before?: { readonly state: State; readonly event: Event };
 }
 
 /** What can happen to a replica in one state, at one time. */
-interface Outlook {
+interface Transitions {
   /** The messages that have been tried. */
   tried: bigint;
   /** Those that change the replica. */
-  readonly moves: { readonly bit: bigint; readonly input: Input }[];
+  readonly moves: { readonly bit: bigint; readonly input: AutomatonInput }[];
   /** Those that are only answered. */
   readonly answers: { readonly bit: bigint; readonly sent: bigint }[];
-  readonly steps: Map<Input, Step>;
-  readonly crashes: Map<Input, Step>;
+  readonly steps: Map<AutomatonInput, Transition>;
+  readonly crashes: Map<AutomatonInput, Transition>;
 }
 
 /** Searches until there is nothing new within the bounds, or a rule is broken. Yields regularly, so that the caller can show progress or stop. */
-export function* searchExhaustively(bounds: Bounds): Generator<ExhaustiveProgress, ExhaustiveResult, void> {
+export function* searchExhaustively(bounds: SearchBounds): Generator<ExhaustiveProgress, ExhaustiveResult, void> {
   const search = new Search(bounds);
   while (search.progress.open > 0) {
     const end = search.visitSome(STATES_PER_LOOK);
@@ -82,15 +82,15 @@ export function* searchExhaustively(bounds: Bounds): Generator<ExhaustiveProgres
 
 class Search {
   readonly #automaton = new Automaton(membershipOf(NODES));
-  readonly #mail = new Mail();
-  readonly #outlooks = new Map<string, Outlook>();
+  readonly #messageSets = new MessageSets();
+  readonly #transitions = new Map<string, Transitions>();
   /** By everything but the messages: the largest sets with which a state was reached. */
   readonly #reached = new Map<string, readonly bigint[]>();
   readonly #open: State[] = [];
   #states = 0;
   #steps = 0;
 
-  constructor(bounds: Bounds) {
+  constructor(bounds: SearchBounds) {
     const replicas = NODES.map((id) => this.#automaton.begin(id));
     this.#add({ replicas, messages: 0n, left: bounds, committed: [], at: 0 });
   }
@@ -126,8 +126,8 @@ class Search {
   *#eventsAfter(state: State): Generator<Event> {
     const { left, messages, at } = state;
     for (const [place, replica] of state.replicas.entries()) {
-      const inputs: Input[] = [];
-      for (const { bit, input } of this.#outlookOf(replica, state).moves)
+      const inputs: AutomatonInput[] = [];
+      for (const { bit, input } of this.#transitionsOf(replica, state).moves)
         if ((bit & messages) !== 0n) inputs.push(input);
       // All replicas are alike until something has happened to one of them.
       if (left.timeouts > 0 && (at > 0 || place === 0)) inputs.push(TIMEOUT);
@@ -145,13 +145,13 @@ class Search {
     const replica = state.replicas[place];
     assert(replica !== undefined, "events happen to replicas");
     const at = input === TIMEOUT ? state.at + TIMEOUT_MS : state.at;
-    const outlook = this.#outlookOf(replica, { messages: 0n, at });
-    const steps = dies ? outlook.crashes : outlook.steps;
+    const transitions = this.#transitionsOf(replica, { messages: 0n, at });
+    const steps = dies ? transitions.crashes : transitions.steps;
     const step = steps.get(input) ?? this.#automaton.step(replica, { input, at, dies });
     steps.set(input, step);
     const replicas = state.replicas.with(place, step.next);
-    const messages = this.#withAnswers({ replicas, at, messages: state.messages | this.#mail.setOf(step.sent) });
-    const committed = requireRules({ replicas, messages, committed: state.committed }, step.next, this.#mail);
+    const messages = this.#withAnswers({ replicas, at, messages: state.messages | this.#messageSets.setOf(step.sent) });
+    const committed = requireRules({ replicas, messages, committed: state.committed }, step.next, this.#messageSets);
     return { replicas, messages, committed, at, left: spent(state.left, event), before: { state, event } };
   }
 
@@ -169,36 +169,36 @@ class Search {
     for (let before = -1n; before !== all; ) {
       before = all;
       for (const replica of replicas) {
-        for (const { bit, sent } of this.#outlookOf(replica, { messages: all, at }).answers)
+        for (const { bit, sent } of this.#transitionsOf(replica, { messages: all, at }).answers)
           if ((all & bit) !== 0n) all |= sent;
       }
     }
     return all;
   }
 
-  #outlookOf(replica: LocalState, { messages, at }: Pick<State, "messages" | "at">): Outlook {
+  #transitionsOf(replica: LocalState, { messages, at }: Pick<State, "messages" | "at">): Transitions {
     const key = `${replica.number} ${at}`;
-    let outlook = this.#outlooks.get(key);
-    if (outlook === undefined) {
-      outlook = { tried: 0n, moves: [], answers: [], steps: new Map(), crashes: new Map() };
-      this.#outlooks.set(key, outlook);
+    let transitions = this.#transitions.get(key);
+    if (transitions === undefined) {
+      transitions = { tried: 0n, moves: [], answers: [], steps: new Map(), crashes: new Map() };
+      this.#transitions.set(key, transitions);
     }
-    const untried = messages & this.#mail.to(replica.id) & ~outlook.tried;
-    if (untried === 0n) return outlook;
-    outlook.tried |= untried;
-    for (const { message, bit } of [...this.#mail.in(untried)]) {
+    const untried = messages & this.#messageSets.to(replica.id) & ~transitions.tried;
+    if (untried === 0n) return transitions;
+    transitions.tried |= untried;
+    for (const { message, bit } of [...this.#messageSets.in(untried)]) {
       const input = { type: "message", message } as const;
       const step = this.#automaton.step(replica, { input, at });
       if (step.next !== replica) {
-        outlook.moves.push({ bit, input });
-        outlook.steps.set(input, step);
-      } else if (step.sent.length > 0) outlook.answers.push({ bit, sent: this.#mail.setOf(step.sent) });
+        transitions.moves.push({ bit, input });
+        transitions.steps.set(input, step);
+      } else if (step.sent.length > 0) transitions.answers.push({ bit, sent: this.#messageSets.setOf(step.sent) });
     }
-    return outlook;
+    return transitions;
   }
 }
 
-function spent({ timeouts, proposals, crashes }: Bounds, { input, dies }: Event): Bounds {
+function spent({ timeouts, proposals, crashes }: SearchBounds, { input, dies }: Event): SearchBounds {
   return {
     timeouts: timeouts - (input === TIMEOUT ? 1 : 0),
     proposals: proposals - (input === PROPOSAL ? 1 : 0),

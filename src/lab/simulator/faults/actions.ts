@@ -11,7 +11,7 @@ export function perform(world: World, action: Action): void {
   const { journal, network, coverage } = world;
   if (action.type !== "operation") {
     journal.note(NOTED.action, action.type.length, 0, 0);
-    journal.tell(() => trace.annotation(journal.at, action));
+    journal.emit(() => trace.annotation(journal.at, action));
   }
   switch (action.type) {
     case "operation":
@@ -28,7 +28,7 @@ export function perform(world: World, action: Action): void {
       break;
     case "partition":
       network.partition(action.cut);
-      journal.tell(() => trace.partition(journal.at, { cut: action.cut, nodes: world.settings.nodes }));
+      journal.emit(() => trace.partition(journal.at, { cut: action.cut, nodes: world.settings.nodes }));
       break;
     case "clog":
       network.clog(action.link, action.ms);
@@ -65,8 +65,8 @@ function pause(world: World, { node, ms }: Extract<Action, { type: "pause" }>): 
   replica.pause(ms);
   coverage.note("pauses");
   if (!journal.isTraced) return;
-  journal.tell(() => ({ type: "pause", at: journal.at, replica: node }));
-  queue.after(ms, () => journal.tell(() => ({ type: "resume", at: journal.at, replica: node })));
+  journal.emit(() => ({ type: "pause", at: journal.at, replica: node }));
+  queue.after(ms, () => journal.emit(() => ({ type: "resume", at: journal.at, replica: node })));
 }
 
 function ask(

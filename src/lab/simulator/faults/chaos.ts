@@ -2,15 +2,15 @@
 
 import { Prng } from "../../../base/index.ts";
 import type { MembershipChange } from "../../../raft/index.ts";
-import type { Machine } from "../machine/machine.ts";
+import type { SimulatedMachine } from "../machine/machine.ts";
 import { RELEASED_AFTER_MS } from "../network/network.ts";
 import { drawCut, linksWhere } from "../network/partitions.ts";
 import { electionMs, type Rates } from "../settings.ts";
-import type { Deeds } from "../system.ts";
+import type { SystemFaults } from "../system.ts";
 import type { World } from "../world.ts";
 import { perform } from "./actions.ts";
 import { deathFields, drawDeath } from "./choices.ts";
-import type { Action, Decision, Deed, OperationRequest } from "./decisions.ts";
+import type { Action, Decision, OperationRequest, UntimedAction } from "./decisions.ts";
 import { exponential } from "./distributions.ts";
 
 export class Chaos {
@@ -18,7 +18,7 @@ export class Chaos {
   readonly #prng: Prng;
   readonly #record: Decision[] | undefined;
   readonly #election: number;
-  readonly #ofSystem: Deeds | undefined;
+  readonly #ofSystem: SystemFaults | undefined;
   #values = 0;
   #over = false;
 
@@ -29,14 +29,14 @@ export class Chaos {
     this.#election = electionMs(world.settings);
     this.#ofSystem = world.system.chaos?.({
       prng: this.#prng,
-      do: (deed) => this.#do(deed),
+      do: (action) => this.#do(action),
       after: (ms, act) => this.#after(ms, act),
       leader: () => world.leader,
     });
   }
 
   begin(): void {
-    const deeds: Deeds["atRates"] = {
+    const faults: SystemFaults["atRates"] = {
       operation: () => this.#operation(),
       partition: () => this.#partition(),
       cutOffLeader: () => this.#cutOffLeader(),
@@ -45,23 +45,23 @@ export class Chaos {
       crash: () => this.#crash(this.#victim()),
       crashMany: () => this.#crashMany(),
       pause: () => this.#pause(),
-      wipe: () => this.#do({ type: "wipe", node: this.#anybody().id }),
+      wipe: () => this.#do({ type: "wipe", node: this.#anyMachine().id }),
       membership: () => this.#changeMembership(),
-      transfer: () => this.#do({ type: "transfer", node: this.#likely().id, target: this.#anybody().id }),
-      campaign: () => this.#do({ type: "campaign", node: this.#anybody().id }),
-      deathNotice: () => this.#tellOfDeath(this.#followed()),
+      transfer: () => this.#do({ type: "transfer", node: this.#likely().id, target: this.#anyMachine().id }),
+      campaign: () => this.#do({ type: "campaign", node: this.#anyMachine().id }),
+      deathNotice: () => this.#announceDeath(this.#followed()),
       ...this.#ofSystem?.atRates,
     };
     const { rates } = this.#world.settings;
-    for (const [name, deed] of Object.entries(deeds)) this.#every(rates[name as keyof Rates], deed);
+    for (const [name, act] of Object.entries(faults)) this.#every(rates[name as keyof Rates], act);
   }
 
   end(): void {
     this.#over = true;
   }
 
-  #do(deed: Deed): void {
-    const action: Action = { at: this.#world.queue.now, ...deed };
+  #do(untimed: UntimedAction): void {
+    const action: Action = { at: this.#world.queue.now, ...untimed };
     this.#record?.push(action);
     perform(this.#world, action);
   }
@@ -81,22 +81,22 @@ export class Chaos {
     });
   }
 
-  #anybody(): Machine {
+  #anyMachine(): SimulatedMachine {
     return this.#prng.pick(this.#world.machines.filter(({ isPresent }) => isPresent));
   }
 
   /** Mostly a replica that believes to lead: the others only refuse. */
-  #likely(): Machine {
+  #likely(): SimulatedMachine {
     const leaders = this.#world.machines.filter(({ running }) => running?.node.role === "leader");
-    return leaders.length > 0 && this.#prng.chance(0.8) ? this.#prng.pick(leaders) : this.#anybody();
+    return leaders.length > 0 && this.#prng.chance(0.8) ? this.#prng.pick(leaders) : this.#anyMachine();
   }
 
   /** Ten times as likely one that is writing. */
-  #victim(): Machine {
+  #victim(): SimulatedMachine {
     const writing = this.#world.machines.filter(({ isWriting }) => isWriting);
     const others = this.#world.machines.length - writing.length;
     const share = (10 * writing.length) / (10 * writing.length + others);
-    return writing.length > 0 && this.#prng.chance(share) ? this.#prng.pick(writing) : this.#anybody();
+    return writing.length > 0 && this.#prng.chance(share) ? this.#prng.pick(writing) : this.#anyMachine();
   }
 
   #operation(): void {
@@ -187,14 +187,14 @@ export class Chaos {
   }
 
   /** To be cut off isn't to be dead: for a while it leads beside its successor, and clients talk to both. */
-  #takeForDead(leader: Machine): void {
-    this.#tellOfDeath(leader.id);
+  #takeForDead(leader: SimulatedMachine): void {
+    this.#announceDeath(leader.id);
     const ask = this.#ofSystem?.askReplaced;
     if (ask === undefined) return;
     for (let after = 0; after < this.#election; after += this.#election / 10) this.#after(after, () => ask(leader));
   }
 
-  #readAt(replica: Machine): void {
+  #readAt(replica: SimulatedMachine): void {
     const client = this.#world.clients.find(({ isIdle }) => isIdle);
     if (client === undefined) return;
     const request = { kind: "get", key: this.#hotKey() } as const;
@@ -208,24 +208,24 @@ export class Chaos {
   }
 
   #clog(): void {
-    const [from, to] = [this.#likely().id, this.#anybody().id];
+    const [from, to] = [this.#likely().id, this.#anyMachine().id];
     const link = this.#prng.chance(0.5) ? `${from}>${to}` : `${to}>${from}`;
     this.#do({ type: "clog", link, ms: this.#prng.float() * 10 * this.#election });
   }
 
-  #crash({ id, running }: Machine): void {
+  #crash({ id, running }: SimulatedMachine): void {
     if (running === undefined) return;
     this.#do({ type: "crash", node: id, ...deathFields(drawDeath(this.#prng, this.#world.settings)) });
-    if (this.#world.settings.rates.deathNotice !== undefined) this.#tellOfDeath(id);
+    if (this.#world.settings.rates.deathNotice !== undefined) this.#announceDeath(id);
   }
 
   /** Whom somebody takes for the leader. It may have died since. */
   #followed(): string {
-    return this.#anybody().running?.node.leader ?? this.#likely().id;
+    return this.#anyMachine().running?.node.leader ?? this.#likely().id;
   }
 
   /** Most of the others hear of it, each in its own time. */
-  #tellOfDeath(dead: string): void {
+  #announceDeath(dead: string): void {
     for (const { id } of this.#world.machines) {
       if (id === dead || this.#prng.chance(0.2)) continue;
       this.#after(this.#prng.float() * this.#prng.pick([1, 10, 200]), () =>
@@ -243,7 +243,7 @@ export class Chaos {
   }
 
   #pause(): void {
-    const replica = this.#prng.chance(0.5) ? this.#likely() : this.#anybody();
+    const replica = this.#prng.chance(0.5) ? this.#likely() : this.#anyMachine();
     const ms = this.#prng.float() * this.#prng.pick([1, 4, 10]) * this.#election;
     if (replica.running !== undefined) this.#do({ type: "pause", node: replica.id, ms });
   }

@@ -1,8 +1,8 @@
 // Where every choice of a run comes from: drawn from the seed, or replayed from a list of decisions. The engine asks this port and
 // nothing else. Without `record` a choice costs a few draws and no memory.
 import { Prng } from "../../../base/index.ts";
-import { electionMs, type Settings, usualMs } from "../settings.ts";
-import type { Boundary, Decision, Incident, Step } from "./decisions.ts";
+import { electionMs, type RunSettings, usualMs } from "../settings.ts";
+import type { Boundary, Decision, Incident, TimedStep } from "./decisions.ts";
 import { heavyTailed } from "./distributions.ts";
 
 /** How a process dies. */
@@ -22,7 +22,7 @@ export interface Choices {
   /** A held message arrives now, after so many ms. */
   released(link: number, n: number, arrivesAfter: number): void;
   /** What the node's n-th step of a kind takes, ms. */
-  duration(node: number, step: Step, n: number): number;
+  duration(node: number, step: TimedStep, n: number): number;
   /** Whether the node's n-th sync fails. */
   syncError(node: number, n: number): Death | undefined;
   /** Whether the node's n-th start reads a wrong bit. */
@@ -53,7 +53,7 @@ const WEIGHTS: Partial<Record<Boundary, number>> = {
 /** Choices that depart from the default with the settings' chances. */
 export class DrawnChoices implements Choices {
   isHeld = false;
-  readonly #settings: Settings;
+  readonly #settings: RunSettings;
   readonly #names: EndpointNames;
   readonly #network: Prng;
   readonly #process: Prng;
@@ -63,7 +63,7 @@ export class DrawnChoices implements Choices {
   #usual: readonly number[];
   #calm = false;
 
-  constructor(options: { settings: Settings; seed: string; names: EndpointNames; record: Decision[] | undefined }) {
+  constructor(options: { settings: RunSettings; seed: string; names: EndpointNames; record: Decision[] | undefined }) {
     this.#settings = options.settings;
     this.#names = options.names;
     this.#network = new Prng(`${options.seed}/network`);
@@ -120,7 +120,7 @@ export class DrawnChoices implements Choices {
     this.#record[at] = { type: "message", link: linkName(this.#names, link), n, arrivesAfter: [arrivesAfter] };
   }
 
-  duration(node: number, step: Step, n: number): number {
+  duration(node: number, step: TimedStep, n: number): number {
     const { slowness, slowMaxMs } = this.#settings.process;
     const usual = usualMs(this.#settings, step);
     if (this.#calm) return Math.min(usual, CALM_STEP_MS);
@@ -170,7 +170,7 @@ export class DrawnChoices implements Choices {
 }
 
 /** Draws how long a process stays down, and what a crash does to its disk. */
-export function drawDeath(prng: Prng, settings: Settings): Death {
+export function drawDeath(prng: Prng, settings: RunSettings): Death {
   const { downMaxMs, tornWrites } = settings.process;
   const atLeast = prng.chance(0.3) ? electionMs(settings) : 0;
   return { downMs: prng.float() * downMaxMs + atLeast, damage: tornWrites ? prng.uint32() : undefined };
@@ -184,7 +184,7 @@ export function deathFields({ downMs, damage }: Death): { downMs: number; damage
 /** Choices that follow a list, and take the default where it says nothing. */
 export class ReplayedChoices implements Choices {
   readonly isHeld = false;
-  readonly #settings: Settings;
+  readonly #settings: RunSettings;
   readonly #names: EndpointNames;
   readonly #messages = new Map<number, Map<number, readonly number[]>>();
   readonly #slow = new Map<string, number>();
@@ -192,7 +192,7 @@ export class ReplayedChoices implements Choices {
   #usual: readonly number[];
   #calm = false;
 
-  constructor(options: { settings: Settings; names: EndpointNames; schedule: readonly Decision[] }) {
+  constructor(options: { settings: RunSettings; names: EndpointNames; schedule: readonly Decision[] }) {
     this.#settings = options.settings;
     this.#names = options.names;
     this.#usual = [options.settings.network.delayMs];
@@ -206,7 +206,7 @@ export class ReplayedChoices implements Choices {
 
   released(): void {}
 
-  duration(node: number, step: Step, n: number): number {
+  duration(node: number, step: TimedStep, n: number): number {
     const usual = usualMs(this.#settings, step);
     if (this.#calm) return Math.min(usual, CALM_STEP_MS);
     return this.#slow.get(`${this.#names[node]}/${step}/${n}`) ?? usual;

@@ -82,7 +82,7 @@ export type Action = { readonly at: number } & (
 );
 
 /** An action without its time. */
-export type Deed = Action extends infer Each ? (Each extends Action ? Omit<Each, "at"> : never) : never;
+export type UntimedAction = Action extends infer Each ? (Each extends Action ? Omit<Each, "at"> : never) : never;
 
 /** The places between two steps of its work at which a process can die. Only the database does something in the background, and installs stores. */
 export const boundaries = [
@@ -101,14 +101,14 @@ export function isBoundary(why: string): why is Boundary {
 }
 
 /** The steps of a machine that take time: of the core "sync" and "apply", of the database all but "apply". */
-export type Step = "sync" | "apply" | "background" | "flush";
+export type TimedStep = "sync" | "apply" | "background" | "flush";
 
 /** Something that befalls the n-th thing of its kind, counted from 1 over the whole run. */
 export type Incident =
   /** The n-th message on a link arrives after these many ms, once for each; the empty list: it is lost. */
   | { readonly type: "message"; readonly link: string; readonly n: number; readonly arrivesAfter: readonly number[] }
   /** The node's n-th step of a kind takes this long. */
-  | { readonly type: "slow"; readonly node: string; readonly step: Step; readonly n: number; readonly ms: number }
+  | { readonly type: "slow"; readonly node: string; readonly step: TimedStep; readonly n: number; readonly ms: number }
   /** The node's n-th sync fails, and the process stops; the machine goes on. */
   | {
       readonly type: "sync-error";

@@ -1,12 +1,12 @@
 // What clients may rely on, checked at once against the ghost: durability, no phantoms, exactly once, fresh reads.
 import type { LogIndex } from "../../../raft/index.ts";
-import type { Command } from "../core/command.ts";
+import type { CoreCommand } from "../core/command.ts";
 import type { WriteResult } from "../core/key-value-store.ts";
 import type { OperationRequest } from "../faults/decisions.ts";
-import { type Ghost, keyOf, violated } from "./ground-truth.ts";
+import { type GroundTruth, keyOf, violated } from "./ground-truth.ts";
 
 /** What the ghost knows of one client operation. */
-export interface Session {
+export interface OperationFacts {
   /** How much was committed when it began. */
   readonly floor: LogIndex;
   /** Where it was committed first; of a read, the state that its client was answered from. */
@@ -21,18 +21,21 @@ export interface Session {
  * Where an operation took effect. Undefined: nowhere, even if it was committed: its client had gone on to the next one by then, or no state
  * machine has come to it.
  */
-export function tookEffectAt({ committedAt, result }: Session, kind: OperationRequest["kind"]): LogIndex | undefined {
+export function tookEffectAt(
+  { committedAt, result }: OperationFacts,
+  kind: OperationRequest["kind"],
+): LogIndex | undefined {
   return kind === "get" || result !== undefined ? committedAt : undefined;
 }
 
 /** The operations of all clients, by client and sequence number. */
-export class Sessions {
-  readonly #sessions = new Map<number, Session>();
+export class OperationTable {
+  readonly #sessions = new Map<number, OperationFacts>();
 
   begin(client: number, seq: number, floor: LogIndex): void {
     this.#sessions.set(keyOf(client, seq), { floor });
   }
-  of(client: number, seq: number): Session {
+  of(client: number, seq: number): OperationFacts {
     const session = this.#sessions.get(keyOf(client, seq));
     if (session === undefined)
       violated("L3 no phantoms", `operation ${seq} of client ${client + 1} was never asked for`);
@@ -45,11 +48,11 @@ export class Sessions {
  * no effect.
  */
 export function noteCommand(
-  sessions: Sessions,
-  { client, seq }: Pick<Command, "client" | "seq">,
+  operationTable: OperationTable,
+  { client, seq }: Pick<CoreCommand, "client" | "seq">,
   index: LogIndex,
 ): boolean {
-  const session = sessions.of(client, seq);
+  const session = operationTable.of(client, seq);
   const isRepeated = session.committedAt !== undefined;
   session.committedAt ??= index;
   if (session.failed === true) {
@@ -63,12 +66,12 @@ export function noteCommand(
 
 /** L4: a repetition gets the answer of the first time, at every replica. "old": its client had gone on, and nobody hears it. */
 export function answersAlike(
-  sessions: Sessions,
-  { command, result, id }: { command: Command; result: WriteResult; id: string },
+  operationTable: OperationTable,
+  { command, result, id }: { command: CoreCommand; result: WriteResult; id: string },
 ): void {
   const { client, seq } = command;
   if (result === "old") return;
-  const session = sessions.of(client, seq);
+  const session = operationTable.of(client, seq);
   session.result ??= result;
   if (session.result !== result) {
     violated(
@@ -79,7 +82,11 @@ export function answersAlike(
 }
 
 /** L2: what was acknowledged is committed. */
-export function acknowledgedIsCommitted({ committed }: Ghost, { committedAt }: Session, what: string): void {
+export function acknowledgedIsCommitted(
+  { committed }: GroundTruth,
+  { committedAt }: OperationFacts,
+  what: string,
+): void {
   if (committedAt === undefined || committedAt > committed.length) {
     violated("L2 acknowledged writes are committed", `${what} was acknowledged, and is not committed`);
   }
@@ -87,7 +94,7 @@ export function acknowledgedIsCommitted({ committed }: Ghost, { committedAt }: S
 
 /** L5, §8: a read sees everything that was committed when it was asked for. */
 export function readSeesCommitted(
-  { floor }: Session,
+  { floor }: OperationFacts,
   { id, what, index }: { id: string; what: string; index: LogIndex },
 ): void {
   if (index < floor) {

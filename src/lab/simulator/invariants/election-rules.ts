@@ -1,21 +1,21 @@
 // The rules of terms, votes and leaders (§5.2, §5.4.1), and of what a message may promise.
 import { durabilityPromisedBy, type HardState, type Message } from "../../../raft/index.ts";
 import { isQuorumOf } from "../quorums.ts";
-import { type Ghost, keyOf, violated, votersText } from "./ground-truth.ts";
-import type { Shown, WatchedReplica } from "./watched-replica.ts";
+import { type GroundTruth, keyOf, violated, votersText } from "./ground-truth.ts";
+import type { ObservedNode, WatchedReplica } from "./watched-replica.ts";
 
 /** R1, §5.2: at most one leader can be elected in a term, ever. */
-export function electionSafety(ghost: Ghost, { id }: WatchedReplica, { node }: Shown): void {
-  const first = ghost.leaderOf.get(node.term);
-  if (first === undefined) ghost.leaderOf.set(node.term, id);
+export function electionSafety(truth: GroundTruth, { id }: WatchedReplica, { node }: ObservedNode): void {
+  const first = truth.leaderOf.get(node.term);
+  if (first === undefined) truth.leaderOf.set(node.term, id);
   else if (first !== id) violated("R1 election safety", `${first} and ${id} both led term ${node.term}`);
 }
 
 /** R1, M4, §5.2, §6: a leader has the votes of a quorum of its configuration; nobody else's vote counts. */
 export function electedByQuorum(
-  { votes, numbers }: Ghost,
+  { votes, numbers }: GroundTruth,
   { id }: WatchedReplica,
-  { node: { term, membership } }: Shown,
+  { node: { term, membership } }: ObservedNode,
 ): void {
   const voters = new Set([id]);
   for (const [voter, number] of numbers) if (votes.get(keyOf(term, number)) === id) voters.add(voter);
@@ -28,12 +28,12 @@ export function electedByQuorum(
 }
 
 /** R2, §5.2: each server votes for at most one candidate in a term, also across restarts. */
-export function oneVoteATerm(ghost: Ghost, { number, id }: WatchedReplica, message: Message): void {
+export function oneVotePerTerm(truth: GroundTruth, { number, id }: WatchedReplica, message: Message): void {
   const candidate = candidateVotedFor(message);
   if (candidate === undefined) return;
   const key = keyOf(message.term, number);
-  const first = ghost.votes.get(key);
-  if (first === undefined) ghost.votes.set(key, candidate);
+  const first = truth.votes.get(key);
+  if (first === undefined) truth.votes.set(key, candidate);
   else if (first !== candidate) {
     violated("R2 one vote a term", `${id} voted for ${first} and for ${candidate} in term ${message.term}`);
   }
@@ -45,7 +45,7 @@ function candidateVotedFor(message: Message): string | undefined {
 }
 
 /** R3, Figure 2: currentTerm never decreases. */
-export function termsGrow({ id }: WatchedReplica, { node, seen }: Shown): void {
+export function termsGrow({ id }: WatchedReplica, { node, seen }: ObservedNode): void {
   if (node.term < seen.term) violated("R3 terms grow", `${id} went from term ${seen.term} back to ${node.term}`);
   if (node.term === seen.term && seen.votedFor !== undefined && node.votedFor !== seen.votedFor) {
     const now = node.votedFor ?? "nobody";
@@ -54,7 +54,11 @@ export function termsGrow({ id }: WatchedReplica, { node, seen }: Shown): void {
 }
 
 /** R3, R2, R8: a restarted replica knows its term and its vote, and takes nothing for committed that nobody committed. */
-export function remembersAcrossRestart(ghost: Ghost, { id, durable }: WatchedReplica, { node }: Shown): void {
+export function remembersAcrossRestart(
+  truth: GroundTruth,
+  { id, durable }: WatchedReplica,
+  { node }: ObservedNode,
+): void {
   const { currentTerm = 0, votedFor } = durable.hardState ?? {};
   if (node.term !== currentTerm) {
     violated("R3 the term survives a restart", `${id} restarted in term ${node.term}; its disk says ${currentTerm}`);
@@ -63,7 +67,7 @@ export function remembersAcrossRestart(ghost: Ghost, { id, durable }: WatchedRep
     const [now, before] = [node.votedFor ?? "nobody", votedFor ?? "nobody"];
     violated("R2 the vote survives a restart", `${id} restarted with a vote for ${now}; its disk says ${before}`);
   }
-  if (node.commitIndex > ghost.committed.length) {
+  if (node.commitIndex > truth.committed.length) {
     violated(
       "R8 commit after a restart",
       `${id} restarted with commit index ${node.commitIndex}, which was never committed`,
@@ -73,7 +77,7 @@ export function remembersAcrossRestart(ghost: Ghost, { id, durable }: WatchedRep
 
 /** R2, R3, D1: a restart finds the term and the vote that a sync has confirmed. */
 export function findsItsPromises(
-  { hardStates }: Ghost,
+  { hardStates }: GroundTruth,
   { id, number }: WatchedReplica,
   found: HardState | undefined,
 ): void {
@@ -93,12 +97,12 @@ export function findsItsPromises(
 
 /** R12, §5.4.1: a vote goes only to a candidate whose log is at least as up to date as the voter's. */
 export function votesForUpToDateLogs(
-  ghost: Ghost,
+  truth: GroundTruth,
   { id }: WatchedReplica,
-  { message, handed, inputs }: { message: Message; handed: Shown["handed"]; inputs: number },
+  { message, handed, inputs }: { message: Message; handed: ObservedNode["handed"]; inputs: number },
 ): void {
   if (message.type !== "RequestVoteResponse" || !message.voteGranted) return;
-  const candidate = ghost.candidateLogs.get(keyOf(message.term, ghost.numbers.get(message.to) ?? -1));
+  const candidate = truth.candidateLogs.get(keyOf(message.term, truth.numbers.get(message.to) ?? -1));
   // With several inputs in one Ready the log may have grown since the vote.
   if (candidate === undefined || inputs > 1) return;
   const { lastIndex, lastTerm } = candidate;
@@ -115,7 +119,7 @@ export function votesForUpToDateLogs(
 /** R2, §5.1: who asks again for the vote that it was given gets it again, for the answer may have been lost. */
 export function repeatsItsVote(
   { id }: WatchedReplica,
-  { running, message, request }: { running: Shown; message: Message; request: Message | undefined },
+  { running, message, request }: { running: ObservedNode; message: Message; request: Message | undefined },
 ): void {
   if (message.type !== "RequestVoteResponse" || message.voteGranted || request?.type !== "RequestVote") return;
   const { node, handed } = running;
@@ -128,17 +132,17 @@ export function repeatsItsVote(
 }
 
 /** Notes where a candidate's log ends; it does not change while it is a candidate. */
-export function noteCandidate(ghost: Ghost, { number }: WatchedReplica, message: Message): void {
+export function noteCandidate(truth: GroundTruth, { number }: WatchedReplica, message: Message): void {
   if (message.type !== "RequestVote") return;
   const { lastLogIndex: lastIndex, lastLogTerm: lastTerm, term } = message;
-  ghost.candidateLogs.set(keyOf(term, number), { lastIndex, lastTerm });
+  truth.candidateLogs.set(keyOf(term, number), { lastIndex, lastTerm });
 }
 
 /** R18: a message of an older term changes nothing but that its sender is told. */
 export function staleMessagesChangeNothing(
-  { matches, numbers }: Ghost,
+  { matches, numbers }: GroundTruth,
   { id }: WatchedReplica,
-  { running: { node, seen }, message }: { running: Shown; message: Message },
+  { running: { node, seen }, message }: { running: ObservedNode; message: Message },
 ): void {
   if (message.term >= seen.term) return;
   const match = node.matchIndexOf(message.from) ?? 0;

@@ -4,7 +4,7 @@ import { HASH_START } from "../hash.ts";
 import { RuleBroken } from "../violation.ts";
 
 /** What was committed first at an index; it must never change. */
-export interface Committed {
+export interface CommittedEntry {
   readonly term: Term;
   /** Hash of the whole log up to here. */
   readonly hash: number;
@@ -14,7 +14,7 @@ export interface Committed {
   stateHash: number | undefined;
 }
 
-export interface Ghost {
+export interface GroundTruth {
   /** Replica numbers by id. */
   readonly numbers: Map<string, number>;
   readonly leaderOf: Map<Term, string>;
@@ -29,12 +29,12 @@ export interface Ghost {
   /** By term and follower: the highest matchIndex that the term's leader had for it. */
   readonly matches: Map<number, LogIndex>;
   /** At index - 1: what was committed there. */
-  readonly committed: Committed[];
+  readonly committed: CommittedEntry[];
   /** The committed memberships, oldest first, each from its index on. */
   readonly memberships: { readonly index: LogIndex; readonly membership: Membership }[];
 }
 
-export function newGhost(nodes: readonly string[], firstMembership: Membership): Ghost {
+export function newGroundTruth(nodes: readonly string[], firstMembership: Membership): GroundTruth {
   return {
     numbers: new Map(nodes.map((id, number) => [id, number])),
     leaderOf: new Map(),
@@ -59,13 +59,13 @@ export function replicaOf(key: number): number {
 }
 
 /** The hash of the committed log up to an index; NaN, which equals nothing, beyond what is committed. */
-export function committedHash({ committed }: Ghost, index: LogIndex): number {
+export function committedHash({ committed }: GroundTruth, index: LogIndex): number {
   return index === 0 ? HASH_START : (committed[index - 1]?.hash ?? Number.NaN);
 }
 
 /** The membership that the committed entries up to `index` imply. */
-export function committedMembership(ghost: Ghost, index = Number.POSITIVE_INFINITY): Membership {
-  const step = ghost.memberships.findLast((candidate) => candidate.index <= index);
+export function committedMembership(truth: GroundTruth, index = Number.POSITIVE_INFINITY): Membership {
+  const step = truth.memberships.findLast((candidate) => candidate.index <= index);
   if (step === undefined) throw new RangeError(`no membership at index ${index}`);
   return step.membership;
 }

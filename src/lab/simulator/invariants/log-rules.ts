@@ -9,12 +9,12 @@ import {
   type Term,
 } from "../../../raft/index.ts";
 import { isQuorumOf } from "../quorums.ts";
-import { committedHash, type Ghost, keyOf, violated, votersText } from "./ground-truth.ts";
+import { committedHash, type GroundTruth, keyOf, violated, votersText } from "./ground-truth.ts";
 import type { LogImage } from "./log-image.ts";
-import type { Shown, WatchedReplica } from "./watched-replica.ts";
+import type { ObservedNode, WatchedReplica } from "./watched-replica.ts";
 
 /** R8: the commit index only grows, within the log. */
-export function commitGrows({ id }: WatchedReplica, { node, seen }: Shown): void {
+export function commitGrows({ id }: WatchedReplica, { node, seen }: ObservedNode): void {
   const { commitIndex, lastIndex } = node;
   if (commitIndex < seen.commitIndex) {
     violated("R8 commit index grows", `${id} went from commit index ${seen.commitIndex} back to ${commitIndex}`);
@@ -25,7 +25,11 @@ export function commitGrows({ id }: WatchedReplica, { node, seen }: Shown): void
 }
 
 /** R4, §5.3: a leader never overwrites or deletes entries of its log. */
-export function leaderAppendOnly({ id }: WatchedReplica, { node, handed, ledTerm }: Shown, { entries }: Ready): void {
+export function leaderAppendOnly(
+  { id }: WatchedReplica,
+  { node, handed, ledTerm }: ObservedNode,
+  { entries }: Ready,
+): void {
   const first = entries[0];
   if (first === undefined || ledTerm !== node.term || node.role !== "leader") return;
   if (first.index <= handed.lastIndex) {
@@ -36,7 +40,7 @@ export function leaderAppendOnly({ id }: WatchedReplica, { node, handed, ledTerm
 /** R14, §5.3: a follower removes entries only when the first of them conflicts, and never one that it knows to be committed. */
 export function truncatesOnlyConflicts(
   { id, durable }: WatchedReplica,
-  { handed }: Shown,
+  { handed }: ObservedNode,
   { ready, inputs }: { ready: Ready; inputs: number },
 ): void {
   const first = ready.entries[0];
@@ -51,12 +55,17 @@ export function truncatesOnlyConflicts(
 }
 
 /** R5, §5.3: entries with the same index and term are equal, and so is everything before them. */
-export function logMatching(ghost: Ghost, { id }: WatchedReplica, { handed }: Shown, { entries }: Ready): void {
+export function logMatching(
+  truth: GroundTruth,
+  { id }: WatchedReplica,
+  { handed }: ObservedNode,
+  { entries }: Ready,
+): void {
   for (const { index, term } of entries) {
     const hash = handed.hashAt(index) ?? Number.NaN;
     const key = keyOf(term, index);
-    const known = ghost.prefixes.get(key);
-    if (known === undefined) ghost.prefixes.set(key, hash);
+    const known = truth.prefixes.get(key);
+    if (known === undefined) truth.prefixes.set(key, hash);
     else if (known !== hash) {
       violated("R5 log matching", `${id} has entry ${index}@${term} after a different log than another replica had`);
     }
@@ -64,7 +73,11 @@ export function logMatching(ghost: Ghost, { id }: WatchedReplica, { handed }: Sh
 }
 
 /** R6, §5.4: what was committed in earlier terms is in the log of a new leader. O(1): the hash covers everything before. */
-export function leaderCompleteness({ committed }: Ghost, { id }: WatchedReplica, { node, handed }: Shown): void {
+export function leaderCompleteness(
+  { committed }: GroundTruth,
+  { id }: WatchedReplica,
+  { node, handed }: ObservedNode,
+): void {
   let index = committed.length;
   while (index > 0 && (committed[index - 1]?.committedIn ?? 0) >= node.term) index--;
   const newest = committed[index - 1];
@@ -78,7 +91,11 @@ export function leaderCompleteness({ committed }: Ghost, { id }: WatchedReplica,
 }
 
 /** R6 seen from the commit: who leads a later term already must have the entry. */
-export function laterLeadersHave({ committed }: Ghost, index: LogIndex, replicas: readonly WatchedReplica[]): void {
+export function laterLeadersHave(
+  { committed }: GroundTruth,
+  index: LogIndex,
+  replicas: readonly WatchedReplica[],
+): void {
   const entry = committed[index - 1];
   if (entry === undefined) return;
   for (const { id, running } of replicas) {
@@ -93,7 +110,7 @@ export function laterLeadersHave({ committed }: Ghost, index: LogIndex, replicas
 }
 
 /** R9, §5.4.2: a leader commits by counting only an entry of its own term. */
-export function commitsOwnTerm({ id }: WatchedReplica, { node, handed }: Shown): void {
+export function commitsOwnTerm({ id }: WatchedReplica, { node, handed }: ObservedNode): void {
   const term = handed.termAt(node.commitIndex);
   // What it appended since the last Ready is of its own term.
   if (term !== undefined && term !== node.term) {
@@ -126,9 +143,9 @@ export function commitIsDurable(
 
 /** R13, Figure 2: matchIndex only grows while its leader leads; but a learner that has lost its log begins again. */
 export function matchGrows(
-  { matches }: Ghost,
+  { matches }: GroundTruth,
   { id }: WatchedReplica,
-  { node, follower }: { node: Shown["node"]; follower: WatchedReplica | undefined },
+  { node, follower }: { node: ObservedNode["node"]; follower: WatchedReplica | undefined },
 ): void {
   const match = follower && node.matchIndexOf(follower.id);
   if (follower === undefined || match === undefined) return;
@@ -141,13 +158,17 @@ export function matchGrows(
 }
 
 /** A follower that is added anew begins anew. */
-export function forgetMatches({ matches }: Ghost, { node, seen }: Shown, replicas: readonly WatchedReplica[]): void {
+export function forgetMatches(
+  { matches }: GroundTruth,
+  { node, seen }: ObservedNode,
+  replicas: readonly WatchedReplica[],
+): void {
   const before = members(seen.membership);
   for (const { id, number } of replicas) if (!before.includes(id)) matches.delete(keyOf(node.term, number));
 }
 
 /** A learner that restarts may do so with an empty disk, and begins anew. */
-export function forgetMatchOfLearner({ matches, numbers }: Ghost, { node }: Shown, id: string): void {
+export function forgetMatchOfLearner({ matches, numbers }: GroundTruth, { node }: ObservedNode, id: string): void {
   const number = numbers.get(id);
   if (number !== undefined && !isVoter(node.membership, id)) matches.delete(keyOf(node.term, number));
 }
@@ -155,7 +176,7 @@ export function forgetMatchOfLearner({ matches, numbers }: Ghost, { node }: Show
 /** R13, Figure 2: what a leader believes that a follower holds, the follower holds, durably and equal. */
 export function matchIsDurable(
   { id }: WatchedReplica,
-  { node, handed }: Shown,
+  { node, handed }: ObservedNode,
   follower: WatchedReplica | undefined,
 ): void {
   if (follower === undefined) return;
@@ -173,7 +194,7 @@ export function matchIsDurable(
 }
 
 /** R15, §5.3: a follower commits only as far as the message has verified its log. */
-export function commitsOnlyVerified({ id }: WatchedReplica, { node, seen }: Shown, message: Message): void {
+export function commitsOnlyVerified({ id }: WatchedReplica, { node, seen }: ObservedNode, message: Message): void {
   if (message.type !== "AppendEntries" || node.commitIndex <= seen.commitIndex) return;
   const verified = message.prevLogIndex + message.entries.length;
   if (node.commitIndex > verified) {
@@ -185,30 +206,30 @@ export function commitsOnlyVerified({ id }: WatchedReplica, { node, seen }: Show
 }
 
 /** R7, §5.4.3: no two replicas ever have different entries committed at an index. */
-export function committedIsEqual(ghost: Ghost, id: string, index: LogIndex, hash: number | undefined): void {
-  if (index > ghost.committed.length) {
+export function committedIsEqual(truth: GroundTruth, id: string, index: LogIndex, hash: number | undefined): void {
+  if (index > truth.committed.length) {
     violated("R7 state machine safety", `${id} takes entry ${index} for committed, which no leader committed`);
   }
-  if (committedHash(ghost, index) !== hash) {
+  if (committedHash(truth, index) !== hash) {
     violated("R7 state machine safety", `${id} has another log up to the committed entry ${index}`);
   }
 }
 
 /** Notes that a leader has committed an entry; the first one decides what it is. */
 export function noteCommitted(
-  ghost: Ghost,
+  truth: GroundTruth,
   { index, term, hash, committedIn }: { index: LogIndex; term: Term; hash: number; committedIn: Term },
 ): void {
-  if (index !== ghost.committed.length + 1)
+  if (index !== truth.committed.length + 1)
     violated("R7 state machine safety", `entry ${index} was committed out of order`);
-  ghost.committed.push({ term, hash, committedIn, stateHash: undefined });
+  truth.committed.push({ term, hash, committedIn, stateHash: undefined });
 }
 
 /** R5, R7: what a replica takes for committed is the committed log, all of it: the hash covers everything before. */
-export function committedPrefixIsEqual(ghost: Ghost, { id, running }: WatchedReplica): void {
+export function committedPrefixIsEqual(truth: GroundTruth, { id, running }: WatchedReplica): void {
   if (running === undefined) return;
   const { handed, handedCommit } = running;
-  if (handedCommit >= handed.baseIndex && handed.hashAt(handedCommit) !== committedHash(ghost, handedCommit)) {
+  if (handedCommit >= handed.baseIndex && handed.hashAt(handedCommit) !== committedHash(truth, handedCommit)) {
     violated("R7 state machine safety", `${id} has another log up to the committed entry ${handedCommit}`);
   }
 }

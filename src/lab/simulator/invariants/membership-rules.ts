@@ -1,21 +1,21 @@
 // The rules of configurations (§6; dissertation §4).
 import { isJoint, isVoter, type Ready, sameMembership } from "../../../raft/index.ts";
 import { haveDisjointQuorums } from "../quorums.ts";
-import { committedMembership, type Ghost, violated } from "./ground-truth.ts";
-import type { Shown, WatchedReplica } from "./watched-replica.ts";
+import { committedMembership, type GroundTruth, violated } from "./ground-truth.ts";
+import type { ObservedNode, WatchedReplica } from "./watched-replica.ts";
 
 /**
  * M1: two configurations that can decide at the same time share a server in any two of their majorities. A replica can lead only with
  * every committed entry in its log, so only the configurations of such replicas count.
  */
-export function configurationsOverlap(ghost: Ghost, replicas: readonly WatchedReplica[]): void {
-  const last = ghost.committed.length;
-  const inUse = [committedMembership(ghost)];
+export function configurationsOverlap(truth: GroundTruth, replicas: readonly WatchedReplica[]): void {
+  const last = truth.committed.length;
+  const inUse = [committedMembership(truth)];
   for (const { running } of replicas) {
     // Who joined later knows of no voters until its log names some, and elects nobody.
     if (running === undefined || running.node.membership.voters.length === 0) continue;
     const { handed, node } = running;
-    const complete = handed.lastIndex >= last && (last <= handed.baseIndex || isSame(ghost, running, last));
+    const complete = handed.lastIndex >= last && (last <= handed.baseIndex || isSame(truth, running, last));
     if (complete && !inUse.includes(node.membership)) inUse.push(node.membership);
   }
   for (const [at, one] of inUse.entries()) {
@@ -27,12 +27,16 @@ export function configurationsOverlap(ghost: Ghost, replicas: readonly WatchedRe
   }
 }
 
-function isSame({ committed }: Ghost, { handed }: Shown, index: number): boolean {
+function isSame({ committed }: GroundTruth, { handed }: ObservedNode, index: number): boolean {
   return handed.hashAt(index) === committed[index - 1]?.hash;
 }
 
 /** M2, dissertation §4.1: a leader begins no change while one is uncommitted, nor before an entry of its term is committed. */
-export function oneChangeAtATime({ id }: WatchedReplica, { node, handed, ledTerm }: Shown, { entries }: Ready): void {
+export function oneChangeAtATime(
+  { id }: WatchedReplica,
+  { node, handed, ledTerm }: ObservedNode,
+  { entries }: Ready,
+): void {
   if (node.role !== "leader" || ledTerm !== node.term) return;
   for (const entry of entries) {
     if (entry.type !== "membership" || entry.term !== node.term) continue;
@@ -55,7 +59,7 @@ export function oneChangeAtATime({ id }: WatchedReplica, { node, handed, ledTerm
 }
 
 /** M3, §6: the configuration in use is the last one in the log. */
-export function usesLastConfiguration({ id }: WatchedReplica, { node, handed }: Shown): void {
+export function usesLastConfiguration({ id }: WatchedReplica, { node, handed }: ObservedNode): void {
   const last = handed.membershipAt(handed.lastIndex);
   if (last !== node.membership && !sameMembership(last, node.membership)) {
     violated(
@@ -66,7 +70,7 @@ export function usesLastConfiguration({ id }: WatchedReplica, { node, handed }: 
 }
 
 /** M5, §6: a leader that is no voter any more steps down when that is committed. */
-export function removedLeaderStepsDown({ id }: WatchedReplica, { node, handed }: Shown): void {
+export function removedLeaderStepsDown({ id }: WatchedReplica, { node, handed }: ObservedNode): void {
   if (node.role !== "leader" || isVoter(node.membership, id) || isJoint(node.membership)) return;
   if (handed.lastChange <= node.commitIndex && handed.lastIndex === node.lastIndex) {
     violated(
@@ -77,7 +81,7 @@ export function removedLeaderStepsDown({ id }: WatchedReplica, { node, handed }:
 }
 
 /** M8, dissertation §3.10: a leader that hands over takes nothing new into its log, or its successor is never up to date. */
-export function transferringTakesNothing({ id }: WatchedReplica, { node, seen }: Shown): void {
+export function transferringTakesNothing({ id }: WatchedReplica, { node, seen }: ObservedNode): void {
   if (node.lastIndex <= seen.lastIndex) return;
   const { transferTarget } = node.status();
   if (transferTarget !== undefined) {

@@ -13,23 +13,23 @@ import {
 } from "../../../raft/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
 import * as elections from "./election-rules.ts";
-import { committedHash, type Ghost, newGhost, replicaOf, violated } from "./ground-truth.ts";
+import { committedHash, type GroundTruth, newGroundTruth, replicaOf, violated } from "./ground-truth.ts";
 import type { LogImage } from "./log-image.ts";
 import * as logs from "./log-rules.ts";
 import * as memberships from "./membership-rules.ts";
 import * as snapshots from "./snapshot-rules.ts";
-import type { Input, Shown, WatchedReplica } from "./watched-replica.ts";
+import type { NodeInput, ObservedNode, WatchedReplica } from "./watched-replica.ts";
 
 /** What the watch passes on. */
-export interface RaftWatchListener {
+export interface RaftInvariantsListener {
   leaderChanged(): void;
   /** Some leader has committed an entry, the first to do so. */
   committed(entry: Entry): void;
   /** A new process runs; `replica.previous` shows the one before. */
   started(replica: WatchedReplica): void;
   /** A node has handled an input; `running.seen` still shows what was before. */
-  observed(replica: WatchedReplica, running: Shown, input: Input): void;
-  handedOut(replica: WatchedReplica, running: Shown, ready: Ready): void;
+  observed(replica: WatchedReplica, running: ObservedNode, input: NodeInput): void;
+  handedOut(replica: WatchedReplica, running: ObservedNode, ready: Ready): void;
   persisted(replica: WatchedReplica, batches: readonly Batch[]): void;
   compacted(replica: WatchedReplica, snapshot: Snapshot): void;
   /** Time for what is too much work for every event. */
@@ -39,12 +39,12 @@ export interface RaftWatchListener {
 /** Events between two sweeps over the whole cluster. */
 const SWEEP_EVERY = 4096;
 
-export class RaftWatch {
-  readonly ghost: Ghost;
+export class RaftInvariants {
+  readonly truth: GroundTruth;
   /** In a run: set once, when they exist. */
   replicas: readonly WatchedReplica[] = [];
   readonly #coverage: CoverageCounter;
-  readonly #listener: RaftWatchListener;
+  readonly #listener: RaftInvariantsListener;
   /** Terms whose election a leadership transfer began. */
   readonly #transferTerms = new Set<number>();
   /** What the latest input brought, if that was a message. */
@@ -55,16 +55,16 @@ export class RaftWatch {
     nodes: readonly string[];
     membership: Membership;
     coverage: CoverageCounter;
-    listener: RaftWatchListener;
+    listener: RaftInvariantsListener;
   }) {
-    this.ghost = newGhost(options.nodes, options.membership);
+    this.truth = newGroundTruth(options.nodes, options.membership);
     this.#coverage = options.coverage;
     this.#listener = options.listener;
   }
 
   /** The number of a replica, a new one for who was never heard of. */
   numberOf(id: string): number {
-    const { numbers } = this.ghost;
+    const { numbers } = this.truth;
     const number = numbers.get(id) ?? numbers.size;
     numbers.set(id, number);
     return number;
@@ -72,14 +72,14 @@ export class RaftWatch {
 
   /** A learner's disk was lost and replaced: nothing was counted on what it had promised. */
   forget(number: number): void {
-    const { hardStates, votes } = this.ghost;
+    const { hardStates, votes } = this.truth;
     hardStates.delete(number);
     for (const key of votes.keys()) if (replicaOf(key) === number) votes.delete(key);
   }
 
   /** The hash of the committed log up to an index: what a snapshot there stands for. */
   logHashAt(index: LogIndex): number {
-    return committedHash(this.ghost, index);
+    return committedHash(this.truth, index);
   }
 
   /** A new process has read this log from its disk; `durable` still shows what a sync had confirmed. */
@@ -91,17 +91,17 @@ export class RaftWatch {
   }
 
   /** The node of a new process exists. */
-  started(replica: WatchedReplica, running: Shown, { hardState, snapshot, tornBytes }: Recovered): void {
+  started(replica: WatchedReplica, running: ObservedNode, { hardState, snapshot, tornBytes }: Recovered): void {
     if (hardState !== undefined) this.#coverage.note("restarts");
     if (tornBytes > 0) this.#coverage.note("torn tails cut off");
-    elections.remembersAcrossRestart(this.ghost, replica, running);
-    elections.findsItsPromises(this.ghost, replica, hardState);
-    if (snapshot !== undefined) snapshots.isCommittedPrefix(this.ghost, replica, snapshot);
+    elections.remembersAcrossRestart(this.truth, replica, running);
+    elections.findsItsPromises(this.truth, replica, hardState);
+    if (snapshot !== undefined) snapshots.isCommittedPrefix(this.truth, replica, snapshot);
     this.#listener.started(replica);
   }
 
   /** The node has handled an input. */
-  handled(replica: WatchedReplica, running: Shown, input: Input): void {
+  handled(replica: WatchedReplica, running: ObservedNode, input: NodeInput): void {
     const { node, seen } = running;
     running.inputsSinceHandOut++;
     elections.termsGrow(replica, running);
@@ -109,7 +109,7 @@ export class RaftWatch {
     if (input.type === "message") this.#checkMessage(replica, running, input.message);
     // A follower hears of it, too, but may still take a voter for a learner.
     if (input.type === "learner-restarted" && node.role === "leader")
-      logs.forgetMatchOfLearner(this.ghost, running, input.id);
+      logs.forgetMatchOfLearner(this.truth, running, input.id);
     if (input.type === "propose" || input.type === "membership") memberships.transferringTakesNothing(replica, running);
     const isLeader = node.role === "leader";
     if (isLeader && seen.role !== "leader") this.#becameLeader(replica, running);
@@ -126,8 +126,8 @@ export class RaftWatch {
   }
 
   /** The node has handed out a Ready; nothing of it has been done. */
-  handedOut(replica: WatchedReplica, running: Shown, ready: Ready): void {
-    const { ghost } = this;
+  handedOut(replica: WatchedReplica, running: ObservedNode, ready: Ready): void {
+    const { truth } = this;
     const { node, handed, inputsSinceHandOut: inputs } = running;
     running.inputsSinceHandOut = 0;
     const { snapshot, entries } = ready;
@@ -138,18 +138,18 @@ export class RaftWatch {
     handed.store(ready, snapshot === undefined ? 0 : this.logHashAt(snapshot.lastIncludedIndex));
     const isLeader = node.role === "leader";
     if (entries.length > 0) {
-      logs.logMatching(ghost, replica, running, ready);
+      logs.logMatching(truth, replica, running, ready);
       memberships.usesLastConfiguration(replica, running);
       memberships.oneChangeAtATime(replica, running, ready);
     }
-    if (isLeader && running.ledTerm !== node.term) logs.leaderCompleteness(ghost, replica, running);
+    if (isLeader && running.ledTerm !== node.term) logs.leaderCompleteness(truth, replica, running);
     running.ledTerm = isLeader ? node.term : undefined;
     running.handedCommit = ready.committedEntries.at(-1)?.index ?? snapshot?.lastIncludedIndex ?? running.handedCommit;
-    if (snapshot !== undefined) snapshots.isCommittedPrefix(ghost, replica, snapshot);
+    if (snapshot !== undefined) snapshots.isCommittedPrefix(truth, replica, snapshot);
     for (const { index } of ready.committedEntries)
-      logs.committedIsEqual(ghost, replica.id, index, handed.hashAt(index));
+      logs.committedIsEqual(truth, replica.id, index, handed.hashAt(index));
     for (const message of ready.messagesAfterPersist) {
-      elections.votesForUpToDateLogs(ghost, replica, { message, handed, inputs });
+      elections.votesForUpToDateLogs(truth, replica, { message, handed, inputs });
       if (inputs === 1) elections.repeatsItsVote(replica, { running, message, request: this.#lastMessage });
     }
     this.#listener.handedOut(replica, running, ready);
@@ -165,15 +165,15 @@ export class RaftWatch {
       durable.snapshot = snapshot ?? durable.snapshot;
       durable.hardState = hardState ?? durable.hardState;
     }
-    if (durable.hardState !== undefined) this.ghost.hardStates.set(number, durable.hardState);
+    if (durable.hardState !== undefined) this.truth.hardStates.set(number, durable.hardState);
     this.#listener.persisted(replica, batches);
   }
 
   /** A message leaves the replica. */
   sent(replica: WatchedReplica, message: Message): void {
     elections.promisesAreDurable(replica, message);
-    elections.oneVoteATerm(this.ghost, replica, message);
-    elections.noteCandidate(this.ghost, replica, message);
+    elections.oneVotePerTerm(this.truth, replica, message);
+    elections.noteCandidate(this.truth, replica, message);
     if (message.type === "InstallSnapshot") this.#coverage.note("snapshot chunks sent");
     if (message.type === "RequestVote" && message.leadershipTransfer) this.#transferTerms.add(message.term);
   }
@@ -181,36 +181,36 @@ export class RaftWatch {
   /** A snapshot of the replica's own is durable, and the log up to `forgotTo` forgotten (0: nothing). */
   compacted(replica: WatchedReplica, snapshot: Snapshot, { forgotTo }: { readonly forgotTo: LogIndex }): void {
     this.#coverage.note("snapshots taken");
-    snapshots.isCommittedPrefix(this.ghost, replica, snapshot);
+    snapshots.isCommittedPrefix(this.truth, replica, snapshot);
     snapshots.standsForWhatIsForgotten(replica, { snapshot, forgotTo });
     this.#listener.compacted(replica, snapshot);
   }
 
-  #checkMessage(replica: WatchedReplica, running: Shown, message: Message): void {
+  #checkMessage(replica: WatchedReplica, running: ObservedNode, message: Message): void {
     const { node, seen } = running;
     if (message.term < seen.term) {
       this.#coverage.note("messages of older terms received");
-      elections.staleMessagesChangeNothing(this.ghost, replica, { running, message });
+      elections.staleMessagesChangeNothing(this.truth, replica, { running, message });
     }
     logs.commitsOnlyVerified(replica, running, message);
     if (node.role !== "leader") return;
     if (message.type === "AppendEntriesResponse" || message.type === "InstallSnapshotResponse") {
-      const follower = this.replicas[this.ghost.numbers.get(message.from) ?? -1];
+      const follower = this.replicas[this.truth.numbers.get(message.from) ?? -1];
       logs.matchIsDurable(replica, running, follower);
-      logs.matchGrows(this.ghost, replica, { node, follower });
+      logs.matchGrows(this.truth, replica, { node, follower });
     }
   }
 
-  #becameLeader(replica: WatchedReplica, running: Shown): void {
-    elections.electionSafety(this.ghost, replica, running);
-    elections.electedByQuorum(this.ghost, replica, running);
+  #becameLeader(replica: WatchedReplica, running: ObservedNode): void {
+    elections.electionSafety(this.truth, replica, running);
+    elections.electedByQuorum(this.truth, replica, running);
     this.#coverage.note("elections won");
     if (this.#transferTerms.has(running.node.term)) this.#coverage.note("elections won by transfer");
     this.#listener.leaderChanged();
   }
 
-  #leaderCommits(replica: WatchedReplica, running: Shown): void {
-    const { ghost, replicas } = this;
+  #leaderCommits(replica: WatchedReplica, running: ObservedNode): void {
+    const { truth, replicas } = this;
     const { node, seen, handed } = running;
     logs.commitsOwnTerm(replica, running);
     const hash = handed.hashAt(node.commitIndex) ?? Number.NaN;
@@ -220,32 +220,32 @@ export class RaftWatch {
       const entry = handed.entryAt(index);
       const entryHash = handed.hashAt(index) ?? Number.NaN;
       if (entry === undefined) violated("R10 commit is durable on a quorum", `${replica.id} committed ${index} unseen`);
-      if (index <= ghost.committed.length) logs.committedIsEqual(ghost, replica.id, index, entryHash);
+      if (index <= truth.committed.length) logs.committedIsEqual(truth, replica.id, index, entryHash);
       else this.#firstCommit(entry, { hash: entryHash, committedIn: node.term });
     }
   }
 
   #firstCommit(entry: Entry, { hash, committedIn }: { hash: number; committedIn: number }): void {
-    const { ghost, replicas } = this;
+    const { truth, replicas } = this;
     const { index, term } = entry;
     this.#coverage.note("entries committed");
     if (term < committedIn) this.#coverage.note("entries of earlier terms committed");
-    logs.noteCommitted(ghost, { index, term, hash, committedIn });
-    if (entry.type === "membership") ghost.memberships.push({ index, membership: entry.membership });
+    logs.noteCommitted(truth, { index, term, hash, committedIn });
+    if (entry.type === "membership") truth.memberships.push({ index, membership: entry.membership });
     this.#listener.committed(entry);
-    logs.laterLeadersHave(ghost, index, replicas);
+    logs.laterLeadersHave(truth, index, replicas);
   }
 
-  #changedMembership(running: Shown): void {
+  #changedMembership(running: ObservedNode): void {
     const { node, seen } = running;
-    memberships.configurationsOverlap(this.ghost, this.replicas);
-    if (node.role === "leader") logs.forgetMatches(this.ghost, running, this.replicas);
+    memberships.configurationsOverlap(this.truth, this.replicas);
+    if (node.role === "leader") logs.forgetMatches(this.truth, running, this.replicas);
     if (node.role === "leader" && isJoint(seen.membership) && !isJoint(node.membership)) {
       this.#coverage.note("joint configurations left");
     }
   }
 
-  #changedRole(input: Input, { node, seen }: Shown): void {
+  #changedRole(input: NodeInput, { node, seen }: ObservedNode): void {
     if (seen.role === "candidate" && node.role !== "leader" && node.role !== "candidate") {
       this.#coverage.note("candidates that failed");
     }
@@ -255,7 +255,7 @@ export class RaftWatch {
   }
 }
 
-function see({ node, seen }: Shown): void {
+function see({ node, seen }: ObservedNode): void {
   seen.role = node.role;
   seen.term = node.term;
   seen.votedFor = node.votedFor;
@@ -282,6 +282,6 @@ const RAFT_TYPES: ReadonlySet<string> = new Set<Message["type"]>([
 ]);
 
 /** Whether Raft itself says this, and not what members say besides. */
-export function isOfRaft(message: { readonly type: string }): message is Message {
+export function isRaftMessage(message: { readonly type: string }): message is Message {
   return RAFT_TYPES.has(message.type);
 }

@@ -1,12 +1,12 @@
 // The rules of snapshots (§7).
 import { type LogIndex, type Snapshot, sameMembership } from "../../../raft/index.ts";
-import { committedMembership, type Ghost, violated } from "./ground-truth.ts";
+import { committedMembership, type GroundTruth, violated } from "./ground-truth.ts";
 import type { WatchedReplica } from "./watched-replica.ts";
 
 /** R16, §7: a snapshot stands for a committed prefix of the log, with its last term and its membership. */
-export function isCommittedPrefix(ghost: Ghost, { id }: WatchedReplica, snapshot: Snapshot): void {
+export function isCommittedPrefix(truth: GroundTruth, { id }: WatchedReplica, snapshot: Snapshot): void {
   const { lastIncludedIndex: index, lastIncludedTerm, membership } = snapshot;
-  const term = ghost.committed[index - 1]?.term;
+  const term = truth.committed[index - 1]?.term;
   if (term === undefined)
     violated("R16 snapshot of what is committed", `${id} has a snapshot at ${index}, which was never committed`);
   if (term !== lastIncludedTerm) {
@@ -15,7 +15,7 @@ export function isCommittedPrefix(ghost: Ghost, { id }: WatchedReplica, snapshot
       `${id} has a snapshot at ${index} of term ${lastIncludedTerm}; the entry is of term ${term}`,
     );
   }
-  const expected = committedMembership(ghost, index);
+  const expected = committedMembership(truth, index);
   if (!sameMembership(membership, expected)) {
     const [has, is] = [JSON.stringify(membership), JSON.stringify(expected)];
     violated("R16 snapshot's membership", `${id} has a snapshot at ${index} with ${has}; committed there is ${is}`);

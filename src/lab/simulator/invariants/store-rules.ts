@@ -1,7 +1,7 @@
 // What must hold of the stores of members, and of the answers that their clients got.
 import { finish } from "../../../base/index.ts";
 import type { ClientOperation } from "../clients/history.ts";
-import type { Member, MemberProcess } from "../database/member.ts";
+import type { MemberProcess, SimulatedMember } from "../database/member.ts";
 import { RuleBroken } from "../violation.ts";
 import { violated } from "./ground-truth.ts";
 import type { Ledger } from "./ledger.ts";
@@ -12,7 +12,7 @@ export interface RunningMember {
   readonly running: MemberProcess;
 }
 
-export function runningMembers(members: readonly Member[]): readonly RunningMember[] {
+export function runningMembers(members: readonly SimulatedMember[]): readonly RunningMember[] {
   return members.flatMap(({ id, running }) => (running === undefined ? [] : [{ id, running }]));
 }
 

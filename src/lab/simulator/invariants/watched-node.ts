@@ -1,10 +1,10 @@
 // A Raft node that tells of every input and every Ready, so that the rules can be held against it whatever runs it.
 import { type LogIndex, type Message, RaftNode, type Ready } from "../../../raft/index.ts";
-import type { Input } from "./watched-replica.ts";
+import type { NodeInput } from "./watched-replica.ts";
 
 /** Every method is called when the thing has just happened. */
 export interface NodeListener {
-  handled(input: Input): void;
+  handled(input: NodeInput): void;
   /** Nothing of the Ready has been done. */
   handedOut(ready: Ready): void;
   /** The state machine holds everything up to `index` durably; the log up to `forgotTo` is forgotten (0: nothing). */

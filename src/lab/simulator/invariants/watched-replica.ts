@@ -5,14 +5,14 @@ import type { HardState, LogIndex, Membership, Message, RaftNode, Role, Snapshot
 import type { LogImage } from "./log-image.ts";
 
 /** What a node was given, and what it was given it with. */
-export type Input =
+export type NodeInput =
   | { readonly type: "tick" | "advance" | "propose" | "read" | "membership" | "transfer" | "campaign" | "death" }
   /** A learner may have lost its disk: what it acknowledged counts no more. */
   | { readonly type: "learner-restarted"; readonly id: string }
   | { readonly type: "message"; readonly message: Message };
 
 /** What is on the disk for certain, as the ghost knows it. */
-export interface Durable {
+export interface DurableState {
   hardState: HardState | undefined;
   snapshot: Snapshot | undefined;
   log: LogImage;
@@ -21,7 +21,7 @@ export interface Durable {
 }
 
 /** What was last seen of a node: the rules compare it with what is. */
-export interface Seen {
+export interface ObservedState {
   role: Role;
   term: Term;
   votedFor: string | undefined;
@@ -34,9 +34,9 @@ export interface Seen {
 }
 
 /** What a node has shown since its process started. */
-export interface Shown {
+export interface ObservedNode {
   readonly node: RaftNode;
-  readonly seen: Seen;
+  readonly seen: ObservedState;
   /** The node's log as far as Readys have shown it. */
   readonly handed: LogImage;
   /** The term that it led when its last Ready was taken; undefined: it did not lead. */
@@ -49,15 +49,15 @@ export interface Shown {
 export interface WatchedReplica {
   readonly id: string;
   readonly number: number;
-  readonly durable: Durable;
+  readonly durable: DurableState;
   /** undefined while its process does not run. */
-  readonly running: Shown | undefined;
+  readonly running: ObservedNode | undefined;
   /** What ran until the process last died. */
-  readonly previous: Shown | undefined;
+  readonly previous: ObservedNode | undefined;
 }
 
 /** What a new process of a replica has shown: nothing but where it begins. */
-export function firstShown(node: RaftNode, { log }: Durable, appliedIndex: LogIndex): Shown {
+export function observeNode(node: RaftNode, { log }: DurableState, appliedIndex: LogIndex): ObservedNode {
   return {
     node,
     seen: {

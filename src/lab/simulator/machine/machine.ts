@@ -8,41 +8,41 @@ import type { CoverageCounter } from "../coverage.ts";
 import type { EventQueue } from "../event-queue.ts";
 import type { Choices, Death } from "../faults/choices.ts";
 import { HASH_START } from "../hash.ts";
-import type { Sessions } from "../invariants/client-rules.ts";
+import type { OperationTable } from "../invariants/client-rules.ts";
 import { LogImage } from "../invariants/log-image.ts";
-import type { RaftWatch } from "../invariants/raft-invariants.ts";
+import type { RaftInvariants } from "../invariants/raft-invariants.ts";
 import type { NodeListener } from "../invariants/watched-node.ts";
-import type { Durable, Shown, WatchedReplica } from "../invariants/watched-replica.ts";
-import type { ClockSettings, Settings } from "../settings.ts";
+import type { DurableState, ObservedNode, WatchedReplica } from "../invariants/watched-replica.ts";
+import type { ClockSettings, RunSettings } from "../settings.ts";
 import type { CrashDamage, CrashFate } from "./machine-disk.ts";
 
 /** What a crash takes from any machine. */
-export interface Process extends Shown {
+export interface Process extends ObservedNode {
   /** How far the state machine has come. */
   appliedIndex: LogIndex;
 }
 
 /** The world around the machines. */
-export interface Surroundings {
+export interface Environment {
   readonly seed: string;
-  readonly settings: Settings;
+  readonly settings: RunSettings;
   readonly queue: EventQueue;
   readonly choices: Choices;
-  readonly watch: RaftWatch;
+  readonly invariants: RaftInvariants;
   readonly coverage: CoverageCounter;
-  readonly sessions: Sessions;
+  readonly operationTable: OperationTable;
   /** A state machine has applied an entry; `hash` is that of its state now. */
-  applied(machine: Machine, index: LogIndex, hash: number): void;
+  applied(machine: SimulatedMachine, index: LogIndex, hash: number): void;
   /** A message leaves a machine for another one. */
-  sent(from: Machine, message: PeerMessage): void;
-  respond(from: Machine, response: ClientResponse): void;
-  crashed(machine: Machine, why: string, damage: CrashDamage): void;
+  sent(from: SimulatedMachine, message: PeerMessage): void;
+  respond(from: SimulatedMachine, response: ClientResponse): void;
+  crashed(machine: SimulatedMachine, why: string, damage: CrashDamage): void;
   /** A client has learnt something at a machine, in words: only the trace tells it. */
-  learnt(machine: Machine, what: () => string): void;
+  learnt(machine: SimulatedMachine, what: () => string): void;
 }
 
 /** Where a machine stands in its world. */
-export interface Place {
+export interface MachineIdentity {
   readonly id: string;
   readonly number: number;
   /** What its log begins from. */
@@ -50,7 +50,7 @@ export interface Place {
 }
 
 /** Who sent a message. */
-export interface Sender<From = Machine> {
+export interface MessageOrigin<From = SimulatedMachine> {
   readonly from: From;
   /** Which of its processes, counted from 1. */
   readonly life: number;
@@ -58,10 +58,10 @@ export interface Sender<From = Machine> {
 
 const TRUE_CLOCK: ClockSettings = { offsetMs: 0, speed: 1 };
 
-export abstract class Machine<Running extends Process = Process> implements WatchedReplica {
+export abstract class SimulatedMachine<Running extends Process = Process> implements WatchedReplica {
   readonly id: string;
   readonly number: number;
-  readonly durable: Durable;
+  readonly durable: DurableState;
   running: Running | undefined;
   previous: Running | undefined;
   /** Its disk is lost: its id never comes back. */
@@ -72,7 +72,7 @@ export abstract class Machine<Running extends Process = Process> implements Watc
   lives = 0;
   /** It stays down in the liveness phase. */
   excluded = false;
-  protected readonly world: Surroundings;
+  protected readonly world: Environment;
   protected readonly membership: Membership;
   protected readonly tickMs: number;
   /** What the node of the process tells. */
@@ -85,7 +85,7 @@ export abstract class Machine<Running extends Process = Process> implements Watc
   #deferred: (() => void)[] = [];
   #isCalm = false;
 
-  constructor(world: Surroundings, { id, number, membership }: Place) {
+  constructor(world: Environment, { id, number, membership }: MachineIdentity) {
     this.id = id;
     this.number = number;
     this.world = world;
@@ -93,10 +93,10 @@ export abstract class Machine<Running extends Process = Process> implements Watc
     this.tickMs = world.settings.raft.tickMs ?? 1;
     this.#clock = world.settings.clocks[id] ?? TRUE_CLOCK;
     this.durable = { hardState: undefined, snapshot: undefined, log: new LogImage(membership), writing: [] };
-    const { watch } = world;
+    const { invariants } = world;
     this.nodeListener = {
-      handled: (input) => this.running && watch.handled(this, this.running, input),
-      handedOut: (ready) => this.running && watch.handedOut(this, this.running, ready),
+      handled: (input) => this.running && invariants.handled(this, this.running, input),
+      handedOut: (ready) => this.running && invariants.handedOut(this, this.running, ready),
       compacted: (index, log) => this.#compacted(index, log),
     };
   }
@@ -126,7 +126,7 @@ export abstract class Machine<Running extends Process = Process> implements Watc
   abstract get isWriting(): boolean;
 
   /** A message arrives. */
-  abstract receive(message: PeerMessage, by: Sender): void;
+  abstract receive(message: PeerMessage, by: MessageOrigin): void;
 
   /** A client's request arrives. */
   abstract serve(request: ClientRequest): void;
@@ -154,7 +154,7 @@ export abstract class Machine<Running extends Process = Process> implements Watc
     if (booted === undefined) return;
     const { running, recovered } = booted;
     this.running = running;
-    this.world.watch.started(this, running, recovered);
+    this.world.invariants.started(this, running, recovered);
     this.#planTick(running, this.clock + this.tickMs);
     this.settle(running);
   }
@@ -225,11 +225,11 @@ export abstract class Machine<Running extends Process = Process> implements Watc
 
   /** Notes what a new process has read from its disk. */
   protected noteRecovered({ hardState, snapshot, entries }: Recovered): void {
-    const { watch } = this.world;
+    const { invariants } = this.world;
     const log = new LogImage(this.membership);
-    const snapshotHash = snapshot === undefined ? HASH_START : watch.logHashAt(snapshot.lastIncludedIndex);
+    const snapshotHash = snapshot === undefined ? HASH_START : invariants.logHashAt(snapshot.lastIncludedIndex);
     log.store({ snapshot, entries }, snapshotHash);
-    watch.recovered(this, log);
+    invariants.recovered(this, log);
     Object.assign(this.durable, { hardState, snapshot, log, writing: [] });
   }
 
@@ -262,6 +262,6 @@ export abstract class Machine<Running extends Process = Process> implements Watc
     const snapshot = { lastIncludedIndex: index, lastIncludedTerm: term, membership, state: new Uint8Array(0) };
     this.durable.snapshot = snapshot;
     log.compactTo(snapshot);
-    this.world.watch.compacted(this, snapshot, forgotten);
+    this.world.invariants.compacted(this, snapshot, forgotten);
   }
 }

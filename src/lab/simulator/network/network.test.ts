@@ -5,14 +5,14 @@ import { drawSettings } from "../draw-settings.ts";
 import { EventQueue } from "../event-queue.ts";
 import { type Choices, DrawnChoices, ReplayedChoices } from "../faults/choices.ts";
 import type { Decision } from "../faults/decisions.ts";
-import type { Settings } from "../settings.ts";
-import { Network, RELEASED_AFTER_MS, type Sent } from "./network.ts";
+import type { RunSettings } from "../settings.ts";
+import { RELEASED_AFTER_MS, type Sent, SimulatedNetwork } from "./network.ts";
 
 const NAMES = ["n1", "n2", "c1"];
 const DELAY_MS = 10;
 
 const drawn = drawSettings("1");
-const SETTINGS: Settings = { ...drawn, network: { ...drawn.network, delayMs: DELAY_MS } };
+const SETTINGS: RunSettings = { ...drawn, network: { ...drawn.network, delayMs: DELAY_MS } };
 
 interface Arrival {
   readonly text: string;
@@ -28,7 +28,7 @@ function networkWith(choices: Choices) {
   const queue = new EventQueue();
   const delivered: Arrival[] = [];
   const dropped: string[] = [];
-  const network = new Network<{ readonly type: string }>({
+  const network = new SimulatedNetwork<{ readonly type: string }>({
     names: NAMES,
     replicas: 2,
     queue,

@@ -32,7 +32,7 @@ interface Held {
   readonly release: () => void;
 }
 
-export class Network<Message extends { readonly type: string }> {
+export class SimulatedNetwork<Message extends { readonly type: string }> {
   readonly #names: EndpointNames;
   /** Endpoints with lower numbers are replicas, the others clients. */
   readonly #replicas: number;

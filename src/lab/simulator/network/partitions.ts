@@ -3,13 +3,13 @@ import type { Prng } from "../../../base/index.ts";
 import type { Situation } from "../coverage.ts";
 
 /** A shape: the links it cuts, and what it is called. */
-export interface Cut {
+export interface PartitionShape {
   readonly cut: readonly string[];
   readonly situation: Situation | undefined;
 }
 
 /** Draws a shape over all nodes; `likely` is a node that matters, mostly the leader. */
-export function drawCut(prng: Prng, { nodes, likely }: { nodes: readonly string[]; likely: string }): Cut {
+export function drawCut(prng: Prng, { nodes, likely }: { nodes: readonly string[]; likely: string }): PartitionShape {
   const one = prng.chance(0.5) ? likely : prng.pick(nodes);
   const half = drawSide(prng, nodes);
   const apart = (from: string, to: string) => half.has(from) !== half.has(to);

@@ -1,6 +1,6 @@
 // Scenario files, read and written. They have an index of their own: only who needs them loads what checks them.
 export {
-  type Expectation,
+  type ExpectedOutcome,
   formatScenarioFile,
   isExpected,
   parseScenarioFile,

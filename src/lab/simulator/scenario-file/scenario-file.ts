@@ -3,8 +3,8 @@
 import { messageOf } from "../../../base/index.ts";
 import { raftConfig } from "../../../raft/index.ts";
 import { defaultDatabase, defaultSettings, type Scenario } from "../scenario.ts";
-import type { Settings } from "../settings.ts";
-import type { Violation } from "../violation.ts";
+import type { RunSettings } from "../settings.ts";
+import type { RuleViolation } from "../violation.ts";
 import { type ScenarioText, scenarioSchema } from "./scenario-schema.ts";
 
 /** What is wrong with a file: where, and what is allowed there. */
@@ -13,12 +13,12 @@ export class ScenarioFileError extends Error {
 }
 
 /** How a run is to end. */
-export type Expectation = "passes" | Pick<Violation, "oracle" | "rule">;
+export type ExpectedOutcome = "passes" | Pick<RuleViolation, "oracle" | "rule">;
 
 /** A scenario, and how it is to end. */
 export interface ScenarioFile {
   readonly scenario: Scenario;
-  readonly expect: Expectation;
+  readonly expect: ExpectedOutcome;
 }
 
 /** The text of a file; `remarks` become comments at its top. */
@@ -72,7 +72,7 @@ export function parseScenarioFile(text: string, file: string): ScenarioFile {
 }
 
 /** Whether a run ended as it was to end. */
-export function isExpected(expect: Expectation, violation: Violation | undefined): boolean {
+export function isExpected(expect: ExpectedOutcome, violation: RuleViolation | undefined): boolean {
   if (expect === "passes" || violation === undefined) return expect === "passes" && violation === undefined;
   return expect.oracle === violation.oracle && expect.rule === violation.rule;
 }
@@ -90,7 +90,7 @@ const SECTIONS = ["raft", "network", "process", "database", "clients"] as const;
 
 const DEFAULTS = { ...defaultSettings, database: defaultDatabase };
 
-function differingSettings(settings: Settings): Record<string, unknown> {
+function differingSettings(settings: RunSettings): Record<string, unknown> {
   const { nodes, voters, safetyMs, clocks } = settings;
   const sections = SECTIONS.flatMap((section) => {
     const usual: Readonly<Record<string, unknown>> = { ...DEFAULTS[section] };
@@ -107,7 +107,7 @@ function differingSettings(settings: Settings): Record<string, unknown> {
   };
 }
 
-function settingsOf({ settings, system }: ScenarioText, file: string): Settings {
+function settingsOf({ settings, system }: ScenarioText, file: string): RunSettings {
   const given = withoutAbsent(settings);
   const letter = system === "members" ? "a" : "n";
   const nodes = given.nodes ?? [1, 2, 3].map((number) => `${letter}${number}`);
@@ -122,7 +122,7 @@ function settingsOf({ settings, system }: ScenarioText, file: string): Settings 
   const stranger = voters.find((voter) => !nodes.includes(voter));
   if (stranger !== undefined)
     throw new ScenarioFileError(`${file}: settings.voters: ${stranger} is not one of the nodes`);
-  const raft: Settings["raft"] = { ...defaultSettings.raft, ...withoutAbsent(given.raft ?? {}) };
+  const raft: RunSettings["raft"] = { ...defaultSettings.raft, ...withoutAbsent(given.raft ?? {}) };
   try {
     raftConfig({ ...raft, id: "n1" });
   } catch (error) {
@@ -145,7 +145,7 @@ function settingsOf({ settings, system }: ScenarioText, file: string): Settings 
 /** A typing error in a name would pass over the decision in silence. */
 function requireNames(
   decision: ScenarioText["decisions"][number],
-  { settings, place }: { settings: Settings; place: string },
+  { settings, place }: { settings: RunSettings; place: string },
 ): void {
   const clients = Array.from({ length: settings.clients.count }, (_, at) => `c${at + 1}`);
   const named = [

@@ -1,7 +1,7 @@
 // Removes decisions: whole classes at once, then whatever else is not needed.
 import type { Decision } from "../faults/decisions.ts";
 import { removeParts } from "./remove-parts.ts";
-import type { Search, Steps } from "./search.ts";
+import type { Search, ShrinkSteps } from "./search.ts";
 
 /** Decisions of one kind, by the first words of their description. */
 type Selects = (decision: Decision) => boolean;
@@ -39,7 +39,7 @@ const MANY = 30;
 const SHARE = 0.1;
 
 /** Removes classes that the failure does not need, as long as that helps. */
-export function* removeClasses(search: Search): Steps<void> {
+export function* removeClasses(search: Search): ShrinkSteps<void> {
   for (const selects of CLASSES) {
     const { decisions } = search.best;
     const rest = decisions.filter((decision) => !selects(decision));
@@ -48,14 +48,14 @@ export function* removeClasses(search: Search): Steps<void> {
 }
 
 /** Removes decisions until every one that is left is needed. */
-export function* removeDecisions(search: Search): Steps<void> {
+export function* removeDecisions(search: Search): ShrinkSteps<void> {
   yield* removeParts(
     () => search.best.decisions,
     (rest) => attemptRest(search, rest),
   );
 }
 
-function* attemptRest(search: Search, rest: readonly Decision[]): Steps<boolean> {
+function* attemptRest(search: Search, rest: readonly Decision[]): ShrinkSteps<boolean> {
   const { decisions } = search.best;
   const removed = decisions.length - rest.length;
   if (removed > MANY || removed > SHARE * decisions.length) {

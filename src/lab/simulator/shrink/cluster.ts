@@ -2,10 +2,10 @@
 import type { Decision } from "../faults/decisions.ts";
 import type { Scenario } from "../scenario.ts";
 import { removeParts } from "./remove-parts.ts";
-import type { Search, Steps } from "./search.ts";
+import type { Search, ShrinkSteps } from "./search.ts";
 
 /** Takes away one replica after the other, the last ones first. */
-export function* removeNodes(search: Search): Steps<void> {
+export function* removeNodes(search: Search): ShrinkSteps<void> {
   for (const node of search.best.settings.nodes.toReversed()) {
     const { settings } = search.best;
     if (settings.voters.length === 1 && settings.voters.includes(node)) continue;
@@ -22,7 +22,7 @@ export function* removeNodes(search: Search): Steps<void> {
 }
 
 /** Leaves only the clients that ask something, with numbers from 1 on; then tries with fewer. */
-export function* removeClients(search: Search): Steps<void> {
+export function* removeClients(search: Search): ShrinkSteps<void> {
   yield* search.attempt(withClients(search.best, clientsAsking(search.best)));
   for (const client of clientsAsking(search.best).toReversed()) {
     const others = clientsAsking(search.best).filter((other) => other !== client);
@@ -32,7 +32,7 @@ export function* removeClients(search: Search): Steps<void> {
 }
 
 /** Cuts fewer links. */
-export function* removeCuts(search: Search): Steps<void> {
+export function* removeCuts(search: Search): ShrinkSteps<void> {
   for (const [at, decision] of search.best.decisions.entries()) {
     if (decision.type !== "partition" || decision.cut.length < 2) continue;
     const cut = () => {

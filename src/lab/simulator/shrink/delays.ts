@@ -1,7 +1,7 @@
 // Finds the network's usual delay: where nearly every message has a delay of its own, few of them matter.
 import type { Decision } from "../faults/decisions.ts";
 import type { Scenario } from "../scenario.ts";
-import type { Search, Steps } from "./search.ts";
+import type { Search, ShrinkSteps } from "./search.ts";
 
 /** Fewer message decisions than this are removed one by one as quickly. */
 const MANY = 30;
@@ -13,7 +13,7 @@ const RANGES = [Number.POSITIVE_INFINITY, 64, 16, 4, 2];
 const SHARES = [0.5, 0.25, 0.75, 0.1];
 
 /** Gives all messages but the slowest one usual delay instead of one each. */
-export function* usualDelay(search: Search): Steps<void> {
+export function* usualDelay(search: Search): ShrinkSteps<void> {
   const delays = search.best.decisions.flatMap(delaysOf).sort((one, other) => one - other);
   if (delays.length < MANY) return;
   for (const range of RANGES) {

@@ -1,14 +1,14 @@
 // Makes the settings plainer: every one that the failure does not need gets its default.
 
 import { defaultDatabase, defaultSettings } from "../scenario.ts";
-import type { DatabaseSettings, Settings } from "../settings.ts";
-import type { Search, Steps } from "./search.ts";
+import type { DatabaseSettings, RunSettings } from "../settings.ts";
+import type { Search, ShrinkSteps } from "./search.ts";
 
 /** The parts of the settings whose fields are tried one by one. */
 const SECTIONS = ["raft", "network", "process", "clients"] as const;
 
 /** All at once, a section at once, then one setting after the other. */
-export function* plainSettings(search: Search): Steps<void> {
+export function* plainSettings(search: Search): ShrinkSteps<void> {
   const { raft, network, process, clocks } = defaultSettings;
   if (yield* attemptSettings(search, (settings) => ({ ...settings, raft, network, process, clocks }))) return;
   yield* attemptSettings(search, (settings) => ({ ...settings, clocks }));
@@ -36,7 +36,7 @@ export function* plainSettings(search: Search): Steps<void> {
   }
 }
 
-function* plainDatabase(search: Search): Steps<void> {
+function* plainDatabase(search: Search): ShrinkSteps<void> {
   const change = (field: Partial<DatabaseSettings>) =>
     attemptSettings(search, (settings) => ({
       ...settings,
@@ -50,7 +50,7 @@ function* plainDatabase(search: Search): Steps<void> {
   }
 }
 
-function* attemptSettings(search: Search, change: (settings: Settings) => Settings): Steps<boolean> {
+function* attemptSettings(search: Search, change: (settings: RunSettings) => RunSettings): ShrinkSteps<boolean> {
   const { settings } = search.best;
   const changed = change(settings);
   if (JSON.stringify(changed) === JSON.stringify(settings)) return false;

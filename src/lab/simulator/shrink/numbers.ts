@@ -1,9 +1,9 @@
 // Makes single decisions plainer: round and small numbers, no damage, messages lost rather than late.
 import type { Decision } from "../faults/decisions.ts";
-import type { Search, Steps } from "./search.ts";
+import type { Search, ShrinkSteps } from "./search.ts";
 
 /** Tries plainer forms of each decision, the plainest first, until one is accepted. */
-export function* plainDecisions(search: Search): Steps<void> {
+export function* plainDecisions(search: Search): ShrinkSteps<void> {
   yield* search.attemptDecisions(search.best.decisions.map(rounded));
   for (let at = 0; at < search.best.decisions.length; at++) {
     const decision = search.best.decisions[at];

@@ -1,6 +1,6 @@
 // Removes whatever is not needed from a list: first large chunks, then smaller ones, in the end one by one (delta debugging, Zeller and
 // Hildebrandt 2002).
-import type { Steps } from "./search.ts";
+import type { ShrinkSteps } from "./search.ts";
 
 /**
  * Removes chunks of the list that `current` gives as long as `keep` accepts what is left; then `current` must give that, or less. Later
@@ -8,8 +8,8 @@ import type { Steps } from "./search.ts";
  */
 export function* removeParts<Item>(
   current: () => readonly Item[],
-  keep: (rest: readonly Item[]) => Steps<boolean>,
-): Steps<void> {
+  keep: (rest: readonly Item[]) => ShrinkSteps<boolean>,
+): ShrinkSteps<void> {
   let size = Math.ceil(current().length / 2);
   while (size >= 1) {
     let removed = false;

@@ -1,13 +1,13 @@
 // The state of a shrinking: the smallest scenario that still fails the same way, and what trying costs.
 import type { Action, Decision } from "../faults/decisions.ts";
 import { runScenario, type Scenario } from "../scenario.ts";
-import type { Violation } from "../violation.ts";
+import type { RuleViolation } from "../violation.ts";
 
 /** What counts as the same failure: the same oracle with the same rule, or only the same oracle. */
 export type Sameness = "rule" | "oracle";
 
 /** Yields after every replay, so that whoever drives a shrinking can show it, and end it. */
-export type Steps<Result> = Generator<void, Result, void>;
+export type ShrinkSteps<Result> = Generator<void, Result, void>;
 
 /** After a violation nothing matters; this much later the run may end. Virtual ms. */
 const AFTERMATH_MS = 1;
@@ -17,13 +17,13 @@ const OTHER_SEEDS = 8;
 
 export class Search {
   best: Scenario;
-  violation: Violation;
+  violation: RuleViolation;
   replays = 0;
-  readonly #expected: Violation;
+  readonly #expected: RuleViolation;
   readonly #same: Sameness;
 
   /** `violation` is what `start` is known to end in. */
-  constructor(start: Scenario, violation: Violation, same: Sameness) {
+  constructor(start: Scenario, violation: RuleViolation, same: Sameness) {
     this.best = start;
     this.violation = violation;
     this.#expected = violation;
@@ -31,7 +31,7 @@ export class Search {
   }
 
   /** Replays a candidate; one that fails the same way is the best from now on. */
-  *attempt(candidate: Scenario): Steps<boolean> {
+  *attempt(candidate: Scenario): ShrinkSteps<boolean> {
     this.replays++;
     const { violation } = runScenario(candidate);
     const fails = violation !== undefined && this.#isSame(violation);
@@ -46,7 +46,7 @@ export class Search {
   /**
    * The same, and if it does not fail, with other election timeouts: where much is left out at once, the failure may need another leader.
    */
-  *attemptLike(candidate: Scenario): Steps<boolean> {
+  *attemptLike(candidate: Scenario): ShrinkSteps<boolean> {
     if (yield* this.attempt(candidate)) return true;
     for (let other = 1; other <= OTHER_SEEDS; other++) {
       if (yield* this.attempt({ ...candidate, seed: `${other}` })) return true;
@@ -55,17 +55,17 @@ export class Search {
   }
 
   /** Tries the best with other decisions. */
-  *attemptDecisions(decisions: readonly Decision[]): Steps<boolean> {
+  *attemptDecisions(decisions: readonly Decision[]): ShrinkSteps<boolean> {
     return yield* this.attempt({ ...this.best, decisions });
   }
 
-  #isSame({ oracle, rule }: Violation): boolean {
+  #isSame({ oracle, rule }: RuleViolation): boolean {
     return oracle === this.#expected.oracle && (this.#same === "oracle" || rule === this.#expected.rule);
   }
 }
 
 /** The run ends at its violation; the history is judged later than everything else, so nothing can be said of when it went wrong. */
-function withoutAftermath(scenario: Scenario, { oracle, at }: Violation): Scenario {
+function withoutAftermath(scenario: Scenario, { oracle, at }: RuleViolation): Scenario {
   const safetyMs = Math.ceil(at) + AFTERMATH_MS;
   if (scenario.liveness || oracle === "linearizability" || safetyMs >= scenario.settings.safetyMs) return scenario;
   return endingAt(scenario, safetyMs);

@@ -1,13 +1,13 @@
 // Shrinks a failing run: from everything that a seed chose to the little that the failure needs.
 
 import { runScenario, type Scenario } from "../scenario.ts";
-import type { Violation } from "../violation.ts";
+import type { RuleViolation } from "../violation.ts";
 import { removeClasses, removeDecisions } from "./classes.ts";
 import { removeClients, removeCuts, removeNodes } from "./cluster.ts";
 import { usualDelay } from "./delays.ts";
 import { plainSettings } from "./knobs.ts";
 import { plainDecisions } from "./numbers.ts";
-import { type Sameness, Search, type Steps } from "./search.ts";
+import { type Sameness, Search, type ShrinkSteps } from "./search.ts";
 import { closeGaps, endSooner } from "./time.ts";
 
 export interface ShrinkOptions {
@@ -24,7 +24,7 @@ export interface ShrinkProgress {
   readonly replays: number;
   /** The smallest that still fails. */
   readonly best: Scenario;
-  readonly violation: Violation;
+  readonly violation: RuleViolation;
 }
 
 /** Its end. */
@@ -33,7 +33,7 @@ export interface ShrinkResult extends ShrinkProgress {
   readonly complete: boolean;
 }
 
-const STAGES: readonly (readonly [string, (search: Search) => Steps<void>])[] = [
+const STAGES: readonly (readonly [string, (search: Search) => ShrinkSteps<void>])[] = [
   ["a shorter run", endSooner],
   ["classes of decisions", removeClasses],
   ["a shorter run", endSooner],

@@ -1,13 +1,13 @@
 // Makes the run shorter: it ends sooner, and less time passes between what happens in it.
 import type { Decision } from "../faults/decisions.ts";
 import type { Scenario } from "../scenario.ts";
-import { endingAt, isAction, type Search, type Steps } from "./search.ts";
+import { endingAt, isAction, type Search, type ShrinkSteps } from "./search.ts";
 
 /** Shares of the safety phase that may be enough, the shortest first. */
 const SHARES = [0, 1 / 32, 1 / 16, 1 / 8, 1 / 4, 1 / 2, 3 / 4];
 
 /** Leaves out the liveness phase, and ends the safety phase as early as it can. */
-export function* endSooner(search: Search): Steps<void> {
+export function* endSooner(search: Search): ShrinkSteps<void> {
   if (search.best.liveness) yield* search.attempt({ ...search.best, liveness: false });
   const { safetyMs } = search.best.settings;
   for (const share of SHARES) {
@@ -17,7 +17,7 @@ export function* endSooner(search: Search): Steps<void> {
 }
 
 /** Lets actions follow each other sooner; all that come later move with them. */
-export function* closeGaps(search: Search): Steps<void> {
+export function* closeGaps(search: Search): ShrinkSteps<void> {
   for (let at = 0; at < actionTimes(search.best).length; at++) {
     for (const share of [1, 0.5]) {
       const times = actionTimes(search.best);

@@ -5,7 +5,7 @@ import type { TraceEvent } from "../../trace/index.ts";
 import type { Decision, OperationRequest } from "../faults/decisions.ts";
 import { defaultDatabase, defaultSettings, runScenario, type Scenario } from "../scenario.ts";
 import { SteppedRun } from "../stepped-run.ts";
-import type { Reading } from "./gauges.ts";
+import type { GaugeReading } from "./gauges.ts";
 
 const nodes = ["a1", "a2", "a3"];
 const ask = (at: number, request: OperationRequest): Decision => {
@@ -24,7 +24,7 @@ for (const [system, database] of [["core", {}] as const, ["members", { database:
   const settings = { ...defaultSettings, ...database, nodes, voters: nodes, clocks, safetyMs: 2100 };
   const scenario: Scenario = { seed: "1", settings, liveness: false, decisions };
   const events: TraceEvent[] = [];
-  const readings: Reading[] = [];
+  const readings: GaugeReading[] = [];
   new SteppedRun(
     scenario,
     (event) => events.push(event),

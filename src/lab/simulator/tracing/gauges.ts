@@ -1,12 +1,12 @@
 // Readings of the state that a trace leaves out: election timers, counted votes and stored values. Reading never changes a run.
 import type { LogIndex, Term } from "../../../raft/index.ts";
-import type { Machine } from "../machine/machine.ts";
+import type { SimulatedMachine } from "../machine/machine.ts";
 import { electionMs } from "../settings.ts";
 import type { StoreContents } from "../system.ts";
 import type { World } from "../world.ts";
 
 /** One replica, from `at` until its next reading. */
-export interface Reading {
+export interface GaugeReading {
   readonly at: number;
   readonly replica: string;
   /** When the election timer fires unless it is reset, virtual ms. Undefined for a leader, a non-voter, and a process that is down or paused. */
@@ -24,7 +24,7 @@ export interface Reading {
 
 /** The previous look at a machine. */
 interface Look {
-  readonly running: Machine["running"];
+  readonly running: SimulatedMachine["running"];
   readonly contents: StoreContents | undefined;
   /** The reading's other fields, for comparison. */
   readonly summary: string;
@@ -32,10 +32,10 @@ interface Look {
 
 export class Gauges {
   readonly #world: World;
-  readonly #report: (reading: Reading) => void;
-  readonly #looks = new Map<Machine, Look>();
+  readonly #report: (reading: GaugeReading) => void;
+  readonly #looks = new Map<SimulatedMachine, Look>();
 
-  constructor(world: World, report: (reading: Reading) => void) {
+  constructor(world: World, report: (reading: GaugeReading) => void) {
     this.#world = world;
     this.#report = report;
   }
@@ -45,7 +45,7 @@ export class Gauges {
     for (const machine of this.#world.machines) this.#read(machine);
   }
 
-  #read(machine: Machine): void {
+  #read(machine: SimulatedMachine): void {
     const { system, journal, settings } = this.#world;
     const { id: replica, running, isDiskLost } = machine;
     const look = this.#looks.get(machine);

@@ -38,12 +38,12 @@ export class Journal {
   }
 
   /** Gives an event to the trace; `make` is called only if there is one. */
-  tell(make: () => TraceEvent): void {
+  emit(make: () => TraceEvent): void {
     this.#trace?.(make());
   }
 
   /** Gives events to the trace, in their order; for callers that have asked whether there is one. */
-  tellAll(events: readonly TraceEvent[]): void {
+  emitAll(events: readonly TraceEvent[]): void {
     for (const event of events) this.#trace?.(event);
   }
 

@@ -4,7 +4,7 @@ import type { Batch } from "../../../db/wal/index.ts";
 import type { Entry, HardState, Ready } from "../../../raft/index.ts";
 import type { LogChange, StateEvent, TraceEntry, TraceEvent, TraceMembership } from "../../trace/index.ts";
 import type { LogImage } from "../invariants/log-image.ts";
-import type { Durable, Input, Shown, WatchedReplica } from "../invariants/watched-replica.ts";
+import type { DurableState, NodeInput, ObservedNode, WatchedReplica } from "../invariants/watched-replica.ts";
 import type { CrashDamage } from "../machine/machine-disk.ts";
 import type { System } from "../system.ts";
 
@@ -53,7 +53,7 @@ export function crashed(
 /** What an input has changed: a timer that went off, the state. */
 export function observed(
   at: number,
-  { replica: { id: replica }, running, input }: { replica: WatchedReplica; running: Shown; input: Input },
+  { replica: { id: replica }, running, input }: { replica: WatchedReplica; running: ObservedNode; input: NodeInput },
 ): TraceEvent[] {
   const { node, seen } = running;
   const changes: Omit<StateEvent, "type" | "at" | "replica"> = {
@@ -76,14 +76,14 @@ export function observed(
 }
 
 /** What follows from a Ready that is done needs no words. */
-function reasonOf(input: Input, timer: string | undefined): string | undefined {
+function reasonOf(input: NodeInput, timer: string | undefined): string | undefined {
   if (timer !== undefined) return `${timer} timer`;
   if (input.type === "advance") return undefined;
   return input.type === "message" ? `${input.message.type} of ${input.message.from}` : input.type;
 }
 
 /** A tick that begins the election timeout anew has ended the one before; a leader that steps down by a tick has no quorum any more. */
-function firedTimer({ node, seen }: Shown): string | undefined {
+function firedTimer({ node, seen }: ObservedNode): string | undefined {
   if (seen.role === "leader") return node.role === "leader" ? undefined : "check quorum";
   return node.electionElapsedTicks <= seen.electionElapsedTicks ? "election" : undefined;
 }
@@ -91,7 +91,7 @@ function firedTimer({ node, seen }: Shown): string | undefined {
 /** The changes of the log that a Ready shows, and the write that it begins. */
 export function handedOut(
   at: number,
-  { replica, running, ready }: { replica: WatchedReplica; running: Shown; ready: Ready },
+  { replica, running, ready }: { replica: WatchedReplica; running: ObservedNode; ready: Ready },
   commands: Commands,
 ): TraceEvent[] {
   const { snapshot, entries, hardState } = ready;
@@ -133,7 +133,7 @@ export function persisted(
   };
 }
 
-function onDisk({ hardState, snapshot, log }: Durable): {
+function onDisk({ hardState, snapshot, log }: DurableState): {
   term?: number;
   votedFor?: string | null;
   lastIndex: number;

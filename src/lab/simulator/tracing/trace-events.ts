@@ -1,17 +1,17 @@
 // What happens between the endpoints of a simulated run, and to them, as events of the trace format.
 import type { PeerMessage } from "../../../db/replica/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../trace/index.ts";
-import type { Outcome } from "../clients/client.ts";
+import type { ClientOutcome } from "../clients/client.ts";
 import type { ClientRequest, ClientResponse } from "../clients/client-messages.ts";
 import type { EndpointNames } from "../faults/choices.ts";
 import type { Action, OperationRequest } from "../faults/decisions.ts";
 import type { Sent } from "../network/network.ts";
-import type { Settings } from "../settings.ts";
+import type { RunSettings } from "../settings.ts";
 
 type Carried = PeerMessage | ClientRequest | ClientResponse;
 
 /** Always the first event. */
-export function runEvent(run: { seed: string; settings: Settings; clients: readonly string[] }): TraceEvent {
+export function runEvent(run: { seed: string; settings: RunSettings; clients: readonly string[] }): TraceEvent {
   const { seed, settings, clients } = run;
   return {
     type: "run",
@@ -73,7 +73,7 @@ export function invoked(
 
 export function returned(
   at: number,
-  { client, operation, outcome }: { client: string; operation: number; outcome: Outcome },
+  { client, operation, outcome }: { client: string; operation: number; outcome: ClientOutcome },
 ): TraceEvent {
   const base = { type: "client-return", at, operation, client } as const;
   if (outcome.type !== "answered") return { ...base, outcome: outcome.type === "failed" ? "fail" : "unknown" };
