@@ -4,8 +4,7 @@
 //   node bench/large-deletion.ts [--keys 1000000] [--watchers 1] [--only range|lease]
 //
 // On each member, the watchers divide the keys among themselves.
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
@@ -13,6 +12,7 @@ import { parseArgs } from "node:util";
 import { Client, op } from "../src/client/index.ts";
 import { Cluster } from "../test/support/cluster/cluster.ts";
 import type { MemberProcess } from "../test/support/cluster/member-process.ts";
+import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 import { LeanClient } from "./peer/lean-client.ts";
 import { eventsIn, keyOf, METHODS, watchOf } from "./peer/requests.ts";
 import { DIRECTORY_VARIABLE } from "./turn-probe.ts";
@@ -30,7 +30,7 @@ const { values: flags } = parseArgs({
 });
 const [keys, watchers] = [Number(flags.keys), Number(flags.watchers)];
 
-const notes = mkdtempSync(path.join(tmpdir(), "keelson-turns-"));
+const notes = temporaryDirectory();
 const probe = pathToFileURL(path.join(import.meta.dirname, "turn-probe.ts"));
 const { NODE_OPTIONS = "" } = process.env;
 Object.assign(process.env, { NODE_OPTIONS: `${NODE_OPTIONS} --import=${probe}`, [DIRECTORY_VARIABLE]: notes });
@@ -44,7 +44,6 @@ try {
 } finally {
   await client.close();
   await cluster.stop();
-  rmSync(notes, { recursive: true });
 }
 
 async function run(name: string, { isLeased }: { readonly isLeased: boolean }): Promise<void> {

@@ -1,13 +1,12 @@
 // How long the trace viewer takes to open a trace, and how smoothly it moves: `node bench/viewer.ts [events...]`.
 // Long traces are made of one real run, repeated with later times, terms and log entries.
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import type { Page } from "playwright-core";
 import { serveSite } from "../src/cli/site/index.ts";
 import { TraceFile } from "../src/course/log/index.ts";
 import { simulateSeed } from "../src/lab/simulator/index.ts";
 import type { TraceEvent } from "../src/lab/trace/index.ts";
+import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 import { openBrowser } from "../test/web/browser.ts";
 
 const counts = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [10_000, 100_000, 1_000_000];
@@ -48,7 +47,7 @@ const ZOOM_AND_PAN = `(async () => {
 
 const events: TraceEvent[] = [];
 simulateSeed("7", { trace: (event) => events.push(event) });
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-viewer-"));
+const directory = temporaryDirectory();
 const browser = await openBrowser();
 try {
   for (const count of counts) {
@@ -74,7 +73,6 @@ try {
   }
 } finally {
   await browser.close();
-  rmSync(directory, { recursive: true });
 }
 
 /** The time that the page's thread computes for a frame, whatever else the machine does; and the median of what the user waits. */

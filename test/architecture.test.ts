@@ -1,25 +1,19 @@
 // The checks of the layout find what they are for: each rule is tried on a small tree, or a text, that breaks it.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { cruise } from "dependency-cruiser";
 import { checkImports, type ImportReport, PURE_FOLDERS } from "../scripts/import-rules.ts";
+import { temporaryDirectory } from "./support/temporary-directory.ts";
 
 const root = path.dirname(import.meta.dirname);
 const binaries = path.join(root, "node_modules", ".bin");
-const trees: string[] = [];
-
-after(() => {
-  for (const tree of trees) rmSync(tree, { recursive: true });
-});
 
 /** Gives what `use` makes of a new directory that holds `files`: path -> text. */
 function inTree<T>(files: Readonly<Record<string, string>>, use: (tree: string) => T): T {
-  const tree = mkdtempSync(path.join(tmpdir(), "keelson-architecture-"));
-  trees.push(tree);
+  const tree = temporaryDirectory();
   for (const [file, text] of Object.entries(files)) {
     mkdirSync(path.dirname(path.join(tree, file)), { recursive: true });
     writeFileSync(path.join(tree, file), text);

@@ -7,7 +7,6 @@ import {
   chmodSync,
   cpSync,
   mkdirSync,
-  mkdtempSync,
   readFileSync,
   rmSync,
   statSync,
@@ -15,16 +14,14 @@ import {
   utimesSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
+import { temporaryDirectory } from "./support/temporary-directory.ts";
 
 const root = path.dirname(import.meta.dirname);
-const workshop = mkdtempSync(path.join(tmpdir(), "keelson-launchers-"));
+const workshop = temporaryDirectory();
 const version = (JSON.parse(readFileSync(path.join(root, "package.json"), "utf8")) as { version: string }).version;
-
-after(() => rmSync(workshop, { recursive: true }));
 
 interface Outcome {
   readonly status: number | null;
@@ -84,7 +81,7 @@ test("keelson without a command prints help to stderr, status 2", () => {
 
 for (const found of ["v20.1.0", "none"]) {
   test(`3700kvstore says what to do when the only Node is ${found}`, () => {
-    const clone = mkdtempSync(path.join(workshop, "clone-"));
+    const clone = temporaryDirectory();
     for (const file of ["bin", "3700kvstore"])
       cpSync(path.join(root, file), path.join(clone, file), { recursive: true });
     mkdirSync(path.join(clone, "src"));
@@ -105,7 +102,7 @@ for (const found of ["v20.1.0", "none"]) {
 
 for (const file of ["3700kvstore", "run"]) {
   test(`a copy of ${file} alone says what it misses and what to do`, () => {
-    const copy = path.join(mkdtempSync(path.join(workshop, "project-")), file);
+    const copy = path.join(temporaryDirectory(), file);
     cpSync(path.join(root, file), copy);
     const { status, stdout, stderr } = run(copy, ["x"]);
     assert.deepEqual({ status, stdout }, { status: 1, stdout: "" });
@@ -122,7 +119,7 @@ test("run has the flags of the course's simulator, also through a link", () => {
 });
 
 test("a clone whose own Node cannot run, as on Alpine, uses the one on PATH", () => {
-  const clone = mkdtempSync(path.join(workshop, "clone-"));
+  const clone = temporaryDirectory();
   cpSync(path.join(root, "bin"), path.join(clone, "bin"), { recursive: true });
   mkdirSync(path.join(clone, "src"));
   mkdirSync(path.join(clone, "node_modules", "commander"), { recursive: true });
@@ -142,7 +139,7 @@ test("a clone whose own Node cannot run, as on Alpine, uses the one on PATH", ()
 
 /** A clone whose Node only says what it was to run, with a bundle that was just made. Gives what `keelson` and `3700kvstore` run in it. */
 function bundledClone(): { readonly clone: string; readonly ran: (clone: string) => readonly string[] } {
-  const clone = mkdtempSync(path.join(workshop, "clone-"));
+  const clone = temporaryDirectory();
   for (const file of ["bin", "3700kvstore", "package-lock.json"])
     cpSync(path.join(root, file), path.join(clone, file), { recursive: true });
   for (const directory of ["src", "scripts/bundle", "node_modules/commander", "node_modules/node/bin"])
@@ -183,7 +180,7 @@ test("a copy of a clone, whose sources may be others, runs from them", () => {
 });
 
 test("keelson says what to do in a clone that is not set up", () => {
-  const clone = mkdtempSync(path.join(workshop, "clone-"));
+  const clone = temporaryDirectory();
   cpSync(path.join(root, "bin"), path.join(clone, "bin"), { recursive: true });
   mkdirSync(path.join(clone, "src"));
   const { status, stderr } = run(path.join(clone, "bin", "keelson"), ["--version"]);

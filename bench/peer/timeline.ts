@@ -1,10 +1,10 @@
 // npm run bench -- --timeline put: where the time of a lone client's call goes, step by step through all members.
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import Table from "cli-table3";
 import { Cluster } from "../../test/support/cluster/cluster.ts";
+import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { LOOP_ROWS } from "./loop-rows.ts";
 import { median } from "./report.ts";
 import { connectTo, measureLoop } from "./throughput.ts";
@@ -33,7 +33,7 @@ interface Place {
 
 /** Runs the calls of a row, one after the other, on a cluster of three whose members take notes. Returns a table. */
 export async function timelineOf(row: (typeof LOOP_ROWS)[number], seconds: number): Promise<string> {
-  const notes = mkdtempSync(path.join(tmpdir(), "keelson-timeline-"));
+  const notes = temporaryDirectory();
   const probe = pathToFileURL(path.join(import.meta.dirname, "timeline-probe.ts"));
   const { NODE_OPTIONS = "" } = process.env;
   Object.assign(process.env, { NODE_OPTIONS: `${NODE_OPTIONS} --import=${probe}`, [DIRECTORY_VARIABLE]: notes });
@@ -53,7 +53,6 @@ export async function timelineOf(row: (typeof LOOP_ROWS)[number], seconds: numbe
     return tableOf(calls, placesOf(calls, wordedSteps(steps, { ports, leader })));
   } finally {
     await cluster.stop();
-    rmSync(notes, { recursive: true, force: true });
   }
 }
 

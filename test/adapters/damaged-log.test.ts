@@ -1,21 +1,20 @@
 // Files of a log on a real disk, damaged in every way that a seed finds: either a clear error and nothing is changed, or everything that was
 // acknowledged is there.
 import assert from "node:assert/strict";
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import test, { after } from "node:test";
+import test from "node:test";
 import { Prng } from "../../src/base/index.ts";
 import { NodeDisk } from "../../src/db/adapters/index.ts";
 import { type OpenedWal, Wal, type WalOptions, type Work } from "../../src/db/wal/index.ts";
 import { type Entry, membershipOf, type Snapshot } from "../../src/raft/index.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
 const CASES = Number(process.env["KEELSON_CASES"] ?? 200);
 const OPTIONS: WalOptions = { identity: { clusterId: 77n, memberId: 88n }, nonce: 3, segmentBytes: 16_384 };
 const ENTRIES = 260;
-const scratch = mkdtempSync(path.join(tmpdir(), "keelson-damaged-"));
-after(() => rmSync(scratch, { recursive: true, force: true }));
+const scratch = temporaryDirectory();
 
 function entryAt(index: number): Entry {
   return {

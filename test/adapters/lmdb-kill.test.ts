@@ -1,13 +1,12 @@
 // kill -9 of a process that writes to an lmdb engine: what was flushed is there, every commit is whole or not there.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Prng } from "../../src/base/index.ts";
 import { LmdbEngine } from "../../src/db/adapters/index.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
 const KILLS = Number(process.env["KEELSON_KILLS"] ?? 6);
@@ -34,9 +33,8 @@ async function writeAndKill(directory: string, killAfterMs: number): Promise<num
   return Number(whole.at(-1));
 }
 
-test(`kill -9 loses no flushed commit and tears none (KEELSON_SEED=${seed}, KEELSON_KILLS=${KILLS})`, async (t) => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-lmdb-kill-"));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
+test(`kill -9 loses no flushed commit and tears none (KEELSON_SEED=${seed}, KEELSON_KILLS=${KILLS})`, async () => {
+  const directory = temporaryDirectory();
   const random = new Prng(`${seed}/lmdb-kill`);
   let commits = 0;
   for (let kill = 0; kill < KILLS; kill++) {

@@ -1,12 +1,11 @@
 // Transports on loopback, with messages and proxies, for the tests of the peer protocol.
-import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
 import type { TestContext } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { TcpTransport, type TransportOptions } from "../../src/db/adapters/index.ts";
 import type { PeerMessage, StoreChunk } from "../../src/db/replica/index.ts";
 import type { AppendEntries } from "../../src/raft/index.ts";
+import { eventually } from "../support/eventually.ts";
 
 export const LOCALHOST = "127.0.0.1";
 
@@ -38,14 +37,6 @@ export async function start(t: TestContext, id: string, options: Partial<Transpo
   return { transport, url: `http://${LOCALHOST}:${transport.addresses[0]?.port}`, received, log };
 }
 
-/** Waits for something that happens in its own time; how long that takes is no part of the test. */
-export async function until(what: string, condition: () => boolean): Promise<void> {
-  for (let waits = 0; !condition(); waits++) {
-    assert.ok(waits < 2000, `it never happens: ${what}`);
-    await sleep(5);
-  }
-}
-
 export function heartbeat(from: string, to: string, round: number, bytes = 0): AppendEntries {
   const entries =
     bytes === 0 ? [] : [{ index: 1, term: 1, type: "command" as const, command: new Uint8Array(bytes).fill(7) }];
@@ -69,7 +60,7 @@ export function chunk(from: string, to: string, sequence: number): StoreChunk {
 
 export async function connected(one: Member, peer: string): Promise<void> {
   const isCalled = (): boolean => one.log.some((line) => line.startsWith(`connected to peer ${peer}`));
-  await until(`a connection to ${peer}`, () => isCalled() && one.transport.activeSince(peer) !== undefined);
+  await eventually(`a connection to ${peer}`, () => isCalled() && one.transport.activeSince(peer) !== undefined);
 }
 
 /** Waits until both lanes from a to b carry messages, and forgets those messages. */
@@ -77,7 +68,7 @@ export async function bothLanes(a: Member, b: Member): Promise<void> {
   for (const message of [VOTE, heartbeat("a", "b", 0)]) {
     const sent = (): number => a.transport.statistics().get("b")?.sentMessages ?? 0;
     const before = sent();
-    await until("a lane is open", () => {
+    await eventually("a lane is open", () => {
       if (sent() === before) a.transport.send([message]);
       return sent() > before && b.received.length === sent();
     });

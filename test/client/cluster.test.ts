@@ -5,6 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Client, compare, IndeterminateError, op, RpcError } from "../../src/client/index.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { PRODUCTS, type Product } from "../support/cluster/member-process.ts";
+import { eventually } from "../support/eventually.ts";
 import { skipWithout } from "../support/programs.ts";
 
 for (const product of PRODUCTS)
@@ -76,7 +77,10 @@ function testsWith(product: Product): void {
     await using held = await client.lock("given-up");
     await assert.rejects(client.lock("given-up", { signal: AbortSignal.timeout(300) }), { name: "TimeoutError" });
     // The call does not wait until its place is gone.
-    while ((await client.get("given-up/", { prefix: true })).count !== 1) await delay(20);
+    await eventually(
+      "the waiter has left the queue",
+      async () => (await client.get("given-up/", { prefix: true })).count === 1,
+    );
     assert.equal(held.lost.aborted, false);
   });
 
@@ -90,10 +94,10 @@ function testsWith(product: Product): void {
     assert.equal((await client.leader("election"))?.text, "first");
     await first.proclaim("first, again");
     const second = client.campaign("election", "second");
-    while (seen.at(-1) !== "first, again") await delay(20);
+    await eventually("the new value is observed", () => seen.at(-1) === "first, again");
     await first.resign();
     const leading = await second;
-    while (seen.at(-1) !== "second") await delay(20); // etcd leaves out a leader that has resigned by then
+    await eventually("the second leader is observed", () => seen.at(-1) === "second"); // etcd leaves out a leader that has resigned by then
     await leading.resign();
     end.abort();
     await observing;
@@ -139,7 +143,7 @@ function testsWith(product: Product): void {
       member.start();
       await member.ready();
     }
-    while (acknowledged.size <= 20) await delay(20); // a write that a dead leader had received may take seconds
+    await eventually("21 writes are acknowledged", () => acknowledged.size > 20); // a write that a dead leader had received may take seconds
     isOver = true;
     await writing;
     const told: string[] = [];
@@ -189,7 +193,10 @@ function testsWith(product: Product): void {
     await client.put("leased", "v", { lease: lease.id });
     const held = await client.lock("restart-lock", { ttlSeconds: 300 });
     const waiting = client.lock("restart-lock", { ttlSeconds: 300 });
-    while ((await client.get("restart-lock/", { prefix: true })).count < 2) await delay(20);
+    await eventually(
+      "the waiter is queued",
+      async () => (await client.get("restart-lock/", { prefix: true })).count >= 2,
+    );
     await Promise.all(cluster.members.map((member) => member.kill()));
     for (const member of cluster.members) member.start();
     await Promise.all(cluster.members.map((member) => member.ready()));

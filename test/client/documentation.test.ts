@@ -1,18 +1,17 @@
 // The programs in docs/client.md run as they stand there.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { promisify } from "node:util";
 import { createAuthority, issueCertificate, writeCredentials } from "../../src/server/certificates/index.ts";
 import { serveMember } from "../api/memory-member.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { Cable } from "./cable.ts";
 
 const root = path.dirname(path.dirname(import.meta.dirname));
-const folder = mkdtempSync(path.join(tmpdir(), "keelson-programs-"));
-after(() => rmSync(folder, { recursive: true }));
+const folder = temporaryDirectory();
 
 const page = readFileSync(path.join(root, "docs", "client.md"), "utf8");
 const programs = page.split(/^##? /m).flatMap((section) => {

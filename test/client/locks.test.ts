@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client, type ConnectionOptions, op, RpcError } from "../../src/client/index.ts";
 import { type ServedMember, serveMember } from "../api/memory-member.ts";
+import { eventually } from "../support/eventually.ts";
 import { Cable } from "./cable.ts";
 
 /** A client over a cable of its own. */
@@ -68,7 +69,7 @@ test("a lock() that is given up rejects at once, and its place is removed in the
   other.cable.release();
   const waiting = other.client.lock("name", { signal: AbortSignal.timeout(200) });
   await assert.rejects(waiting, { name: "TimeoutError" });
-  while ((await placesOf(served, "name")) > 1) await new Promise((resolve) => setTimeout(resolve, 10));
+  await eventually("the waiter has left the queue", async () => (await placesOf(served, "name")) <= 1);
 });
 
 test("a client that is closed while it waits for a lock leaves no place behind", async () => {
@@ -77,10 +78,10 @@ test("a client that is closed while it waits for a lock leaves no place behind",
   await using other = await clientOf(served);
   await using _held = await one.client.lock("name");
   const waiting = other.client.lock("name");
-  while ((await placesOf(served, "name")) < 2) await new Promise((resolve) => setTimeout(resolve, 10));
+  await eventually("the waiter is queued", async () => (await placesOf(served, "name")) >= 2);
   other.client.close();
   await assert.rejects(waiting, (error) => error instanceof RpcError && error.code === "cancelled");
-  while ((await placesOf(served, "name")) > 1) await new Promise((resolve) => setTimeout(resolve, 10));
+  await eventually("the waiter has left the queue", async () => (await placesOf(served, "name")) <= 1);
 });
 
 test("who waits for a lock goes on waiting when the history is compacted and the connection breaks", async () => {
@@ -89,7 +90,7 @@ test("who waits for a lock goes on waiting when the history is compacted and the
   await using other = await clientOf(served);
   const held = await one.client.lock("name");
   const waiting = other.client.lock("name");
-  while ((await placesOf(served, "name")) < 2) await new Promise((resolve) => setTimeout(resolve, 10));
+  await eventually("the waiter is queued", async () => (await placesOf(served, "name")) >= 2);
   let { header } = await one.client.put("busy", "1");
   for (let count = 0; count < 5; count++) ({ header } = await one.client.put("busy", "2"));
   await one.client.compact(header.revision);

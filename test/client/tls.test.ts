@@ -1,11 +1,10 @@
 // The client speaks TLS with members of another gRPC library, and says why it cannot: what failed, and what to do.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import path from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import tls from "node:tls";
 import { ServerCredentials } from "@grpc/grpc-js";
 import { Client, RpcError, type TlsOptions, TlsOptionsError } from "../../src/client/index.ts";
@@ -13,11 +12,11 @@ import { type CertifiedKey, createAuthority, issueCertificate } from "../../src/
 import { issueCa, issueLeaf } from "../pki/issuer.ts";
 import { PEM_STYLES } from "../pki/pem-styles.ts";
 import { TestAuthority } from "../server/authority.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { Cable } from "./cable.ts";
 import { FakeMember } from "./fake-member.ts";
 
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-tls-"));
-after(() => rmSync(directory, { recursive: true }));
+const directory = temporaryDirectory();
 
 const authority = await createAuthority();
 const ca = authority.cert;
@@ -73,8 +72,8 @@ test("a server's certificate must come from a known authority and hold for its n
   );
 });
 
-test("an intermediate authority is trusted without its root, as in etcdctl", async (t) => {
-  const intermediate = new TestAuthority(t).intermediate(t);
+test("an intermediate authority is trusted without its root, as in etcdctl", async () => {
+  const intermediate = new TestAuthority().intermediate();
   const { cert, key } = intermediate.issue("server");
   await using server = await start({ cert: cert.toString(), key: key.toString() }, { isMutual: false });
   assert.equal(await put(`https://${server.endpoint}`, { ca: intermediate.ca }), "OK");

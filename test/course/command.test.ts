@@ -5,11 +5,12 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { escapeXml } from "../../src/course/report/junit.ts";
 import { claimDirectory } from "../../src/course/runner/processes/run-directory.ts";
-import { configText, faulty, temporaryDirectory, untilGone } from "./runs.ts";
+import { eventually } from "../support/eventually.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { configText, faulty, untilGone } from "./runs.ts";
 
 const KEELSON = fileURLToPath(new URL("../../bin/keelson", import.meta.url));
 const TEXT_FILE = fileURLToPath(import.meta.url);
@@ -208,11 +209,9 @@ async function run(args: readonly string[], cwd?: string): Promise<Outcome> {
 }
 
 /** Waits until three replicas have printed their process ids. */
-async function untilReplicasTell(log: string): Promise<number[]> {
-  for (;;) {
-    const text = existsSync(log) ? readFileSync(log, "utf8") : "";
-    const pids = [...text.matchAll(/ out (\d+)$/gm)].map((match) => Number(match[1]));
-    if (pids.length === 3) return pids;
-    await sleep(50);
-  }
+function untilReplicasTell(log: string): Promise<number[]> {
+  return eventually("three replicas have printed their process ids", () => {
+    const pids = [...readFileSync(log, "utf8").matchAll(/ out (\d+)$/gm)].map((match) => Number(match[1]));
+    return pids.length === 3 && pids;
+  });
 }

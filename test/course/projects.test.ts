@@ -4,7 +4,8 @@ import { execFile } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
-import { configText, temporaryDirectory } from "./runs.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { configText } from "./runs.ts";
 
 const ROOT = path.join(import.meta.dirname, "../..");
 

@@ -6,7 +6,8 @@ import path from "node:path";
 import { before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { RunResult } from "../../src/course/runner/index.ts";
-import { type Case, type CaseResult, runCases, temporaryDirectory, untilGone } from "./runs.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { type Case, type CaseResult, runCases, untilGone } from "./runs.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
 

@@ -1,11 +1,9 @@
 // Short runs of small replicas for the tests: many side by side, because most of their time is waiting.
 import assert from "node:assert/strict";
-import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseConfig, type RunResult, resolveReplica, runCampaign } from "../../src/course/runner/index.ts";
+import { eventually } from "../support/eventually.ts";
 import type { Fault } from "./replicas/faulty.ts";
 
 /** A run to be made: of a replica with a fault, or of any other, and what its config has beside the usual. */
@@ -29,11 +27,6 @@ const BENCHMARKS = {
   duplicates: [1, 2, 3],
   median_latency: [1, 2, 3],
 };
-
-/** A fresh directory that outlives the test, so that a failure can be looked into. */
-export function temporaryDirectory(): string {
-  return mkdtempSync(path.join(tmpdir(), "keelson-course-"));
-}
 
 /** The command of a replica with a fault. */
 export function faulty(fault: Fault): string {
@@ -88,14 +81,6 @@ async function runCase(one: Case, { seed, directory }: { seed: string; directory
   return { result, failed: result.checks.filter(({ passed }) => !passed).map(({ name }) => name) };
 }
 
-/** Waits until a process has ended; the test's own limit ends the wait otherwise. */
-export async function untilGone(pid: number): Promise<void> {
-  for (;;) {
-    try {
-      process.kill(pid, 0);
-    } catch {
-      return;
-    }
-    await sleep(20);
-  }
+export function untilGone(pid: number): Promise<void> {
+  return eventually(`process ${pid} has exited`, () => assert.throws(() => process.kill(pid, 0)));
 }

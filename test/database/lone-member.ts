@@ -1,10 +1,9 @@
 // A cluster of one member that can be begun anew at the same addresses, by either product: the ids of member and cluster follow from the
 // addresses and are then the same, and so are all revisions.
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import { MemberProcess, type Product } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 /** Where the members live, one after the other. */
 export class Site {
@@ -16,7 +15,7 @@ export class Site {
   private constructor([client, peer]: readonly number[]) {
     this.endpoint = `127.0.0.1:${client}`;
     this.peerUrl = `http://127.0.0.1:${peer}`;
-    this.directory = mkdtempSync(path.join(tmpdir(), "keelson-database-"));
+    this.directory = temporaryDirectory();
   }
 
   static async choose(): Promise<Site> {
@@ -50,7 +49,5 @@ export class Site {
     }
   }
 
-  remove(): void {
-    rmSync(this.directory, { recursive: true, force: true });
-  }
+  remove(): void {}
 }

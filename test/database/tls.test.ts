@@ -1,18 +1,17 @@
 // The commands take etcdctl's flags and variables for TLS.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { createAuthority, issueCertificate, writeCredentials } from "../../src/server/certificates/index.ts";
 import { serveMember } from "../api/memory-member.ts";
 import { Cable } from "../client/cable.ts";
 import { type Outcome, runProgram } from "../etcd/clients/program.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const KEELSON = path.resolve(import.meta.dirname, "../../bin/keelson");
 
 describe("commands on a member that requires certificates", { concurrency: true }, () => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-tls-commands-"));
+  const directory = temporaryDirectory();
   const file = (name: string): string => path.join(directory, name);
   const resources = new AsyncDisposableStack();
   const flags = ["--cacert", file("ca.crt"), "--cert", file("alice.crt"), "--key", file("alice.key")];
@@ -34,7 +33,6 @@ describe("commands on a member that requires certificates", { concurrency: true 
 
   after(async () => {
     await resources.disposeAsync();
-    rmSync(directory, { recursive: true });
   });
 
   test("flags, before the command or behind it", async () => {

@@ -6,11 +6,12 @@ import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { GATEWAY_PATHS } from "../../src/db/api/gateway/gateway-paths.ts";
+import { eventually } from "../support/eventually.ts";
 import { grpcPath } from "./access-matrix/admin.ts";
 import { ROOT_BY_CERTIFICATE, rootByToken } from "./access-matrix/callers.ts";
 import { type Call, callsOf, ROUTES, routeExpectation, TRANSPORTS } from "./access-matrix/calls.ts";
 import { Connections } from "./access-matrix/connections.ts";
-import { GuardedCluster, portsOf, until } from "./access-matrix/guarded-cluster.ts";
+import { GuardedCluster, portsOf } from "./access-matrix/guarded-cluster.ts";
 import { type Result, runMatrix, sendAll, summary } from "./access-matrix/matrix.ts";
 import { isPermitted } from "./access-matrix/oracle.ts";
 import { RPCS, rpcRequests } from "./access-matrix/requests.ts";
@@ -85,7 +86,7 @@ for (const tokenKind of ["simple", "jwt"] as const)
       const answer = await send(call, connections, cluster.secrets).answer;
       if (isAnswered(call)) assertServed({ caller: connections.caller, call, answer });
       const hasChanged = async () => !isDeepStrictEqual(await cluster.admin.clusterState(), before);
-      await until(`${call.name} by ${call.transport.name} has changed the cluster`, hasChanged);
+      await eventually(`${call.name} by ${call.transport.name} has changed the cluster`, hasChanged);
     };
     const changes = calls.filter(({ expectation }) => expectation.changes);
     await t.test("a put changes the cluster by every transport", async () => {

@@ -247,7 +247,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
       const release = checkOut("d036a0c");
       try {
         const hosts = await site.configured();
-        await startAll(hosts, `'${release.directory}/bin/keelson' serve --config-file /etc/keelson/member.yaml`);
+        await startAll(hosts, `'${release}/bin/keelson' serve --config-file /etc/keelson/member.yaml`);
         await putData(hosts[0]);
         for (const host of hosts) {
           await host.stop();
@@ -259,7 +259,6 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
         for (const host of hosts) await host.logs(upgraded);
         await assertCluster(hosts);
       } finally {
-        release[Symbol.dispose]();
       }
     },
     { skip: skipWithoutRelease("d036a0c") },

@@ -11,6 +11,7 @@ import { productUnderTest } from "../etcd/clients/product.ts";
 import { RunningProgram } from "../etcd/clients/program.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { freePorts } from "../support/cluster/ports.ts";
+import { eventually } from "../support/eventually.ts";
 import { skipWithout } from "../support/programs.ts";
 
 const page = readFileSync(new URL("../../docs/client.md", import.meta.url), "utf8");
@@ -105,7 +106,10 @@ describe("the client behind a proxy", { skip: skipWithout("nginx", "haproxy") },
       const inUse = statuses.findIndex(({ header }) => header.memberId === memberId);
       cluster.links?.partition([[inUse], [0, 1, 2].filter((at) => at !== inUse)]);
       stack.defer(() => cluster.links?.heal());
-      while ((await direct[inUse]?.maintenance.status())?.leader !== 0n) await delay(50);
+      await eventually(
+        "the member has lost its leader",
+        async () => (await direct[inUse]?.maintenance.status())?.leader === 0n,
+      );
       for (const _ of direct) assert.notEqual((await client.get(name)).header.memberId, memberId);
       await client.put(name, "v");
       const { value } = await watcher[Symbol.asyncIterator]().next();

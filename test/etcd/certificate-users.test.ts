@@ -74,7 +74,7 @@ async function outputs(t: TestContext, product: Product, authority: TestAuthorit
 test("the common name of a certificate is a user, as with etcd", {
   skip: skipWithout("etcd", "etcdctl"),
 }, async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   for (const name of ["root", "ann", "nobody"]) authority.issue(name);
   const [etcd, keelson] = await Promise.all([outputs(t, "etcd", authority), outputs(t, "keelson", authority)]);
   assert.deepEqual(keelson, etcd);

@@ -1,7 +1,6 @@
 // Every command of etcdctl 3.4 but those of authentication and of snapshot files, against a cluster of three.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { statSync } from "node:fs";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
@@ -9,6 +8,7 @@ import { Cluster } from "../support/cluster/cluster.ts";
 import { MemberProcess } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
 import { skipWithout } from "../support/programs.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { Etcdctl } from "./clients/etcdctl.ts";
 import { productUnderTest } from "./clients/product.ts";
 import type { Outcome } from "./clients/program.ts";
@@ -19,7 +19,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
   let cluster: Cluster;
   let ctl: Etcdctl;
   let learner: MemberProcess | undefined;
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-etcdctl-"));
+  const directory = temporaryDirectory();
 
   before(async () => {
     cluster = await Cluster.start({ product, size: 3 });
@@ -29,7 +29,6 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
   after(async () => {
     await learner?.kill();
     await cluster?.stop();
-    rmSync(directory, { recursive: true, force: true });
   });
 
   test("put, get and del, with their flags", async () => {

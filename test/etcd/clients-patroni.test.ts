@@ -1,14 +1,14 @@
 // Patroni elects a PostgreSQL leader through the database, keeps it when a member of the database is killed, and elects another when the
 // leader's node is.
 import assert from "node:assert/strict";
-import { chmodSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { chmodSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { freePorts } from "../support/cluster/ports.ts";
 import { postgresPrograms, skipWithout } from "../support/programs.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { PatroniNode } from "./clients/patroni-node.ts";
 import { productUnderTest } from "./clients/product.ts";
 
@@ -20,7 +20,7 @@ const skip =
 
 test(`Patroni against ${product}`, { skip, timeout: 180_000 }, async (t) => {
   const cluster = await Cluster.start({ product, size: 3 });
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-patroni-"));
+  const directory = temporaryDirectory();
   chmodSync(directory, 0o755);
   const hosts = cluster.members.map(({ clientUrl }) => new URL(clientUrl).host);
   const ports = await freePorts(4);
@@ -72,6 +72,5 @@ test(`Patroni against ${product}`, { skip, timeout: 180_000 }, async (t) => {
   } finally {
     await Promise.all(nodes.map((node) => node.kill()));
     await cluster.stop();
-    rmSync(directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
   }
 });

@@ -1,7 +1,5 @@
 // A store on its way from us to etcd and back, by backups: both read those of the other.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
@@ -9,13 +7,14 @@ import { runKeelson } from "../server/run-serve.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import type { MemberProcess, Product } from "../support/cluster/member-process.ts";
 import { skipWithout } from "../support/programs.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { Etcdctl } from "./clients/etcdctl.ts";
 
 const KEYS = 5000;
 
 /** Clusters and files of one test, gone at its end. */
 class Backups implements AsyncDisposable {
-  readonly #directory = mkdtempSync(path.join(tmpdir(), "keelson-backups-"));
+  readonly #directory = temporaryDirectory();
   readonly #open: Cluster[] = [];
 
   async start(): Promise<Cluster> {
@@ -41,7 +40,6 @@ class Backups implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const cluster of this.#open) await cluster.stop();
-    rmSync(this.#directory, { recursive: true, force: true });
   }
 }
 

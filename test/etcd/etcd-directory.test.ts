@@ -1,7 +1,6 @@
 // Moving from etcd with one command: `keelson serve` with the flags and the data directory that etcd had.
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
@@ -9,6 +8,7 @@ import { runKeelson } from "../server/run-serve.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { MemberProcess } from "../support/cluster/member-process.ts";
 import { skipWithout } from "../support/programs.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { Etcdctl } from "./clients/etcdctl.ts";
 
 const skip = skipWithout("etcd", "etcdctl");
@@ -141,7 +141,7 @@ test("writes that are only in etcd's log are not lost: the directory is refused 
 test("three members that etcdctl has restored become a cluster; those of a running one must be restored first", {
   skip,
 }, async () => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-moved-"));
+  const directory = temporaryDirectory();
   const old = await Cluster.start({ product: "etcd", size: 3, flags: ["--bcrypt-cost=4"] });
   const cluster = await Cluster.create({ product: "keelson", size: 3, directory: path.join(directory, "new") });
   try {
@@ -176,6 +176,5 @@ test("three members that etcdctl has restored become a cluster; those of a runni
     assert.equal((await client.getKey("key1999"))?.value.length, 500);
   } finally {
     await Promise.all([old.stop(), cluster.stop()]);
-    rmSync(directory, { recursive: true, force: true });
   }
 });

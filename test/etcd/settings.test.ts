@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
@@ -11,6 +10,7 @@ import { Prng } from "../../src/base/index.ts";
 import { loadConfig } from "../../src/server/index.ts";
 import { freePorts } from "../support/cluster/ports.ts";
 import { ETCD_35, skipWithout } from "../support/programs.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const { KEELSON_SEED = "1", KEELSON_CASES = "40" } = process.env;
 
@@ -110,7 +110,7 @@ function readByKeelson({ words, variables }: Spelling): Readonly<Record<string, 
 /** Whether etcd started with the spelling of this seed. */
 async function compare(program: string, seed: number): Promise<boolean> {
   const random = new Prng(seed);
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-settings-"));
+  const directory = temporaryDirectory();
   const file = path.join(directory, "member.yaml");
   const settings = drawSettings(random, directory, await freePorts(4));
   const spelling = seed % 2 === 0 ? asWordsAndVariables(random, settings) : asFile(random, settings, file);
@@ -123,7 +123,6 @@ async function compare(program: string, seed: number): Promise<boolean> {
     const replay = `KEELSON_SEED=${seed} KEELSON_CASES=1 node --test test/etcd/settings.test.ts`;
     throw new Error(`seed ${seed}: ${JSON.stringify(spelling)}\nreplay: ${replay}`, { cause });
   } finally {
-    rmSync(directory, { recursive: true });
   }
 }
 

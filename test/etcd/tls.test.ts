@@ -41,7 +41,7 @@ async function start(t: TestContext, product: Product, flags: readonly string[])
 }
 
 test("the same flags let the same clients in", { skip: skipWithout("etcd") }, async (t) => {
-  const [authority, other] = [new TestAuthority(t), new TestAuthority(t, "another CA")];
+  const [authority, other] = [new TestAuthority(), new TestAuthority("another CA")];
   const { ca } = authority;
   const { certFile, keyFile } = authority.issue("member");
   const [good, revoked, foreign] = [authority.issue("good"), authority.issue("revoked"), other.issue("foreign")];

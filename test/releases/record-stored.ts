@@ -6,7 +6,8 @@ import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { StateFile } from "../../src/course/replica/state-file.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
-import { fixtureOf, type Release, temporaryDirectory } from "./releases.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { fixtureOf, type Release } from "./releases.ts";
 import {
   type Answers,
   base64,
@@ -37,8 +38,8 @@ const ALL_KEYS = { key: base64("\0"), range_end: base64("\0") };
 
 /** Writes stored.tar.gz of a release whose code is in `checkout`. */
 export async function recordStoredFiles(release: Release, checkout: string): Promise<void> {
-  using temporary = temporaryDirectory();
-  const place = { checkout, directory: temporary.directory };
+  const temporary = temporaryDirectory();
+  const place = { checkout, directory: temporary };
   const hasAuth = ["src/auth", "src/db/auth"].some((folder) => existsSync(path.join(checkout, folder)));
   const answers: Answers = {
     ...(await recordMembers(place, hasAuth)),
@@ -184,12 +185,12 @@ async function recordCourse(place: Place): Promise<string> {
   writeFileSync(path.join(place.directory, "short.json"), JSON.stringify(config));
   keelson(["course", "short.json", "--seed=1", `--replica=${path.join(place.checkout, "3700kvstore")}`], place);
   // Opening rewrites the file, so the release opens a copy.
-  using copy = temporaryDirectory();
-  cpSync(path.join(place.directory, COURSE_RUN, "state", "0000"), copy.directory, { recursive: true });
+  const copy = temporaryDirectory();
+  cpSync(path.join(place.directory, COURSE_RUN, "state", "0000"), copy, { recursive: true });
   // Only the first release takes the second argument.
   type Module = { StateFile: new (directory: string, options: { bornAt: number }) => Pick<StateFile, "restored"> };
   const released = await importFrom<Module>(place.checkout, "course/replica/state-file.ts");
-  return outlineOf(new released.StateFile(copy.directory, { bornAt: 0 }));
+  return outlineOf(new released.StateFile(copy, { bornAt: 0 }));
 }
 
 function recordCertificates(place: Place): void {

@@ -16,8 +16,7 @@ if (unknown !== undefined)
   throw new Error(`${unknown} is not a release: add it to RELEASES in test/releases/releases.ts`);
 
 for (const release of RELEASES.filter((commit) => asked.length === 0 || asked.includes(commit))) {
-  using checkout = checkOut(release);
-  const { directory } = checkout;
+  const directory = checkOut(release);
   mkdirSync(fixtureOf(release, ""), { recursive: true });
   writeFileSync(fixtureOf(release, "declarations.txt"), declarationsOf(directory));
   writeFacts(release, "surface.txt", await surfaceOf(directory));

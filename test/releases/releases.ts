@@ -1,8 +1,8 @@
 // The releases whose promises hold: their commits, their fixtures, and their programs from the history of git.
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 /** The commits of the releases, oldest first. To add one, list it here and run `node test/releases/record.ts COMMIT`. */
 export const RELEASES = ["d036a0c", "915ba75"] as const;
@@ -17,12 +17,6 @@ export function fixtureOf(release: Release, name: string): string {
   return path.join(ROOT, "test", "fixtures", "releases", release, name);
 }
 
-/** A temporary directory that is removed when it is disposed. */
-export function temporaryDirectory(): { readonly directory: string } & Disposable {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-release-"));
-  return { directory, [Symbol.dispose]: () => rmSync(directory, { recursive: true, force: true }) };
-}
-
 /** Why the release can't be checked out here; false if it can. */
 export function skipWithout(release: Release): string | false {
   try {
@@ -34,15 +28,13 @@ export function skipWithout(release: Release): string | false {
 }
 
 /** Unpacks a release into a temporary directory. It uses today's dependencies. */
-export function checkOut(release: Release): { readonly directory: string } & Disposable {
-  const temporary = temporaryDirectory();
-  const archive = path.join(temporary.directory, "archive.tar");
-  const directory = path.join(temporary.directory, "checkout");
-  mkdirSync(directory);
+export function checkOut(release: Release): string {
+  const archive = path.join(temporaryDirectory(), "archive.tar");
+  const checkout = temporaryDirectory();
   execFileSync("git", ["archive", "--output", archive, release], { cwd: ROOT });
-  execFileSync("tar", ["-xf", archive, "-C", directory]);
-  symlinkSync(path.join(ROOT, "node_modules"), path.join(directory, "node_modules"));
-  return { ...temporary, directory };
+  execFileSync("tar", ["-xf", archive, "-C", checkout]);
+  symlinkSync(path.join(ROOT, "node_modules"), path.join(checkout, "node_modules"));
+  return checkout;
 }
 
 type FactsFile = "surface.txt" | "routes.txt";

@@ -3,11 +3,12 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import path from "node:path";
-import { after, describe, type TestContext, test } from "node:test";
+import { describe, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { StateFile } from "../../src/course/replica/state-file.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
-import { fixtureOf, RELEASES, ROOT, temporaryDirectory } from "./releases.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { fixtureOf, RELEASES, ROOT } from "./releases.ts";
 import {
   type Answers,
   base64,
@@ -41,9 +42,7 @@ async function assertReader(member: MemberProcess, token: string): Promise<void>
 
 for (const release of RELEASES) {
   describe(`the files of ${release}`, () => {
-    const temporary = temporaryDirectory();
-    after(() => temporary[Symbol.dispose]());
-    const { directory } = temporary;
+    const directory = temporaryDirectory();
     execFileSync("tar", ["-xzf", fixtureOf(release, "stored.tar.gz"), "-C", directory]);
     const answers: Answers = JSON.parse(readFileSync(path.join(directory, "answers.json"), "utf8"));
     const { store, tokens } = answers;

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { RELEASES, ROOT, readFacts, temporaryDirectory } from "./releases.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { RELEASES, ROOT, readFacts } from "./releases.ts";
 import { servedRoutes } from "./routes.ts";
 import { surfaceOf } from "./surface.ts";
 
@@ -42,15 +43,15 @@ test("each kind of removal is found in a copy of the sources", async () => {
     ["src/db/api/gateway/gateway-paths.ts", '"/kv/put"', '"/kv/set"', "client POST: /v3/kv/put"],
     ["src/server/http/endpoints.ts", /"\/debug\/vars"/g, '"/other"', "client GET: /debug/vars"],
   ];
-  using copy = temporaryDirectory();
-  const inCopy = (file: string): string => path.join(copy.directory, file);
+  const copy = temporaryDirectory();
+  const inCopy = (file: string): string => path.join(copy, file);
   for (const file of ["src", "bin", "run", "3700kvstore", "package.json"]) {
     cpSync(path.join(ROOT, file), inCopy(file), { recursive: true });
   }
   symlinkSync(path.join(ROOT, "node_modules"), inCopy("node_modules"));
   for (const [file, from, to] of removals)
     writeFileSync(inCopy(file), readFileSync(inCopy(file), "utf8").replace(from, to));
-  const present = [...(await surfaceOf(copy.directory)), ...(await servedRoutes(copy.directory, promisedRoutes))];
+  const present = [...(await surfaceOf(copy)), ...(await servedRoutes(copy, promisedRoutes))];
   const lost = missing(
     [...RELEASES.flatMap((release) => readFacts(release, "surface.txt")), ...promisedRoutes],
     present,

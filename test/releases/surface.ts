@@ -6,8 +6,8 @@ import path from "node:path";
 import { mock } from "node:test";
 import { pathToFileURL } from "node:url";
 import { Command } from "commander";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { entryPointsOf } from "./declarations.ts";
-import { temporaryDirectory } from "./releases.ts";
 
 /** The facts about a checkout, sorted. */
 export async function surfaceOf(checkout: string): Promise<readonly string[]> {
@@ -128,8 +128,8 @@ async function settingsOf(checkout: string): Promise<readonly string[]> {
     importFrom<typeof import("../../src/server/config/foreign-flags.ts")>(checkout, "server/config/foreign-flags.ts"),
     importFrom<typeof import("../../src/server/config/sources.ts")>(checkout, "server/config/sources.ts"),
   ]);
-  using temporary = temporaryDirectory();
-  const file = path.join(temporary.directory, "member.yaml");
+  const temporary = temporaryDirectory();
+  const file = path.join(temporary, "member.yaml");
   const outcomes = (words: readonly string[], environment: Environment = {}): readonly string[] => {
     try {
       const names = [...gatherSettings(words, environment).settings.keys()];

@@ -3,10 +3,9 @@
 //   KEELSON_SEED=17   begins with this seed
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
 import { Prng } from "../../src/base/index.ts";
@@ -20,14 +19,14 @@ import {
 import { formatScenarioFile, parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.ts";
 import { plantedBugs } from "../mutations/catalogue/index.ts";
 import type { Patch } from "../mutations/planted-bug.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import type { ScenarioNews, ScenarioTask } from "./scenario-worker.ts";
 import type { ShrinkNews, ShrinkTask } from "./shrink-worker.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../bin/keelson", import.meta.url));
 const firstSeed = Number(process.env["KEELSON_SEED"] ?? 1);
 const seeds = Array.from({ length: 12 }, (_, at) => String(firstSeed + at));
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-replay-"));
-after(() => rmSync(directory, { recursive: true }));
+const directory = temporaryDirectory();
 
 for (const system of ["core", "members"] as const) {
   const draw = (seed: string) => simulateSeed(seed, { system, record: true });

@@ -1,10 +1,9 @@
 // Certificates for tests, made by the `openssl` command: independent of the code under test, and with everything that src/server/certificates leaves out.
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import type { TestContext } from "node:test";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const CURVE = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"];
 
@@ -26,13 +25,12 @@ export interface CertificateNames {
   readonly serial?: string;
 }
 
-/** A CA in a temporary directory, which is removed after the test. */
+/** A CA in a temporary directory. */
 export class TestAuthority {
-  readonly directory = mkdtempSync(path.join(tmpdir(), "keelson-tls-"));
+  readonly directory = temporaryDirectory();
   readonly caFile: string;
 
-  constructor(t: Pick<TestContext, "after">, name = "test CA") {
-    t.after(() => rmSync(this.directory, { recursive: true }));
+  constructor(name = "test CA") {
     this.#openssl(
       "req",
       "-x509",
@@ -51,9 +49,9 @@ export class TestAuthority {
   }
 
   /** An authority whose own certificate this one has signed; with "CA:false", someone who claims to be one. */
-  intermediate(t: Pick<TestContext, "after">, constraints = "CA:true"): TestAuthority {
+  intermediate(constraints = "CA:true"): TestAuthority {
     const signed = this.issue("intermediate", { san: `DNS:none\nbasicConstraints=critical,${constraints}` });
-    const authority = new TestAuthority(t);
+    const authority = new TestAuthority();
     copyFileSync(signed.certFile, authority.file("ca.pem"));
     copyFileSync(signed.keyFile, authority.file("ca.key"));
     return authority;

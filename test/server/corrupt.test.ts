@@ -4,7 +4,6 @@ import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { EngineDirectory } from "../../src/db/adapters/index.ts";
 import { MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
 import { FIRST_ENGINE } from "../../src/db/replica/index.ts";
@@ -12,6 +11,7 @@ import { restoreSnapshot } from "../../src/server/backup/restore.ts";
 import { dataLayout } from "../../src/server/bootstrap/index.ts";
 import { loadConfig } from "../../src/server/config/server-config.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
+import { eventually } from "../support/eventually.ts";
 
 const put = (key: string) => ({ type: "put", request: { key: Buffer.from(key), value: new Uint8Array(1) } }) as const;
 
@@ -45,8 +45,12 @@ test("a member with other data raises the alarm CORRUPT when it starts", async (
         (answer) => answer.text(),
         () => "",
       );
-    while (!(await readiness()).includes("[-]data_corruption failed: alarm activated: CORRUPT")) await delay(50);
-    while (!readFileSync(logFile, "utf8").includes("CORRUPT alarm: the cluster refuses writes")) await delay(50);
+    await eventually("the member is not ready", async () =>
+      (await readiness()).includes("[-]data_corruption failed: alarm activated: CORRUPT"),
+    );
+    await eventually("the alarm is logged", () =>
+      readFileSync(logFile, "utf8").includes("CORRUPT alarm: the cluster refuses writes"),
+    );
   } finally {
     await cluster.stop();
   }

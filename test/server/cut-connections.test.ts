@@ -144,7 +144,7 @@ async function cutConnections(targets: readonly Target[], cases: number): Promis
 
 /** A member whose client port and metrics port serve both TLS and plain text. */
 async function startMember(t: TestContext) {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const { certFile, keyFile } = authority.issue("member");
   const [metricsPort = 0] = await freePorts(1);
   const bothSchemes = (url: string): string => `${url},${url.replace("http:", "https:")}`;

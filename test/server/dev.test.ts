@@ -1,13 +1,13 @@
 // `keelson dev`: three members that come back when they are killed, and do not outlive the command.
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../src/client/index.ts";
 import { freePortPairs, freePorts } from "../support/cluster/ports.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");
 const MS_MAX = 120_000;
@@ -59,7 +59,6 @@ class Dev implements AsyncDisposable {
       () => pids.every((pid) => !isAlive(pid)),
       () => `members live on: ${pids.join(", ")}`,
     );
-    rmSync(this.directory, { recursive: true, force: true });
   }
 }
 
@@ -98,7 +97,7 @@ interface StartedDev {
 
 async function startDev(...flags: string[]): Promise<StartedDev> {
   const ports = await freePortPairs(3);
-  const dev = new Dev(mkdtempSync(path.join(tmpdir(), "keelson-dev-")), [`--ports=${ports.join(",")}`, ...flags]);
+  const dev = new Dev(temporaryDirectory(), [`--ports=${ports.join(",")}`, ...flags]);
   return { dev, ports: ports.join(","), endpoints: ports.map((port) => `127.0.0.1:${port}`) };
 }
 
@@ -135,7 +134,7 @@ test("a second start says what runs already; members do not outlive a command th
   assert.equal(await same.ended(), 2);
   const running = `the cluster in ${dev.directory} is already running: process ${dev.child.pid}, clients connect to 127.0.0.1:\\d+`;
   assert.match(same.output, new RegExp(`^keelson: ${running}\n$`));
-  await using other = new Dev(mkdtempSync(path.join(tmpdir(), "keelson-dev-")), [`--ports=${ports}`]);
+  await using other = new Dev(temporaryDirectory(), [`--ports=${ports}`]);
   assert.equal(await other.ended(), 2);
   assert.match(other.output, /port \d+ on 127\.0\.0\.1 is in use; choose others, for example with --base-port \d+\n$/);
   dev.child.kill("SIGKILL");
@@ -165,7 +164,7 @@ test("members do not outlive a command that is killed before they have begun", a
 });
 
 test("a mistake ends it with one line", async () => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-dev-"));
+  const directory = temporaryDirectory();
   const [port = 0] = await freePorts(1);
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
     [[`--ports=${port},${port + 1},${port + 5}`], /^keelson: two members would use port \d+: .*\n$/],
@@ -177,7 +176,6 @@ test("a mistake ends it with one line", async () => {
     assert.equal(await dev.ended(), 2);
     assert.match(dev.output, words);
   }
-  rmSync(directory, { recursive: true });
 });
 
 test("members that refuse their flags are not started again", async () => {

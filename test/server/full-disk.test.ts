@@ -1,13 +1,12 @@
 // A disk that takes no more: the member ends and says why, and keeps what it acknowledged.
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
 import { MemberProcess } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");
 /** Lengths of files, in units of 512 bytes: 17 MiB, which a segment of the log just does not have; and less than a start writes. */
@@ -23,7 +22,7 @@ function endOf(child: ChildProcess): Promise<number | null> {
 }
 
 test("a member with a full disk exits with a reason, serves reads when it is restarted, and loses nothing", async () => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-full-"));
+  const directory = temporaryDirectory();
   const [client = 0, peer = 0] = await freePorts(2);
   const clientUrl = `http://127.0.0.1:${client}`;
   const flags = [
@@ -74,6 +73,5 @@ test("a member with a full disk exits with a reason, serves reads when it is res
     }
   } finally {
     child.kill("SIGKILL");
-    rmSync(directory, { recursive: true, force: true });
   }
 });

@@ -1,15 +1,15 @@
 // From a running member to a backup, from the backup to a new cluster of three.
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { runKeelson } from "./run-serve.ts";
 
 test("a backup becomes a new cluster that has its keys, leases and revision, and takes writes", async () => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-restore-"));
+  const directory = temporaryDirectory();
   const file = path.join(directory, "backup.db");
   const old = await Cluster.start({ product: "keelson" });
   let revision = 0;
@@ -54,6 +54,5 @@ test("a backup becomes a new cluster that has its keys, leases and revision, and
     assert.match(again.stderr, /^keelson: --data-dir .* is in use by process \d+\n$/);
   } finally {
     await cluster.stop();
-    rmSync(directory, { recursive: true });
   }
 });

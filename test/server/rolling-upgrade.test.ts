@@ -8,6 +8,7 @@ import { NEWEST_VERSION } from "../../src/db/replica/index.ts";
 import { checkOut, RELEASES, type Release, skipWithout } from "../releases/releases.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
+import { eventually } from "../support/eventually.ts";
 import { Channel } from "../support/wire/channel.ts";
 import { callRpc, type RequestOf, type ResponseOf, type Rpc } from "../support/wire/rpcs.ts";
 
@@ -74,7 +75,9 @@ async function call<R extends Rpc>(
 
 /** Turns authentication on, as soon as the cluster has agreed on a version that has it. */
 async function enableAuth(member: MemberProcess, version: number): Promise<void> {
-  while (!readFileSync(member.logFile, "utf8").includes(`cluster version ${version}`)) await delay(50);
+  await eventually("the cluster version is logged", () =>
+    readFileSync(member.logFile, "utf8").includes(`cluster version ${version}`),
+  );
   await call(member, "UserAdd", ROOT_USER);
   await call(member, "UserGrantRole", { user: "root", role: "root" });
   await call(member, "AuthEnable", {});
@@ -92,11 +95,10 @@ for (const release of RELEASES) {
 
 async function upgrade(t: TestContext, release: Release): Promise<void> {
   const old = checkOut(release);
-  t.after(() => old[Symbol.dispose]());
   const cluster = await Cluster.create({ product: "keelson", size: 3 });
   t.after(() => cluster.stop());
   for (const member of cluster.members) {
-    member.checkout = old.directory;
+    member.checkout = old;
     member.start();
   }
   await Promise.all(cluster.members.map((member) => member.ready()));
@@ -128,12 +130,14 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   };
   await restart(0);
   await restart(1);
-  await restart(1, old.directory); // until all are upgraded, there is a way back
+  await restart(1, old); // until all are upgraded, there is a way back
   await restart(1);
   await restart(2);
   for (const writer of writers) await writer.stop();
   const logs = (): readonly string[] => cluster.members.map(({ logFile }) => readFileSync(logFile, "utf8"));
-  while (!logs().every((log) => log.includes(`cluster version ${NEWEST_VERSION}`))) await delay(50);
+  await eventually("all members log the newest version", () =>
+    logs().every((log) => log.includes(`cluster version ${NEWEST_VERSION}`)),
+  );
   await assertTokensValid();
 
   const endpoints = cluster.members.map(({ clientUrl }) => clientUrl);
@@ -158,12 +162,12 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   const late = cluster.member(2);
   late.signal("SIGTERM");
   await late.ended();
-  late.checkout = old.directory;
+  late.checkout = old;
   late.start();
   const refusal = `the cluster has version ${NEWEST_VERSION}, the refused member supports version ${VERSIONS[release]} only: start that member with a newer program`;
   // The first release knows no cluster version, so its peers refuse it. Later ones refuse their own data directory.
   if (VERSIONS[release] === 1) {
-    while (!logs().every((log) => log.includes(refusal))) await delay(50);
+    await eventually("all members log the refusal", () => logs().every((log) => log.includes(refusal)));
   } else {
     assert.equal(await late.ended(), 2);
   }

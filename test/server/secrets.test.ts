@@ -42,7 +42,7 @@ const isIn = (text: string, output: string): boolean => formsOf(text).some((form
 async function startTalkative(
   t: TestContext,
 ): Promise<{ member: MemberProcess; secureUrl: string; keys: readonly string[] }> {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const [own, tokens] = [authority.issue("member"), authority.issue("tokens")];
   const peerSecretFile = authority.file("secret");
   writeFileSync(peerSecretFile, `${MARK}-of-all-members-of-this-cluster`);

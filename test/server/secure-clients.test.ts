@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { copyFileSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import tls from "node:tls";
 import { runProgram } from "../etcd/clients/program.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { freePorts } from "../support/cluster/ports.ts";
+import { eventually } from "../support/eventually.ts";
 import { skipWithout } from "../support/programs.ts";
 import { TestAuthority } from "./authority.ts";
 
@@ -27,7 +27,7 @@ function nameAt(port: number, ca: Buffer): Promise<string> {
 test("etcdctl and curl use a member with TLS, a SAN names the user, and SIGHUP gives the member a new certificate", {
   skip: skipWithout("etcdctl", "curl"),
 }, async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const { certFile, keyFile } = authority.issue("member");
   const alice = authority.issue("alice", { san: `DNS:alice.test,URI:${ALICE}` });
   const cluster = await Cluster.create({ product: "keelson" });
@@ -76,7 +76,10 @@ test("etcdctl and curl use a member with TLS, a SAN names the user, and SIGHUP g
   copyFileSync(next.certFile, certFile);
   copyFileSync(next.keyFile, keyFile);
   member.signal("SIGHUP");
-  while ((await nameAt(Number(new URL(url).port), authority.ca)) !== "next") await delay(20);
+  await eventually(
+    "the next certificate is served",
+    async () => (await nameAt(Number(new URL(url).port), authority.ca)) === "next",
+  );
   assert.ok(member.isRunning);
   const log = readFileSync(path.join(cluster.directory, `${member.name}.log`), "utf8");
   assert.match(log, /rejected connection on client endpoint: TLS handshake failed/);

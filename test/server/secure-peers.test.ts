@@ -1,9 +1,8 @@
 // TLS between members: a running cluster moves to it, and a new member joins over it.
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import http from "node:http";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
@@ -11,6 +10,7 @@ import { Client, IndeterminateError } from "../../src/client/index.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { TestAuthority } from "./authority.ts";
 import { joiningMember } from "./joining-member.ts";
 
@@ -88,7 +88,7 @@ async function startCluster(t: TestContext, flags: readonly string[] = []): Prom
 }
 
 test("a running cluster moves to TLS and a secret without an outage, and a new member joins", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   // This certificate is for servers only, so members connect only if they call with the second one.
   const { certFile, keyFile } = authority.issue("member", { san: "IP:127.0.0.1\nextendedKeyUsage=serverAuth" });
   const caller = authority.issue("caller");
@@ -129,8 +129,7 @@ test("a running cluster moves to TLS and a secret without an outage, and a new m
 });
 
 test("members that share a secret start a cluster without TLS, and one without it can't join", async (t) => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-secret-"));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = temporaryDirectory();
   const file = path.join(directory, "secret");
   writeFileSync(file, `${randomBytes(32).toString("hex")}\n`);
   const cluster = await startCluster(t, [`--peer-secret-file=${file}`]);

@@ -2,14 +2,14 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { freePorts } from "../support/cluster/ports.ts";
 import { PYTHON, skipWithout } from "../support/programs.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");
 const RECEIVER = path.join(import.meta.dirname, "notify-socket.py");
@@ -27,12 +27,6 @@ function linesOf(input: Readable): NextLine {
   };
 }
 
-function temporaryDirectory(t: TestContext): string {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-service-"));
-  t.after(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
-  return directory;
-}
-
 async function listen(t: TestContext, address: string): Promise<NextLine> {
   const receiver = spawn(PYTHON, [RECEIVER, address], { stdio: ["ignore", "pipe", "inherit"] });
   t.after(() => receiver.kill("SIGKILL"));
@@ -46,14 +40,14 @@ async function serve(t: TestContext, env: NodeJS.ProcessEnv): Promise<{ member: 
   const flags = [`--listen-client-urls=http://127.0.0.1:${client}`, `--listen-peer-urls=http://127.0.0.1:${peer}`];
   t.after(() => member.kill("SIGKILL"));
   const member = spawn(PROGRAM, ["serve", ...flags], {
-    cwd: temporaryDirectory(t),
+    cwd: temporaryDirectory(),
     env: { PATH: process.env["PATH"], ...env },
   });
   return { member, logged: linesOf(member.stderr) };
 }
 
 test("READY=1 comes from the main process", NEEDS_SOCKET, async (t) => {
-  const directory = temporaryDirectory(t);
+  const directory = temporaryDirectory();
   const socket = path.join(directory, "notify");
   const received = await listen(t, socket);
   // As root, systemd-notify would send the message in the name of its parent.
@@ -66,7 +60,7 @@ test("READY=1 comes from the main process", NEEDS_SOCKET, async (t) => {
 test("an abstract socket is notified by systemd-notify, with a warning that names the unit's setting", {
   skip: NEEDS_SOCKET.skip || skipWithout("systemd-notify"),
 }, async (t) => {
-  const socket = `@${temporaryDirectory(t)}`;
+  const socket = `@${temporaryDirectory()}`;
   const received = await listen(t, socket);
   const { logged } = await serve(t, { NOTIFY_SOCKET: socket });
   await logged(/"warn".*needs NotifyAccess=all/);
@@ -74,7 +68,7 @@ test("an abstract socket is notified by systemd-notify, with a warning that name
 });
 
 test("a member that can't notify says so, and keeps running", async (t) => {
-  const { member, logged } = await serve(t, { NOTIFY_SOCKET: path.join(temporaryDirectory(t), "missing") });
+  const { member, logged } = await serve(t, { NOTIFY_SOCKET: path.join(temporaryDirectory(), "missing") });
   await logged(/"warn".*use Type=exec/);
   member.kill("SIGTERM");
   assert.deepEqual(await once(member, "exit"), [0, null]);

@@ -1,10 +1,10 @@
 // Members and a command beside a name whose name server is silent.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { issueCa, issueLeaf } from "../pki/issuer.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { runInNamespaces, withoutNamespaces as skip } from "./namespaces.ts";
 
 const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");
@@ -33,9 +33,8 @@ done
 until "$1" put a 1 --endpoints lost:32379,m2:22379; do sleep 0.2; done
 for member in $members; do kill $member; wait $member; echo "exit status $?"; done`;
 
-test("a silent name neither keeps two members apart, nor delays their exit or that of a command", { skip }, (t) => {
-  const cwd = mkdtempSync(path.join(tmpdir(), "keelson-silent-name-"));
-  t.after(() => rmSync(cwd, { recursive: true }));
+test("a silent name neither keeps two members apart, nor delays their exit or that of a command", { skip }, () => {
+  const cwd = temporaryDirectory();
   const ca = issueCa("ca");
   const { cert, key } = issueLeaf("member", { hosts: ["lost", "m1", "m2"] }, ca);
   const files = {

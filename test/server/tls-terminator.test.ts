@@ -26,7 +26,7 @@ async function terminate(t: TestContext, url: string, { cert, key }: TestCertifi
 }
 
 test("clients and peers reach members through proxies that terminate TLS", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const certificate = authority.issue("proxy");
   writeFileSync(authority.file("secret"), randomBytes(32).toString("hex"));
   const flags = [`--peer-trusted-ca-file=${authority.caFile}`, `--peer-secret-file=${authority.file("secret")}`];

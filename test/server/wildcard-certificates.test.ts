@@ -1,10 +1,10 @@
 // Members that share a wildcard certificate, and find each other in /etc/hosts. They run in namespaces with their own hosts file and no network.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { issueCa, issueLeaf } from "../pki/issuer.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { runInNamespaces, withoutNamespaces as skip } from "./namespaces.ts";
 
 const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");
@@ -24,9 +24,8 @@ for (const [wildcard, host, hostsFile] of [
   ["*.db.example.test", "a.db.example.test", "127.0.0.1 a.db.example.test"],
   ["*.db.example.test", "a.db.example.test", "127.0.0.1 localhost\n127.0.0.1 a.db.example.test a"],
 ] as const) {
-  test(`members and a client accept ${wildcard} with the hosts file ${JSON.stringify(hostsFile)}`, { skip }, (t) => {
-    const cwd = mkdtempSync(path.join(tmpdir(), "keelson-wildcard-"));
-    t.after(() => rmSync(cwd, { recursive: true }));
+  test(`members and a client accept ${wildcard} with the hosts file ${JSON.stringify(hostsFile)}`, { skip }, () => {
+    const cwd = temporaryDirectory();
     const ca = issueCa("ca");
     const { cert, key } = issueLeaf("member", { hosts: [wildcard] }, ca);
     for (const [file, text] of Object.entries({

@@ -2,19 +2,18 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
+import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
 import { simulateCommand } from "../../src/cli/lab/commands/simulate.ts";
 import type { CampaignReport } from "../../src/lab/campaign/report.ts";
+import { eventually } from "../support/eventually.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../bin/keelson", import.meta.url));
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-simulate-"));
-after(() => rmSync(directory, { recursive: true }));
+const directory = temporaryDirectory();
 
 const BENCHMARKS = {
   total_msgs: [100, 200, 300],
@@ -204,7 +203,7 @@ test("Ctrl-C prints what is there, leaves a report to go on from, and no worker 
   child.stdout.setEncoding("utf8").on("data", (text: string) => {
     stdout += text;
   });
-  while (!existsSync(path.join(directory, "cut.json")) || reportSize("cut.json") === 0) await sleep(50);
+  await eventually("the report has a run", () => reportSize("cut.json") > 0);
   child.kill("SIGINT");
   const [status] = await once(child, "close");
   assert.equal(status, 130, stdout);

@@ -1,10 +1,11 @@
 // A short run of the course, with real processes of our replica.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { configText, temporaryDirectory } from "../course/runs.ts";
+import { configText } from "../course/runs.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const root = path.resolve(import.meta.dirname, "../..");
 
@@ -19,5 +20,4 @@ test("our replica passes a run of keelson course", () => {
   });
   assert.equal(status, 0, `${stdout}${stderr}`);
   assert.match(stdout, /^short +seed 1 +passed /);
-  rmSync(directory, { recursive: true });
 });

@@ -2,17 +2,15 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
 import { freePortPairs } from "../support/cluster/ports.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const root = path.resolve(import.meta.dirname, "../..");
 
-test("npm start runs a cluster whose members all have what one was given", async (t) => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-start-"));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
+test("npm start runs a cluster whose members all have what one was given", async () => {
+  const directory = temporaryDirectory();
   const ports = await freePortPairs(3);
   const words = ["start", "--", `--data-dir=${directory}`, `--ports=${ports.join(",")}`];
   // A process group of its own, as a terminal gives it: Ctrl-C reaches npm and the cluster.

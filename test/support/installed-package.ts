@@ -1,14 +1,14 @@
 // The package as a user gets it: packed, and installed into an empty project.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { temporaryDirectory } from "./temporary-directory.ts";
 
 export const root = path.resolve(import.meta.dirname, "../..");
 const binaries = path.join(root, "node_modules", ".bin");
 /** With a space in its path, as many home directories on Windows and macOS have. */
-export const workshop = mkdtempSync(path.join(tmpdir(), "keelson package-"));
+export const workshop = temporaryDirectory("keelson package-");
 export const project = path.join(workshop, "project");
 /** A symbolic link, which npm makes. */
 export const program = path.join(project, "node_modules", ".bin", "keelson");
@@ -57,7 +57,6 @@ export function exportedNames(entry: string): string[] {
  * so only one test file of each tier may call this.
  */
 export function installPackage(): string {
-  process.once("exit", () => rmSync(workshop, { recursive: true, force: true }));
   run("npm", ["pack", "--pack-destination", workshop], root);
   const packed = readdirSync(workshop).filter((file) => file.endsWith(".tgz"));
   assert.equal(packed.length, 1);

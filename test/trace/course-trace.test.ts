@@ -8,7 +8,7 @@ import { readTrace } from "../../src/cli/lab/trace/open-trace.ts";
 import { parseConfig, resolveReplica, runCampaign } from "../../src/course/runner/index.ts";
 import { RunState, type TraceEvent } from "../../src/lab/trace/index.ts";
 import { configText } from "../course/runs.ts";
-import { temporaryDirectory } from "./traces.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const REPLICA = fileURLToPath(new URL("../course/replicas/telling.py", import.meta.url));
 

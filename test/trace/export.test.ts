@@ -4,7 +4,8 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import type { SendEvent, TraceEvent } from "../../src/lab/trace/index.ts";
-import { courseRun, keelsonTrace, SMALL, temporaryDirectory, writeTrace } from "./traces.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { courseRun, keelsonTrace, SMALL, writeTrace } from "./traces.ts";
 
 const directory = temporaryDirectory();
 const events = courseRun("advanced-2", "9");

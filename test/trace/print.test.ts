@@ -10,7 +10,8 @@ import { type FilterOptions, filterOf } from "../../src/cli/lab/trace/flags.ts";
 import { readTrace, traceAt } from "../../src/cli/lab/trace/open-trace.ts";
 import { printTrace, type TextOutput } from "../../src/cli/lab/trace/print.ts";
 import { encodeTraceEvent } from "../../src/lab/trace/index.ts";
-import { courseRun, keelsonTrace, RUN, SMALL, temporaryDirectory, writeTrace } from "./traces.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { courseRun, keelsonTrace, RUN, SMALL, writeTrace } from "./traces.ts";
 
 const directory = temporaryDirectory();
 const small = writeTrace(path.join(directory, "small.jsonl"), SMALL);

@@ -4,7 +4,8 @@ import path from "node:path";
 import { test } from "node:test";
 import { StatisticsCounter, type TraceStatistics } from "../../src/cli/lab/trace/statistics.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
-import { courseRun, keelsonTrace, SMALL, temporaryDirectory, writeTrace } from "./traces.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { courseRun, keelsonTrace, SMALL, writeTrace } from "./traces.ts";
 
 const small = writeTrace(path.join(temporaryDirectory(), "small.jsonl"), SMALL);
 

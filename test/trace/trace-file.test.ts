@@ -7,7 +7,8 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { type OpenTraceOptions, readTrace, type TraceItem } from "../../src/cli/lab/trace/open-trace.ts";
 import { TraceFile } from "../../src/course/log/index.ts";
 import { encodeTraceEvent, parseTraceLine, RunState, type TraceIndex } from "../../src/lab/trace/index.ts";
-import { courseRun, SMALL, temporaryDirectory, writeTrace } from "./traces.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { courseRun, SMALL, writeTrace } from "./traces.ts";
 
 const directory = temporaryDirectory();
 const events = courseRun("advanced-1", "5");

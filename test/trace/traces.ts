@@ -1,8 +1,7 @@
 // Traces for the tests: a small one by hand, and those of whole runs in virtual time; and the command line as a user calls it.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { runOwnReplica } from "../../src/course/distribution/index.ts";
@@ -12,11 +11,6 @@ import type { RunEvent, TraceEvent } from "../../src/lab/trace/index.ts";
 
 const KEELSON = fileURLToPath(new URL("../../bin/keelson", import.meta.url));
 const CONFIGS = fileURLToPath(new URL("../../configs/", import.meta.url));
-
-/** A fresh directory that outlives the test, so that a failure can be looked into. */
-export function temporaryDirectory(): string {
-  return mkdtempSync(path.join(tmpdir(), "keelson-trace-"));
-}
 
 /** Calls `keelson trace`. */
 export function keelsonTrace(

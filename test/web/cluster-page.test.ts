@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
@@ -12,11 +11,12 @@ import { buildSite } from "../../scripts/build-site.ts";
 import { Prng } from "../../src/base/index.ts";
 import { Client } from "../../src/client/index.ts";
 import { freePortPairs } from "../support/cluster/ports.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 import { DevCluster, startMember, startServe } from "./dev-cluster.ts";
 import { generatedValue } from "./generated-values.ts";
 
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-page-"));
+const directory = temporaryDirectory();
 const accessLog = path.join(directory, "access.log");
 const keelson = path.join(import.meta.dirname, "../../bin/keelson");
 let browser: Browser;
@@ -32,7 +32,6 @@ before(async () => {
 after(async () => {
   await browser?.close();
   await cluster?.stop();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 /** The page of a member. Everything that the browser complains about goes to `errors`. */

@@ -1,15 +1,14 @@
 // The lessons in a browser: the way in from the first screen, what an open question leaves on the screen, and a visitor who interferes.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { buildSite } from "../../scripts/build-site.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-lessons-"));
+const directory = temporaryDirectory();
 let browser: Browser;
 
 before(async () => {
@@ -19,7 +18,6 @@ before(async () => {
 });
 after(async () => {
   await browser?.close();
-  rmSync(directory, { recursive: true });
 });
 
 async function visit(hash: string, options: BrowserContextOptions = {}): Promise<Page> {

@@ -1,7 +1,6 @@
 // The playground as people use it: watch an election, interfere, go back, share the run, and keep it as a file.
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
@@ -12,9 +11,10 @@ import { runScenario } from "../../src/lab/simulator/index.ts";
 import { parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.ts";
 import { readLink } from "../../web/playground/link.ts";
 import { scenarioFor } from "../../web/playground/plan.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-playground-"));
+const directory = temporaryDirectory();
 const place = pathToFileURL(path.join(directory, "index.html")).href;
 let browser: Browser;
 
@@ -25,7 +25,6 @@ before(async () => {
 });
 after(async () => {
   await browser?.close();
-  rmSync(directory, { recursive: true });
 });
 
 /** The page in a browser of its own, without any error. */

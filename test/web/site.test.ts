@@ -1,16 +1,16 @@
 // The site as `npm run site` builds it: static files that also work from disk.
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import type { Browser } from "playwright-core";
 import { buildSite } from "../../scripts/build-site.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { newPage, openBrowser, skip } from "./browser.ts";
 
-const site = mkdtempSync(path.join(tmpdir(), "keelson-site-"));
+const site = temporaryDirectory();
 let browser: Browser;
 
 before(async () => {
@@ -20,7 +20,6 @@ before(async () => {
 });
 after(async () => {
   await browser?.close();
-  rmSync(site, { recursive: true });
 });
 
 // cluster.html needs a member that serves it: see cluster-page.test.ts.

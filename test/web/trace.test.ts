@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { after, afterEach, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
@@ -15,9 +14,10 @@ import { simulateSeed } from "../../src/lab/simulator/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../src/lab/trace/index.ts";
 import { REPLICAS, Run } from "../course/explain/events.ts";
 import { recordingOf } from "../explain/recordings.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-trace-page-"));
+const directory = temporaryDirectory();
 const plain = path.join(directory, "run.jsonl");
 const packed = path.join(directory, "run.jsonl.gz");
 const keelson = path.join(import.meta.dirname, "../../bin/keelson");
@@ -43,7 +43,6 @@ afterEach(async () => {
 after(async () => {
   await browser?.close();
   for (const site of sites) await site.close();
-  rmSync(directory, { recursive: true });
 });
 
 /** A page that shows files, and the errors that it meets. */

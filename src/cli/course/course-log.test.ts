@@ -2,18 +2,16 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { RunLogWriter } from "../../course/log/index.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../../bin/keelson", import.meta.url));
-const RUN = mkdtempSync(join(tmpdir(), "keelson-course-log-"));
+const RUN = temporaryDirectory();
 const TRACE = join(RUN, "messages.jsonl");
-
-after(() => rmSync(RUN, { recursive: true }));
 
 const log = new RunLogWriter({ directory: RUN });
 log.output({ replica: "0000", role: "leader", stream: "stdout", text: "elected\n", at: 1000 });

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { request } from "node:http";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { type ServedSite, serveSite } from "./index.ts";
 
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-site-"));
+const directory = temporaryDirectory();
 const file = path.join(directory, "a trace.jsonl");
 let site: ServedSite;
 
@@ -16,7 +16,6 @@ before(async () => {
 });
 after(async () => {
   await site.close();
-  rmSync(directory, { recursive: true });
 });
 
 interface Answer {

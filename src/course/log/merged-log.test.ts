@@ -1,23 +1,17 @@
 // The merged log: its lines, what a replica's output becomes, floods, and the files of a run.
 
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import fc from "fast-check";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
-import { DEFAULT_FLOOD_LIMITS, FloodGate, type FloodLimits } from "./output-limiter.ts";
 import { formatLogLine, type LogLine, logEventOf, parseLogLine, RunLogWriter } from "./index.ts";
 import { LINE_CHARACTERS_MAX, LineSplitter } from "./line-splitter.ts";
+import { DEFAULT_FLOOD_LIMITS, FloodGate, type FloodLimits } from "./output-limiter.ts";
 
 const SEED = Number(process.env["KEELSON_SEED"] ?? 20260718);
-
-function temporaryDirectory(t: TestContext): string {
-  const directory = mkdtempSync(join(tmpdir(), "keelson-log-"));
-  t.after(() => rmSync(directory, { recursive: true }));
-  return directory;
-}
 
 /** The lines of a run's merged log without its heading. */
 function mergedLines(directory: string): readonly string[] {
@@ -102,8 +96,8 @@ test("a flood gate bounds lines and characters, of a second and of the run, and 
   assert.equal(admitted({ charactersPerRunMax: 8 }), "++++---");
 });
 
-test("all replicas' output is merged in order of time, and kept for each replica as it was printed", (t) => {
-  const directory = temporaryDirectory(t);
+test("all replicas' output is merged in order of time, and kept for each replica as it was printed", () => {
+  const directory = temporaryDirectory();
   const log = new RunLogWriter({ directory: join(directory, "new", "run") });
   log.output({ replica: "0000", role: "follower", stream: "stdout", text: "one\ntw", at: 10 });
   log.output({ replica: "0001", role: "follower", stream: "stderr", text: "oops\n", at: 20 });
@@ -128,8 +122,8 @@ test("all replicas' output is merged in order of time, and kept for each replica
   assert.equal(readFileSync(join(run, "0001.log"), "utf8"), "oops\n\u001b[2Jgone\nunfinished\n");
 });
 
-test("a flood is bounded, and the log says how many lines were left out", (t) => {
-  const directory = temporaryDirectory(t);
+test("a flood is bounded, and the log says how many lines were left out", () => {
+  const directory = temporaryDirectory();
   const log = new RunLogWriter({ directory, limits: { ...DEFAULT_FLOOD_LIMITS, linesPerSecondMax: 3 } });
   for (let line = 0; line < 1000; line++) {
     log.output({ replica: "0000", role: "follower", stream: "stdout", text: `${line}\n`, at: 500 });
@@ -146,8 +140,8 @@ test("a flood is bounded, and the log says how many lines were left out", (t) =>
   );
 });
 
-test("a leader who is named again is told once, until another is named", (t) => {
-  const directory = temporaryDirectory(t);
+test("a leader who is named again is told once, until another is named", () => {
+  const directory = temporaryDirectory();
   const log = new RunLogWriter({ directory });
   ["0000", "0000", "0001", "0001", "0000"].forEach((replica, at) => {
     log.event({ type: "leader", text: "", at, about: { replica, role: "leader" } });
@@ -159,8 +153,8 @@ test("a leader who is named again is told once, until another is named", (t) => 
   );
 });
 
-test("a disk that fails stops the log, not the run", (t) => {
-  const directory = temporaryDirectory(t);
+test("a disk that fails stops the log, not the run", () => {
+  const directory = temporaryDirectory();
   const log = new RunLogWriter({ directory });
   log.output({ replica: "no/such/folder", role: "follower", stream: "stdout", text: "x\n", at: 1 });
   assert.match(log.failure ?? "", /ENOENT/);
@@ -199,8 +193,8 @@ test("the runner's events become lines of the log; messages and operations do no
   );
 });
 
-test("logs of replicas that an earlier run left in the directory go", (t) => {
-  const directory = temporaryDirectory(t);
+test("logs of replicas that an earlier run left in the directory go", () => {
+  const directory = temporaryDirectory();
   for (const file of ["0001.log", "notes.log"]) writeFileSync(join(directory, file), "earlier");
   new RunLogWriter({ directory }).close();
   assert.deepEqual(readdirSync(directory).sort(), ["notes.log", "run.log"]);

@@ -3,17 +3,16 @@ import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, test } from "node:test";
-import { setTimeout } from "node:timers/promises";
+import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { eventually } from "../../../test/support/eventually.ts";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { parseReplicaLine } from "../../lab/trace/index.ts";
 
 const program = fileURLToPath(new URL("main.ts", import.meta.url));
-const root = mkdtempSync(path.join(tmpdir(), "keelson-replica-"));
-after(() => rmSync(root, { recursive: true }));
+const root = temporaryDirectory();
 
 test("it says hello to its port, writes log and state where it is told to, nothing else, and ends at once on SIGTERM", async () => {
   const simulator = createSocket("udp4").bind(0, "127.0.0.1");
@@ -27,7 +26,7 @@ test("it says hello to its port, writes log and state where it is told to, nothi
   const [datagram] = await once(simulator, "message");
   const log = path.join(logs, "0001.log");
   // The line follows the hello.
-  while (readFileSync(log, "latin1") === "") await setTimeout(10);
+  await eventually("the replica has written its log", () => readFileSync(log, "latin1") !== "");
   replica.kill("SIGTERM");
   const [, signal] = await once(replica, "close");
   simulator.close();

@@ -1,16 +1,15 @@
 // What a killed replica finds again, and what it refuses to believe.
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import type { Entry } from "../../raft/index.ts";
 import type { DurableState } from "./course-replica.ts";
 import { StateFile, StateFileError } from "./state-file.ts";
 import { encodeCommand } from "./store.ts";
 
-const root = mkdtempSync(path.join(tmpdir(), "keelson-state-"));
-after(() => rmSync(root, { recursive: true }));
+const root = temporaryDirectory();
 
 const hardState = { currentTerm: 3, votedFor: "0002", commitIndex: 1 };
 test("the first start finds nothing", () => {

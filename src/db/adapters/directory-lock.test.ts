@@ -1,17 +1,12 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { hostname, tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { hostname } from "node:os";
 import path from "node:path";
 import test, { type TestContext } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { makeDirectory } from "./directories.ts";
 import { lockDirectory, lockDirectoryForReading } from "./directory-lock.ts";
-
-function temporaryDirectory(t: TestContext): string {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-lock-"));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
-  return path.join(directory, "member");
-}
 
 const LOCK = 'const { lockDirectory } = await import(source + "directory-lock.ts"); await lockDirectory(directory);';
 /** What a version does that knows only the old locks. */
@@ -46,7 +41,7 @@ async function kill(child: ChildProcess): Promise<void> {
 }
 
 test("a second process is refused with the number of the first; kill -9 frees the lock", async (t) => {
-  const directory = temporaryDirectory(t);
+  const directory = path.join(temporaryDirectory(), "member");
   const first = await holder(t, directory);
   await assert.rejects(lockDirectory(directory), {
     name: "StorageError",
@@ -60,7 +55,7 @@ test("a second process is refused with the number of the first; kill -9 frees th
 });
 
 test("a process that finds flock(1) and one that does not exclude each other", async (t) => {
-  const directory = temporaryDirectory(t);
+  const directory = path.join(temporaryDirectory(), "member");
   const withProgram = await holder(t, directory);
   await assert.rejects(holder(t, directory, { PATH: "/nowhere" }), /without the lock/);
   await kill(withProgram);
@@ -69,7 +64,7 @@ test("a process that finds flock(1) and one that does not exclude each other", a
 });
 
 test("a process of an older version and this one exclude each other", async (t) => {
-  const directory = temporaryDirectory(t);
+  const directory = path.join(temporaryDirectory(), "member");
   makeDirectory(directory);
   writeFileSync(path.join(directory, "lock"), "");
   for (const PATH of [process.env["PATH"], "/nowhere"]) {
@@ -83,7 +78,7 @@ test("a process of an older version and this one exclude each other", async (t) 
 });
 
 test("the holder on another host is named with its host", async (t) => {
-  const directory = temporaryDirectory(t);
+  const directory = path.join(temporaryDirectory(), "member");
   const lock = await lockDirectory(directory);
   t.after(() => lock.release());
   assert.equal(readFileSync(path.join(directory, "lock"), "utf8"), `${process.pid} ${hostname()}\n`);
@@ -92,7 +87,7 @@ test("the holder on another host is named with its host", async (t) => {
 });
 
 test("readers and writers exclude each other, and a reader changes nothing", async (t) => {
-  const directory = temporaryDirectory(t);
+  const directory = path.join(temporaryDirectory(), "member");
   const writer = await holder(t, directory);
   await assert.rejects(lockDirectoryForReading(directory), new RegExp(`in use by process ${writer.pid}`));
   await kill(writer);

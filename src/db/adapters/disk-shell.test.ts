@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import path from "node:path";
 import test from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { type DiskOperation, StorageError, Wal } from "../wal/index.ts";
 import { DiskShell } from "./disk-shell.ts";
 import { NodeDisk } from "./node-disk.ts";
@@ -14,14 +12,8 @@ const batch = (index: number) => ({
   hardState: { currentTerm: 1, votedFor: "a", commitIndex: index - 1 },
 });
 
-function temporaryDirectory(t: { after: (end: () => void) => void }): string {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-shell-"));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
-  return directory;
-}
-
-test("appends and background work go side by side, and what was told is on the disk", async (t) => {
-  const directory = temporaryDirectory(t);
+test("appends and background work go side by side, and what was told is on the disk", async () => {
+  const directory = temporaryDirectory();
   const disk = new NodeDisk(directory);
   const { wal, repairs } = Wal.open(disk, OPTIONS);
   await disk.perform(repairs);
@@ -83,8 +75,8 @@ for (const [type, code] of [
   ["write", "ENOSPC: no space left on device, write"],
   ["sync", "EIO: i/o error, fdatasync"],
 ] as const) {
-  test(`a ${type} that fails is reported once, never retried, and nothing that was acknowledged before is lost`, async (t) => {
-    const directory = temporaryDirectory(t);
+  test(`a ${type} that fails is reported once, never retried, and nothing that was acknowledged before is lost`, async () => {
+    const directory = temporaryDirectory();
     const disk = new FailingDisk(directory, { type, after: 40, code });
     const { wal, repairs } = Wal.open(disk, OPTIONS);
     await disk.perform(repairs);
@@ -123,8 +115,8 @@ const ALWAYS = { mayBlock: () => true, ended: () => undefined };
 const unexpected = (): void => assert.fail("a blocking append is not told as an event");
 const EVENTS = { appended: unexpected, backgroundDone: unexpected, failed: unexpected };
 
-test("what is appended with blocking calls is on the disk, too; what needs more than one write is not done so", async (t) => {
-  const directory = temporaryDirectory(t);
+test("what is appended with blocking calls is on the disk, too; what needs more than one write is not done so", async () => {
+  const directory = temporaryDirectory();
   const disk = new NodeDisk(directory);
   const { wal, repairs } = Wal.open(disk, OPTIONS);
   await disk.perform(repairs);
@@ -142,13 +134,13 @@ test("what is appended with blocking calls is on the disk, too; what needs more 
   assert.equal(Wal.open(new NodeDisk(directory), OPTIONS).recovered.entries.length, 300);
 });
 
-test("a blocking append that fails is thrown, and nothing is written after it", async (t) => {
+test("a blocking append that fails is thrown, and nothing is written after it", async () => {
   class FullDisk extends NodeDisk {
     override writeNow(): void {
       throw new StorageError("cannot write: ENOSPC");
     }
   }
-  const disk = new FullDisk(temporaryDirectory(t));
+  const disk = new FullDisk(temporaryDirectory());
   const { wal, repairs } = Wal.open(disk, OPTIONS);
   await disk.perform(repairs);
   const first = wal.append([batch(1)]);

@@ -1,19 +1,13 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, statSync } from "node:fs";
 import path from "node:path";
-import test, { type TestContext } from "node:test";
+import test from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import type { Entry } from "../../raft/index.ts";
 import { StorageError, Wal } from "../wal/index.ts";
 import { NodeDisk } from "./node-disk.ts";
 
 const OPTIONS = { identity: { clusterId: 1n, memberId: 2n }, nonce: 99, segmentBytes: 16_384 };
-
-function temporaryDirectory(t: TestContext): string {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-disk-"));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
-  return path.join(directory, "a", "b");
-}
 
 async function openOn(disk: NodeDisk) {
   const { wal, recovered, repairs } = Wal.open(disk, OPTIONS);
@@ -21,8 +15,8 @@ async function openOn(disk: NodeDisk) {
   return { wal, recovered };
 }
 
-test("a log on files rotates its segments, is found again, and closes cleanly", async (t) => {
-  const directory = temporaryDirectory(t);
+test("a log on files rotates its segments, is found again, and closes cleanly", async () => {
+  const directory = path.join(temporaryDirectory(), "a", "b");
   const disk = new NodeDisk(directory);
   const { wal } = await openOn(disk);
   for (let index = 1; index <= 100; index++) {
@@ -53,8 +47,8 @@ test("a log on files rotates its segments, is found again, and closes cleanly", 
   assert.equal(after.length, before.length - 1, "only the spare segment goes");
 });
 
-test("what fails says which operation and file", async (t) => {
-  const disk = new NodeDisk(temporaryDirectory(t));
+test("what fails says which operation and file", async () => {
+  const disk = new NodeDisk(path.join(temporaryDirectory(), "a", "b"));
   await assert.rejects(disk.run({ type: "sync", name: "missing" }), (error) => {
     assert(error instanceof StorageError);
     assert.match(error.message, /^cannot sync .*missing: ENOENT/);

@@ -1,23 +1,22 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { NameServer, nameRecord, type Zone } from "../../../test/support/name-server.ts";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { HostResolver } from "./resolver.ts";
 
 const ipv4 = (last: number): Uint8Array => Uint8Array.of(127, 0, 0, last);
 const IPV6_LOOPBACK = new Uint8Array(16).fill(1, 15);
 
 async function resolverFor(t: TestContext, zones: readonly Zone[], files: Readonly<Record<string, string>> = {}) {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-resolver-"));
+  const directory = temporaryDirectory();
   const write = (name: string, text: string): void => writeFileSync(path.join(directory, name), text);
   for (const [name, text] of Object.entries({ "resolv.conf": "search .", ...files })) write(name, text);
   const servers = await Promise.all(zones.map((zone) => NameServer.listen(zone)));
   t.after(() => {
     for (const server of servers) server[Symbol.dispose]();
-    rmSync(directory, { recursive: true });
   });
   const resolver = new HostResolver({ directory, servers: servers.map(({ address }) => address) });
   return { resolver, write, servers };

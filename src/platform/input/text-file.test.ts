@@ -2,15 +2,14 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { gzipSync } from "node:zlib";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { InputError, readTextFile, textLines } from "./index.ts";
 
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-input-"));
-after(() => rmSync(directory, { recursive: true }));
+const directory = temporaryDirectory();
 
 const TEXT = '{"name": "Zoë 🚢"}\nsecond\n\nlast\n';
 const LINES = TEXT.split("\n").slice(0, -1);

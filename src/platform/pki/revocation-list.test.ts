@@ -8,8 +8,8 @@ import { revocationListsIn, serialOf } from "./revocation-list.ts";
 const revokedSerials = (file: Buffer): ReadonlySet<bigint> =>
   new Set(revocationListsIn(file).flatMap(({ serialNumbers }) => [...serialNumbers]));
 
-test("a list is read in PEM and in DER, and several in one file", (t) => {
-  const [authority, other] = [new TestAuthority(t), new TestAuthority(t)];
+test("a list is read in PEM and in DER, and several in one file", () => {
+  const [authority, other] = [new TestAuthority(), new TestAuthority()];
   const [alice, bob, carol] = [authority.issue("alice"), authority.issue("bob"), other.issue("carol")];
   const serials = [alice, bob, carol].map(({ cert }) => serialOf(new X509Certificate(cert).serialNumber));
   const [pem, otherPem] = [readFileSync(authority.revoke(alice, bob)), readFileSync(other.revoke(carol))];
@@ -20,8 +20,8 @@ test("a list is read in PEM and in DER, and several in one file", (t) => {
   assert.equal(revokedSerials(readFileSync(authority.revoke())).size, 0, "nothing is revoked");
 });
 
-test("serial numbers may be long or negative", (t) => {
-  const authority = new TestAuthority(t);
+test("serial numbers may be long or negative", () => {
+  const authority = new TestAuthority();
   const serials = ["-5", "-128", "127", "128", `0x${"f".repeat(38)}`];
   const issued = serials.map((serial, at) => authority.issue(`m${at}`, { serial }));
   const expected = issued.map(({ cert }) => serialOf(new X509Certificate(cert).serialNumber));
@@ -29,8 +29,8 @@ test("serial numbers may be long or negative", (t) => {
   assert.deepEqual(revokedSerials(readFileSync(authority.revoke(...issued))), new Set(expected));
 });
 
-test("what is damaged, or something else, is an error and no empty list", (t) => {
-  const authority = new TestAuthority(t);
+test("what is damaged, or something else, is an error and no empty list", () => {
+  const authority = new TestAuthority();
   const { cert } = authority.issue("alice");
   const pem = readFileSync(authority.revoke({ ...authority.issue("bob") })).toString();
   const der = Buffer.from(pem.replaceAll(/-----.*-----/g, ""), "base64");

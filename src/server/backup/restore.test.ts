@@ -1,25 +1,16 @@
 // Restoring backups: which files are accepted, and which restored members belong together.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { EngineDirectory } from "../../db/adapters/index.ts";
 import { MemoryEngine, Store } from "../../db/mvcc/index.ts";
 import { FIRST_ENGINE } from "../../db/replica/index.ts";
 import { dataLayout } from "../bootstrap/index.ts";
 import { loadConfig, type ServerConfig } from "../config/server-config.ts";
 import { type Restored, type RestoreOptions, restoreSnapshot } from "./restore.ts";
-
-async function inDirectory(run: (directory: string) => Promise<void>): Promise<void> {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-restore-"));
-  try {
-    await run(directory);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
-}
 
 /** The pages of a backup with these keys, without the checksum. */
 function pagesWith(...keys: string[]): Buffer {
@@ -48,41 +39,41 @@ function restore(directory: string, name: keyof typeof PEERS, backup: Buffer, op
   return restoreSnapshot(file, member, options);
 }
 
-test("members are of one cluster if they were restored from the same backup with the same revision", () =>
-  inDirectory(async (directory) => {
-    const [one, other] = [withHash(pagesWith("a")), withHash(pagesWith("a", "b"))];
-    const clusterOf = async (restored: Promise<Restored>): Promise<bigint> => (await restored).identity.clusterId;
-    const first = await clusterOf(restore(directory, "a", one));
-    assert.equal(await clusterOf(restore(directory, "b", one)), first);
-    assert.notEqual(await clusterOf(restore(directory, "b", other)), first);
-    assert.notEqual(await clusterOf(restore(directory, "b", one, { bumpRevision: 10 })), first);
-  }));
+test("members are of one cluster if they were restored from the same backup with the same revision", async () => {
+  const directory = temporaryDirectory();
+  const [one, other] = [withHash(pagesWith("a")), withHash(pagesWith("a", "b"))];
+  const clusterOf = async (restored: Promise<Restored>): Promise<bigint> => (await restored).identity.clusterId;
+  const first = await clusterOf(restore(directory, "a", one));
+  assert.equal(await clusterOf(restore(directory, "b", one)), first);
+  assert.notEqual(await clusterOf(restore(directory, "b", other)), first);
+  assert.notEqual(await clusterOf(restore(directory, "b", one, { bumpRevision: 10 })), first);
+});
 
-test("a member's directory is refused as such", () =>
-  inDirectory(async (directory) => {
-    await restore(directory, "a", withHash(pagesWith("a")));
-    const again = restoreSnapshot(path.join(directory, "backup.db"), config(directory, "a"));
-    await assert.rejects(again, /\/a already has the data of a member; choose a new directory$/);
-  }));
+test("a member's directory is refused as such", async () => {
+  const directory = temporaryDirectory();
+  await restore(directory, "a", withHash(pagesWith("a")));
+  const again = restoreSnapshot(path.join(directory, "backup.db"), config(directory, "a"));
+  await assert.rejects(again, /\/a already has the data of a member; choose a new directory$/);
+});
 
-test("a bumped revision is compacted, so that no watcher of the old cluster misses events", () =>
-  inDirectory(async (directory) => {
-    const { identity, revision, keys } = await restore(directory, "a", withHash(pagesWith("a", "b")), {
-      bumpRevision: 1000,
-    });
-    assert.deepEqual([revision, keys], [1003, 2]);
-    const engines = new EngineDirectory(dataLayout(config(directory, "a")).store, { identity, onFailure: assert.fail });
-    const store = new Store(engines.open(FIRST_ENGINE));
-    assert.deepEqual([store.revision, store.compactRevision, store.liveKeys], [1003, 1003, 2]);
-    await engines.close();
-  }));
+test("a bumped revision is compacted, so that no watcher of the old cluster misses events", async () => {
+  const directory = temporaryDirectory();
+  const { identity, revision, keys } = await restore(directory, "a", withHash(pagesWith("a", "b")), {
+    bumpRevision: 1000,
+  });
+  assert.deepEqual([revision, keys], [1003, 2]);
+  const engines = new EngineDirectory(dataLayout(config(directory, "a")).store, { identity, onFailure: assert.fail });
+  const store = new Store(engines.open(FIRST_ENGINE));
+  assert.deepEqual([store.revision, store.compactRevision, store.liveKeys], [1003, 1003, 2]);
+  await engines.close();
+});
 
-test("a file without a checksum is accepted with --skip-hash-check, which the refusal names", () =>
-  inDirectory(async (directory) => {
-    const pages = pagesWith("a", "b");
-    await assert.rejects(restore(directory, "a", pages), /it has no checksum; add --skip-hash-check if/);
-    assert.equal(existsSync(dataLayout(config(directory, "a")).identity), false);
-    assert.equal((await restore(directory, "a", pages, { skipHashCheck: true })).keys, 2);
-    const cut = withHash(pages).subarray(0, -100);
-    await assert.rejects(restore(directory, "a", cut), /its checksum is wrong/);
-  }));
+test("a file without a checksum is accepted with --skip-hash-check, which the refusal names", async () => {
+  const directory = temporaryDirectory();
+  const pages = pagesWith("a", "b");
+  await assert.rejects(restore(directory, "a", pages), /it has no checksum; add --skip-hash-check if/);
+  assert.equal(existsSync(dataLayout(config(directory, "a")).identity), false);
+  assert.equal((await restore(directory, "a", pages, { skipHashCheck: true })).keys, 2);
+  const cut = withHash(pages).subarray(0, -100);
+  await assert.rejects(restore(directory, "a", cut), /its checksum is wrong/);
+});

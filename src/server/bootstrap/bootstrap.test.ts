@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { pino } from "pino";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { loadConfig, type ServerConfig } from "../config/server-config.ts";
 import { clusterIdOf, memberIdOf } from "../ids.ts";
 import { awaitBeginning } from "./await-beginning.ts";
@@ -14,15 +14,6 @@ import type { RemoteMember } from "./remote-cluster.ts";
 
 const A = "http://127.0.0.1:1001";
 const B = "http://127.0.0.1:1002";
-
-async function inDirectory(run: (directory: string) => Promise<void>): Promise<void> {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-bootstrap-"));
-  try {
-    await run(directory);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
-}
 
 function config(dataDir: string, ...words: string[]): ServerConfig {
   const own = ["--name=a", `--initial-cluster=a=${A},b=${B}`, `--initial-advertise-peer-urls=${A}`];
@@ -39,33 +30,33 @@ function clusterWith(own: { clientUrls: string[] } | undefined): RemoteMember {
   return { clusterId, members };
 }
 
-test("a first member takes the ids of etcd, and keeps them whatever the flags say later", () =>
-  inDirectory(async (directory) => {
-    const first = await bootstrap(config(directory), ask());
-    assert.equal(first.start, "first");
-    assert.deepEqual([first.identity.memberId, first.identity.clusterId], [ids[0], clusterId]);
-    assert.deepEqual(
-      first.identity.firstMembers.map(({ id, name }) => ({ id, name })),
-      ids.map((id) => ({ id, name: "" })),
-    );
-    writeIdentity(dataLayout(config(directory)).identity, first.identity);
-    const again = await bootstrap(config(directory, "--initial-cluster-token=other"), ask());
-    assert.deepEqual(again, { identity: first.identity, start: "restart" });
-    noteStart(dataLayout(config(directory)).identity, again.identity, { forced: false });
-    assert.equal(readIdentity(dataLayout(config(directory)).identity)?.logCreated, true);
-  }));
+test("a first member takes the ids of etcd, and keeps them whatever the flags say later", async () => {
+  const directory = temporaryDirectory();
+  const first = await bootstrap(config(directory), ask());
+  assert.equal(first.start, "first");
+  assert.deepEqual([first.identity.memberId, first.identity.clusterId], [ids[0], clusterId]);
+  assert.deepEqual(
+    first.identity.firstMembers.map(({ id, name }) => ({ id, name })),
+    ids.map((id) => ({ id, name: "" })),
+  );
+  writeIdentity(dataLayout(config(directory)).identity, first.identity);
+  const again = await bootstrap(config(directory, "--initial-cluster-token=other"), ask());
+  assert.deepEqual(again, { identity: first.identity, start: "restart" });
+  noteStart(dataLayout(config(directory)).identity, again.identity, { forced: false });
+  assert.equal(readIdentity(dataLayout(config(directory)).identity)?.logCreated, true);
+});
 
-test("the initial cluster has this member with its URLs; on a restart it may say anything", () =>
-  inDirectory(async (directory) => {
-    const renamed = config(directory, "--name=c");
-    await assert.rejects(bootstrap(renamed, ask()), /lists the members a, b; add this one, --name "c"/);
-    const moved = config(directory, "--initial-advertise-peer-urls=http://127.0.0.1:9");
-    await assert.rejects(bootstrap(moved, ask()), /they must be equal/);
-    const { identity } = await bootstrap(config(directory), ask());
-    writeIdentity(dataLayout(config(directory)).identity, identity);
-    assert.deepEqual(await bootstrap(moved, ask()), { identity, start: "restart" });
-    assert.deepEqual(await bootstrap(renamed, ask()), { identity, start: "restart" });
-  }));
+test("the initial cluster has this member with its URLs; on a restart it may say anything", async () => {
+  const directory = temporaryDirectory();
+  const renamed = config(directory, "--name=c");
+  await assert.rejects(bootstrap(renamed, ask()), /lists the members a, b; add this one, --name "c"/);
+  const moved = config(directory, "--initial-advertise-peer-urls=http://127.0.0.1:9");
+  await assert.rejects(bootstrap(moved, ask()), /they must be equal/);
+  const { identity } = await bootstrap(config(directory), ask());
+  writeIdentity(dataLayout(config(directory)).identity, identity);
+  assert.deepEqual(await bootstrap(moved, ask()), { identity, start: "restart" });
+  assert.deepEqual(await bootstrap(renamed, ask()), { identity, start: "restart" });
+});
 
 test("a backup is not restored for a member that its cluster knows already", () => {
   const identity = firstIdentity(config("unused"));
@@ -120,64 +111,64 @@ test("a blank majority waits for a member of another cluster, even if that falls
   assert.match(steps.at(-1) ?? "", /waits for c \(of another cluster\) of --initial-cluster$/);
 });
 
-test("a member that joins asks again if its first questions get no answer", () =>
-  inDirectory(async (directory) => {
-    const cluster = clusterWith({ clientUrls: [] });
-    const rounds = [[], [], [], [cluster]];
-    const joining = config(directory, "--initial-cluster-state=existing");
-    const { identity } = await bootstrap(joining, { ask: async () => rounds.shift() ?? [] });
-    assert.equal(identity.clusterId, cluster.clusterId);
-  }));
+test("a member that joins asks again if its first questions get no answer", async () => {
+  const directory = temporaryDirectory();
+  const cluster = clusterWith({ clientUrls: [] });
+  const rounds = [[], [], [], [cluster]];
+  const joining = config(directory, "--initial-cluster-state=existing");
+  const { identity } = await bootstrap(joining, { ask: async () => rounds.shift() ?? [] });
+  assert.equal(identity.clusterId, cluster.clusterId);
+});
 
-test("a member that joins takes its ids from the cluster", () =>
-  inDirectory(async (directory) => {
-    const joining = config(directory, "--initial-cluster-state=existing");
-    await assert.rejects(bootstrap(joining, ask()), /cannot fetch cluster info from peer urls: no answer from .*1002;/);
-    await assert.rejects(bootstrap(joining, ask(clusterWith(undefined))), /has no member with the peer URLs/);
-    await assert.rejects(
-      bootstrap(joining, ask(clusterWith({ clientUrls: ["http://127.0.0.1:1"] }))),
-      /has already been bootstrapped/,
-    );
-    const lagging = clusterWith({ clientUrls: [] });
-    const published = bootstrap(joining, ask(lagging, clusterWith({ clientUrls: ["http://127.0.0.1:1"] })));
-    await assert.rejects(published, /has already been bootstrapped/, "one that knows more is believed");
-    const remote = { clusterId: 7n, members: [{ id: 9n, name: "", peerUrls: [A], clientUrls: [], isLearner: true }] };
-    const { identity } = await bootstrap(joining, ask(remote));
-    const foundMembers = [{ id: 9n, name: "", peerUrls: [A], clientUrls: [] }];
-    assert.deepEqual(identity, {
-      clusterId: 7n,
-      memberId: 9n,
-      firstMembers: [],
-      foundMembers,
-      logCreated: false,
-      catchingUp: true,
-      removed: false,
-    });
-    writeIdentity(dataLayout(joining).identity, identity);
-    assert.deepEqual(await bootstrap(joining, ask()), { identity, start: "restart" });
-    markRemoved(dataLayout(joining).identity);
-    await assert.rejects(bootstrap(joining, ask()), /member 9 was removed from cluster 7;/);
-  }));
+test("a member that joins takes its ids from the cluster", async () => {
+  const directory = temporaryDirectory();
+  const joining = config(directory, "--initial-cluster-state=existing");
+  await assert.rejects(bootstrap(joining, ask()), /cannot fetch cluster info from peer urls: no answer from .*1002;/);
+  await assert.rejects(bootstrap(joining, ask(clusterWith(undefined))), /has no member with the peer URLs/);
+  await assert.rejects(
+    bootstrap(joining, ask(clusterWith({ clientUrls: ["http://127.0.0.1:1"] }))),
+    /has already been bootstrapped/,
+  );
+  const lagging = clusterWith({ clientUrls: [] });
+  const published = bootstrap(joining, ask(lagging, clusterWith({ clientUrls: ["http://127.0.0.1:1"] })));
+  await assert.rejects(published, /has already been bootstrapped/, "one that knows more is believed");
+  const remote = { clusterId: 7n, members: [{ id: 9n, name: "", peerUrls: [A], clientUrls: [], isLearner: true }] };
+  const { identity } = await bootstrap(joining, ask(remote));
+  const foundMembers = [{ id: 9n, name: "", peerUrls: [A], clientUrls: [] }];
+  assert.deepEqual(identity, {
+    clusterId: 7n,
+    memberId: 9n,
+    firstMembers: [],
+    foundMembers,
+    logCreated: false,
+    catchingUp: true,
+    removed: false,
+  });
+  writeIdentity(dataLayout(joining).identity, identity);
+  assert.deepEqual(await bootstrap(joining, ask()), { identity, start: "restart" });
+  markRemoved(dataLayout(joining).identity);
+  await assert.rejects(bootstrap(joining, ask()), /member 9 was removed from cluster 7;/);
+});
 
-test("a directory that is not ours is refused in one line", () =>
-  inDirectory(async (directory) => {
-    mkdirSync(path.join(directory, "etcd", "member", "snap"), { recursive: true });
-    await assert.rejects(bootstrap(config(path.join(directory, "etcd")), ask()), /contains etcd data/);
-    mkdirSync(path.join(directory, "half", "member", "wal"), { recursive: true });
-    writeFileSync(path.join(directory, "half", "member", "wal", "x"), "x");
-    await assert.rejects(
-      bootstrap(config(path.join(directory, "half")), ask()),
-      /has no identity\.json to tell which member/,
-    );
-    const files: [string, RegExp][] = [
-      ["{", /is damaged/],
-      ['{"product":"keelson member","version":1}', /is damaged/],
-      ['{"product":"keelson member","version":2}', /format version 2, but this program supports only version 1/],
-    ];
-    for (const [content, expected] of files) {
-      const file = dataLayout(config(path.join(directory, "bad"))).identity;
-      mkdirSync(path.dirname(file), { recursive: true });
-      writeFileSync(file, content);
-      await assert.rejects(bootstrap(config(path.join(directory, "bad")), ask()), expected);
-    }
-  }));
+test("a directory that is not ours is refused in one line", async () => {
+  const directory = temporaryDirectory();
+  mkdirSync(path.join(directory, "etcd", "member", "snap"), { recursive: true });
+  await assert.rejects(bootstrap(config(path.join(directory, "etcd")), ask()), /contains etcd data/);
+  mkdirSync(path.join(directory, "half", "member", "wal"), { recursive: true });
+  writeFileSync(path.join(directory, "half", "member", "wal", "x"), "x");
+  await assert.rejects(
+    bootstrap(config(path.join(directory, "half")), ask()),
+    /has no identity\.json to tell which member/,
+  );
+  const files: [string, RegExp][] = [
+    ["{", /is damaged/],
+    ['{"product":"keelson member","version":1}', /is damaged/],
+    ['{"product":"keelson member","version":2}', /format version 2, but this program supports only version 1/],
+  ];
+  for (const [content, expected] of files) {
+    const file = dataLayout(config(path.join(directory, "bad"))).identity;
+    mkdirSync(path.dirname(file), { recursive: true });
+    writeFileSync(file, content);
+    await assert.rejects(bootstrap(config(path.join(directory, "bad")), ask()), expected);
+  }
+});

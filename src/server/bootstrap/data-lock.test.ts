@@ -1,14 +1,12 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import test from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { dataLayout } from "./bootstrap.ts";
 import { lockData } from "./data-lock.ts";
 
-test("two members with data directories of their own cannot share one log", async (t) => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-data-"));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
+test("two members with data directories of their own cannot share one log", async () => {
+  const directory = temporaryDirectory();
   const walDir = path.join(directory, "wal");
   const first = await lockData(dataLayout({ dataDir: path.join(directory, "a"), walDir }));
   const second = dataLayout({ dataDir: path.join(directory, "b"), walDir });

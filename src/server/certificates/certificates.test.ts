@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { readdirSync, readFileSync, statSync } from "node:fs";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import path from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { connect, createServer } from "node:tls";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import {
   type CertifiedKey,
   createAuthority,
@@ -20,8 +20,7 @@ import {
 } from "./index.ts";
 import { loadX509 } from "./x509.ts";
 
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-certificates-"));
-after(() => rmSync(directory, { recursive: true }));
+const directory = temporaryDirectory();
 
 const authority = await createAuthority();
 const member = await issueCertificate(authority, { name: "m1", hosts: ["localhost", "127.0.0.1"] });

@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { jwtOf } from "./auth-flags.ts";
 
-test("a key for JWTs is read like every PEM file, and a refusal names the file", (t) => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-jwt-"));
-  t.after(() => rmSync(directory, { recursive: true }));
+test("a key for JWTs is read like every PEM file, and a refusal names the file", () => {
+  const directory = temporaryDirectory();
   const file = path.join(directory, "key.pem");
   const optionsFor = (name: string, content: string | Buffer) => {
     writeFileSync(file, content);

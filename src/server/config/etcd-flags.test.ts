@@ -1,9 +1,9 @@
 // A service of etcd 3.5 must start with its flags, variables and file as they are.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { isFlagName } from "./flags.ts";
 import { UNSUPPORTED_FLAGS } from "./foreign-flags.ts";
 import { type LoadedConfig, loadConfig } from "./server-config.ts";
@@ -33,14 +33,10 @@ tls-min-version trusted-ca-file unsafe-no-fsync v v2-deprecation vv wal-dir
 `;
 
 function loadFile(content: string): LoadedConfig {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-config-"));
-  try {
-    const file = path.join(directory, "etcd.conf.yml");
-    writeFileSync(file, content);
-    return loadConfig(["--config-file", file], {});
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  const directory = temporaryDirectory();
+  const file = path.join(directory, "etcd.conf.yml");
+  writeFileSync(file, content);
+  return loadConfig(["--config-file", file], {});
 }
 
 test("every flag of etcd 3.5 is known", () => {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { FLAG_NAMES, FLAGS } from "./flags.ts";
 import { UNSUPPORTED_FLAGS } from "./foreign-flags.ts";
@@ -26,14 +26,10 @@ function refusal(words: readonly string[], environment: Record<string, string> =
 }
 
 function withFile<T>(content: string | Buffer, run: (file: string) => T): T {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-config-"));
-  try {
-    const file = path.join(directory, "member.yaml");
-    writeFileSync(file, content);
-    return run(file);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  const directory = temporaryDirectory();
+  const file = path.join(directory, "member.yaml");
+  writeFileSync(file, content);
+  return run(file);
 }
 
 test("nothing said: one member on loopback, with etcd's defaults", () => {

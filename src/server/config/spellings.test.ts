@@ -1,13 +1,12 @@
 // Settings as people and templates write them: what starts, what gets a warning, and what a refusal advises.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { type LoadedConfig, loadConfig } from "./server-config.ts";
 
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-config-"));
-after(() => rmSync(directory, { recursive: true }));
+const directory = temporaryDirectory();
 
 const load = (...words: string[]): LoadedConfig => loadConfig(words, {});
 

@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { callerAt } from "./log-caller.ts";
 
-test("a log line names the source that wrote it, also from a bundle", (t) => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-log-"));
-  t.after(() => rmSync(directory, { recursive: true }));
+test("a log line names the source that wrote it, also from a bundle", () => {
+  const directory = temporaryDirectory();
   const bundle = path.join(directory, "a chunk.mjs");
   writeFileSync(
     bundle,

@@ -1,35 +1,18 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import {
-  chmodSync,
-  closeSync,
-  constants,
-  existsSync,
-  mkdtempSync,
-  openSync,
-  readFileSync,
-  readSync,
-  rmSync,
-  statSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { chmodSync, closeSync, constants, existsSync, openSync, readFileSync, readSync, statSync } from "node:fs";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import type { AccessEvent } from "../../db/api/index.ts";
 import { openLog } from "./log.ts";
 
 const FULL = "/dev/full"; // every write fails: no space left on device
 
-function temporaryDirectory(t: TestContext): string {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-log-"));
-  t.after(() => rmSync(directory, { recursive: true }));
-  return directory;
-}
-
 /** A named pipe, and a descriptor to read from it. It takes 64 KiB. */
 function makePipe(t: TestContext): { readonly file: string; readonly reader: number } {
-  const file = path.join(temporaryDirectory(t), "pipe");
+  const file = path.join(temporaryDirectory(), "pipe");
   execFileSync("mkfifo", [file]);
   const reader = openSync(file, constants.O_RDWR | constants.O_NONBLOCK);
   t.after(() => closeSync(reader));
@@ -38,8 +21,8 @@ function makePipe(t: TestContext): { readonly file: string; readonly reader: num
 
 test("an output that cannot be written does not end the member, and the others go on", {
   skip: !existsSync(FULL),
-}, async (t) => {
-  const file = path.join(temporaryDirectory(t), "new", "member.log");
+}, async () => {
+  const file = path.join(temporaryDirectory(), "new", "member.log");
   const log = openLog({ logLevel: "info", logOutputs: [FULL, file], logFormat: "json" });
   for (let line = 1; line <= 3; line++) {
     log.logger.info({ line }, "told");
@@ -49,8 +32,8 @@ test("an output that cannot be written does not end the member, and the others g
   assert.equal(readFileSync(file, "utf8").match(/"line":/g)?.length, 3);
 });
 
-test("each line has the fields of etcd's log, and names the file that wrote it", async (t) => {
-  const file = path.join(temporaryDirectory(t), "member.log");
+test("each line has the fields of etcd's log, and names the file that wrote it", async () => {
+  const file = path.join(temporaryDirectory(), "member.log");
   const log = openLog({ logLevel: "info", logOutputs: [file], logFormat: "json" });
   log.logger.info("started");
   await log.written();
@@ -59,8 +42,8 @@ test("each line has the fields of etcd's log, and names the file that wrote it",
   assert.match(line["caller"] ?? "", /^log\.test\.ts:\d+$/);
 });
 
-test("others can't read a new access log; a file that exists keeps its mode", async (t) => {
-  const file = path.join(temporaryDirectory(t), "access.log");
+test("others can't read a new access log; a file that exists keeps its mode", async () => {
+  const file = path.join(temporaryDirectory(), "access.log");
   const openAccessLog = () => openLog({ logLevel: "info", logOutputs: ["stderr"], logFormat: "json", accessLog: file });
   openAccessLog();
   assert.equal(statSync(file).mode & 0o777, 0o600);
@@ -107,8 +90,8 @@ test("a log file on a disk that hangs holds up neither the process nor its exit"
 });
 
 for (const logFormat of ["json", "console"] as const) {
-  test(`foreign text can't add a line to the ${logFormat} log, or control a terminal`, async (t) => {
-    const file = path.join(temporaryDirectory(t), "member.log");
+  test(`foreign text can't add a line to the ${logFormat} log, or control a terminal`, async () => {
+    const file = path.join(temporaryDirectory(), "member.log");
     const log = openLog({ logLevel: "info", logOutputs: [file], logFormat });
     const foreign = "x\n00:00:00.000 FATAL forged\r\u001b[31m\u009b\u2028\u202e";
     log.logger.warn({ reason: foreign, list: [foreign], [foreign]: 1 }, `refused ${foreign}`);
@@ -123,8 +106,8 @@ function accessEvent(key: string, { isWrite }: { readonly isWrite: boolean }): A
   return { call: "KV/Txn", user: "ann", client: undefined, outcome: "ok", ms: 1, request: { key }, isWrite };
 }
 
-test("a line of several megabytes is written", async (t) => {
-  const file = path.join(temporaryDirectory(t), "access.log");
+test("a line of several megabytes is written", async () => {
+  const file = path.join(temporaryDirectory(), "access.log");
   const log = openLog({ logLevel: "info", logOutputs: ["stderr"], logFormat: "json", accessLog: file });
   const key = "k".repeat(3_000_000);
   log.accessed?.(accessEvent(key, { isWrite: false }));
@@ -132,9 +115,9 @@ test("a line of several megabytes is written", async (t) => {
   assert.ok(JSON.parse(readFileSync(file, "utf8")).request.key === key);
 });
 
-test("while the access log is slow, other lines don't displace those of writes, and lost writes are reported", async (t) => {
+test("while the access log is slow, other lines don't displace those of writes, and lost writes are reported", async () => {
   const [accessLog = "", memberLog = ""] = ["access.log", "member.log"].map((name) =>
-    path.join(temporaryDirectory(t), name),
+    path.join(temporaryDirectory(), name),
   );
   const log = openLog({ logLevel: "info", logOutputs: [memberLog], logFormat: "json", accessLog });
   // Within one turn of the event loop no write to a file completes.

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import net from "node:net";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { Listeners } from "./listeners.ts";
 
 test("connections beyond what the open files allow are closed and reported, and room is given again", async () => {
@@ -46,27 +46,22 @@ test("connections wait until the member accepts them", async () => {
 });
 
 test("a Unix socket replaces one that a killed process left, but none in use, and no other file", async () => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-socket-"));
-  try {
-    const socketFile = path.join(directory, "left.sock");
-    await leaveSocket(socketFile);
-    const endpoint = { url: `unix://${socketFile}`, host: "", port: 0, socketFile };
-    const listeners = await Listeners.open([endpoint], "listen-client-urls");
-    listeners.accept((socket) => socket.write("hello"));
-    await once(net.connect(socketFile), "data");
-    const inUse =
-      /^cannot listen on unix:.* \(--listen-client-urls\): the file exists, and is no socket, or one in use/;
-    await assert.rejects(Listeners.open([endpoint], "listen-client-urls"), { message: inUse });
-    await once(net.connect(socketFile), "data");
-    listeners.close();
-    assert.equal(existsSync(socketFile), false);
+  const directory = temporaryDirectory();
+  const socketFile = path.join(directory, "left.sock");
+  await leaveSocket(socketFile);
+  const endpoint = { url: `unix://${socketFile}`, host: "", port: 0, socketFile };
+  const listeners = await Listeners.open([endpoint], "listen-client-urls");
+  listeners.accept((socket) => socket.write("hello"));
+  await once(net.connect(socketFile), "data");
+  const inUse = /^cannot listen on unix:.* \(--listen-client-urls\): the file exists, and is no socket, or one in use/;
+  await assert.rejects(Listeners.open([endpoint], "listen-client-urls"), { message: inUse });
+  await once(net.connect(socketFile), "data");
+  listeners.close();
+  assert.equal(existsSync(socketFile), false);
 
-    writeFileSync(socketFile, "precious");
-    await assert.rejects(Listeners.open([endpoint], "listen-client-urls"), { message: inUse });
-    assert.equal(existsSync(socketFile), true);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  writeFileSync(socketFile, "precious");
+  await assert.rejects(Listeners.open([endpoint], "listen-client-urls"), { message: inUse });
+  assert.equal(existsSync(socketFile), true);
 });
 
 /** As a process does that is killed while it listens. */

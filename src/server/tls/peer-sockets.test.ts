@@ -1,14 +1,12 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
 import net from "node:net";
-import { tmpdir } from "node:os";
-import path from "node:path";
 import { type TestContext, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import tls from "node:tls";
 import { pino } from "pino";
 import { TestAuthority } from "../../../test/server/authority.ts";
+import { eventually } from "../../../test/support/eventually.ts";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { ClusterSecret, TcpTransport } from "../../db/adapters/index.ts";
 import { askBy, type PeerAccess } from "../bootstrap/index.ts";
 import { loadConfig } from "../config/server-config.ts";
@@ -24,7 +22,7 @@ interface Member {
 }
 
 async function start(t: TestContext, id: string, flags: readonly string[], secret?: ClusterSecret): Promise<Member> {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-peers-"));
+  const directory = temporaryDirectory();
   const { config } = loadConfig([`--data-dir=${directory}`, ...flags], {});
   const security = await Security.open(config, pino({ enabled: false }));
   const log: string[] = [];
@@ -40,7 +38,6 @@ async function start(t: TestContext, id: string, flags: readonly string[], secre
   t.after(() => {
     transport.close();
     security.close();
-    rmSync(directory, { recursive: true });
   });
   return { transport, port: transport.addresses[0]?.port ?? 0, log, access: security.peers };
 }
@@ -49,12 +46,12 @@ async function start(t: TestContext, id: string, flags: readonly string[], secre
 async function call(t: TestContext, url: string, flags: readonly string[], secret?: ClusterSecret): Promise<string> {
   const { transport, log } = await start(t, "a", flags, secret);
   transport.setPeers(new Map([["b", [url]]]));
-  while (log.length === 0) await sleep(5);
+  await eventually("a line is logged", () => log.length > 0);
   return log.join();
 }
 
 test("an https:// port takes peers without TLS only while the cluster moves to it", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const { certFile, keyFile } = authority.issue("member");
   const flags = ["--peer-cert-file", certFile, "--peer-key-file", keyFile, "--peer-trusted-ca-file", authority.caFile];
   const [moving, moved] = [await start(t, "b", [...flags, "--peer-allow-insecure"]), await start(t, "b", flags)];
@@ -65,7 +62,7 @@ test("an https:// port takes peers without TLS only while the cluster moves to i
 });
 
 test("a member whose certificate isn't allowed learns why", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const flagsOf = (name: string): readonly string[] => {
     const { certFile, keyFile } = authority.issue(name);
     return ["--peer-cert-file", certFile, "--peer-key-file", keyFile, "--peer-trusted-ca-file", authority.caFile];
@@ -92,7 +89,7 @@ test("with self-signed certificates, the secret shows that someone is in between
     call(t, `https://${LOCALHOST}:${port}`, ["--peer-auto-tls"], secret);
   assert.match(await callAt(b.port), /^connected to peer b/);
 
-  const { cert, key } = new TestAuthority(t).issue("anyone");
+  const { cert, key } = new TestAuthority().issue("anyone");
   const between = tls.createServer({ cert, key }, (socket) => {
     const onward = tls.connect({ host: LOCALHOST, port: b.port, rejectUnauthorized: false });
     for (const end of [socket, onward]) end.on("error", () => undefined);

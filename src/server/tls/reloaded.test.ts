@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { pino } from "pino";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { RefusalLog } from "./refusal-log.ts";
 import { Reloaded } from "./reloaded.ts";
 
 test("files behind a link that is replaced, as those of a Kubernetes secret, are noticed", async (t) => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-reloaded-"));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = temporaryDirectory();
   const write = (version: string): void => {
     mkdirSync(path.join(directory, version));
     writeFileSync(path.join(directory, version, "secret"), version);

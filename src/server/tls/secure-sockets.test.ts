@@ -74,7 +74,7 @@ function serverFlags({ certFile, keyFile }: TestCertificate, authority: TestAuth
 }
 
 test("clients need a certificate from the CA, and an own version of TLS", async (t) => {
-  const [authority, other] = [new TestAuthority(t), new TestAuthority(t, "another CA")];
+  const [authority, other] = [new TestAuthority(), new TestAuthority("another CA")];
   const port = await listen(t, serverFlags(authority.issue("server"), authority));
   const { ca } = authority;
   const { cert, key } = authority.issue("alice", { san: "URI:spiffe://cluster/alice,DNS:alice.example" });
@@ -97,7 +97,7 @@ test("clients need a certificate from the CA, and an own version of TLS", async 
 });
 
 test("only the versions from --tls-min-version to --tls-max-version are spoken", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const flags = serverFlags(authority.issue("server"), authority);
   const { cert, key } = authority.issue("alice");
   const accepts = async (limit: string): Promise<readonly boolean[]> => {
@@ -119,7 +119,7 @@ function clientHello(t: TestContext): Promise<Buffer> {
 }
 
 test("a handshake that is damaged or cut off ends its connection, is counted once, and keeps no client out", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const port = await listen(t, serverFlags(authority.issue("server"), authority));
   const hello = await clientHello(t);
   const position = fc.nat({ max: hello.length - 1 });
@@ -146,7 +146,7 @@ test("a handshake that is damaged or cut off ends its connection, is counted onc
 });
 
 test("a damaged record after the handshake closes its connection", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const port = await listen(t, serverFlags(authority.issue("server"), authority));
   const plain = net.connect(port.port, LOCALHOST).on("error", () => undefined);
   t.after(() => plain.destroy());
@@ -164,19 +164,19 @@ test("a damaged record after the handshake closes its connection", async (t) => 
 });
 
 test("an intermediate authority is trusted without its root, and what is no authority vouches for no one: both as in etcd", async (t) => {
-  const root = new TestAuthority(t);
+  const root = new TestAuthority();
   const accepts = async (authority: TestAuthority, client: TestCertificate): Promise<boolean> => {
     const port = await listen(t, serverFlags(root.issue("server"), authority));
     return await isGreeted(t, port, { rejectUnauthorized: false, cert: client.cert, key: client.key });
   };
-  const [intermediate, impostor] = [root.intermediate(t), root.intermediate(t, "CA:false")];
+  const [intermediate, impostor] = [root.intermediate(), root.intermediate("CA:false")];
   assert.equal(await accepts(intermediate, intermediate.issue("alice")), true);
   assert.equal(await accepts(intermediate, root.issue("alice")), false);
   assert.equal(await accepts(impostor, impostor.issue("alice")), false);
 });
 
 test("a certificate that is revoked while it is in use loses its connections", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const flags = serverFlags(authority.issue("server"), authority);
   const [alice, bob] = [authority.issue("alice"), authority.issue("bob")];
   const port = await listen(t, flags);
@@ -196,7 +196,7 @@ test("a certificate that is revoked while it is in use loses its connections", a
 });
 
 test("only certificates with an allowed name are accepted", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const flags = serverFlags(authority.issue("server"), authority);
   const [alice, bob] = [authority.issue("alice", { san: "DNS:a.example.com" }), authority.issue("bob", { san: "" })];
   const accepts = async (flag: string): Promise<readonly boolean[]> => {
@@ -213,7 +213,7 @@ test("only certificates with an allowed name are accepted", async (t) => {
 });
 
 test("a caller whose certificate names other addresses is refused, if that is checked", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const flags = serverFlags(authority.issue("server"), authority);
   const [here, elsewhere] = [authority.issue("here"), authority.issue("elsewhere", { san: "IP:192.0.2.1" })];
   const strict = await listen(t, flags, { checksCallerAddress: true });
@@ -228,7 +228,7 @@ test("a caller whose certificate names other addresses is refused, if that is ch
 });
 
 test("a client that doesn't finish its handshake is closed in time", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const port = await listen(t, serverFlags(authority.issue("server"), authority), { stepMsMax: 300 });
   const silent = net.connect(port.port, LOCALHOST).resume();
   const slow = net.connect(port.port, LOCALHOST).resume();
@@ -241,7 +241,7 @@ test("a client that doesn't finish its handshake is closed in time", async (t) =
 });
 
 test("a call goes only to a server with the right name and a certificate from the CA", async (t) => {
-  const [authority, other] = [new TestAuthority(t), new TestAuthority(t, "another CA")];
+  const [authority, other] = [new TestAuthority(), new TestAuthority("another CA")];
   const call = async (server: TestCertificate, flags: readonly string[] = []): Promise<string> => {
     const port = await listen(t, serverFlags(server, authority));
     const { certFile, keyFile } = authority.issue("caller");

@@ -58,7 +58,7 @@ async function start(t: TestContext, log: Logger, flags: readonly string[]) {
 }
 
 test("GHSA-3wh4-j44w-pg92: every listener refuses a revoked certificate", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const { certFile, keyFile } = authority.issue("server");
   const [good, revoked] = [authority.issue("good"), authority.issue("revoked")];
   const { ports } = await start(t, recordingLog().log, [
@@ -73,7 +73,7 @@ test("GHSA-3wh4-j44w-pg92: every listener refuses a revoked certificate", async 
 });
 
 test("changed files are used without a restart; a broken one changes nothing, and is told once", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const { certFile, keyFile } = authority.issue("server");
   const client = authority.issue("client");
   const { log, lines } = recordingLog();
@@ -100,7 +100,7 @@ test("changed files are used without a restart; a broken one changes nothing, an
 });
 
 test("a certificate that expires soon is a warning", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const { certFile, keyFile } = authority.issue("server", { days: 20 });
   const { log, lines } = recordingLog();
   const { security } = await start(t, log, ["--cert-file", certFile, "--key-file", keyFile]);
@@ -110,7 +110,7 @@ test("a certificate that expires soon is a warning", async (t) => {
 });
 
 test("certificates that are set for what they can't do are warnings", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const [server, client] = ["serverAuth", "clientAuth"].map((usage) =>
     authority.issue(usage, { san: `IP:127.0.0.1\nextendedKeyUsage=${usage}` }),
   );
@@ -144,7 +144,7 @@ test("an https:// URL needs a certificate, and the files must be usable", async 
 });
 
 test("a Unix socket can have TLS, too", async (t) => {
-  const authority = new TestAuthority(t);
+  const authority = new TestAuthority();
   const { certFile, keyFile } = authority.issue("server");
   const file = authority.file("member.sock");
   const { config } = loadConfig(

@@ -1,15 +1,13 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
-import path from "node:path";
+import { readFileSync, statSync } from "node:fs";
 import { test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { loadConfig } from "../config/server-config.ts";
 import { withSelfSigned } from "./self-signed.ts";
 
-test("--auto-tls creates a certificate for this member's addresses, and keeps it while it is valid", async (t) => {
-  const dataDir = mkdtempSync(path.join(tmpdir(), "keelson-self-signed-"));
-  t.after(() => rmSync(dataDir, { recursive: true }));
+test("--auto-tls creates a certificate for this member's addresses, and keeps it while it is valid", async () => {
+  const dataDir = temporaryDirectory();
   const certificateOf = async (...flags: string[]): Promise<X509Certificate | undefined> => {
     const words = [`--data-dir=${dataDir}`, "--listen-client-urls=https://10.0.0.1:2379", ...flags];
     const { config } = loadConfig([...words, "--advertise-client-urls=https://db.example:2379"], {});

@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { readSiteFile } from "./site-files.ts";
 
-test("a file that is not built yet is absent; one that can't be read says why", async (t) => {
-  const site = mkdtempSync(path.join(tmpdir(), "keelson-site-files-"));
-  t.after(() => rmSync(site, { recursive: true }));
+test("a file that is not built yet is absent; one that can't be read says why", async () => {
+  const site = temporaryDirectory();
   writeFileSync(path.join(site, "style.css"), "body {}");
   mkdirSync(path.join(site, "trace.html"));
   const style = await readSiteFile("style.css", site);

@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { type Case, type CaseResult, runCases, temporaryDirectory } from "../runs.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { type Case, type CaseResult, runCases } from "../runs.ts";
 
 const hasPython = spawnSync("python3", ["--version"]).status === 0;
 

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { decodeProposal } from "../../../src/db/replica/commands/command-codec.ts";
 import { Cluster as ClusterService, Maintenance } from "../../../src/protocol/etcd/proto/index.ts";
 import { dataLayout, readIdentity } from "../../../src/server/bootstrap/index.ts";
@@ -12,8 +11,9 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import type { PeerProxies } from "../../support/cluster/peer-proxies.ts";
 import { freePorts } from "../../support/cluster/ports.ts";
+import { eventually } from "../../support/eventually.ts";
 import { callWith } from "../../support/wire/certificates.ts";
-import { Admin, TIMEOUT_MS } from "./admin.ts";
+import { Admin } from "./admin.ts";
 import { BCRYPT_COST, type History, type Targets, UNPERMITTED_USER, writeHistory } from "./history.ts";
 import { deliverAll, peerFilter, type Rule } from "./peer-filter.ts";
 import { Secrets, Stage } from "./secrets.ts";
@@ -90,7 +90,10 @@ export class GuardedCluster {
       await this.add(member, { isLearner: false });
       await join(member);
       await member.ready();
-      await until(`${member.name} has a vote`, async () => (await this.admin.clusterState()).learners.length === 0);
+      await eventually(
+        `${member.name} has a vote`,
+        async () => (await this.admin.clusterState()).learners.length === 0,
+      );
     }
   }
 
@@ -147,7 +150,7 @@ export class GuardedCluster {
   /** Waits until `member` has applied exactly the entries up to the end of `stage`. */
   async reaches(member: MemberProcess, stage: Stage): Promise<void> {
     const lastIndex = this.lastIndexes.get(stage) ?? Number.NaN;
-    await until(`${member.name} has applied entry ${lastIndex}`, async () => {
+    await eventually(`${member.name} has applied entry ${lastIndex}`, async () => {
       const { applied } = await raftStatus(member);
       return stage === Stage.afterRevocation ? applied >= lastIndex : applied === lastIndex;
     });
@@ -210,8 +213,8 @@ export class GuardedCluster {
 }
 
 /** Starts a member that was added. It exits if the others take 2 s to answer, which a busy machine can cause: then it is started again. */
-export function join(member: MemberProcess): Promise<void> {
-  return until(`${member.name} has joined`, async () => {
+export async function join(member: MemberProcess): Promise<void> {
+  await eventually(`${member.name} has joined`, async () => {
     if (!member.isRunning) member.start();
     return (await fetch(`${member.clientUrl}/version`)).ok;
   });
@@ -252,19 +255,4 @@ interface RaftStatus {
 export async function raftStatus({ clientUrl }: MemberProcess): Promise<RaftStatus> {
   const vars = await (await fetch(`${clientUrl}/debug/vars`)).json();
   return (vars as { "raft.status": RaftStatus })["raft.status"];
-}
-
-/** Polls until `holds`. A rejection counts as false: a member that starts refuses connections. */
-export async function until(condition: string, holds: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + TIMEOUT_MS;
-  let cause: unknown;
-  while (performance.now() < deadline) {
-    try {
-      if (await holds()) return;
-    } catch (error) {
-      cause = error;
-    }
-    await delay(10);
-  }
-  throw new Error(`timed out waiting until ${condition}`, { cause });
 }

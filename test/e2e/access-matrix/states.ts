@@ -4,6 +4,7 @@ import { once } from "node:events";
 import net from "node:net";
 import { runKeelson } from "../../server/run-serve.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { eventually } from "../../support/eventually.ts";
 import type { ClusterState } from "./admin.ts";
 import { type Caller, formerRoot } from "./callers.ts";
 import {
@@ -15,7 +16,6 @@ import {
   raftStatus,
   secureUrl,
   type TokenKind,
-  until,
 } from "./guarded-cluster.ts";
 import { commitsUpTo, entriesUpTo } from "./peer-filter.ts";
 import { Stage } from "./secrets.ts";
@@ -80,7 +80,7 @@ async function starting(cluster: GuardedCluster): Promise<Subject> {
   await member.kill();
   cluster.filter(member, () => undefined);
   member.start();
-  await until("the client port is open", () => isListening(member));
+  await eventually("the client port is open", () => isListening(member));
   return { member, prove: () => hasNoLeader(member), release: () => catchUp(cluster, member) };
 }
 
@@ -141,7 +141,7 @@ async function cutOff(cluster: GuardedCluster): Promise<Subject> {
   await cluster.write();
   await cluster.reaches(member, Stage.afterRevocation);
   cluster.links.partition([[0, 1], [2]]);
-  await until("it has lost its leader", async () => (await raftStatus(member)).lead === "0");
+  await eventually("it has lost its leader", async () => (await raftStatus(member)).lead === "0");
   return { member, prove: () => hasNoLeader(member) };
 }
 
@@ -194,7 +194,7 @@ async function stopping(cluster: GuardedCluster): Promise<Subject> {
 /** Waits until `member` has a leader, and has applied the history up to the end of `stage` and no further. */
 async function follows(cluster: GuardedCluster, member: MemberProcess, stage: Stage): Promise<void> {
   await cluster.reaches(member, stage);
-  await until("it knows the leader", async () => (await raftStatus(member)).lead !== "0");
+  await eventually("it knows the leader", async () => (await raftStatus(member)).lead !== "0");
 }
 
 async function hasNoLeader(member: MemberProcess): Promise<void> {

@@ -45,11 +45,11 @@ const LEGACY_WARNING = "accepted a peer's certificate that etcd would refuse";
 
 export async function runCampaign({ seeds, onFailure }: CampaignOptions): Promise<CampaignResult> {
   if (existsSync(ETCD_35)) process.env["PATH"] = [ETCD_35, process.env["PATH"]].join(path.delimiter);
-  using previous = checkOut("915ba75");
+  const previous = checkOut("915ba75");
   const counts = new Map<string, number>();
   const failures: string[] = [];
   for (const seed of seeds) {
-    for (const { kind, failure } of await compareSeed(seed, previous.directory)) {
+    for (const { kind, failure } of await compareSeed(seed, previous)) {
       counts.set(kind, (counts.get(kind) ?? 0) + 1);
       if (failure === undefined) continue;
       const report = `seed ${seed}: ${failure}\n  replay: node test/etcd/certificates.ts --seeds ${seed}`;
@@ -76,10 +76,10 @@ async function compareSeed(seed: number, previous: string): Promise<readonly Com
     const comparisons = compareAll(pki, runs);
     const offers = [...new Set(comparisons.flatMap(({ offer, failure }) => (failure === undefined ? [] : [offer])))];
     if (offers.length === 0 || runs.length === RUNS_MAX) return comparisons;
-    using mended = checkOutMended();
+    const mended = checkOutMended();
     const [again, mendedPrevious] = await Promise.all([
       runAll({ ...pki, offers }, previous),
-      offerTo({ product: "keelson", checkout: mended.directory }, { ...pki, offers }),
+      offerTo({ product: "keelson", checkout: mended }, { ...pki, offers }),
     ]);
     runs.push({ ...again, mendedPrevious });
   }

@@ -17,10 +17,10 @@ const REPAIRS = [
   ],
 ] as const;
 
-export function checkOutMended(): ReturnType<typeof checkOut> {
+export function checkOutMended(): string {
   const checkout = checkOut("915ba75");
   for (const [name, fault, repair] of REPAIRS) {
-    const file = path.join(checkout.directory, "src/server/tls", name);
+    const file = path.join(checkout, "src/server/tls", name);
     const source = readFileSync(file, "utf8");
     assert.ok(source.includes(fault), fault);
     writeFileSync(file, source.replace(fault, repair));

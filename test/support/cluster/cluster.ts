@@ -1,8 +1,8 @@
 // A cluster of member processes of etcd or ours, on 127.0.0.1 or on hosts of their own, in a directory of its own that is removed at the end.
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { temporaryDirectory } from "../temporary-directory.ts";
 import { callWith } from "../wire/certificates.ts";
 import { Channel } from "../wire/channel.ts";
 import { callRpc } from "../wire/rpcs.ts";
@@ -79,7 +79,7 @@ export class Cluster {
   /** Lays a cluster out without starting it. */
   static async create(options: ClusterOptions): Promise<Cluster> {
     const { product, hosts, size = 1, flags = [], proxied = false, secure = false, directory } = options;
-    const place = directory ?? mkdtempSync(path.join(tmpdir(), `keelson-${product}-`));
+    const place = directory ?? temporaryDirectory(`keelson-${product}-`);
     mkdirSync(place, { recursive: true });
     const pids = (): readonly (number | undefined)[] => members.map(({ pid }) => pid);
     const { seats, links } =

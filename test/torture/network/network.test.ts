@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Network } from "../../support/cluster/machines.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { torture } from "../run.ts";
 import { summary } from "../summary.ts";
 import { FAMILIES } from "./catalogue.ts";
@@ -36,9 +36,9 @@ describe("members on hosts of their own", { skip: whyNoHosts() ?? false, concurr
   });
 
   test("kill -9 of a run leaves no process and no file", async (t) => {
-    using directory = mkdtempDisposableSync(path.join(tmpdir(), "keelson-killed-"));
+    const directory = temporaryDirectory();
     const run = spawn(process.execPath, [TORTURE, "--network-faults", "9", "--size", "2", "--verbose"], {
-      env: { ...process.env, TMPDIR: directory.path },
+      env: { ...process.env, TMPDIR: directory },
     });
     t.after(() => run.kill("SIGKILL"));
     let output = "";
@@ -52,13 +52,13 @@ describe("members on hosts of their own", { skip: whyNoHosts() ?? false, concurr
     await once(run, "exit");
     // A zombie has no command line.
     while (started.some((pid) => procFile(pid, "cmdline") !== "")) await delay(50, undefined, { signal: t.signal });
-    assert.deepEqual(readdirSync(directory.path), []);
+    assert.deepEqual(readdirSync(directory), []);
   });
 
   test("--network-faults is refused with the reason where nft fails", () => {
-    using directory = mkdtempDisposableSync(path.join(tmpdir(), "keelson-nft-"));
-    writeFileSync(path.join(directory.path, "nft"), "#!/bin/sh\necho 'nft: unsupported' >&2; exit 1", { mode: 0o755 });
-    const env = { ...process.env, PATH: `${directory.path}:${process.env["PATH"]}` };
+    const directory = temporaryDirectory();
+    writeFileSync(path.join(directory, "nft"), "#!/bin/sh\necho 'nft: unsupported' >&2; exit 1", { mode: 0o755 });
+    const env = { ...process.env, PATH: `${directory}:${process.env["PATH"]}` };
     const { status, stderr } = spawnSync(process.execPath, [TORTURE, "--network-faults", "1"], {
       env,
       encoding: "utf8",

@@ -2,18 +2,16 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { registerHistory } from "../../../../bench/checker-histories.ts";
+import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../../../bin/keelson", import.meta.url));
-const FOLDER = mkdtempSync(join(tmpdir(), "keelson-check-"));
-
-after(() => rmSync(FOLDER, { recursive: true }));
+const FOLDER = temporaryDirectory();
 
 function file(name: string, content: string | Uint8Array): string {
   const path = join(FOLDER, name);

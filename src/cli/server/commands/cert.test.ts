@@ -2,17 +2,16 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { issueCa, issueLeaf } from "../../../../test/pki/issuer.ts";
 import { PEM_STYLES } from "../../../../test/pki/pem-styles.ts";
+import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../../../bin/keelson", import.meta.url));
-const directory = mkdtempSync(path.join(tmpdir(), "keelson-cert-"));
-after(() => rmSync(directory, { recursive: true }));
+const directory = temporaryDirectory();
 
 interface Outcome {
   readonly status: number | null;

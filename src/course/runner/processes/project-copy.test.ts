@@ -3,23 +3,17 @@ import {
   appendFileSync,
   lstatSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  realpathSync,
-  rmSync,
   truncateSync,
   utimesSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
 import path from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
+import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { ProjectCopy } from "./project-copy.ts";
 import { claimDirectory, noteLeftovers, releaseDirectory } from "./run-directory.ts";
-
-const root = realpathSync(mkdtempSync(path.join(tmpdir(), "keelson-copy-")));
-after(() => rmSync(root, { recursive: true }));
 
 test("replicas write into the copy, and only what they wrote remains of it", async () => {
   const { project, directory, copy } = projectWith(["kv.py", "lib/a.py", "data/log.json"]);
@@ -66,7 +60,7 @@ test("the next run in a directory finds no file of earlier replicas, and the use
 });
 
 function projectWith(files: readonly string[]) {
-  const project = mkdtempSync(path.join(root, "project-"));
+  const project = temporaryDirectory();
   for (const name of files) {
     mkdirSync(path.dirname(path.join(project, name)), { recursive: true });
     writeFileSync(path.join(project, name), name);

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, test } from "node:test";
+import { test } from "node:test";
+import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { resolveReplica } from "./replica-command.ts";
 
-const root = realpathSync(mkdtempSync(path.join(tmpdir(), "keelson-command-")));
+const root = temporaryDirectory();
 const project = path.join(root, "my project");
 const BOM = "\ufeff";
 
@@ -24,7 +24,6 @@ for (const [name, content] of Object.entries(FILES)) {
 }
 process.chdir(project);
 process.env["PATH"] = path.join(root, "bin");
-after(() => rmSync(root, { recursive: true }));
 
 // "@" stands for the project's path.
 for (const [text, args, copy] of [

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import { RunRecorder } from "./run-recorder.ts";
 
@@ -42,7 +42,7 @@ test("what a replica prints during the probes is not in the trace", () => {
 
 /** The events of the trace file, which must be the ones that the diagnosis got. */
 function record(play: (recorder: RunRecorder) => void): TraceEvent[] {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-recorder-"));
+  const directory = temporaryDirectory();
   const traced: TraceEvent[] = [];
   const recorder = new RunRecorder({
     ...{ directory, traceFile: undefined, roleOf: () => "follower", tell: () => {} },
@@ -55,7 +55,6 @@ function record(play: (recorder: RunRecorder) => void): TraceEvent[] {
   play(recorder);
   recorder.close({ type: "verdict", at: 2000.000_4, passed: true, failed: [] });
   const lines = readFileSync(path.join(directory, "trace.jsonl"), "utf8").trimEnd().split("\n");
-  rmSync(directory, { recursive: true });
   assert.deepEqual(
     lines.slice(0, -1).map((line) => JSON.parse(line)),
     traced,

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import test, { type TestContext } from "node:test";
+import test from "node:test";
+import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { CorruptionError, IncompatibleError } from "../../wal/index.ts";
 import { EngineDirectory } from "./engine-directory.ts";
 
@@ -10,14 +10,8 @@ const identity = { clusterId: 0xcdf818194e3a8c32n, memberId: 0x8e9e05c52164694dn
 const onFailure = (error: Error): void => assert.fail(error);
 const row = { table: "key", key: Buffer.from("k"), value: Buffer.from("v") } as const;
 
-function temporaryDirectory(t: TestContext): string {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-engines-"));
-  t.after(() => rmSync(directory, { recursive: true, force: true }));
-  return path.join(directory, "engines");
-}
-
-test("engines are opened by name, listed, and found again with what they hold", async (t) => {
-  const directory = temporaryDirectory(t);
+test("engines are opened by name, listed, and found again with what they hold", async () => {
+  const directory = path.join(temporaryDirectory(), "engines");
   const engines = new EngineDirectory(directory, { identity, onFailure });
   assert.deepEqual(engines.list(), []);
   engines.open("first").commit([row]);
@@ -30,8 +24,8 @@ test("engines are opened by name, listed, and found again with what they hold", 
   await again.close();
 });
 
-test("a view of a removed engine stays readable, and its name is free for an empty one", async (t) => {
-  const directory = temporaryDirectory(t);
+test("a view of a removed engine stays readable, and its name is free for an empty one", async () => {
+  const directory = path.join(temporaryDirectory(), "engines");
   const engines = new EngineDirectory(directory, { identity, onFailure });
   const engine = engines.open("a");
   engine.commit([row]);
@@ -47,8 +41,8 @@ test("a view of a removed engine stays readable, and its name is free for an emp
   assert.deepEqual(readdirSync(directory).sort(), ["a", "version"]);
 });
 
-test("defragmenting ends when the engine is removed meanwhile", { timeout: 10_000 }, async (t) => {
-  const engines = new EngineDirectory(temporaryDirectory(t), { identity, onFailure });
+test("defragmenting ends when the engine is removed meanwhile", { timeout: 10_000 }, async () => {
+  const engines = new EngineDirectory(path.join(temporaryDirectory(), "engines"), { identity, onFailure });
   const engine = engines.open("a");
   for (let commit = 0; commit < 2; commit++) engine.commit([row]);
   const defragmented = engines.defragment();
@@ -57,8 +51,8 @@ test("defragmenting ends when the engine is removed meanwhile", { timeout: 10_00
   await engines.close();
 });
 
-test("what a crash left of a removed engine is no engine, and goes", async (t) => {
-  const directory = temporaryDirectory(t);
+test("what a crash left of a removed engine is no engine, and goes", async () => {
+  const directory = path.join(temporaryDirectory(), "engines");
   await new EngineDirectory(directory, { identity, onFailure }).close();
   mkdirSync(path.join(directory, "a.removed"));
   writeFileSync(path.join(directory, "a.removed", "1.mdb"), "half");
@@ -66,8 +60,8 @@ test("what a crash left of a removed engine is no engine, and goes", async (t) =
   assert.deepEqual(readdirSync(directory), ["version"]);
 });
 
-test("a directory of version 1 is read, and becomes one of version 2, which a program of version 1 refuses", async (t) => {
-  const directory = temporaryDirectory(t);
+test("a directory of version 1 is read, and becomes one of version 2, which a program of version 1 refuses", async () => {
+  const directory = path.join(temporaryDirectory(), "engines");
   await new EngineDirectory(directory, { identity, onFailure }).close();
   const version = path.join(directory, "version");
   const text = readFileSync(version, "utf8");
@@ -76,8 +70,8 @@ test("a directory of version 1 is read, and becomes one of version 2, which a pr
   assert.equal(readFileSync(version, "utf8"), text);
 });
 
-test("a foreign, newer or damaged directory is refused with one line, and nothing is written", async (t) => {
-  const directory = temporaryDirectory(t);
+test("a foreign, newer or damaged directory is refused with one line, and nothing is written", async () => {
+  const directory = path.join(temporaryDirectory(), "engines");
   await new EngineDirectory(directory, { identity, onFailure }).close();
   const version = path.join(directory, "version");
   const text = readFileSync(version, "utf8");

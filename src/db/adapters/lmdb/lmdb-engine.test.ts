@@ -1,22 +1,21 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { describeEngine } from "../../../../test/mvcc/engine-conformance.ts";
+import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { Prng } from "../../../base/index.ts";
 import { type Engine, MemoryEngine, SnapshotLoader, Store, type Write } from "../../mvcc/index.ts";
 import { LmdbEngine } from "./lmdb-engine.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
 const opened: LmdbEngine[] = [];
-const scratch = mkdtempSync(path.join(tmpdir(), "keelson-lmdb-"));
+const scratch = temporaryDirectory();
 let directories = 0;
 
 after(async () => {
   for (const engine of opened) await engine.close();
-  rmSync(scratch, { recursive: true, force: true });
 });
 
 function openEngine(directory = path.join(scratch, String(directories++)), viewMsMax?: number): LmdbEngine {

@@ -11,8 +11,8 @@ import {
   NOWHERE,
   proxyTo,
   start,
-  until,
 } from "../../../../test/adapters/transports.ts";
+import { eventually } from "../../../../test/support/eventually.ts";
 import { Prng } from "../../../base/index.ts";
 import { NEWEST_VERSION } from "../../replica/index.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
@@ -28,10 +28,10 @@ test("a peer of version 3 that can't be called gets entries over its only connec
   const reader = new PeerFrameReader();
   const bodies: Uint8Array[] = [];
   callAs(t, a, 3).on("data", (bytes) => bodies.push(...reader.push(bytes)));
-  await until("it is accepted", () => bodies.length === 1);
+  await eventually("it is accepted", () => bodies.length === 1);
   const entry = heartbeat("a", "b", 1, 100);
   a.transport.send([entry]);
-  await until("the entry arrives", () => bodies.length === 2);
+  await eventually("the entry arrives", () => bodies.length === 2);
   assert.deepEqual(Buffer.from(bodies[1] ?? []), bodyOf(frameOf((writer) => encodeMessage(writer, entry))));
 });
 
@@ -39,7 +39,7 @@ test("a silent caller is disconnected, also while messages are sent on its conne
   const a = await start(t, "a", { clusterId: 1n, pingIntervalMs: 10 });
   a.transport.setPeers(new Map([["b", [NOWHERE]]]));
   const socket = callAs(t, a, NEWEST_VERSION).resume();
-  await until("it is disconnected", () => {
+  await eventually("it is disconnected", () => {
     a.transport.send([{ type: "TimeoutNow", from: "a", to: "b", term: 1 }]);
     return socket.destroyed;
   });
@@ -53,7 +53,7 @@ test("a caller that pings without reading is disconnected", async (t) => {
     writer.uint8(PING);
     writer.float64(0);
   });
-  await until("it is disconnected", () => {
+  await eventually("it is disconnected", () => {
     socket.write(Buffer.concat(Array(10_000).fill(ping)));
     return a.log.length > 0;
   });
@@ -67,7 +67,7 @@ test("callers that do not say who they are keep no member out", async (t) => {
   t.after(() => {
     for (const socket of silent) socket.destroy();
   });
-  await until("all have connected, or were sent away", () => silent.every(({ connecting }) => !connecting));
+  await eventually("all have connected, or were sent away", () => silent.every(({ connecting }) => !connecting));
   b.transport.setPeers(new Map([["a", [a.url]]]));
   await connected(b, "a");
   assert.ok(
@@ -100,7 +100,7 @@ test(`hostile bytes close their connection and nothing else (KEELSON_SEED=${seed
   for (const message of a.received) assert.equal(message.type, "AppendEntries", "only what was recorded can arrive");
   const before = a.received.length;
   await connected(b, "a");
-  await until("a true message arrives", () => {
+  await eventually("a true message arrives", () => {
     b.transport.send([heartbeat("b", "a", 1)]);
     return a.received.length > before;
   });
@@ -173,7 +173,7 @@ async function recordCall(t: TestContext, to: string): Promise<Buffer> {
   caller.transport.setPeers(new Map([[to, [recorder]]]));
   await connected(caller, to);
   caller.transport.send([heartbeat("b", to, 1, 500)]);
-  await until("the message was recorded", () => real.received.length === 1);
+  await eventually("the message was recorded", () => real.received.length === 1);
   return calls.map((said) => Buffer.concat(said)).reduce((one, other) => (one.length > other.length ? one : other));
 }
 

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import type net from "node:net";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { bothLanes, connected, heartbeat, narrowLinkTo, start, until } from "../../../../test/adapters/transports.ts";
+import { bothLanes, connected, heartbeat, narrowLinkTo, start } from "../../../../test/adapters/transports.ts";
+import { eventually } from "../../../../test/support/eventually.ts";
 import { type PeerSockets, TCP_SOCKETS } from "./sockets.ts";
 
 test("a peer that has ended is noticed", async (t) => {
@@ -19,7 +20,7 @@ test("a peer that has ended is noticed", async (t) => {
   await connected(b, "a");
   assert.deepEqual(died, []);
   b.transport.close();
-  await until("the end of b is noticed", () => died.length > 0);
+  await eventually("the end of b is noticed", () => died.length > 0);
   assert.deepEqual(died, ["b"]);
 });
 
@@ -46,7 +47,7 @@ test("a network that resets all connections again and again is no death; a peer 
   const areConnectedSince = (time: number): boolean =>
     accepted.length >= 4 && [a.transport.activeSince("b"), b.transport.activeSince("a")].every((at = 0) => at > time);
   for (let [flaps, resetAt] = [0, 0]; ; flaps++) {
-    await until("both are connected again", () => areConnectedSince(resetAt));
+    await eventually("both are connected again", () => areConnectedSince(resetAt));
     if (flaps === 8) break;
     resetAt = performance.now();
     for (const socket of accepted.splice(0)) if (!socket.destroyed) socket.resetAndDestroy();
@@ -54,9 +55,9 @@ test("a network that resets all connections again and again is no death; a peer 
   assert.deepEqual(dead, []);
   // An answer of b shows that a's own connection is accepted, not only the one that b made.
   answering.length = 0;
-  await until("b answers a ping", () => answering.includes("b"));
+  await eventually("b answers a ping", () => answering.includes("b"));
   b.transport.close();
-  await until("the death is noticed", () => dead.length > 0);
+  await eventually("the death is noticed", () => dead.length > 0);
   assert.deepEqual(dead, ["b"]);
 });
 
@@ -68,9 +69,9 @@ test("entries of a peer that has died are discarded: they would make it look ali
   b.transport.setPeers(new Map([["a", [a.url]]]));
   await connected(b, "a");
   a.transport.send(Array.from({ length: 200 }, (_, round) => heartbeat("a", "b", round, 60_000)));
-  await until("entries are arriving", () => b.received.length > 0);
+  await eventually("entries are arriving", () => b.received.length > 0);
   a.transport.close();
-  await until("the death is noticed", () => died.length > 0);
+  await eventually("the death is noticed", () => died.length > 0);
   const before = b.received.length;
   await sleep(20);
   assert.equal(b.received.length, before);

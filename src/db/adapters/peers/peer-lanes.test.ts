@@ -10,9 +10,9 @@ import {
   narrowLinkTo,
   proxyTo,
   start,
-  until,
   VOTE,
 } from "../../../../test/adapters/transports.ts";
+import { eventually } from "../../../../test/support/eventually.ts";
 import { LANES } from "./hello.ts";
 
 for (const isCallable of [true, false]) {
@@ -28,7 +28,7 @@ for (const isCallable of [true, false]) {
     a.transport.send([...bulk, { type: "ProposalsForwarded", ...forwarded }]);
     a.transport.send([{ ...heartbeat("a", "b", 3), mayOvertake: true }, VOTE]);
     const hangUps = () => [...a.log, ...b.log].filter((line) => /^(lost|closed) the connection/.test(line));
-    await until("everything arrives", () => b.received.length === 6 || hangUps().length > 0);
+    await eventually("everything arrives", () => b.received.length === 6 || hangUps().length > 0);
     assert.deepEqual(hangUps(), []);
     assert.deepEqual(
       b.received.map((message) => (message.type === "AppendEntries" ? message.round : message.type)),
@@ -45,7 +45,7 @@ test("entries that began on the peer's connection stay in order when the peer ca
   a.transport.send([heartbeat("a", "b", 0, 4_000_000)]);
   a.transport.setPeers(new Map([["b", [b.url]]]));
   let last = 0;
-  await until("the entry arrives", () => {
+  await eventually("the entry arrives", () => {
     a.transport.send([heartbeat("a", "b", ++last)]);
     return b.received.length > 0;
   });
@@ -56,11 +56,13 @@ test("a member that can call its peers, but cannot be called, gets everything ov
   const [a, hidden] = [await start(t, "a"), await start(t, "b")];
   a.transport.setPeers(new Map([["b", [`http://${LOCALHOST}:1`]]]));
   hidden.transport.setPeers(new Map([["a", [a.url]]]));
-  await until("both can send", () => [a, hidden].every((member, at) => member.transport.activeSince("ba"[at] ?? "")));
+  await eventually("both can send", () =>
+    [a, hidden].every((member, at) => member.transport.activeSince("ba"[at] ?? "")),
+  );
   await bothLanes(a, hidden);
   a.transport.send([heartbeat("a", "b", 1, 100_000), chunk("a", "b", 1)]);
   hidden.transport.send([heartbeat("b", "a", 2)]);
-  await until("both hear each other", () => hidden.received.length === 2 && a.received.length === 1);
+  await eventually("both hear each other", () => hidden.received.length === 2 && a.received.length === 1);
   assert.deepEqual(
     hidden.received.map(({ type, from, to }) => [type, from, to]),
     [
@@ -69,7 +71,7 @@ test("a member that can call its peers, but cannot be called, gets everything ov
     ],
   );
   hidden.transport.close();
-  await until("the loss is noticed", () => a.transport.activeSince("b") === undefined);
+  await eventually("the loss is noticed", () => a.transport.activeSince("b") === undefined);
 });
 
 test("the round trip is measured; a peer that falls silent is given up", async (t) => {
@@ -77,14 +79,14 @@ test("the round trip is measured; a peer that falls silent is given up", async (
   const a = await start(t, "a", { pingIntervalMs: 20, onRoundTrip: (_, seconds) => trips.push(seconds) });
   const b = await start(t, "b");
   a.transport.setPeers(new Map([["b", [b.url]]]));
-  await until("three round trips", () => trips.length >= 3);
+  await eventually("three round trips", () => trips.length >= 3);
   assert.ok(trips.every((seconds) => seconds >= 0 && seconds < 60));
   // Greets as b does and then is silent, like a member that is stopped, or behind a cut wire.
   const silent = await proxyTo(t, b, (caller) => (bytes, { to }) => {
     if (to !== caller || caller.bytesWritten === 0) to.write(bytes);
   });
   a.transport.setPeers(new Map([["b", [silent]]]));
-  await until("the silence is noticed", () => a.log.some((line) => line.includes("it stopped answering")));
+  await eventually("the silence is noticed", () => a.log.some((line) => line.includes("it stopped answering")));
 });
 
 test("a bulk connection that is stuck at a large packet is replaced, while the urgent one stays", async (t) => {
@@ -100,7 +102,7 @@ test("a bulk connection that is stuck at a large packet is replaced, while the u
   await bothLanes(a, b);
   const since = a.transport.activeSince("b");
   a.transport.send([heartbeat("a", "b", 1, 20_000)]);
-  await until("an append behind the entry arrives", () => {
+  await eventually("an append behind the entry arrives", () => {
     a.transport.send([heartbeat("a", "b", 2)]);
     return b.received.length > 0;
   });
@@ -117,7 +119,7 @@ test("while no bulk connection can be made, appends without entries still arrive
     else to.write(bytes);
   });
   a.transport.setPeers(new Map([["b", [urgentOnly]]]));
-  await until("an append arrives", () => {
+  await eventually("an append arrives", () => {
     a.transport.send([heartbeat("a", "b", 1, 100), heartbeat("a", "b", 2)]);
     return b.received.length > 0;
   });

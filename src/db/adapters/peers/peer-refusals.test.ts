@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connected, type Member, start, until } from "../../../../test/adapters/transports.ts";
+import { connected, type Member, start } from "../../../../test/adapters/transports.ts";
+import { eventually } from "../../../../test/support/eventually.ts";
 import { NEWEST_VERSION } from "../../replica/index.ts";
 
 test("another cluster, another member, a removed one: refused on both sides with one clear line", async (t) => {
@@ -17,7 +18,7 @@ test("another cluster, another member, a removed one: refused on both sides with
     ]),
   );
   const lines = (member: Member): string => member.log.join("\n");
-  await until("all three are refused", () => a.log.length >= 3);
+  await eventually("all three are refused", () => a.log.length >= 3);
   assert.match(
     lines(a),
     /cannot connect to peer b: it refuses: this is a member of cluster 5, not of cdf818194e3a8c32/,
@@ -33,7 +34,7 @@ test("a peer that is starting is tried again, without a word in the logs", async
   let isStarting = true;
   const [a, b] = [await start(t, "a"), await start(t, "b", { isStarting: () => isStarting })];
   a.transport.setPeers(new Map([["b", [b.url]]]));
-  await until("it is refused", () => (a.transport.statistics().get("b")?.sendFailures ?? 0) >= 2);
+  await eventually("it is refused", () => (a.transport.statistics().get("b")?.sendFailures ?? 0) >= 2);
   isStarting = false;
   await connected(a, "b");
   assert.deepEqual([a.log.length, b.log.length], [1, 0], a.log.join());
@@ -52,8 +53,8 @@ test("a member that does not support the cluster version is refused, and both si
   const why = new RegExp(
     `the cluster has version ${NEWEST_VERSION + 1}, the refused member supports version ${NEWEST_VERSION} only: start that member with a newer program`,
   );
-  await until("both sides say why", () => why.test(a.log.join()) && why.test(b.log.join()));
+  await eventually("both sides say why", () => why.test(a.log.join()) && why.test(b.log.join()));
   // The line may be there before the other side's connection has closed.
   const areApart = () => a.transport.activeSince("b") === undefined && b.transport.activeSince("a") === undefined;
-  await until("no connection is left", areApart);
+  await eventually("no connection is left", areApart);
 });

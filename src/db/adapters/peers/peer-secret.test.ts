@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
 import test, { type TestContext } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
+import { eventually } from "../../../../test/support/eventually.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
 import { TcpTransport } from "./tcp-transport.ts";
 
@@ -45,7 +45,7 @@ async function call(
 ): Promise<readonly (string | undefined)[]> {
   const [a, b] = [await start(t, "a", own), await start(t, "b", theirs)];
   a.transport.setPeers(new Map([["b", [`http://${LOCALHOST}:${b.port}`]]]));
-  while (a.log.length === 0) await sleep(5);
+  await eventually("the refusal is logged", () => a.log.length > 0);
   return [a.log[0], b.log[0]];
 }
 
@@ -95,7 +95,7 @@ test("what was recorded contains no secret, and proves nothing later", async (t)
   const address = recorder.address();
   assert.ok(address !== null && typeof address === "object");
   a.transport.setPeers(new Map([["b", [`http://${LOCALHOST}:${address.port}`]]]));
-  while (a.log.length === 0) await sleep(5);
+  await eventually("the refusal is logged", () => a.log.length > 0);
   assert.match(a.log[0] ?? "", CONNECTED);
   for (const bytes of [...calls, received]) assert.ok(!Buffer.concat(bytes).includes(FIRST));
 

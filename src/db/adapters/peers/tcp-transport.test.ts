@@ -1,22 +1,13 @@
 // Sending messages, the addresses of peers, listening and closing.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
 import http from "node:http";
 import net from "node:net";
-import { tmpdir } from "node:os";
 import path from "node:path";
 import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  chunk,
-  connected,
-  heartbeat,
-  LOCALHOST,
-  NOWHERE,
-  start,
-  until,
-  VOTE,
-} from "../../../../test/adapters/transports.ts";
+import { chunk, connected, heartbeat, LOCALHOST, NOWHERE, start, VOTE } from "../../../../test/adapters/transports.ts";
+import { eventually } from "../../../../test/support/eventually.ts";
+import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { frameOf } from "./frames.ts";
 import { writeHelloAnswer } from "./hello.ts";
 import { type PeerSockets, TCP_SOCKETS } from "./sockets.ts";
@@ -40,7 +31,7 @@ test("messages arrive whole and in order, both ways, and are counted", async (t)
   const sent = Array.from({ length: 500 }, (_, round) => heartbeat("a", "b", round, round * 40));
   for (let from = 0; from < 500; from += 50) a.transport.send(sent.slice(from, from + 50));
   b.transport.send([{ type: "TimeoutNow", from: "b", to: "a", term: 3 }]);
-  await until("everything arrives", () => b.received.length === 500 && a.received.length === 1);
+  await eventually("everything arrives", () => b.received.length === 500 && a.received.length === 1);
   assert.deepEqual(a.received, [{ type: "TimeoutNow", from: "b", to: "a", term: 3 }]);
   assert.deepEqual(
     b.received.map((message) => message.type === "AppendEntries" && message.round),
@@ -61,14 +52,13 @@ test("a connection to a peer is logged with etcd's words, which start scripts wa
 });
 
 test("members on one machine can use Unix sockets", async (t) => {
-  const directory = mkdtempSync(path.join(tmpdir(), "keelson-sockets-"));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = temporaryDirectory();
   const socketFile = path.join(directory, "b.sock");
   const [a, b] = [await start(t, "a"), await start(t, "b", { listen: [{ host: "", port: 0, socketFile }] })];
   a.transport.setPeers(new Map([["b", [`unix://${socketFile}`]]]));
   await connected(a, "b");
   a.transport.send([heartbeat("a", "b", 1)]);
-  await until("it arrives", () => b.received.length === 1);
+  await eventually("it arrives", () => b.received.length === 1);
 });
 
 test("what cannot be sent is dropped and counted; a peer that comes back is found again", async (t) => {
@@ -80,14 +70,14 @@ test("what cannot be sent is dropped and counted; a peer that comes back is foun
   assert.equal(a.transport.statistics().get("nobody")?.droppedMessages, 1);
   await connected(a, "b");
   first.transport.close();
-  await until("the loss is noticed", () => a.transport.activeSince("b") === undefined);
+  await eventually("the loss is noticed", () => a.transport.activeSince("b") === undefined);
   a.transport.send([VOTE]);
   assert.ok((a.transport.statistics().get("b")?.droppedMessages ?? 0) >= 1);
   assert.match(a.log.join("\n"), /lost the connection to peer b: /);
   const again = await start(t, "b", { listen: [{ host: LOCALHOST, port }] });
   await connected(a, "b");
   a.transport.send([heartbeat("a", "b", 2)]);
-  await until("a message arrives", () => again.received.length > 0);
+  await eventually("a message arrives", () => again.received.length > 0);
 });
 
 test("a peer whose kernel refuses connections is called at least every 100 ms", async (t) => {
@@ -111,7 +101,7 @@ test("a peer can move to another address, and leave", async (t) => {
   a.transport.setPeers(new Map([["b", [old.url]]]));
   await connected(a, "b");
   a.transport.setPeers(new Map([["b", [moved.url]]]));
-  await until("messages reach the new place", () => {
+  await eventually("messages reach the new place", () => {
     a.transport.send([heartbeat("a", "b", 1)]);
     return moved.received.length > 0;
   });

@@ -5,6 +5,7 @@ import net from "node:net";
 import test from "node:test";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import grpc from "@grpc/grpc-js";
+import { eventually } from "../../../../test/support/eventually.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import {
   PutRequestSchema,
@@ -215,7 +216,7 @@ test("a method or service that there is not, a message that is too large: refuse
 test("a deadline that passes and a client that cancels are told to the handler", async () => {
   await using server = await serve();
   const untilLogged = async (word: string, times: number): Promise<void> => {
-    while (log.filter((line) => line === word).length < times) await new Promise((resolve) => setTimeout(resolve, 5));
+    await eventually("the handler has logged it", () => log.filter((line) => line === word).length >= times);
   };
   // On a slow machine the deadline can pass before the call has reached the handler.
   while (!log.includes("begun"))
@@ -337,7 +338,7 @@ test("a stream in both directions answers each message, and ends when the client
   second.write(1);
   await new Promise((resolve) => second.once("data", resolve));
   second.cancel();
-  while (!log.includes("cancelled")) await new Promise((resolve) => setTimeout(resolve, 5));
+  await eventually("the handler is cancelled", () => log.includes("cancelled"));
 });
 
 test("a connection that closes lets the present calls end", async () => {

@@ -1,21 +1,15 @@
 // What a run left behind, read as entries of the column view.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
+import { temporaryDirectory } from "../../../../../test/support/temporary-directory.ts";
 import { RunLogWriter } from "../../../../course/log/index.ts";
 import { ConfigError } from "../../../flags.ts";
 import { entriesOf, readRun } from "./recorded-run.ts";
 
-function temporaryDirectory(t: TestContext): string {
-  const directory = mkdtempSync(join(tmpdir(), "keelson-run-"));
-  t.after(() => rmSync(directory, { recursive: true }));
-  return directory;
-}
-
-test("a run's directory, its log and its trace can each be read; with both, messages come from the trace", async (t) => {
-  const directory = temporaryDirectory(t);
+test("a run's directory, its log and its trace can each be read; with both, messages come from the trace", async () => {
+  const directory = temporaryDirectory();
   const log = new RunLogWriter({ directory });
   log.event({ type: "heal", text: "", at: 1 });
   log.output({ replica: "0001", role: "leader", stream: "stdout", text: "hello\n", at: 3 });
@@ -47,8 +41,8 @@ test("a run's directory, its log and its trace can each be read; with both, mess
   assert.deepEqual(await types(tracePath), [["0000", "0001"], "run", "heal", "ping"]);
 });
 
-test("what is no log is refused with file, line and reason", async (t) => {
-  const directory = temporaryDirectory(t);
+test("what is no log is refused with file, line and reason", async () => {
+  const directory = temporaryDirectory();
   const reason = async (place: string): Promise<string> => {
     try {
       await readRun(place);
