@@ -10,7 +10,6 @@ import type { CallOptions, Connection } from "./connection/connection.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { LeaseExpiry } from "./lease-expiry.ts";
-import { pacersOf } from "./pacer.ts";
 import { performance } from "./real-time.ts";
 import { expectAnswer, within } from "./within.ts";
 
@@ -134,7 +133,7 @@ async function renewOnce(
   id: bigint,
   { timeoutMs, expiresMs, signals }: { timeoutMs: number; expiresMs: number; signals: readonly AbortSignal[] },
 ): Promise<Renewal | undefined> {
-  using slot = await pacersOf(connection).renewals.acquire({ deadlineMs: expiresMs, signals });
+  using slot = await connection.pacers.renewals.acquire({ deadlineMs: expiresMs, signals });
   if (slot === undefined || signals.some(({ aborted }) => aborted)) return undefined;
   const askedMs = performance.now();
   try {

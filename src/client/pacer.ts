@@ -7,7 +7,6 @@
 // Idea: only a few hundred requests of each kind are unanswered at a time. The others wait here, the earliest deadline first. Each kind has its
 // own pacer, so a renewal never waits for a watcher's slot.
 import { Heap } from "../base/index.ts";
-import type { Connection } from "./connection/connection.ts";
 import { clearTimeout, setTimeout } from "./real-time.ts";
 import { within } from "./within.ts";
 
@@ -18,7 +17,7 @@ export interface PacerLimits {
 }
 
 /** Enough requests to keep a member busy, and few enough to send within tens of milliseconds. */
-export const LIMITS: PacerLimits = { inFlightMax: 256, slotMsMax: 1000 };
+export const PACER_LIMITS: PacerLimits = { inFlightMax: 256, slotMsMax: 1000 };
 
 /** The permission to send one request. Dispose of it when the answer arrives; doing so again has no effect. */
 export type Slot = Disposable;
@@ -89,18 +88,4 @@ export class Pacer {
 
 function isMoreUrgent(one: Waiter, other: Waiter): boolean {
   return one.deadlineMs === other.deadlineMs ? one.arrival < other.arrival : one.deadlineMs < other.deadlineMs;
-}
-
-interface Pacers {
-  readonly renewals: Pacer;
-  readonly watches: Pacer;
-}
-
-const pacersByConnection = new WeakMap<Connection, Pacers>();
-
-/** The pacers that all leases and watchers of a connection share. */
-export function pacersOf(connection: Connection): Pacers {
-  const pacers = pacersByConnection.get(connection) ?? { renewals: new Pacer(LIMITS), watches: new Pacer(LIMITS) };
-  pacersByConnection.set(connection, pacers);
-  return pacers;
 }

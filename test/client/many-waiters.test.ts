@@ -5,12 +5,12 @@ import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Client, KeptLease, watchMessages } from "../../src/client/index.ts";
 import { renewLease } from "../../src/client/lease.ts";
-import { LIMITS } from "../../src/client/pacer.ts";
+import { PACER_LIMITS } from "../../src/client/pacer.ts";
 import { serveMember } from "../api/memory-member.ts";
 import { collect } from "../support/collect.ts";
 import { Cable } from "./cable.ts";
 
-const MANY = 5 * LIMITS.inFlightMax;
+const MANY = 5 * PACER_LIMITS.inFlightMax;
 /** The member runs in this process: a busy machine must not make it look silent. */
 const PATIENT = { dialTimeoutMs: 120_000, requestTimeoutMs: 120_000, dialKeepAliveTimeMs: 120_000 };
 

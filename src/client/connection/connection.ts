@@ -13,15 +13,18 @@ import {
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { Auth, Maintenance } from "../../protocol/etcd/proto/index.ts";
 import type { ResponseListener } from "../../protocol/http2/index.ts";
-import { EndpointError, endpointOf } from "../endpoint.ts";
+import { type Endpoint, EndpointError, endpointOf } from "../endpoint.ts";
 import { rpcErrorOf } from "../errors.ts";
 import { CallStream } from "../grpc/call-stream.ts";
 import type { Channel } from "../grpc/channel.ts";
+import { SpreadQueue } from "../grpc/spread.ts";
 import type { CallOutcome } from "../grpc/unary-call.ts";
+import { PACER_LIMITS, Pacer } from "../pacer.ts";
 import { performance } from "../real-time.ts";
 import { TlsConnector } from "../tls/tls-connector.ts";
 import type { TlsOptions } from "../tls/tls-options.ts";
-import { isSameAddress, type MemberLink } from "./dial.ts";
+import { isSameTarget, type MemberLink } from "./dial.ts";
+import { type Dialer, dialerNetwork, type Network, tcpNetwork } from "./network.ts";
 import { type CleanupRequest, PickFirst } from "./pick-first.ts";
 import { openStream, type Request, sendWithRetries } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
@@ -45,6 +48,10 @@ export interface ConnectionOptions {
   readonly dialKeepAliveTimeMs?: number | undefined;
   /** A member that sends nothing for so long after a ping is left for another one; 500 ms. */
   readonly dialKeepAliveTimeoutMs?: number | undefined;
+  /** @internal Replaces DNS, TCP and TLS. Excludes `tls`. */
+  readonly dialer?: Dialer | undefined;
+  /** @internal The name that `lockHolder` reports for this client's locks. Default: host name and process id, which differ between runs. */
+  readonly holderName?: string | undefined;
 }
 
 export interface CallOptions {
@@ -88,23 +95,29 @@ export class Connection {
   readonly requestTimeoutMs: number;
   /** An answer that takes longer is late. */
   readonly lateAfterMs: number;
+  /** @internal The option of that name. */
+  readonly holderName: string | undefined;
+  /** @internal Shared by all leases and watchers of this connection. */
+  readonly pacers = { renewals: new Pacer(PACER_LIMITS), watches: new Pacer(PACER_LIMITS) };
+  readonly #streamFailures = new SpreadQueue();
   readonly #signIn: SignIn | undefined;
   readonly #end = new AbortController();
   readonly #cleanups = new Set<CleanupRequest>();
   readonly #versions = new WeakMap<StreamLink["channel"], Promise<string | undefined>>();
 
   /** Throws EndpointError for an endpoint that cannot be one, TlsOptionsError for certificates that cannot be used. Connects with the first call. */
-  constructor({ tls, ...options }: ConnectionOptions) {
+  constructor(options: ConnectionOptions) {
     if (options.endpoints.length === 0) throw new EndpointError("no endpoint is given");
-    const endpoints = options.endpoints.map((text) => endpointOf(text, { hasTls: tls !== undefined }));
+    const endpoints = options.endpoints.map((text) => endpointOf(text, { hasTls: options.tls !== undefined }));
     this.#dialTimeoutMs = options.dialTimeoutMs ?? DIAL_TIMEOUT_MS;
     this.requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
     const { credentials } = options;
     this.#signIn = credentials && new SignIn(() => this.#authenticate(credentials));
     this.lateAfterMs = options.dialKeepAliveTimeMs ?? KEEP_ALIVE_TIME_MS;
+    this.holderName = options.holderName;
     const dialing = {
       endpoints,
-      tls: endpoints.some(({ isSecure }) => isSecure) ? new TlsConnector(tls ?? {}) : undefined,
+      network: networkFor(endpoints, options),
       dialTimeoutMs: this.#dialTimeoutMs,
       pingAfterMs: this.lateAfterMs,
       silentAfterMs: options.dialKeepAliveTimeoutMs ?? KEEP_ALIVE_TIMEOUT_MS,
@@ -223,7 +236,7 @@ export class Connection {
         channel.call(headersOf({ ...request, endpoint }), request.message, { isMovable: true, finished });
       });
     // Watchers may take all streams of their connection, and keep it open after a GOAWAY. Another connection to that address answers for it.
-    const askOther = (other: MemberLink) => (isSameAddress(other, link) ? ask(other) : undefined);
+    const askOther = (other: MemberLink) => (isSameTarget(other, link) ? ask(other) : undefined);
     const outcome = await (link.channel.canOpen ? ask(link) : openStream(this.#members, request, askOther));
     if (outcome === undefined) return undefined;
     if (outcome instanceof Uint8Array) return fromBinary(status.output, outcome).version;
@@ -251,7 +264,7 @@ export class Connection {
     return await openStream(bypass ? this.#bypass : this.#members, { ...request, isUrgent: owesAnswer }, (link) => {
       const headers = headersOf({ ...request, endpoint: link.endpoint });
       const open = (listener: ResponseListener) => link.channel.stream(headers, listener, { owesAnswer });
-      return { stream: new CallStream(codec, open), link };
+      return { stream: new CallStream(codec, open, this.#streamFailures), link };
     });
   }
 
@@ -277,6 +290,14 @@ export class Connection {
       closed: this.#end.signal,
     };
   }
+}
+
+function networkFor(endpoints: readonly Endpoint[], { dialer, tls }: ConnectionOptions): Network {
+  if (dialer === undefined) {
+    return tcpNetwork(endpoints.some(({ isSecure }) => isSecure) ? new TlsConnector(tls ?? {}) : undefined);
+  }
+  if (tls !== undefined) throw new TypeError("the options dialer and tls exclude each other: a dialer replaces TLS");
+  return dialerNetwork(dialer);
 }
 
 /** gRPC's name of a method. */

@@ -1,19 +1,15 @@
-// Finds a member that speaks: connections to all addresses of all endpoints are tried side by side.
-import net, { type Socket } from "node:net";
-import { assert } from "../../base/index.ts";
-import { RESOLVER } from "../../platform/dns/index.ts";
+// The search for a member: connects to the addresses of all endpoints, staggered, and keeps the first connection that a server answers.
 import type { Endpoint } from "../endpoint.ts";
 import { Channel } from "../grpc/channel.ts";
 import type { LivenessOptions } from "../grpc/liveness.ts";
-import { connectionProblem } from "../tls/connection-problem.ts";
-import type { TlsConnector } from "../tls/tls-connector.ts";
 import { firstOf } from "./first-of.ts";
+import type { Network } from "./network.ts";
 
-/** A connection over which its server has introduced itself. A hung process still accepts connections, and sends nothing on them. */
+/** A connection whose server has sent its HTTP/2 settings. An accepted connection proves less: the kernel accepts them for a hung process, too. */
 export interface MemberLink {
   readonly channel: Channel;
   readonly endpoint: Endpoint;
-  /** The one of the endpoint's addresses that is connected. */
+  /** The connected one of the endpoint's addresses. */
   readonly address: string;
   /** Whether there is no other address to connect to. */
   readonly isOnlyOne: boolean;
@@ -21,33 +17,32 @@ export interface MemberLink {
 }
 
 export interface DialOptions extends LivenessOptions {
-  /** For secure endpoints. */
-  readonly tls: TlsConnector | undefined;
-  /** The next address is tried beside one that has not answered for this long. */
+  readonly network: Network;
+  /** When an address hasn't answered for this long, the next one is tried in parallel. */
   readonly staggerMs: number;
   readonly signal: AbortSignal;
-  /** Addresses in the order in which they should be tried; those not in it come first. */
+  /** Addresses to try after all others, in this order. */
   readonly lastAddresses: readonly string[];
-  /** A connection that was given out has failed. */
+  /** Called when the returned connection fails. */
   readonly failed: (channel: Channel) => void;
 }
 
 /**
- * The first connection on which a server speaks HTTP/2; earlier endpoints are tried first. Names are looked up at each call. Rejects with
- * an AggregateError: one error for each endpoint, in their order.
+ * The first connection on which a server speaks HTTP/2. Earlier endpoints are tried first, and names are resolved on each call. Rejects with
+ * an AggregateError that has one error per endpoint, in their order.
  */
 export function dial(endpoints: readonly Endpoint[], options: DialOptions): Promise<MemberLink> {
-  const { staggerMs, lastAddresses } = options;
+  const { network, staggerMs, lastAddresses } = options;
   const tries = endpoints.map((endpoint) => async (signal: AbortSignal) => {
-    const addresses = [...(await RESOLVER.addressesOf(endpoint.host, signal))];
+    const addresses = [...(await network.addressesOf(endpoint, signal))];
     addresses.sort((one, other) => lastAddresses.indexOf(one) - lastAddresses.indexOf(other));
     const links = addresses.map((address) => async (over: AbortSignal) => {
-      const channel = await introduced(endpoint, address, { ...options, signal: over });
+      const channel = await handshake(endpoint, address, { ...options, signal: over });
       const isOnlyOne = endpoints.length === 1 && addresses.length === 1;
       return { channel, endpoint, address, isOnlyOne, destroy: () => channel.destroy() };
     });
     return firstOf(links, { delayMs: staggerMs, signal }).catch((error: unknown) => {
-      throw error instanceof AggregateError ? error.errors[0] : error; // one address says why for all
+      throw error instanceof AggregateError ? error.errors[0] : error; // the first address's error stands for all
     });
   });
   return firstOf(tries, { delayMs: staggerMs, signal: options.signal });
@@ -56,25 +51,17 @@ export function dial(endpoints: readonly Endpoint[], options: DialOptions): Prom
 type Target = Pick<MemberLink, "endpoint" | "address">;
 
 /** Whether two connections were made to the same server, or the same balancer. */
-export function isSameAddress(one: Target, other: Target): boolean {
+export function isSameTarget(one: Target, other: Target): boolean {
   return one.endpoint === other.endpoint && one.address === other.address;
 }
 
-/** Resolves when the server's settings have come. */
-function introduced(endpoint: Endpoint, address: string, options: DialOptions): Promise<Channel> {
-  const { tls, signal, pingAfterMs, silentAfterMs } = options;
+/** Connects, and resolves when the server's settings have arrived. */
+function handshake(endpoint: Endpoint, address: string, options: DialOptions): Promise<Channel> {
+  const { network, signal, pingAfterMs, silentAfterMs } = options;
   const { promise, resolve, reject } = Promise.withResolvers<Channel>();
-  const socket = socketTo(endpoint, address, tls);
-  const attempt = {
-    isSecure: endpoint.isSecure,
-    isEncrypted: false,
-    hasCertificate: tls?.hasCertificate === true,
-  };
-  socket.once("secureConnect", () => {
-    attempt.isEncrypted = true;
-  });
+  const { stream, explain } = network.connect(endpoint, address);
   let isReady = false;
-  const channel: Channel = new Channel(socket, {
+  const channel: Channel = new Channel(stream, {
     pingAfterMs,
     silentAfterMs,
     ready: () => {
@@ -85,7 +72,7 @@ function introduced(endpoint: Endpoint, address: string, options: DialOptions): 
     failed: (error) => {
       if (isReady) return options.failed(channel);
       signal.removeEventListener("abort", abort);
-      reject(new Error(connectionProblem(error, attempt), { cause: error }));
+      reject(new Error(explain(error), { cause: error }));
     },
   });
   const abort = (): void => {
@@ -94,10 +81,4 @@ function introduced(endpoint: Endpoint, address: string, options: DialOptions): 
   };
   signal.addEventListener("abort", abort, { once: true });
   return promise;
-}
-
-function socketTo({ isSecure, host, port }: Endpoint, address: string, tls: TlsConnector | undefined): Socket {
-  if (!isSecure) return net.connect({ host: address, port, noDelay: true, keepAlive: true });
-  assert(tls !== undefined, "a secure endpoint comes with options for TLS");
-  return tls.connect({ address, port, host });
 }

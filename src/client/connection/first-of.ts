@@ -1,4 +1,5 @@
 // Tries side by side, each a little after the one before: the first that succeeds wins.
+import { LinkedAbort } from "../abort.ts";
 import { clearTimeout, setTimeout } from "../real-time.ts";
 
 /** Something that must be destroyed when nobody wants it. */
@@ -18,8 +19,7 @@ export function firstOf<T extends Destroyable>(
   { delayMs, signal }: { readonly delayMs: number; readonly signal: AbortSignal },
 ): Promise<T> {
   const { promise, resolve, reject } = Promise.withResolvers<T>();
-  const over = new AbortController();
-  const all = AbortSignal.any([over.signal, signal]);
+  const over = new LinkedAbort([signal]);
   const errors: unknown[] = [];
   let begun = 0;
   let failed = 0;
@@ -29,10 +29,10 @@ export function firstOf<T extends Destroyable>(
     clearTimeout(timer);
     const at = begun;
     const attempt = tries[at];
-    if (attempt === undefined || all.aborted) return;
+    if (attempt === undefined || over.signal.aborted) return;
     begun++;
     timer = setTimeout(next, delayMs);
-    attempt(all).then(won, (error: unknown) => {
+    attempt(over.signal).then(won, (error: unknown) => {
       errors[at] = error;
       if (++failed === tries.length) end(() => reject(new AggregateError(errors)));
       else next();

@@ -5,17 +5,16 @@ import { UnreachableError } from "../errors.ts";
 import type { Channel } from "../grpc/channel.ts";
 import type { LivenessOptions } from "../grpc/liveness.ts";
 import { performance } from "../real-time.ts";
-import type { TlsConnector } from "../tls/tls-connector.ts";
 import { expectAnswer, within } from "../within.ts";
 import { CallQueue, type QueuedCall } from "./call-queue.ts";
-import { dial, isSameAddress, type MemberLink } from "./dial.ts";
+import { dial, isSameTarget, type MemberLink } from "./dial.ts";
+import type { Network } from "./network.ts";
 import { headersOf } from "./request-headers.ts";
 
 export interface PickFirstOptions extends LivenessOptions {
   /** In the order in which they are tried; one at least. */
   readonly endpoints: readonly Endpoint[];
-  /** For the secure ones among them. */
-  readonly tls: TlsConnector | undefined;
+  readonly network: Network;
   /** How long one search for a member may take. */
   readonly dialTimeoutMs: number;
 }
@@ -128,7 +127,7 @@ export class PickFirst {
 
   async #dial(): Promise<MemberLink | UnreachableError> {
     const endpoints = this.#endpoints;
-    this.#options.tls?.refresh();
+    this.#options.network.refresh();
     using end = new LinkedAbort([this.#end.signal]);
     const dialed = expectAnswer(this.#options.dialTimeoutMs, () => end.abort());
     try {
@@ -167,7 +166,7 @@ export class PickFirst {
   }
 
   #dropAllLike(link: MemberLink): void {
-    this.#drop((other) => isSameAddress(other, link));
+    this.#drop((other) => isSameTarget(other, link));
   }
 
   /** Its address is tried last from now on. */

@@ -13,27 +13,25 @@ export interface CallHeaders {
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
 
-const blocks = new Map<string, Uint8Array>();
+/** Each client has its own Endpoint objects, so its blocks are collected with it. */
+const blocksByEndpoint = new WeakMap<Endpoint, Map<string, Uint8Array>>();
 
 /** What the request of a call begins with. */
 export function headersOf(call: CallHeaders): Uint8Array {
   if (call.metadata !== undefined) return encoded(call);
-  const key = `${schemeOf(call.endpoint)}${call.endpoint.authority}${call.path}${call.requireLeader ? "" : "?"}`;
+  const blocks = blocksByEndpoint.get(call.endpoint) ?? new Map<string, Uint8Array>();
+  const key = call.requireLeader ? call.path : `${call.path}?`;
   const known = blocks.get(key);
   if (known !== undefined) return known;
   const block = encoded(call);
-  blocks.set(key, block);
+  blocksByEndpoint.set(call.endpoint, blocks.set(key, block));
   return block;
-}
-
-function schemeOf({ isSecure }: Endpoint): string {
-  return isSecure ? "https" : "http";
 }
 
 function encoded({ endpoint, path, requireLeader, metadata = {} }: CallHeaders): Uint8Array {
   return encodeHeaders([
     { name: ":method", value: "POST" },
-    { name: ":scheme", value: schemeOf(endpoint) },
+    { name: ":scheme", value: endpoint.isSecure ? "https" : "http" },
     { name: ":path", value: path },
     { name: ":authority", value: endpoint.authority },
     { name: "content-type", value: "application/grpc" },

@@ -9,7 +9,7 @@ import {
   type StreamEnd,
 } from "../../protocol/http2/index.ts";
 import { StatusReader } from "./outcome.ts";
-import { runSoon } from "./spread.ts";
+import type { SpreadQueue } from "./spread.ts";
 
 /** How messages become bytes, and bytes messages. */
 export interface StreamCodec<Request, Response> {
@@ -42,6 +42,7 @@ const UNAVAILABLE = 14;
 export class CallStream<Request, Response> extends Duplex implements ResponseListener {
   readonly #codec: StreamCodec<Request, Response>;
   readonly #stream: ClientStream;
+  readonly #failures: SpreadQueue;
   readonly #status = new StatusReader();
   readonly #reader = new MessageReader(Number.POSITIVE_INFINITY);
   #hasHeaders = false;
@@ -49,10 +50,15 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
   /** Node waits for this before it gives more to write. */
   #written: (() => void) | undefined;
 
-  /** `open` makes the call, and has its answers go to the listener. */
-  constructor(codec: StreamCodec<Request, Response>, open: (listener: ResponseListener) => ClientStream) {
+  /** `open` starts the call, with this stream as its listener. Errors are emitted through `failures`. */
+  constructor(
+    codec: StreamCodec<Request, Response>,
+    open: (listener: ResponseListener) => ClientStream,
+    failures: SpreadQueue,
+  ) {
     super({ objectMode: true });
     this.#codec = codec;
+    this.#failures = failures;
     this.#stream = open(this);
   }
 
@@ -135,7 +141,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
     this.#isOver = true;
     this.drained();
     if (code === OK) this.push(null);
-    else runSoon(() => this.#failed(new StreamError(code, details))); // the caller may not listen to a new stream yet
+    else this.#failures.add(() => this.#failed(new StreamError(code, details))); // the caller may not listen to a new stream yet
     this.emit("status", { code, details });
     if (code === OK) this.end();
   }

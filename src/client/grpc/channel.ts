@@ -1,7 +1,7 @@
 // One connection to one server: calls and streams over a socket, written once per turn of the event loop, and a watch on whether the server
 // still answers.
 
-import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import { assert, TransientMap } from "../../base/index.ts";
 import { ClientConnection, type ClientStream, prefixOf, type ResponseListener } from "../../protocol/http2/index.ts";
 import { clearTimeout, performance, RealDate, setImmediate, setTimeout } from "../real-time.ts";
@@ -9,6 +9,9 @@ import { TIMER_MS_MAX } from "../within.ts";
 import { Liveness, type LivenessOptions, type Owed } from "./liveness.ts";
 import { UnansweredCalls } from "./unanswered-calls.ts";
 import { type CallOutcome, UnaryCall } from "./unary-call.ts";
+
+/** A socket, or any other byte stream. */
+type ByteStream = Duplex & { ref?(): void; unref?(): void };
 
 export interface ChannelOptions extends LivenessOptions {
   /** The server has introduced itself: calls can be made. */
@@ -50,7 +53,7 @@ export class Channel {
   /** Called when a stream has ended, and another can be opened in its place. */
   onFreeStream: (() => void) | undefined;
   readonly unanswered = new UnansweredCalls();
-  readonly #socket: Socket;
+  readonly #socket: ByteStream;
   readonly #options: ChannelOptions;
   readonly #connection: ClientConnection;
   readonly #liveness: Liveness;
@@ -73,14 +76,14 @@ export class Channel {
   #proof: PromiseWithResolvers<void> | undefined;
 
   /** Takes a socket that is connected, or about to be, and destroys it in the end. */
-  constructor(socket: Socket, options: ChannelOptions) {
+  constructor(socket: ByteStream, options: ChannelOptions) {
     this.#socket = socket;
     this.#options = options;
     this.#liveness = new Liveness(options, performance.now());
     this.#connection = new ClientConnection({
       outputReady: () => this.#planWrite(),
       ready: () => {
-        socket.unref(); // a program that waits for nothing may end, also with an open client
+        socket.unref?.(); // a program that waits for nothing may end, also with an open client
         options.ready();
       },
       closed: (stream) => this.#streamClosed(stream),
@@ -88,7 +91,10 @@ export class Channel {
     socket.on("data", (bytes: Uint8Array) => this.#received(bytes));
     socket.on("drain", () => this.#planWrite());
     socket.on("error", (error) => this.#fail(error));
-    socket.on("end", () => this.#fail(undefined));
+    socket.on("end", () => {
+      this.#fail(undefined);
+      this.#closeSoon(); // only a socket closes by itself
+    });
     socket.on("close", () => {
       this.#fail(undefined);
       this.#connection.lost();
@@ -133,7 +139,7 @@ export class Channel {
       this.#ping();
     }
     this.#proof ??= Promise.withResolvers();
-    this.#socket.ref();
+    this.#socket.ref?.();
     return this.#proof.promise;
   }
 
@@ -200,7 +206,7 @@ export class Channel {
   #closeSoon(): void {
     clearTimeout(this.#timer);
     this.#write();
-    this.#socket.destroySoon();
+    this.#socket.end(() => this.#socket.destroy());
     this.#destroyLate();
   }
 
@@ -213,7 +219,7 @@ export class Channel {
   #open(headers: Uint8Array, listener: ResponseListener, waiting: Waiting): ClientStream {
     assert(this.#connection.canOpen, "a stream is opened within the server's limit");
     const stream = this.#connection.open(headers, listener);
-    if (this.#waiting.size === 0) this.#socket.ref();
+    if (this.#waiting.size === 0) this.#socket.ref?.();
     if (waiting !== "stream") this.#calls++;
     this.#expect(waiting === "stream" && this.#waiting.size > 0 ? "start" : "answers");
     this.#waiting.set(stream.id, { stream, waiting, openedAt: RealDate.now() });
@@ -229,7 +235,7 @@ export class Channel {
     }
     if (this.canOpen) this.onFreeStream?.();
     if (this.#waiting.size > 0) return;
-    if (this.#proof === undefined) this.#socket.unref();
+    if (this.#proof === undefined) this.#socket.unref?.();
     if (!this.isUsable) this.retire();
   }
 
@@ -312,7 +318,7 @@ export class Channel {
     if (this.#proof === undefined) return;
     this.#proof.resolve();
     this.#proof = undefined;
-    if (this.#waiting.size === 0) this.#socket.unref();
+    if (this.#waiting.size === 0) this.#socket.unref?.();
   }
 
   #fail(error: Error | undefined): void {

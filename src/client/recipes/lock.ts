@@ -53,12 +53,16 @@ export class Lock implements AsyncDisposable {
 
   /** Waits for the lock; it is then held under `lease`, which the lock owns: it is revoked with it. */
   static async acquire(connection: Connection, session: LockSession): Promise<Lock> {
-    return new Lock(connection, session.lease, await acquire(connection, { ...session, value: ownValue() }));
+    return new Lock(
+      connection,
+      session.lease,
+      await acquire(connection, { ...session, value: holderValue(connection) }),
+    );
   }
 
   /** The lock if it is free; else undefined, and the lease is revoked. */
   static async tryAcquire(connection: Connection, session: LockSession): Promise<Lock | undefined> {
-    const acquisition = await tryAcquire(connection, { ...session, value: ownValue() });
+    const acquisition = await tryAcquire(connection, { ...session, value: holderValue(connection) });
     return acquisition && new Lock(connection, session.lease, acquisition);
   }
 
@@ -98,15 +102,15 @@ export async function lockHolder(
   { signal }: Pick<LockOptions, "signal">,
 ): Promise<LockHolder | undefined> {
   const first = await firstInQueue(connection, name, { signal });
-  return first && { ...writtenBy(first.text), revision: first.createRevision };
+  return first && { ...parseHolder(first.text), revision: first.createRevision };
 }
 
-/** What others see of a holder. */
-function ownValue(): string {
-  return JSON.stringify({ holder: `${hostname()}:${process.pid}`, since: new Date() });
+/** The value of a lock's key. */
+function holderValue({ holderName }: Connection): string {
+  return JSON.stringify({ holder: holderName ?? `${hostname()}:${process.pid}`, since: new Date() });
 }
 
-function writtenBy(value: string): Pick<LockHolder, "holder" | "since"> {
+function parseHolder(value: string): Pick<LockHolder, "holder" | "since"> {
   try {
     const { holder, since } = JSON.parse(value);
     return { holder: String(holder), since: new Date(since) };

@@ -3,7 +3,6 @@
 // A watch replays them, but never ends, and no read says which change is the last: it may be a deletion. So the client asks for the watcher's
 // progress. etcd's gRPC proxy ignores that request, and old versions of etcd answer it too early. There the client watches all keys instead:
 // every revision changes some key, so the history is complete when the current revision arrives.
-import { randomBytes } from "node:crypto";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { LinkedAbort } from "../abort.ts";
 import type { Connection } from "../connection/connection.ts";
@@ -116,5 +115,6 @@ async function* replayAllKeys(
  * that is still catching up: that one then misses events.
  */
 function allKeysUnshared(): KeyRange {
-  return { key: Uint8Array.of(0), rangeEnd: Buffer.concat([Buffer.alloc(256, 0xff), randomBytes(8)]) };
+  const suffix = crypto.getRandomValues(new Uint8Array(8));
+  return { key: Uint8Array.of(0), rangeEnd: Buffer.concat([Buffer.alloc(256, 0xff), suffix]) };
 }

@@ -14,7 +14,6 @@ import { timeFor } from "../connection/request.ts";
 import { CompactedError, leavesMember, rpcErrorOf, UnreachableError } from "../errors.ts";
 import { etcdCodeOf } from "../etcd-codes.ts";
 import { StreamError } from "../grpc/call-stream.ts";
-import { pacersOf } from "../pacer.ts";
 import { performance } from "../real-time.ts";
 import { expectAnswer, within } from "../within.ts";
 import { NoProgressError, ProgressRequests, requireReliableProgress } from "./progress.ts";
@@ -79,7 +78,7 @@ export async function* watchMessages(
     try {
       // A new watcher that gets no slot in its time tries without one, and so learns why the others fail.
       const deadlineMs = position.isCreated ? Number.POSITIVE_INFINITY : createDeadlineMs;
-      using slot = await pacersOf(connection).watches.acquire({ deadlineMs, signals: [signal] });
+      using slot = await connection.pacers.watches.acquire({ deadlineMs, signals: [signal] });
       if (signal.aborted) return;
       for await (const response of oneStream(connection, position.continued(request), { ...options, signal })) {
         slot?.[Symbol.dispose]();
