@@ -14,7 +14,7 @@ const PATTERNS: Readonly<Record<Tier, readonly string[]>> = {
     "test/{e2e,etcd,web,server,database,releases,bench}/**",
     "test/package.test.ts",
     "test/torture/{network/network,torture,soak/soak}.test.ts",
-    "test/client/{cluster,tls}.test.ts",
+    "test/client/{processes/cluster,connection/tls}.test.ts",
     "test/course/{command,replicas,planted/diagnosis,projects,explain/planted-mistakes}.test.ts",
     "test/trace/course-trace.test.ts",
     "src/server/tls/{peer-sockets,secure-sockets,security}.test.ts",

@@ -7,8 +7,8 @@ import { test } from "node:test";
 import { promisify } from "node:util";
 import { createAuthority, issueCertificate, writeCredentials } from "../../src/server/certificates/index.ts";
 import { serveMember } from "../api/memory-member.ts";
+import { Cable } from "../support/cable.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { Cable } from "./cable.ts";
 
 const root = path.dirname(path.dirname(import.meta.dirname));
 const folder = temporaryDirectory();

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client, type ConnectionOptions, op, RpcError } from "../../src/client/index.ts";
 import { type ServedMember, serveMember } from "../api/memory-member.ts";
+import { Cable } from "../support/cable.ts";
 import { eventually } from "../support/eventually.ts";
-import { Cable } from "./cable.ts";
 
 /** A client over a cable of its own. */
 async function clientOf(served: ServedMember, options: Omit<ConnectionOptions, "endpoints"> = {}) {

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
-import { Cable } from "../client/cable.ts";
 import { type Outcome, RunningProgram, runProgram } from "../etcd/clients/program.ts";
+import { Cable } from "../support/cable.ts";
 import { freePorts } from "../support/cluster/ports.ts";
 import { Site } from "./lone-member.ts";
 

@@ -4,8 +4,8 @@ import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { createAuthority, issueCertificate, writeCredentials } from "../../src/server/certificates/index.ts";
 import { serveMember } from "../api/memory-member.ts";
-import { Cable } from "../client/cable.ts";
 import { type Outcome, runProgram } from "../etcd/clients/program.ts";
+import { Cable } from "../support/cable.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const KEELSON = path.resolve(import.meta.dirname, "../../bin/keelson");

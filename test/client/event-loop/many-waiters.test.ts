@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { Client, KeptLease, watchMessages } from "../../src/client/index.ts";
-import { renewLease } from "../../src/client/lease.ts";
-import { PACER_LIMITS } from "../../src/client/pacer.ts";
-import { serveMember } from "../api/memory-member.ts";
-import { collect } from "../support/collect.ts";
-import { Cable } from "./cable.ts";
+import { Client, KeptLease, watchMessages } from "../../../src/client/index.ts";
+import { renewLease } from "../../../src/client/lease.ts";
+import { PACER_LIMITS } from "../../../src/client/pacer.ts";
+import { serveMember } from "../../api/memory-member.ts";
+import { Cable } from "../../support/cable.ts";
+import { collect } from "../../support/collect.ts";
 
 const MANY = 5 * PACER_LIMITS.inFlightMax;
 /** The member runs in this process: a busy machine must not make it look silent. */

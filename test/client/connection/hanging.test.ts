@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import type net from "node:net";
 import { describe, test } from "node:test";
-import { Liveness } from "../../src/client/grpc/liveness.ts";
-import { Client, type ConnectionOptions, IndeterminateError } from "../../src/client/index.ts";
-import { KV } from "../../src/protocol/etcd/proto/index.ts";
-import { type MemoryMember, type ServedMember, serveMember } from "../api/memory-member.ts";
-import { Cable } from "./cable.ts";
-import { FakeMember } from "./fake-member.ts";
+import { Liveness } from "../../../src/client/grpc/liveness.ts";
+import { Client, type ConnectionOptions, IndeterminateError } from "../../../src/client/index.ts";
+import { KV } from "../../../src/protocol/etcd/proto/index.ts";
+import { type MemoryMember, type ServedMember, serveMember } from "../../api/memory-member.ts";
+import { Cable } from "../../support/cable.ts";
+import { FakeMember } from "../fake-member.ts";
 
 interface Two extends AsyncDisposable {
   readonly cables: readonly [Cable, Cable];

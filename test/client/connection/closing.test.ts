@@ -4,9 +4,9 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import net from "node:net";
 import { test } from "node:test";
-import { Client, IndeterminateError } from "../../src/client/index.ts";
-import { serveMember } from "../api/memory-member.ts";
-import { Cable } from "./cable.ts";
+import { Client, IndeterminateError } from "../../../src/client/index.ts";
+import { serveMember } from "../../api/memory-member.ts";
+import { Cable } from "../../support/cable.ts";
 
 const RESET = 3;
 const PREFACE_BYTES = 24;
@@ -41,7 +41,7 @@ async function mute() {
 test("a program that does not close its client ends when it waits for nothing", { timeout: 30_000 }, async () => {
   await using served = await serveMember();
   const program = `
-    import { Client } from ${JSON.stringify(import.meta.resolve("../../src/client/index.ts"))};
+    import { Client } from ${JSON.stringify(import.meta.resolve("../../../src/client/index.ts"))};
     const client = new Client({ endpoints: ["${served.address}"] });
     await client.put("k", "v");
     console.log((await client.getKey("k")).text);`;

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import http2 from "node:http2";
 import { test } from "node:test";
 import { fromBinary } from "@bufbuild/protobuf";
-import { Client } from "../../src/client/index.ts";
-import { PutRequestSchema } from "../../src/protocol/etcd/proto/index.ts";
+import { Client } from "../../../src/client/index.ts";
+import { PutRequestSchema } from "../../../src/protocol/etcd/proto/index.ts";
 
 /** gRPC puts a byte and a length before each message. */
 const PREFIX_BYTES = 5;

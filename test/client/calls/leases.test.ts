@@ -1,12 +1,12 @@
 // Keeping leases alive, whatever their time to live.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Connection } from "../../src/client/connection/connection.ts";
-import { Client } from "../../src/client/index.ts";
-import { renewals } from "../../src/client/lease.ts";
-import { serveMember } from "../api/memory-member.ts";
-import { Cable } from "./cable.ts";
-import { FakeMember } from "./fake-member.ts";
+import { Connection } from "../../../src/client/connection/connection.ts";
+import { Client } from "../../../src/client/index.ts";
+import { renewals } from "../../../src/client/lease.ts";
+import { serveMember } from "../../api/memory-member.ts";
+import { Cable } from "../../support/cable.ts";
+import { FakeMember } from "../fake-member.ts";
 
 test("a lease is renewed over a new connection when nothing passes on the old one any more", async () => {
   await using served = await serveMember();

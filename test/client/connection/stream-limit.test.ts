@@ -5,14 +5,14 @@ import http2 from "node:http2";
 import type net from "node:net";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { Client } from "../../src/client/index.ts";
-import { KV, Lease } from "../../src/protocol/etcd/proto/index.ts";
-import { FrameReader } from "../../src/protocol/http2/frame-reader.ts";
-import { FLAG, FRAME, type Frame } from "../../src/protocol/http2/frames.ts";
-import { serveMember } from "../api/memory-member.ts";
-import { portOf } from "../support/cluster/ports.ts";
-import { collect } from "../support/collect.ts";
-import { Cable } from "./cable.ts";
+import { Client } from "../../../src/client/index.ts";
+import { KV, Lease } from "../../../src/protocol/etcd/proto/index.ts";
+import { FrameReader } from "../../../src/protocol/http2/frame-reader.ts";
+import { FLAG, FRAME, type Frame } from "../../../src/protocol/http2/frames.ts";
+import { serveMember } from "../../api/memory-member.ts";
+import { Cable } from "../../support/cable.ts";
+import { portOf } from "../../support/cluster/ports.ts";
+import { collect } from "../../support/collect.ts";
 
 const STREAMS_MAX = 10;
 

@@ -3,7 +3,7 @@
 import net from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
-import { serveMember } from "../api/memory-member.ts";
+import { serveMember } from "../../api/memory-member.ts";
 
 const counts: Int32Array = workerData;
 const { member, address } = await serveMember();

@@ -1,10 +1,10 @@
 // A member whose queue of sign-ins is full refuses some of them. The client retries.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Client } from "../../src/index.ts";
-import { RpcError } from "../../src/protocol/etcd/index.ts";
-import { serveMember } from "../api/memory-member.ts";
-import { serveUsers } from "../api/serve-users.ts";
+import { Client } from "../../../src/index.ts";
+import { RpcError } from "../../../src/protocol/etcd/index.ts";
+import { serveMember } from "../../api/memory-member.ts";
+import { serveUsers } from "../../api/serve-users.ts";
 
 test("a sign-in that is refused with too many requests is retried", async (t) => {
   await using users = await serveUsers();

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { status } from "@grpc/grpc-js";
-import { Client } from "../../src/client/index.ts";
-import { collect } from "../support/collect.ts";
-import { FakeMember } from "./fake-member.ts";
+import { Client } from "../../../src/client/index.ts";
+import { collect } from "../../support/collect.ts";
+import { FakeMember } from "../fake-member.ts";
 
 const withoutCode = (text: string) => ({ code: status.UNKNOWN, details: `etcdserver: ${text}` });
 

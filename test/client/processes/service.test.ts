@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { Client, type Header } from "../../src/client/index.ts";
-import { Cluster } from "../support/cluster/cluster.ts";
+import { Client, type Header } from "../../../src/client/index.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
 
 const EVERY_MS = 50;
 

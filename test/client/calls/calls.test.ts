@@ -5,11 +5,11 @@ import http from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { status } from "@grpc/grpc-js";
-import { Client, IndeterminateError, KeptLease, op, RpcError } from "../../src/client/index.ts";
-import { serveMember } from "../api/memory-member.ts";
-import { freePorts } from "../support/cluster/ports.ts";
-import { Cable } from "./cable.ts";
-import { type Answer, FakeMember } from "./fake-member.ts";
+import { Client, IndeterminateError, KeptLease, op, RpcError } from "../../../src/client/index.ts";
+import { serveMember } from "../../api/memory-member.ts";
+import { Cable } from "../../support/cable.ts";
+import { freePorts } from "../../support/cluster/ports.ts";
+import { type Answer, FakeMember } from "../fake-member.ts";
 
 const header = { revision: 7n };
 const unavailable = (details: string): Answer<never> => ({ code: status.UNAVAILABLE, details });

@@ -1,8 +1,8 @@
 // A watch whose cluster was restored from a backup behind its back.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Client, CompactedError, RestoredError } from "../../src/client/index.ts";
-import { FakeMember } from "./fake-member.ts";
+import { Client, CompactedError, RestoredError } from "../../../src/client/index.ts";
+import { FakeMember } from "../fake-member.ts";
 
 /** What a watch does that has seen revision 25 of cluster 1, and goes on at a member that answers so. */
 async function watchOn(answer: {

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
-import { Client } from "../../src/client/index.ts";
-import { KV } from "../../src/protocol/etcd/proto/index.ts";
+import { Client } from "../../../src/client/index.ts";
+import { KV } from "../../../src/protocol/etcd/proto/index.ts";
 
 const TIMEOUT_MS = 1000;
 

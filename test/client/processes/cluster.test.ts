@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { Client, compare, IndeterminateError, op, RpcError } from "../../src/client/index.ts";
-import { Cluster } from "../support/cluster/cluster.ts";
-import { PRODUCTS, type Product } from "../support/cluster/member-process.ts";
-import { eventually } from "../support/eventually.ts";
-import { skipWithout } from "../support/programs.ts";
+import { Client, compare, IndeterminateError, op, RpcError } from "../../../src/client/index.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { PRODUCTS, type Product } from "../../support/cluster/member-process.ts";
+import { eventually } from "../../support/eventually.ts";
+import { skipWithout } from "../../support/programs.ts";
 
 for (const product of PRODUCTS)
   describe(`the client with ${product}`, { skip: product === "etcd" && skipWithout("etcd") }, () => testsWith(product));

@@ -7,14 +7,14 @@ import path from "node:path";
 import { test } from "node:test";
 import tls from "node:tls";
 import { ServerCredentials } from "@grpc/grpc-js";
-import { Client, RpcError, type TlsOptions, TlsOptionsError } from "../../src/client/index.ts";
-import { type CertifiedKey, createAuthority, issueCertificate } from "../../src/server/certificates/index.ts";
-import { issueCa, issueLeaf } from "../pki/issuer.ts";
-import { PEM_STYLES } from "../pki/pem-styles.ts";
-import { TestAuthority } from "../server/authority.ts";
-import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { Cable } from "./cable.ts";
-import { FakeMember } from "./fake-member.ts";
+import { Client, RpcError, type TlsOptions, TlsOptionsError } from "../../../src/client/index.ts";
+import { type CertifiedKey, createAuthority, issueCertificate } from "../../../src/server/certificates/index.ts";
+import { issueCa, issueLeaf } from "../../pki/issuer.ts";
+import { PEM_STYLES } from "../../pki/pem-styles.ts";
+import { TestAuthority } from "../../server/authority.ts";
+import { Cable } from "../../support/cable.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { FakeMember } from "../fake-member.ts";
 
 const directory = temporaryDirectory();
 

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";
 import { test } from "node:test";
-import { Client } from "../../src/client/index.ts";
-import { portOf } from "../support/cluster/ports.ts";
+import { Client } from "../../../src/client/index.ts";
+import { portOf } from "../../support/cluster/ports.ts";
 
 for (const [status, code] of [
   [403, "permission-denied"],

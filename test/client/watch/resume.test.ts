@@ -5,12 +5,12 @@ import http2 from "node:http2";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { status } from "@grpc/grpc-js";
-import { Client, CompactedError, RpcError, type Watcher } from "../../src/client/index.ts";
-import { hasReliableProgress } from "../../src/client/watch/progress.ts";
-import { watchMessages } from "../../src/client/watch/watch-messages.ts";
-import { serveMember } from "../api/memory-member.ts";
-import { Cable } from "./cable.ts";
-import { FakeMember, type WatchStream } from "./fake-member.ts";
+import { Client, CompactedError, RpcError, type Watcher } from "../../../src/client/index.ts";
+import { hasReliableProgress } from "../../../src/client/watch/progress.ts";
+import { watchMessages } from "../../../src/client/watch/watch-messages.ts";
+import { serveMember } from "../../api/memory-member.ts";
+import { Cable } from "../../support/cable.ts";
+import { FakeMember, type WatchStream } from "../fake-member.ts";
 
 /** An event of the key k at a revision. */
 const at = (modRevision: bigint) => ({ kv: { key: Buffer.from("k"), modRevision } });

@@ -1,8 +1,8 @@
 // A member that joins refuses calls until it has caught up. That ends by itself, so a client without another endpoint retries.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Client } from "../../src/client/index.ts";
-import { MemoryMember, serveMember } from "../api/memory-member.ts";
+import { Client } from "../../../src/client/index.ts";
+import { MemoryMember, serveMember } from "../../api/memory-member.ts";
 
 test("a client with one endpoint retries until the member has caught up", async () => {
   const member = new MemoryMember();

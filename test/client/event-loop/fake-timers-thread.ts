@@ -17,7 +17,7 @@ Object.assign(globalThis, {
 });
 Date.now = () => 0;
 
-const { Client, IndeterminateError } = await import("../../src/client/index.ts");
+const { Client, IndeterminateError } = await import("../../../src/client/index.ts");
 const { healthy, faulty }: { readonly healthy: string; readonly faulty: string } = workerData;
 
 {
