@@ -4,7 +4,7 @@ import os from "node:os";
 import { parseArgs } from "node:util";
 import { Cluster } from "../../test/support/cluster/cluster.ts";
 import { PRODUCTS, type Product } from "../../test/support/cluster/member-process.ts";
-import { etcdVersion, skipWithout } from "../../test/support/programs.ts";
+import { etcdVersion, skipWithout } from "../../test/support/system-programs.ts";
 import { buildLibrary, CLIENT_ROWS, measureClient, measureImport } from "./client-rows.ts";
 import { measureLoad } from "./load-row.ts";
 import { LOOP_ROWS, measureRow } from "./loop-rows.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { checkOut, skipWithout as skipWithoutRelease } from "../releases/releases.ts";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
-import { skipWithout } from "../support/programs.ts";
+import { skipWithout } from "../support/system-programs.ts";
 import { assertCluster, type Host, putData, Site, startAll } from "./manual/operator.ts";
 import { type Block, Section, sectionsOf } from "./manual/page.ts";
 
@@ -231,7 +231,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
 
   procedure(["maintenance", "Members with different data"], async (section, site) => {
     const [a, b, c] = await site.cluster();
-    // test/server/corrupt.test.ts shows that different data raises this alarm.
+    // test/server/storage/corrupt.test.ts shows that different data raises this alarm.
     const body = JSON.stringify({ action: "ACTIVATE", alarm: "CORRUPT", memberID: String(BigInt(`0x${ID.c}`)) });
     const request = `fetch("http://127.0.0.1:2379/v3/maintenance/alarm", { method: "POST", body: process.argv[1] })`;
     await a.machine.run(`'${process.execPath}' -e '${request}' '${body}'`);

@@ -8,11 +8,11 @@ import { after, before, describe, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../src/client/index.ts";
 import { productUnderTest } from "../etcd/clients/product.ts";
-import { RunningProgram } from "../etcd/clients/program.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { freePorts } from "../support/cluster/ports.ts";
 import { eventually } from "../support/eventually.ts";
-import { skipWithout } from "../support/programs.ts";
+import { RunningProgram } from "../support/run-program.ts";
+import { skipWithout } from "../support/system-programs.ts";
 
 const page = readFileSync(new URL("../../docs/client.md", import.meta.url), "utf8");
 

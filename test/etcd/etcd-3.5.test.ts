@@ -2,9 +2,9 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
-import { ETCD_35 } from "../support/programs.ts";
+import { ETCD_35 } from "../support/system-programs.ts";
 
-const FILES = ["differential", "etcd-directory", "clients-snapshot", "history", "grpc-proxy"];
+const FILES = ["differential/keelson", "etcd-directory", "clients/snapshot", "history", "clients/grpc-proxy"];
 
 if (existsSync(ETCD_35)) {
   process.env["PATH"] = [ETCD_35, process.env["PATH"]].join(path.delimiter);

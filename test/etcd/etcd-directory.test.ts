@@ -7,7 +7,7 @@ import { Client } from "../../src/client/index.ts";
 import { runKeelson } from "../server/run-serve.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { MemberProcess } from "../support/cluster/member-process.ts";
-import { skipWithout } from "../support/programs.ts";
+import { skipWithout } from "../support/system-programs.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { Etcdctl } from "./clients/etcdctl.ts";
 

@@ -5,7 +5,7 @@ import { Client } from "../../src/client/index.ts";
 import { hasReliableProgress } from "../../src/client/watch/progress.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { collect } from "../support/collect.ts";
-import { etcdVersion, skipWithout } from "../support/programs.ts";
+import { etcdVersion, skipWithout } from "../support/system-programs.ts";
 
 test("the history of a key in etcd ends, or is refused", { skip: skipWithout("etcd") }, async () => {
   const cluster = await Cluster.start({ product: "etcd" });

@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { Prng } from "../../src/base/index.ts";
 import { loadConfig } from "../../src/server/index.ts";
 import { freePorts } from "../support/cluster/ports.ts";
-import { ETCD_35, skipWithout } from "../support/programs.ts";
+import { ETCD_35, skipWithout } from "../support/system-programs.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const { KEELSON_SEED = "1", KEELSON_CASES = "40" } = process.env;

@@ -4,7 +4,7 @@
 //        node test/torture/torture.ts --compare [--rounds 5] [--parallel 3] [--only WORDS] [--seed 1] [--verbose]
 import { parseArgs } from "node:util";
 import { PRODUCTS, type Product } from "../support/cluster/member-process.ts";
-import { skipWithout } from "../support/programs.ts";
+import { skipWithout } from "../support/system-programs.ts";
 import { compareProducts, faultsNamed } from "./network/comparison.ts";
 import { whyNoHosts } from "./network/impairments.ts";
 import { type TortureOptions, torture } from "./run.ts";

@@ -1,4 +1,4 @@
-// The forms that no script of command lines reaches easily; test/database compares the others with etcdctl.
+// The forms that no script of command lines reaches easily; test/cli compares the others with etcdctl.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create } from "@bufbuild/protobuf";

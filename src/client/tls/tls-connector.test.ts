@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import tls, { type TLSSocket } from "node:tls";
-import { oid, sequence, value } from "../../../test/pki/der-writer.ts";
-import { issueCa, issueLeaf, pem } from "../../../test/pki/issuer.ts";
 import { portOf } from "../../../test/support/cluster/ports.ts";
+import { oid, sequence, value } from "../../../test/support/pki/der-writer.ts";
+import { issueCa, issueLeaf, pem } from "../../../test/support/pki/issuer.ts";
 import { TlsConnector } from "./tls-connector.ts";
 
 const ca = issueCa("ca");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
-import { issueLeaf } from "../../../test/pki/issuer.ts";
+import { issueLeaf } from "../../../test/support/pki/issuer.ts";
 import { NAME_TAG, parseCertificate } from "./certificate.ts";
 import type { Element } from "./der.ts";
 import { satisfies } from "./name-constraints.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
-import { issueLeaf } from "../../../test/pki/issuer.ts";
+import { issueLeaf } from "../../../test/support/pki/issuer.ts";
 import { type Certificate, parseCertificate } from "./certificate.ts";
 import { matchesHost, textNamesIn, wrongHost } from "./names.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { createPublicKey } from "node:crypto";
 import { test } from "node:test";
-import { issueCa, newKey, pem, revocationList } from "../../../test/pki/issuer.ts";
-import { PEM_STYLES } from "../../../test/pki/pem-styles.ts";
+import { issueCa, newKey, pem, revocationList } from "../../../test/support/pki/issuer.ts";
+import { PEM_STYLES } from "../../../test/support/pki/pem-styles.ts";
 import { certificatesIn, privateKeyIn, publicKeyIn } from "./pem.ts";
 import { revocationListsIn } from "./revocation-list.ts";
 

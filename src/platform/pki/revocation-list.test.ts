@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { TestAuthority } from "../../../test/server/authority.ts";
+import { TestAuthority } from "../../../test/support/pki/openssl-authority.ts";
 import { revocationListsIn, serialOf } from "./revocation-list.ts";
 
 const revokedSerials = (file: Buffer): ReadonlySet<bigint> =>

@@ -1,10 +1,10 @@
-// OpenSSL's verdict is an input here, so these tests show what the rules refuse by themselves. test/etcd/certificates.test.ts compares with etcd.
+// OpenSSL's verdict is an input here, so these tests show what the rules refuse by themselves. test/etcd/certificates/generated.test.ts compares with etcd.
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import { rootCertificates } from "node:tls";
 import fc from "fast-check";
-import { NULL } from "../../../test/pki/der-writer.ts";
+import { NULL } from "../../../test/support/pki/der-writer.ts";
 import {
   extension,
   type Issued,
@@ -13,7 +13,7 @@ import {
   newKey,
   type Profile,
   REQUIRES_POLICY,
-} from "../../../test/pki/issuer.ts";
+} from "../../../test/support/pki/issuer.ts";
 import "../../../test/support/seeded-properties.ts";
 import { type Certificate, parseCertificate } from "./certificate.ts";
 import { certificatesIn } from "./pem.ts";

@@ -81,7 +81,7 @@ test("a log file on a disk that hangs holds up neither the process nor its exit"
   const { file } = makePipe(t);
   const { status, stdout, signal } = spawnSync(
     process.execPath,
-    [path.resolve(import.meta.dirname, "../../../test/server/hanging-log.ts"), file],
+    [path.resolve(import.meta.dirname, "../../../test/server/process/hanging-log.ts"), file],
     { encoding: "utf8", timeout: 60_000, killSignal: "SIGKILL" },
   );
   assert.equal(signal, null, "it had to be killed");

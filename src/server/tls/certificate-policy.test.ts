@@ -3,8 +3,15 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
 import { test } from "node:test";
-import { type Issued, issueCa, issueLeaf, newKey, type Profile, revocationList } from "../../../test/pki/issuer.ts";
 import { portOf } from "../../../test/support/cluster/ports.ts";
+import {
+  type Issued,
+  issueCa,
+  issueLeaf,
+  newKey,
+  type Profile,
+  revocationList,
+} from "../../../test/support/pki/issuer.ts";
 import { loadTrustedPemWriter } from "../certificates/index.ts";
 import { loadConfig } from "../config/server-config.ts";
 import { SecureSockets } from "./secure-sockets.ts";

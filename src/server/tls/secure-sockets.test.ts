@@ -7,7 +7,7 @@ import { type TestContext, test } from "node:test";
 import tls from "node:tls";
 import fc from "fast-check";
 import "../../../test/support/seeded-properties.ts";
-import { TestAuthority, type TestCertificate } from "../../../test/server/authority.ts";
+import { TestAuthority, type TestCertificate } from "../../../test/support/pki/openssl-authority.ts";
 import { loadConfig } from "../config/server-config.ts";
 import type { TlsSettings } from "../config/tls-flags.ts";
 import { certificateUser } from "./certificate-names.ts";

@@ -4,8 +4,8 @@ import net from "node:net";
 import { Duplex } from "node:stream";
 import { test } from "node:test";
 import tls from "node:tls";
-import { issueCa, issueLeaf, newKey } from "../../../test/pki/issuer.ts";
 import { portOf } from "../../../test/support/cluster/ports.ts";
+import { issueCa, issueLeaf, newKey } from "../../../test/support/pki/issuer.ts";
 import { startServerHandshake } from "./server-handshake.ts";
 
 for (const keyType of ["P-256", "rsa-2048", "ed25519"] as const)

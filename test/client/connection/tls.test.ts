@@ -9,10 +9,10 @@ import tls from "node:tls";
 import { ServerCredentials } from "@grpc/grpc-js";
 import { Client, RpcError, type TlsOptions, TlsOptionsError } from "../../../src/client/index.ts";
 import { type CertifiedKey, createAuthority, issueCertificate } from "../../../src/server/certificates/index.ts";
-import { issueCa, issueLeaf } from "../../pki/issuer.ts";
-import { PEM_STYLES } from "../../pki/pem-styles.ts";
-import { TestAuthority } from "../../server/authority.ts";
 import { Cable } from "../../support/cable.ts";
+import { issueCa, issueLeaf } from "../../support/pki/issuer.ts";
+import { TestAuthority } from "../../support/pki/openssl-authority.ts";
+import { PEM_STYLES } from "../../support/pki/pem-styles.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { FakeMember } from "../fake-member.ts";
 

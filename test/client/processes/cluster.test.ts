@@ -6,7 +6,7 @@ import { Client, compare, IndeterminateError, op, RpcError } from "../../../src/
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { PRODUCTS, type Product } from "../../support/cluster/member-process.ts";
 import { eventually } from "../../support/eventually.ts";
-import { skipWithout } from "../../support/programs.ts";
+import { skipWithout } from "../../support/system-programs.ts";
 
 for (const product of PRODUCTS)
   describe(`the client with ${product}`, { skip: product === "etcd" && skipWithout("etcd") }, () => testsWith(product));

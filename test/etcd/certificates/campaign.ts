@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import path from "node:path";
 import { checkOut } from "../../releases/releases.ts";
-import { ETCD_35, etcdVersion } from "../../support/programs.ts";
+import { ETCD_35, etcdVersion } from "../../support/system-programs.ts";
 import { isRevoked, STATED_DIFFERENCES } from "./differences.ts";
 import { generatePki, type Offer, type Pki } from "./generate.ts";
 import { checkOutMended } from "./mended-release.ts";

@@ -3,7 +3,7 @@
 // The seed decides everything but the keys. Most certificates are sound or have one peculiarity, so that both verdicts are frequent.
 import type { KeyObject } from "node:crypto";
 import { Prng } from "../../../src/base/index.ts";
-import { NULL, octets, oid, sequence, value } from "../../pki/der-writer.ts";
+import { NULL, octets, oid, sequence, value } from "../../support/pki/der-writer.ts";
 import {
   extension,
   type Issued,
@@ -14,8 +14,8 @@ import {
   newKey,
   type Profile,
   REQUIRES_POLICY,
-} from "../../pki/issuer.ts";
-import { PEM_STYLES, type PemStyle } from "../../pki/pem-styles.ts";
+} from "../../support/pki/issuer.ts";
+import { PEM_STYLES, type PemStyle } from "../../support/pki/pem-styles.ts";
 
 /** A certificate, and how it is presented. */
 export interface Offer {

@@ -4,11 +4,11 @@ import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { Client } from "../../../src/client/index.ts";
-import { pem, revocationList } from "../../pki/issuer.ts";
-import { PLAIN } from "../../pki/pem-styles.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess, Product } from "../../support/cluster/member-process.ts";
 import { freePorts } from "../../support/cluster/ports.ts";
+import { pem, revocationList } from "../../support/pki/issuer.ts";
+import { PLAIN } from "../../support/pki/pem-styles.ts";
 import type { Offer, Pki } from "./generate.ts";
 import { type Bait, isServed, serveOffer } from "./probes.ts";
 

@@ -10,8 +10,8 @@ import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../../support/cluster/cluster.ts";
 import { freePorts } from "../../support/cluster/ports.ts";
-import { kubeApiServer } from "../../support/programs.ts";
-import { RunningProgram } from "./program.ts";
+import { RunningProgram } from "../../support/run-program.ts";
+import { kubeApiServer } from "../../support/system-programs.ts";
 
 const NAMESPACE = "/api/v1/namespaces/default";
 const CONFIG_MAPS = `${NAMESPACE}/configmaps`;

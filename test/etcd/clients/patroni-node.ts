@@ -4,7 +4,7 @@ import { chownSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import http from "node:http";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { type Outcome, RunningProgram, runProgram } from "./program.ts";
+import { type Outcome, RunningProgram, runProgram } from "../../support/run-program.ts";
 
 export interface PatroniOptions {
   readonly name: string;

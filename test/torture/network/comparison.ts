@@ -3,7 +3,7 @@ import { availableParallelism, loadavg } from "node:os";
 import { Prng } from "../../../src/base/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { PRODUCTS, type Product } from "../../support/cluster/member-process.ts";
-import { etcdVersion } from "../../support/programs.ts";
+import { etcdVersion } from "../../support/system-programs.ts";
 import { quantile } from "../outages.ts";
 import { NETWORK_FAULTS, type NetworkFault } from "./catalogue.ts";
 import { Hosts } from "./hosts.ts";

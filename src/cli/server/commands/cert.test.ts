@@ -6,8 +6,8 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { issueCa, issueLeaf } from "../../../../test/pki/issuer.ts";
-import { PEM_STYLES } from "../../../../test/pki/pem-styles.ts";
+import { issueCa, issueLeaf } from "../../../../test/support/pki/issuer.ts";
+import { PEM_STYLES } from "../../../../test/support/pki/pem-styles.ts";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../../../bin/keelson", import.meta.url));

@@ -1,0 +1,258 @@
+// The commands that run on, start programs or meet failures, with a member of ours.
+import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import path from "node:path";
+import { after, before, describe, test } from "node:test";
+import { Cable } from "../support/cable.ts";
+import { freePorts } from "../support/cluster/ports.ts";
+import { type Outcome, RunningProgram, runProgram } from "../support/run-program.ts";
+import { Site } from "./lone-member.ts";
+
+const KEELSON = path.resolve(import.meta.dirname, "../../bin/keelson");
+
+describe("commands on a database", () => {
+  let site: Site;
+  let ended: () => void = () => {};
+  let member: Promise<void>;
+
+  const environment = (): Readonly<Record<string, string>> => ({ KEELSON_ENDPOINTS: site.endpoint });
+  const run = (words: readonly string[], input: string | Buffer = ""): Promise<Outcome> =>
+    runProgram(KEELSON, words, { env: environment(), input });
+  const start = (...words: readonly string[]): RunningProgram =>
+    new RunningProgram(KEELSON, words, { env: environment() });
+  const ok = async (...words: readonly string[]): Promise<string> => {
+    const { status, stdout, stderr } = await run(words);
+    assert.deepEqual({ status, stderr }, { status: 0, stderr: "" }, words.join(" "));
+    return stdout;
+  };
+
+  before(async () => {
+    site = await Site.choose();
+    await new Promise<void>((ready, failed) => {
+      const use = () =>
+        new Promise<void>((resolve) => {
+          ended = resolve;
+          ready();
+        });
+      member = site.withMember("keelson", use);
+      member.catch(failed);
+    });
+  });
+
+  after(async () => {
+    ended();
+    await member;
+    site.remove();
+  });
+
+  test("alarm disarm disarms every alarm, and prints them", async () => {
+    const body = JSON.stringify({ action: "ACTIVATE", memberID: "7", alarm: "CORRUPT" });
+    await fetch(`http://${site.endpoint}/v3/maintenance/alarm`, { method: "POST", body });
+    assert.match((await run(["put", "refused", "v"])).stderr, /corrupt cluster/);
+    assert.equal(await ok("alarm", "disarm"), "memberID:7 alarm:CORRUPT \n");
+    assert.equal(await ok("alarm", "list"), "");
+    await ok("put", "accepted", "v");
+  });
+
+  test("watch prints events as they happen, and ends with Ctrl-C", async () => {
+    await ok("put", "w/1", "before");
+    const watch = start("watch", "w/", "--prefix", "--rev", "1", "--prev-kv");
+    await watch.prints("PUT\nw/1\nbefore\n");
+    await ok("put", "w/1", "now");
+    await ok("del", "w/1");
+    await watch.prints("PUT\nw/1\nbefore\nw/1\nnow\nDELETE\nw/1\nnow\nw/1\n\n");
+    watch.kill("SIGINT");
+    assert.equal(await watch.ended(), 0);
+  });
+
+  test("watch says on standard error when its connection is lost, and when it is back", async () => {
+    await using cable = await Cable.to(site.endpoint);
+    const watch = start("watch", "cut", "--rev", "1", "--endpoints", cable.endpoint);
+    await ok("put", "cut", "1");
+    await watch.prints("PUT\ncut\n1\n");
+    cable.cut();
+    await ok("put", "cut", "2");
+    await watch.prints("PUT\ncut\n1\nPUT\ncut\n2\n");
+    watch.kill("SIGINT");
+    assert.equal(await watch.ended(), 0);
+    const lines =
+      "watch: interrupted (the connection was lost); reconnecting, no event will be missed\nwatch: resumed\n";
+    assert.equal(watch.stderr, lines);
+  });
+
+  test("watch runs a program for each event", async () => {
+    const script = "echo ran $ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY $ETCD_WATCH_VALUE";
+    await ok("put", "exec", "a b");
+    const watch = start("watch", "exec", "--rev", "1", "--", "sh", "-c", script);
+    await watch.prints('PUT\nexec\na b\nran "PUT" "exec" "a b"\n');
+    watch.kill("SIGTERM");
+    assert.equal(await watch.ended(), 0);
+    const failing = await run(["watch", "exec", "--rev", "1", "--", "false"]);
+    assert.deepEqual([failing.status, failing.stderr], [1, "Error: false exited with status 1\n"]);
+  });
+
+  test("watch tells from where it could begin, when its revision is compacted", async () => {
+    const { header } = JSON.parse(await ok("put", "compacted", "v", "-w", "json"));
+    await ok("compact", String(header.revision));
+    const { status, stderr } = await run(["watch", "compacted", "--rev", "1"]);
+    assert.equal(status, 1);
+    assert.match(stderr, new RegExp(`required revision has been compacted; the oldest .* is ${header.revision}\\)\n$`));
+  });
+
+  test("lock holds the lock while a program runs, whose status is its own", async () => {
+    const script = "echo $ETCD_LOCK_KEY $ETCD_LOCK_REV; exit 7";
+    const { status, stdout } = await run(["lock", "l", "--", "sh", "-c", script]);
+    assert.equal(status, 7);
+    assert.match(stdout, /^l\/[0-9a-f]+ \d+\n$/);
+    assert.equal(await ok("get", "l/", "--prefix", "--count-only"), "0\n");
+  });
+
+  test("a lock that is interrupted is the next one's", async () => {
+    const first = start("lock", "queue");
+    await first.prints(/^queue\/[0-9a-f]+\n/);
+    const second = start("lock", "queue");
+    while ((await ok("get", "queue/", "--prefix", "--count-only")) !== "2\n");
+    assert.equal(second.stdout, "");
+    first.kill("SIGINT");
+    assert.equal(await first.ended(), 0);
+    await second.prints(/^queue\/[0-9a-f]+\n/);
+    second.kill("SIGTERM");
+    assert.equal(await second.ended(), 0);
+    assert.equal(await ok("lease", "list"), "found 0 leases\n");
+  });
+
+  test("a program is ended when its lock is lost", async () => {
+    const lock = start("lock", "lost", "--ttl", "2", "--", "sh", "-c", "echo held; exec sleep 600");
+    await lock.prints("held");
+    const [, lease = ""] = (await ok("lease", "list")).trim().split("\n");
+    await ok("lease", "revoke", lease);
+    assert.equal(await lock.ended(), 1);
+    assert.equal(lock.stderr, "Error: lost the lock: its lease could not be renewed in time\n");
+  });
+
+  test("elect leads until Ctrl-C, and those who listen see it", async () => {
+    const listening = start("elect", "-l", "e");
+    const leading = start("elect", "e", "host-1");
+    await leading.prints(/^e\/[0-9a-f]+\nhost-1\n/);
+    await listening.prints(/^e\/[0-9a-f]+\nhost-1\n/);
+    leading.kill("SIGINT");
+    assert.equal(await leading.ended(), 0);
+    listening.kill("SIGINT");
+    assert.equal(await listening.ended(), 0);
+    assert.equal(await ok("get", "e/", "--prefix", "--count-only"), "0\n");
+  });
+
+  test("lease keep-alive ends with the lease", async () => {
+    const lease = /^lease ([0-9a-f]+)/.exec(await ok("lease", "grant", "3"))?.[1] ?? "";
+    const alive = start("lease", "keep-alive", lease);
+    await alive.prints(`lease ${lease} keepalived with TTL(3)\nlease ${lease} keepalived with TTL(3)\n`);
+    await ok("lease", "revoke", lease);
+    assert.equal(await alive.ended(), 1);
+    assert.equal(alive.stderr, "Error: etcdserver: requested lease not found\n");
+  });
+
+  test("snapshot save leaves a whole file, or none", async () => {
+    const file = path.join(site.directory, "saved.db");
+    assert.equal(await ok("snapshot", "save", file), `Snapshot saved at ${file}\n`);
+    assert.ok(readFileSync(file).length > 32 && !existsSync(`${file}.part`));
+    const nowhere = await run(["snapshot", "save", path.join(site.directory, "no", "where")]);
+    assert.equal(nowhere.status, 1);
+    assert.match(nowhere.stderr, /^Error: could not open .*where\.part \(ENOENT/);
+  });
+
+  test("tables, hexadecimal bytes, a value from standard input, flags before the command", async () => {
+    assert.equal((await run(["put", "shown", "-"], "a\u0000b")).status, 0);
+    assert.match(await ok("--write-out", "table", "get", "shown"), /│ shown │ "a\\x00b" │/);
+    assert.equal(await ok("--hex", "get", "shown", "--print-value-only"), "\\x61\\x00\\x62\n");
+    assert.match(await ok("-w", "table", "endpoint", "status"), /│ true {6}│ false {6}│/);
+    assert.match(await ok("endpoint", "health", "--cluster"), /is healthy: successfully committed proposal: took = /);
+  });
+
+  test("a password from standard input needs no newline, but must be there", async () => {
+    assert.equal((await run(["user", "add", "zed"], "secret")).stdout, "User zed created\n");
+    const missing = { status: 2, stdout: "", stderr: "keelson: no password given\n" };
+    assert.deepEqual(await run(["user", "add", "root"]), missing);
+    assert.deepEqual(await run(["user", "passwd", "zed", "--interactive=false"]), missing);
+    assert.deepEqual(await run(["get", "a", "--user", "zed"]), missing);
+    const both = await run(["user", "passwd", "zed", "--user", "zed"], "new\nsecret");
+    assert.deepEqual(both, { status: 0, stdout: "Password updated\n", stderr: "" });
+    const open = start("user", "passwd", "zed");
+    open.writes("newer\n");
+    assert.equal(await open.ended(), 0);
+  });
+
+  test("a member that denies an ordinary user the read is healthy", async () => {
+    await ok("user", "add", "root:r");
+    await ok("user", "grant-role", "root", "root");
+    await ok("user", "add", "ann:secret");
+    await ok("auth", "enable");
+    try {
+      assert.match(await ok("endpoint", "health", "--user", "ann:secret"), /is healthy/);
+    } finally {
+      await ok("auth", "disable", "--user", "root:r");
+    }
+  });
+
+  test("a password that an editor or PowerShell saved is the password that is typed", async () => {
+    const utf16 = Buffer.from("\uFEFFgrün\r\n", "utf16le");
+    assert.equal((await run(["user", "add", "bob"], "\uFEFFgrün\r\n")).stdout, "User bob created\n");
+    await ok("auth", "enable");
+    try {
+      assert.match(await ok("user", "get", "bob", "--user", "bob:grün"), /^User: bob/);
+      assert.match((await run(["user", "get", "bob", "--user", "bob"], utf16)).stdout, /^User: bob/);
+    } finally {
+      await ok("auth", "disable", "--user", "root:r");
+    }
+  });
+
+  test("a member that cannot be reached is named, with the reason", async () => {
+    const endpoint = `127.0.0.1:${(await freePorts(1))[0]}`;
+    const words = ["--endpoints", endpoint, "--dial-timeout", "1s"];
+    const get = await run([...words, "get", "k"]);
+    const refused = `no endpoint can be reached; ${endpoint}: connect ECONNREFUSED ${endpoint}`;
+    const cure = "start a local cluster with `npm start`, or list the running members in --endpoints";
+    assert.deepEqual([get.status, get.stdout, get.stderr], [1, "", `Error: ${refused}; ${cure}\n`]);
+    assert.equal((await run([...words, "move-leader", "1"])).stderr, get.stderr);
+    const status = await run([...words, "endpoint", "status"]);
+    assert.deepEqual(
+      [status.status, status.stderr],
+      [1, `Failed to get the status of endpoint ${endpoint} (${refused})\n`],
+    );
+    const health = await run([...words, "endpoint", "health"]);
+    assert.match(health.stderr, /is unhealthy: failed to commit proposal: .*\nError: unhealthy cluster\n$/);
+  });
+
+  test("a program that is quoted with its arguments is refused with the cure", async () => {
+    assert.match(
+      (await run(["lock", "job", "ls -l"])).stderr,
+      /^Error: cannot run ls -l: .*; give the program and its/,
+    );
+  });
+
+  test("a peer port is recognized as one", async () => {
+    const { stderr } = await run(["get", "k", "--endpoints", site.peerUrl, "--dial-timeout", "1s"]);
+    assert.match(stderr, /; this may be a peer port \(2380 by default\) or another service: give a client port/);
+  });
+
+  for (const [line, message] of [
+    ["get", "missing required argument 'key'"],
+    ["get a b --prefix", "with --prefix or --from-key only a key is allowed, no range_end"],
+    ["get a --print-value-only -w json", "--print-value-only is for --write-out=simple only"],
+    ["get a --endpoints ftp://127.0.0.1:1", /allowed: http:\/\/ and https:\/\/, not ftp:\/\//],
+    ["put a b --ignore-value", "--ignore-value allows no value"],
+    ["put a b --lease xyz", /Allowed: an id in hexadecimal/],
+    ["lease grant soon", /Allowed: an integer from 0/],
+    ["elect e", "give a proposal, or --listen"],
+    ["watch a b c", "too many keys: b c; put -- before the program to run"],
+    ["snapshot save f --endpoints h:1,i:2", "snapshot save needs exactly one endpoint, not 2: h:1, i:2"],
+    ["member add m --peer-urls here", /Allowed: http:\/\/host:port/],
+    ["txn", /the transaction is cut short/],
+  ] as const) {
+    test(`keelson ${line} is one clear line and status 2`, async () => {
+      const { status, stdout, stderr } = await run(line.split(" "));
+      assert.deepEqual([status, stdout, stderr.match(/\n/g)?.length], [2, "", 1], stderr);
+      if (typeof message === "string") assert.equal(stderr, `keelson: ${message}\n`);
+      else assert.match(stderr, message);
+    });
+  }
+});

@@ -1,0 +1,21 @@
+// etcd and Keelson let in the same clients, servers and peers, on generated PKIs.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
+import { skipWithout } from "../../support/system-programs.ts";
+import { seedsFrom } from "../differential/campaign.ts";
+import { runCampaign } from "./campaign.ts";
+
+const SEED = Number(process.env["KEELSON_SEED"] ?? 1);
+const PKIS = 8;
+
+const skip = skipWithout("etcd", "etcdctl") || skipWithoutRelease("915ba75");
+
+test(`etcd and Keelson admit the same certificates, but for the stated differences (seeds from ${SEED})`, {
+  skip,
+}, async (t) => {
+  const { counts, failures, summary } = await runCampaign({ seeds: seedsFrom(SEED, PKIS) });
+  t.diagnostic(summary);
+  assert.deepEqual(failures, []);
+  for (const kind of ["both admit", "both refuse"]) assert.ok((counts.get(kind) ?? 0) > PKIS, `${kind}: ${summary}`);
+});

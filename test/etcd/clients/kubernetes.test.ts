@@ -1,0 +1,41 @@
+// A Kubernetes API server keeps its watches, and so its caches, while members fail. If one of them is cancelled, it lists all objects of that
+// kind again, and terminates the watches of its own clients.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { kubeApiServer, WITHOUT_KUBERNETES } from "../../support/system-programs.ts";
+import { KubeApiServer } from "./kube-apiserver.ts";
+import { productUnderTest } from "./product.ts";
+
+const product = productUnderTest();
+const skip = kubeApiServer() === undefined && WITHOUT_KUBERNETES;
+/** Streams wait for three of these. On a busy machine an election must not take longer. */
+const ELECTION_TIMEOUT = "--election-timeout=2000";
+
+test(`kube-apiserver against ${product}`, { skip, timeout: 600_000 }, async () => {
+  await using stack = new AsyncDisposableStack();
+  const cluster = await Cluster.start({ product, size: 3, flags: [ELECTION_TIMEOUT] });
+  stack.defer(() => cluster.stop());
+  const server = stack.use(await KubeApiServer.start(cluster));
+  const events = await server.watch();
+  const created: string[] = [];
+
+  for (const signal of ["SIGKILL", "SIGTERM", "SIGKILL"] as const) {
+    const leader = cluster.member(await cluster.leader());
+    leader.signal(signal);
+    await leader.ended();
+    const name = `after-fault-${created.length}`;
+    await server.create(name);
+    created.push(name);
+    assert.equal((await events.next()).value, `ADDED ${name}`);
+    leader.start();
+    await leader.ready();
+  }
+
+  // The cache doesn't learn of this write to another kind of object. It serves the list once a progress notification has arrived.
+  await server.create("other-kind", { kind: "secrets" });
+  assert.deepEqual(await server.list(), created);
+  const cachedLists = /consistent_read_total\{fallback="false".*resource="configmaps",success="true"\}/;
+  assert.match(await server.get("/metrics"), cachedLists);
+  assert.deepEqual(server.log.match(/.*(watch chan error|Terminating all watchers).*/g), null);
+});

@@ -1,0 +1,61 @@
+// The differential tester finds nothing between etcd and us.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { skipWithout } from "../../support/system-programs.ts";
+import { runCampaign, seedsFrom, withPair } from "./campaign.ts";
+import { EXCEPTIONS } from "./exceptions.ts";
+import type { Side } from "./side.ts";
+import { BEFORE_UNCHECKED, UNCHECKED } from "./unchecked.ts";
+import { runUserSequence } from "./user-run.ts";
+
+const skip = skipWithout("etcd");
+const first = Number(process.env["KEELSON_SEED"] ?? 1);
+
+test("we differ from etcd in nothing that a random sequence finds", { skip }, async (t) => {
+  const result = await runCampaign({ left: "etcd", right: "keelson", seeds: seedsFrom(first, 30) });
+  t.diagnostic(result.summary);
+  assert.equal(result.reports.length, 0, result.reports.join("\n"));
+});
+
+test("nor does a follower of ours differ from one of etcd's", { skip }, async (t) => {
+  const result = await runCampaign({ left: "etcd", right: "keelson", size: 3, seeds: seedsFrom(first + 1000, 10) });
+  t.diagnostic(result.summary);
+  assert.equal(result.reports.length, 0, result.reports.join("\n"));
+});
+
+test("nor do we in what users may do", { skip }, async (t) => {
+  const result = await runCampaign({ left: "etcd", right: "keelson", about: "users", seeds: seedsFrom(first, 10) });
+  t.diagnostic(result.summary);
+  assert.equal(result.reports.length, 0, result.reports.join("\n"));
+});
+
+test("nor through the JSON gateway, with JSON Web Tokens", { skip }, async (t) => {
+  const options = { left: "etcd", right: "keelson", about: "users", gateway: true } as const;
+  const result = await runCampaign({ ...options, seeds: seedsFrom(first + 500, 5) });
+  t.diagnostic(result.summary);
+  assert.equal(result.reports.length, 0, result.reports.join("\n"));
+});
+
+test("what 3.4.23 doesn't check is refused here", { skip }, async () => {
+  const sequence = [...BEFORE_UNCHECKED, ...UNCHECKED.map(({ operation }) => operation)];
+  const { difference } = await withPair({ left: "etcd", right: "keelson" }, (pair) => runUserSequence(pair, sequence));
+  assert.equal(difference, undefined);
+});
+
+test("each exception is as it is written down", { skip }, async () => {
+  for (const exception of EXCEPTIONS) {
+    const answers = await withPair({ left: "etcd", right: "keelson" }, async ({ left, right }) => {
+      const say = async (side: Side): Promise<string> => {
+        await side.recover();
+        await side.mustCall("Put", { key: "present", value: "x" });
+        const said = await side.run(exception.operation);
+        return typeof said["failure"] === "string" ? said["failure"] : "accepted";
+      };
+      return { etcd: await say(left), ours: await say(right) };
+    });
+    const { name, etcd, ours } = exception;
+    assert.equal(answers.ours, ours, name);
+    if (etcd === undefined) assert.match(answers.etcd, /no answer from the server/, name);
+    else assert.equal(answers.etcd, etcd, name);
+  }
+});

@@ -1,0 +1,110 @@
+// A member that starts empty in a cluster with users serves no calls until it has caught up once.
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
+import { pino } from "pino";
+import { Client } from "../../../src/client/index.ts";
+import { loadConfig } from "../../../src/server/config/server-config.ts";
+import { startReadOnly } from "../../../src/server/read-only-server.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { freePorts } from "../../support/cluster/ports.ts";
+import { joiningMember } from "../joining-member.ts";
+
+const FLAGS = ["--bcrypt-cost=4", "--heartbeat-interval=50", "--election-timeout=500"];
+const SECRET = "written before authentication was turned on";
+const CATCHING_UP = /rpc not supported for learner/;
+const READ = { key: btoa("secret"), serializable: true };
+
+let cluster: Cluster;
+let client: Client;
+
+/** The body of the response; empty while the member doesn't listen. */
+async function post({ clientUrl }: MemberProcess, path: string, body: object, headers = {}): Promise<string> {
+  const request = fetch(`${clientUrl}/v3/${path}`, { method: "POST", headers, body: JSON.stringify(body) });
+  return request.then((response) => response.text()).catch(() => "");
+}
+
+async function startListening(member: MemberProcess): Promise<void> {
+  member.start();
+  while ((await fetch(`${member.clientUrl}/livez`).catch(() => undefined))?.ok !== true) await delay(20);
+}
+
+function startAsIfDiskFull({ flags }: MemberProcess): ReturnType<typeof startReadOnly> {
+  const news = { started() {}, leader() {}, ready() {} };
+  const options = { news, log: pino({ enabled: false }), droppedLogLines: () => 0, version: "0.0.0" };
+  return startReadOnly(loadConfig(flags, {}).config, options);
+}
+
+before(async () => {
+  cluster = await Cluster.create({ product: "keelson", size: 3, flags: FLAGS });
+  const first = cluster.members.slice(0, 2);
+  for (const member of first) member.start();
+  await Promise.all(first.map((member) => member.ready()));
+  client = new Client({
+    endpoints: first.map(({ clientUrl }) => clientUrl),
+    credentials: { user: "root", password: "1" },
+  });
+  await client.put("secret", SECRET);
+  for (let count = 0; count < 100; count++) await client.put("filler", "x".repeat(100_000));
+  await client.put("last", "1");
+});
+after(async () => {
+  client.close();
+  await cluster.stop();
+});
+
+test("an initial member that starts late answers no read from the history that it replays", async () => {
+  const late = cluster.member(2);
+  late.start();
+  const ask = async (): Promise<void> => {
+    let answer = "";
+    for (; !answer.includes('"header"'); await delay(1))
+      answer = await post(late, "kv/range", { ...READ, key: btoa("last") });
+    assert.match(answer, /"kvs"/);
+  };
+  await Promise.all([ask(), ask(), late.ready()]);
+});
+
+test("a learner refuses calls until its first catch-up, also after a restart, and then needs no majority", async (t) => {
+  const addRoot = () => post(cluster.member(0), "auth/user/add", { name: "root", password: "1" });
+  while ((await addRoot()).includes("not all members are known")) await delay(50); // until the late member has reported its version
+  await client.auth.grantRole("root", "root");
+  await client.auth.enable();
+  const token = JSON.parse(await post(cluster.member(0), "auth/authenticate", { name: "root", password: "1" })).token;
+  const [clientPort = 0, peerPort] = await freePorts(2);
+  const peerUrl = `http://127.0.0.1:${peerPort}`;
+  const added = { peerURLs: [peerUrl], isLearner: true };
+  while (!(await post(cluster.member(0), "cluster/member/add", added, { authorization: token })).includes('"member"'))
+    await delay(100); // the leader must have been known for 5 s
+  const learner = await joiningMember(client, { name: "m4", peerUrl, clientPort, directory: cluster.directory });
+  learner.flags = [...learner.flags, ...FLAGS];
+  t.after(() => learner.kill().then(() => learner.closeLog()));
+  await Promise.all([cluster.member(1).kill(), cluster.member(2).kill()]);
+  const status = async (path: string) => (await fetch(learner.clientUrl + path)).status;
+  while (!(await fetch(`${cluster.member(0).clientUrl}/health`).then((got) => got.text())).includes("NO LEADER"))
+    await delay(50);
+
+  for (const start of ["first start", "restart"]) {
+    await learner.kill();
+    await startListening(learner);
+    for (const path of ["kv/range", "watch", "maintenance/snapshot", "maintenance/transfer-leadership"])
+      assert.match(await post(learner, path, READ, { "keelson-forward": "1" }), CATCHING_UP, `${start}: ${path}`);
+    const paths = ["/ui/figures", "/health", "/health?serializable=true", "/version", "/metrics"];
+    assert.deepEqual(await Promise.all(paths.map(status)), [503, 503, 200, 200, 200], start);
+  }
+
+  await learner.kill();
+  const readOnly = await startAsIfDiskFull(learner);
+  const answer = await post(learner, "kv/range", READ);
+  await readOnly.stop();
+  assert.match(answer, CATCHING_UP);
+
+  learner.start();
+  cluster.member(1).start();
+  await learner.ready();
+  await Promise.all([learner, ...cluster.members].map((member) => member.kill()));
+  await startListening(learner);
+  assert.ok((await post(learner, "kv/range", READ, { authorization: token })).includes(btoa(SECRET)));
+  assert.equal(await status("/ui/figures"), 401);
+});

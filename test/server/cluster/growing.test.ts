@@ -1,0 +1,31 @@
+// A cluster of one process that grows by `member add`, without --learner.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Client } from "../../../src/client/index.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { freePorts } from "../../support/cluster/ports.ts";
+import { joiningMember } from "../joining-member.ts";
+
+test("a cluster of one takes writes while a second voter is added, has not started, and joins", async (t) => {
+  const cluster = await Cluster.start({ product: "keelson" });
+  t.after(() => cluster.stop());
+  const [clientPort = 0, peerPort = 0] = await freePorts(2);
+  const peerUrl = `http://127.0.0.1:${peerPort}`;
+  const first = cluster.member(0);
+  await using client = new Client({ endpoints: [first.clientUrl] });
+  const { member } = await client.cluster.add([peerUrl]);
+  assert.equal(member.isLearner, false);
+  await client.put("alone", "1");
+  await first.kill();
+  first.start();
+  await first.ready();
+  await client.put("alone", "2");
+
+  const second = await joiningMember(client, { name: "second", peerUrl, clientPort, directory: cluster.directory });
+  t.after(() => second.kill());
+  second.start();
+  await second.ready();
+  await using other = new Client({ endpoints: [second.clientUrl] });
+  assert.equal((await other.getKey("alone"))?.version, 2);
+  await other.put("together", "1");
+});

@@ -1,0 +1,23 @@
+// What a member without a quorum answers: a certain refusal where nothing was done.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { Channel } from "../../support/wire/channel.ts";
+import { callRpc } from "../../support/wire/rpcs.ts";
+
+test("what no leader has taken is refused for certain", async (t) => {
+  const flags = ["--heartbeat-interval=50", "--election-timeout=500"];
+  const cluster = await Cluster.start({ product: "keelson", size: 2, flags });
+  t.after(() => cluster.stop());
+  const { clientUrl } = cluster.member(0);
+  await cluster.member(1).kill();
+  const isLeaderless = async (): Promise<boolean> =>
+    (await (await fetch(`${clientUrl}/health`)).text()).includes("NO LEADER");
+  while (!(await isLeaderless())); // until it has noticed, it gives writes to its log
+  const channel = await Channel.connect(clientUrl);
+  t.after(() => channel.close());
+  const added = await callRpc(channel, "MemberAdd", { peerURLs: ["http://127.0.0.1:1"] });
+  assert.equal(added.ok || added.message, "etcdserver: unhealthy cluster");
+  const written = await callRpc(channel, "Put", { key: "k", value: "v" });
+  assert.equal(written.ok || written.message, "etcdserver: no leader");
+});

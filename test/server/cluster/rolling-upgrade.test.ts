@@ -1,0 +1,178 @@
+// Three members of each release are replaced by today's under load, one at a time.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { type TestContext, test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
+import { Client } from "../../../src/client/index.ts";
+import { NEWEST_VERSION } from "../../../src/db/replica/index.ts";
+import { checkOut, RELEASES, type Release, skipWithout } from "../../releases/releases.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { eventually } from "../../support/eventually.ts";
+import { Channel } from "../../support/wire/channel.ts";
+import { callRpc, type RequestOf, type ResponseOf, type Rpc } from "../../support/wire/rpcs.ts";
+
+/** The newest cluster version of each release. Version 3 brought users. */
+const VERSIONS: Readonly<Record<Release, number>> = { d036a0c: 1, "915ba75": 3 };
+
+const ROOT_USER = { name: "root", password: "password of root" };
+
+/** Writes one key after the other through one member, without retrying, and remembers which were acknowledged. */
+class Writer {
+  readonly acknowledged: string[] = [];
+  /** What failed while the member was not being restarted. */
+  readonly failures: string[] = [];
+  failedAtRestarts = 0;
+  isRestarting = false;
+  readonly #member: MemberProcess;
+  readonly #token: string | undefined;
+  #isStopped = false;
+  #done: Promise<void> | undefined;
+
+  constructor(member: MemberProcess, token: string | undefined) {
+    this.#token = token;
+    this.#member = member;
+  }
+
+  start(): void {
+    this.#done = this.#write();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#done;
+  }
+
+  async #write(): Promise<void> {
+    let channel: Channel | undefined;
+    for (let number = 0; !this.#isStopped; number++) {
+      const wasRestarting = this.isRestarting;
+      if (channel?.isOpen !== true) channel = await Channel.connect(this.#member.clientUrl).catch(() => undefined);
+      const key = `load/${this.#member.name}/${number}`;
+      const answer = channel && (await callRpc(channel, "Put", { key, value: "x" }, { token: this.#token }));
+      if (answer?.ok === true) this.acknowledged.push(key);
+      else if (wasRestarting || this.isRestarting) this.failedAtRestarts++;
+      else this.failures.push(`${key}: ${answer?.message ?? "cannot connect"}`);
+      if (answer?.ok !== true) await delay(20);
+    }
+    channel?.close();
+  }
+}
+
+/** Calls a member over a connection of its own, and fails the test if the call fails. */
+async function call<R extends Rpc>(
+  member: MemberProcess,
+  rpc: R,
+  request: RequestOf<R>,
+  token?: string,
+): Promise<ResponseOf<R>> {
+  const channel = await Channel.connect(member.clientUrl);
+  const answer = await callRpc(channel, rpc, request, { token, timeoutMs: 60_000 });
+  channel.close();
+  assert.ok(answer.ok, `${rpc} at ${member.name}: ${answer.ok || answer.message}`);
+  return answer.response;
+}
+
+/** Turns authentication on, as soon as the cluster has agreed on a version that has it. */
+async function enableAuth(member: MemberProcess, version: number): Promise<void> {
+  await eventually("the cluster version is logged", () =>
+    readFileSync(member.logFile, "utf8").includes(`cluster version ${version}`),
+  );
+  await call(member, "UserAdd", ROOT_USER);
+  await call(member, "UserGrantRole", { user: "root", role: "root" });
+  await call(member, "AuthEnable", {});
+}
+
+async function signIn(member: MemberProcess): Promise<string> {
+  return String((await call(member, "Authenticate", ROOT_USER)).token);
+}
+
+for (const release of RELEASES) {
+  test(`a cluster of ${release} is upgraded one member at a time, under load`, { skip: skipWithout(release) }, (t) =>
+    upgrade(t, release),
+  );
+}
+
+async function upgrade(t: TestContext, release: Release): Promise<void> {
+  const old = checkOut(release);
+  const cluster = await Cluster.create({ product: "keelson", size: 3 });
+  t.after(() => cluster.stop());
+  for (const member of cluster.members) {
+    member.checkout = old;
+    member.start();
+  }
+  await Promise.all(cluster.members.map((member) => member.ready()));
+  const hasAuth = VERSIONS[release] >= 3;
+  if (hasAuth) await enableAuth(cluster.member(0), VERSIONS[release]);
+  const tokens = hasAuth ? [await signIn(cluster.member(0))] : [];
+  const writers = cluster.members.map((member) => new Writer(member, tokens[0]));
+  t.after(() => Promise.all(writers.map((writer) => writer.stop())));
+  /** Every member, old or new, accepts every token that any of them has issued so far. */
+  const assertTokensValid = async (): Promise<void> => {
+    for (const member of cluster.members) {
+      for (const token of tokens) await call(member, "Range", { key: "load/" }, token);
+    }
+  };
+  for (const writer of writers) writer.start();
+
+  const restart = async (at: number, checkout?: string): Promise<void> => {
+    const [member, writer] = [cluster.member(at), writers[at]];
+    assert.ok(writer !== undefined);
+    writer.isRestarting = true;
+    member.signal("SIGTERM");
+    assert.equal(await member.ended(), 0);
+    member.checkout = checkout;
+    member.start();
+    await member.ready();
+    writer.isRestarting = false;
+    if (hasAuth) tokens.push(await signIn(member));
+    await assertTokensValid();
+  };
+  await restart(0);
+  await restart(1);
+  await restart(1, old); // until all are upgraded, there is a way back
+  await restart(1);
+  await restart(2);
+  for (const writer of writers) await writer.stop();
+  const logs = (): readonly string[] => cluster.members.map(({ logFile }) => readFileSync(logFile, "utf8"));
+  await eventually("all members log the newest version", () =>
+    logs().every((log) => log.includes(`cluster version ${NEWEST_VERSION}`)),
+  );
+  await assertTokensValid();
+
+  const endpoints = cluster.members.map(({ clientUrl }) => clientUrl);
+  const credentials = hasAuth ? { user: ROOT_USER.name, password: ROOT_USER.password } : undefined;
+  await using client = new Client({ endpoints, credentials });
+  const { kvs } = await client.get("load/", { prefix: true, keysOnly: true });
+  const present = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
+  const acknowledged = writers.flatMap((writer) => writer.acknowledged);
+  const failedAtRestarts = writers.reduce((sum, writer) => sum + writer.failedAtRestarts, 0);
+  t.diagnostic(`${acknowledged.length} writes acknowledged, ${failedAtRestarts} failed at members that restarted`);
+  assert.deepEqual(
+    writers.flatMap(({ failures }) => failures),
+    [],
+    "only a member that restarts fails requests",
+  );
+  assert.deepEqual(
+    acknowledged.filter((key) => !present.has(key)),
+    [],
+    "no acknowledged write is lost",
+  );
+
+  const late = cluster.member(2);
+  late.signal("SIGTERM");
+  await late.ended();
+  late.checkout = old;
+  late.start();
+  const refusal = `the cluster has version ${NEWEST_VERSION}, the refused member supports version ${VERSIONS[release]} only: start that member with a newer program`;
+  // The first release knows no cluster version, so its peers refuse it. Later ones refuse their own data directory.
+  if (VERSIONS[release] === 1) {
+    await eventually("all members log the refusal", () => logs().every((log) => log.includes(refusal)));
+  } else {
+    assert.equal(await late.ended(), 2);
+  }
+  await late.kill();
+  late.checkout = undefined;
+  late.start();
+  await late.ready();
+}

@@ -1,0 +1,13 @@
+// A process whose log file hangs: a pipe that nothing reads, written as files are. Exits with status 7.
+import { constants, openSync } from "node:fs";
+import { writeLastLinesAtExit } from "../../../src/server/log/last-lines.ts";
+import { LogOutput } from "../../../src/server/log/log-output.ts";
+
+const fd = openSync(process.argv[2] ?? "", constants.O_RDWR);
+const output = new LogOutput({ fd, isNonBlocking: false }, { recovered: () => undefined });
+writeLastLinesAtExit(output);
+output.write(`${"x".repeat(200_000)}\n`);
+setImmediate(() => {
+  process.stdout.write("still running\n");
+  void output.written().then(() => process.exit(7));
+});

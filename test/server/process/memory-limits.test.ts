@@ -1,0 +1,101 @@
+// A member under limits of its process: it serves within them, or refuses to start and names the limit that it needs.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import path from "node:path";
+import { type TestContext, test } from "node:test";
+import { Client, op } from "../../../src/client/index.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { runKeelson } from "../run-serve.ts";
+
+const PROGRAM = path.resolve(import.meta.dirname, "../../../bin/keelson");
+const MIB = 1024 * 1024;
+const onLinux = { skip: process.platform !== "linux" };
+
+/** A cluster of one, whose member is started by a shell that first runs `limit`. */
+async function limited(t: TestContext) {
+  const cluster = await Cluster.create({ product: "keelson" });
+  const { flags, clientUrl } = cluster.member(0);
+  const parts = new AsyncDisposableStack();
+  parts.defer(() => cluster.stop());
+  t.after(() => parts.disposeAsync());
+  const start = async (limit: string) => {
+    const child = spawn("sh", ["-c", `ulimit -c 0; ${limit}; exec "$0" serve "$@"`, PROGRAM, ...flags]);
+    const closed = once(child, "close");
+    const stop = async (): Promise<void> => {
+      child.kill("SIGKILL");
+      await closed;
+    };
+    parts.defer(stop);
+    const ready = Promise.withResolvers<void>();
+    let log = "";
+    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+      log += text;
+      if (log.includes("ready to serve client requests")) ready.resolve();
+    });
+    await Promise.race([ready.promise, closed]);
+    return { status: child.exitCode ?? child.signalCode ?? "serving", log, pid: child.pid, stop };
+  };
+  const connect = () => new Client({ endpoints: [clientUrl], requestTimeoutMs: 60_000 });
+  return { start, connect, clientUrl, directory: cluster.directory };
+}
+
+function neededMib({ status, log }: { readonly status: unknown; readonly log: string }): number {
+  assert.equal(status, 2, log);
+  return Number(/^keelson: .* to at least (\d+) MiB\n$/.exec(log)?.[1] ?? assert.fail(log));
+}
+
+for (const flag of ["-v", "-d"]) {
+  test(`under a low ulimit ${flag} a member names the limit under which it serves`, onLinux, async (t) => {
+    const { start, connect } = await limited(t);
+    const mib = neededMib(await start(`ulimit ${flag} 100000`));
+    const { status, log } = await start(`ulimit ${flag} ${mib * 1024}`);
+    assert.equal(status, "serving", log);
+    await using client = connect();
+    await client.put("a", "1");
+    await client.maintenance.defragment(); // maps a second file
+    await Promise.all(["a", "b", "c", "d"].map((name) => client.auth.addUser(name, { password: "secret" }))); // starts threads
+    assert.equal((await client.getKey("a"))?.version, 1);
+  });
+}
+
+test(
+  "in a small container writes stop in time; a smaller heap refuses that store and its backup",
+  onLinux,
+  async (t) => {
+    const { start, connect, clientUrl, directory } = await limited(t);
+    const limitMib = 256;
+    // Nothing enforces this limit: the member only sees it.
+    const member = await start(
+      `export NODE_OPTIONS='--import=data:text/javascript,process.constrainedMemory=()=>${limitMib * MIB}'`,
+    );
+    await using client = connect();
+    const fill = async (): Promise<void> => {
+      for (let keys = 0; keys < limitMib * 1000; keys += 100) {
+        const puts = Array.from({ length: 100 }, (_, at) => op.put(`${keys + at}`.padEnd(1000), ""));
+        await client
+          .txn()
+          .do(...puts)
+          .commit();
+      }
+    };
+    await assert.rejects(fill(), /space exceeded/);
+    const usedKib = Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${member.pid}/status`, "utf8"))?.[1]);
+    assert.ok(usedKib < limitMib * 1024, `${usedKib} KiB`);
+    const backup = path.join(directory, "backup.db");
+    assert.equal((await runKeelson(["snapshot", "save", backup, `--endpoints=${clientUrl}`])).status, 0);
+    await member.stop();
+
+    const small = "--max-old-space-size=64";
+    const mib = neededMib(await start(`export NODE_OPTIONS=${small}`));
+    assert.equal((await start(`export NODE_OPTIONS=--max-old-space-size=${mib}`)).status, "serving");
+    const restore = ["snapshot", "restore", backup, `--data-dir=${path.join(directory, "restored")}`];
+    const { status, stderr } = await runKeelson(restore, { NODE_OPTIONS: small });
+    assert.equal(
+      (await runKeelson(restore, { NODE_OPTIONS: `--max-old-space-size=${neededMib({ status, log: stderr })}` }))
+        .status,
+      0,
+    );
+  },
+);

@@ -1,0 +1,57 @@
+// Members whose data has come apart.
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { EngineDirectory } from "../../../src/db/adapters/index.ts";
+import { MemoryEngine, Store } from "../../../src/db/mvcc/index.ts";
+import { FIRST_ENGINE } from "../../../src/db/replica/index.ts";
+import { restoreSnapshot } from "../../../src/server/backup/restore.ts";
+import { dataLayout } from "../../../src/server/bootstrap/index.ts";
+import { loadConfig } from "../../../src/server/config/server-config.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import { eventually } from "../../support/eventually.ts";
+
+const put = (key: string) => ({ type: "put", request: { key: Buffer.from(key), value: new Uint8Array(1) } }) as const;
+
+function writeBackup(file: string): void {
+  const store = new Store(new MemoryEngine());
+  store.apply(put("a"));
+  store.commit(1);
+  const pages = Buffer.concat([...store.backup().chunks]);
+  writeFileSync(file, Buffer.concat([pages, createHash("sha256").update(pages).digest()]));
+}
+
+test("a member with other data raises the alarm CORRUPT when it starts", async () => {
+  const cluster = await Cluster.create({ product: "keelson", size: 3 });
+  try {
+    const file = path.join(cluster.directory, "backup");
+    writeBackup(file);
+    for (const { flags, name } of cluster.members) {
+      const { config } = loadConfig(flags, {});
+      const { identity } = await restoreSnapshot(file, config);
+      if (name !== "m3") continue;
+      const engines = new EngineDirectory(dataLayout(config).store, { identity, onFailure: assert.fail });
+      const store = new Store(engines.open(FIRST_ENGINE));
+      store.apply(put("other"));
+      store.commit(store.appliedIndex);
+      await engines.close();
+    }
+    for (const member of cluster.members) member.start();
+    const { clientUrl, logFile } = cluster.member(0);
+    const readiness = (): Promise<string> =>
+      fetch(`${clientUrl}/readyz`).then(
+        (answer) => answer.text(),
+        () => "",
+      );
+    await eventually("the member is not ready", async () =>
+      (await readiness()).includes("[-]data_corruption failed: alarm activated: CORRUPT"),
+    );
+    await eventually("the alarm is logged", () =>
+      readFileSync(logFile, "utf8").includes("CORRUPT alarm: the cluster refuses writes"),
+    );
+  } finally {
+    await cluster.stop();
+  }
+});

@@ -1,0 +1,61 @@
+// A cluster that lost its majority for good: what one member holds is saved from its files, and goes on as a cluster of one.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import path from "node:path";
+import { after, before, test } from "node:test";
+import { Client } from "../../../src/client/index.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { MemberProcess } from "../../support/cluster/member-process.ts";
+
+const PROGRAM = path.resolve(import.meta.dirname, "../../../bin/keelson");
+const KEYS = 40;
+
+let cluster: Cluster;
+let survivor: MemberProcess;
+let dataDir = "";
+
+before(async () => {
+  cluster = await Cluster.start({ product: "keelson", size: 3, flags: [] });
+  const [first] = cluster.members;
+  assert.ok(first !== undefined);
+  survivor = first;
+  dataDir = path.join(cluster.directory, survivor.name);
+  await using client = new Client({ endpoints: [survivor.clientUrl] });
+  for (let number = 0; number < KEYS; number++) await client.put(`k${number}`, String(number));
+  await client.get("k0"); // linearizable: the member has everything now
+  await Promise.all(cluster.members.map((member) => member.kill()));
+});
+after(() => cluster.stop());
+
+function save(file: string): string {
+  return execFileSync(PROGRAM, ["snapshot", "save", file, `--data-dir=${dataDir}`], {
+    encoding: "utf8",
+  });
+}
+
+test("snapshot save --data-dir saves all that was acknowledged, without any member, and changes nothing", () => {
+  const file = path.join(path.dirname(dataDir), "backup.db");
+  assert.match(save(file), new RegExp(`: ${KEYS} keys, revision ${KEYS + 1}\n$`));
+  const first = readFileSync(file);
+  save(file);
+  assert.ok(first.equals(readFileSync(file)));
+});
+
+test("--force-new-cluster keeps all that was acknowledged, takes writes, and is obeyed once", async () => {
+  const { flags } = survivor;
+  survivor.flags = [...flags, "--force-new-cluster"];
+  for (const round of [1, 2]) {
+    survivor.start();
+    await survivor.ready();
+    await using client = new Client({ endpoints: [survivor.clientUrl] });
+    for (let number = 0; number < KEYS; number++)
+      assert.equal(Buffer.from((await client.getKey(`k${number}`))?.value ?? []).toString(), String(number));
+    await client.put("round", String(round));
+    assert.equal((await client.cluster.members()).length, 1);
+    await survivor.kill();
+  }
+  const log = readFileSync(survivor.logFile, "utf8");
+  assert.equal(log.match(/the only one of its cluster now/g)?.length, 1);
+  assert.equal(log.match(/obeyed before and is ignored/g)?.length, 1);
+});
