@@ -14,7 +14,7 @@ const variants: readonly (readonly [string, ReplicaSettings])[] = [
   ["as shipped", courseSettings],
   ["appends to all four", withRaft({ replication: "eager" })],
   ["a read index for every get", withRaft({ leaseReads: false })],
-  ["no search for a leader", { ...courseSettings, patienceMs: never }],
+  ["no search for a leader", { ...courseSettings, searchTimeoutMs: never }],
   ["short timeouts instead", withRaft({ electionTimeoutTicks: 30, heartbeatTicks: 14 })],
   ["no notice of answers", { ...courseSettings, noticeGapMs: never }],
   ["one notice under loss, too", { ...courseSettings, noticesUnderLoss: 1 }],

@@ -6,33 +6,33 @@ import type { JsonValue } from "../lab/trace/index.ts";
 export type JsonObject = { readonly [field: string]: JsonValue | undefined };
 
 /** Four upper-case hex digits: a replica ("0000", "0001", …) or a client (from "0015" on with five replicas). */
-export type Address = string;
+export type CourseAddress = string;
 
 /** The destination of a broadcast, and the `leader` of somebody who knows none. */
-export const BROADCAST: Address = "FFFF";
+export const BROADCAST: CourseAddress = "FFFF";
 
 /** `leader` when no leader is known; the same text as BROADCAST. */
-export const NO_LEADER: Address = "FFFF";
+export const NO_LEADER: CourseAddress = "FFFF";
 
 /** The world has this many clients, however many replicas there are. */
 const CLIENT_COUNT = 8;
 
 /** Fields that every message carries. Messages between replicas may carry any others beside them, and any `type`. */
 export interface Envelope {
-  readonly src: Address;
-  readonly dst: Address;
+  readonly src: CourseAddress;
+  readonly dst: CourseAddress;
   /** Whom the sender believes to be the leader, or NO_LEADER. */
-  readonly leader: Address;
+  readonly leader: CourseAddress;
   readonly type: string;
 }
 
 /** A replica's first message; it only tells the simulator the replica's UDP port. */
-export interface Hello extends Envelope {
+export interface HelloDatagram extends Envelope {
   readonly type: "hello";
 }
 
 /** A client asks for the value of a key. */
-export interface GetRequest extends Envelope {
+export interface GetDatagram extends Envelope {
   readonly type: "get";
   /** Names this attempt; 16 characters of A-Z and 0-9. A retry has a new one. */
   readonly MID: string;
@@ -40,7 +40,7 @@ export interface GetRequest extends Envelope {
 }
 
 /** A client sets the value of a key. */
-export interface PutRequest extends Envelope {
+export interface PutDatagram extends Envelope {
   readonly type: "put";
   readonly MID: string;
   readonly key: string;
@@ -48,51 +48,51 @@ export interface PutRequest extends Envelope {
 }
 
 /** What a client sends to a replica. */
-export type ClientRequest = GetRequest | PutRequest;
+export type RequestDatagram = GetDatagram | PutDatagram;
 
 /** A replica's answer to a client: done (with `value` if it was a get), failed, or "ask `leader` instead". */
-export interface ClientAnswer extends Envelope {
+export interface AnswerDatagram extends Envelope {
   readonly type: "ok" | "fail" | "redirect";
   readonly MID: string;
   readonly value?: string;
 }
 
 /** A message of a replica to another replica, or to all others; everything but the envelope is theirs. */
-export type PeerMessage = Envelope & JsonObject;
+export type PeerDatagram = Envelope & JsonObject;
 
 /**
  * What a datagram from a replica turned out to be. `incorrect` says in words which rule it breaks, `warning` what the original simulator lets
  * pass although it is hardly meant.
  */
 export type ParsedDatagram =
-  | { readonly kind: "hello"; readonly message: Hello }
-  | { readonly kind: "answer"; readonly message: ClientAnswer; readonly warning?: string }
-  | { readonly kind: "peer"; readonly message: PeerMessage; readonly warning?: string }
+  | { readonly kind: "hello"; readonly message: HelloDatagram }
+  | { readonly kind: "answer"; readonly message: AnswerDatagram; readonly warning?: string }
+  | { readonly kind: "peer"; readonly message: PeerDatagram; readonly warning?: string }
   | { readonly kind: "incorrect"; readonly reason: string };
 
 /** The ids of `count` replicas: "0000", "0001", … */
-export function replicaIds(count: number): Address[] {
+export function replicaIds(count: number): CourseAddress[] {
   return Array.from({ length: count }, (_, at) => address(at));
 }
 
 /** The ids of the clients beside `replicas` replicas: they start at replicas + 16. */
-export function clientIds(replicas: number): Address[] {
+export function clientIds(replicas: number): CourseAddress[] {
   return Array.from({ length: CLIENT_COUNT }, (_, at) => address(replicas + 16 + at));
 }
 
 /** Whether `value` is a well-formed address: a string of exactly four hex digits. */
-export function isAddress(value: unknown): value is Address {
+export function isAddress(value: unknown): value is CourseAddress {
   return typeof value === "string" && /^[0-9A-Fa-f]{4}$/.test(value);
 }
 
 /** Whether an id is a client's, in a world of `replicas` replicas. */
-export function isClientId(id: Address, replicas: number): boolean {
+export function isClientId(id: CourseAddress, replicas: number): boolean {
   const number = Number.parseInt(id, 16);
   return number >= replicas + 16 && number < replicas + 16 + CLIENT_COUNT;
 }
 
 /** Whether an id is a replica's, in a world of `replicas` replicas. */
-export function isReplicaId(id: Address, replicas: number): boolean {
+export function isReplicaId(id: CourseAddress, replicas: number): boolean {
   return Number.parseInt(id, 16) < replicas;
 }
 
@@ -100,7 +100,10 @@ export function isReplicaId(id: Address, replicas: number): boolean {
  * Reads one datagram of the replica `from` in a world of `replicas` replicas, and judges it by the rules of the protocol.
  * Never throws: what breaks a rule comes back as `incorrect` with the reason.
  */
-export function parseDatagram(text: string, { from, replicas }: { from: Address; replicas: number }): ParsedDatagram {
+export function parseDatagram(
+  text: string,
+  { from, replicas }: { from: CourseAddress; replicas: number },
+): ParsedDatagram {
   const value = parseJson(text) ?? parseJson(withoutPythonNumbers(text));
   if (value !== undefined) return parseMessage(value, { from, replicas });
   const first = firstObject(text);
@@ -116,7 +119,7 @@ export function parseDatagram(text: string, { from, replicas }: { from: Address;
 /** As parseDatagram, for a message that is already a value: what in-process replicas send. */
 export function parseMessage(
   value: JsonValue,
-  { from, replicas }: { from: Address; replicas: number },
+  { from, replicas }: { from: CourseAddress; replicas: number },
 ): ParsedDatagram {
   if (!isObject(value)) return incorrect(`not a JSON object: ${excerpt(JSON.stringify(value))}`);
   const envelope = parseEnvelope(value);
@@ -151,7 +154,7 @@ function parseAnswer(
     return incorrect(`"type" is "${excerpt(type)}": a client understands only ok, fail and redirect`);
   }
   if (typeof MID !== "string") return incorrect(fieldFault("MID", MID, "the request's string"));
-  const message: ClientAnswer = {
+  const message: AnswerDatagram = {
     ...envelope,
     type,
     MID,
@@ -210,6 +213,6 @@ function excerpt(text: string): string {
   return text.length > 60 ? `${text.slice(0, 57)}...` : text;
 }
 
-function address(number: number): Address {
+function address(number: number): CourseAddress {
   return number.toString(16).toUpperCase().padStart(4, "0");
 }

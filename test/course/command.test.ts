@@ -7,7 +7,7 @@ import path from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { escapeXml } from "../../src/course/report/junit.ts";
-import { claimDirectory } from "../../src/course/runner/processes/run-directory.ts";
+import { claimRunDirectory } from "../../src/course/runner/processes/run-directory.ts";
 import { eventually } from "../support/eventually.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { configText, faulty, untilGone } from "./runs.ts";
@@ -55,7 +55,7 @@ for (const [name, args, message] of [
 
 test("one clear line and exit status 2: a directory that another run is writing to, or that cannot be made", () => {
   const out = path.join(directory, "unused");
-  claimDirectory(path.join(out, "short-1"));
+  claimRunDirectory(path.join(out, "short-1"));
   writeFileSync(path.join(out, "short-2"), "");
   for (const [seed, message] of [
     ["1", new RegExp(`keelson: .*short-1 is in use by a run of process ${process.pid}; name another with --out\n$`)],

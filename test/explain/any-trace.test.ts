@@ -7,14 +7,14 @@ import { Prng } from "../../src/base/index.ts";
 import {
   changesAt,
   eventText,
-  happenings,
   headline,
+  narrate,
+  notableMoments,
   type Phrase,
+  plainText,
   type Recording,
   story,
-  textOf,
   why,
-  worthALook,
 } from "../../src/lab/explain/index.ts";
 import { eventsOfSeed, recordingOf } from "./recordings.ts";
 
@@ -38,14 +38,14 @@ for (const [system, seeds] of [["core", 50] as const, ["members", 25] as const])
 
 test("a recording without events is explained, too", () => {
   const empty = recordingOf([]);
-  assert.equal(textOf(headline(empty, 0).title), "Nothing has happened yet.");
-  assert.deepEqual([happenings(empty, { from: 1, to: 9 }), changesAt(empty, 1), worthALook(empty)], [[], [], []]);
+  assert.equal(plainText(headline(empty, 0).title), "Nothing has happened yet.");
+  assert.deepEqual([narrate(empty, { from: 1, to: 9 }), changesAt(empty, 1), notableMoments(empty)], [[], [], []]);
   assert.equal(story(empty), undefined);
   assert.equal(why(empty, { kind: "event", event: 1 }), undefined);
 });
 
 function explainAll(recording: Recording, prng: Prng, context: string): void {
-  const phrases: Phrase[] = worthALook(recording).map(({ text }) => text);
+  const phrases: Phrase[] = notableMoments(recording).map(({ text }) => text);
   const told = story(recording);
   if (told !== undefined) phrases.push(told.title, ...told.steps.map(({ text }) => text));
   const { eventCount, replicas, operations } = recording;
@@ -53,7 +53,7 @@ function explainAll(recording: Recording, prng: Prng, context: string): void {
     const event = prng.integer({ from: 1, to: eventCount });
     const { title, detail } = headline(recording, event);
     phrases.push(title, ...(detail ? [detail] : []), eventText(recording, event), ...changesAt(recording, event));
-    phrases.push(...happenings(recording, { from: event, to: event + 500 }).map(({ text }) => text));
+    phrases.push(...narrate(recording, { from: event, to: event + 500 }).map(({ text }) => text));
     const replica = prng.pick(replicas);
     const index = recording.stateAfter(event).replicas[replica]?.log?.entries.at(-1)?.index ?? 1;
     const questions = [
@@ -70,7 +70,7 @@ function explainAll(recording: Recording, prng: Prng, context: string): void {
     }
   }
   for (const phrase of phrases) {
-    const text = textOf(phrase);
+    const text = plainText(phrase);
     assert.ok(text !== "" && !/undefined|NaN|\[object|Infinity/.test(text), `${context}: ${text}`);
   }
 }

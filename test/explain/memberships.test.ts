@@ -1,7 +1,7 @@
 // Spare machines are no members, and don't count towards a majority.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventText, textOf } from "../../src/lab/explain/index.ts";
+import { eventText, plainText } from "../../src/lab/explain/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 import { recordingOf } from "./recordings.ts";
 
@@ -33,6 +33,6 @@ test("two of three voters are a majority, however many spare machines are on the
   const spare = { type: "state", at: 10, role: "follower" } as const;
   const rest = ["n3", "n5"].map((replica) => ({ ...spare, replica }));
   const recording = recordingOf([...START, ...rest, { type: "partition", at: 20, groups: [["n1", "n2"], others] }]);
-  assert.deepEqual(recording.cuts.at(20)?.withoutMajority, new Set(others));
-  assert.equal(textOf(eventText(recording, recording.eventCount)), "n3, n4 and n5 are cut off");
+  assert.deepEqual(recording.partitions.at(20)?.withoutMajority, new Set(others));
+  assert.equal(plainText(eventText(recording, recording.eventCount)), "n3, n4 and n5 are cut off");
 });

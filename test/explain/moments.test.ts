@@ -1,7 +1,7 @@
 // What is said about one run, word for word: seed 7 of the simulator, in which n5 leads term 5, is cut off, and n3 follows it.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { changesAt, happenings, headline, textOf, why, worthALook } from "../../src/lab/explain/index.ts";
+import { changesAt, headline, narrate, notableMoments, plainText, why } from "../../src/lab/explain/index.ts";
 import { defaultSettings, runScenario } from "../../src/lab/simulator/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 import { eventsOfSeed, lineOf, recordingOf, stepsOf } from "./recordings.ts";
@@ -9,12 +9,12 @@ import { eventsOfSeed, lineOf, recordingOf, stepsOf } from "./recordings.ts";
 const recording = recordingOf(eventsOfSeed("7"));
 const at = (seconds: number): number => recording.eventAt(seconds * 1000);
 /** The event by which n3 comes to lead. */
-const won = recording.turns.last("n3", at(8.159), ({ after, before }) => before.role !== after.role)?.event ?? 0;
+const won = recording.transitions.last("n3", at(8.159), ({ after, before }) => before.role !== after.role)?.event ?? 0;
 
 test("the headline says who leads, whom it reaches, and what became of the others", () => {
   const titles = [won, at(2.2), at(2.275), at(8.14), at(8.2)].map((event) => {
     const { title, detail = [] } = headline(recording, event);
-    return [textOf(title), textOf(detail)];
+    return [plainText(title), plainText(detail)];
   });
   assert.deepEqual(titles, [
     [
@@ -35,7 +35,7 @@ test("the headline says who leads, whom it reaches, and what became of the other
 });
 
 test("what several members do together is one line", () => {
-  const lines = happenings(recording, { from: at(8.13) + 1, to: at(8.17) });
+  const lines = narrate(recording, { from: at(8.13) + 1, to: at(8.17) });
   assert.deepEqual(lines.filter(({ isMinor }) => isMinor !== true).map(lineOf), [
     "8.136 n3 misses the heartbeats of n5",
     "8.136 n3 asks whether the others miss the leader, too",
@@ -51,7 +51,7 @@ test("what several members do together is one line", () => {
 });
 
 test("changes are those of one member at one moment", () => {
-  assert.deepEqual(changesAt(recording, won).map(textOf), [
+  assert.deepEqual(changesAt(recording, won).map(plainText), [
     "n3: candidate → leader",
     "n3: new entry 53, the first of term 6",
   ]);
@@ -59,7 +59,7 @@ test("changes are those of one member at one moment", () => {
 
 test("why a member leads: its votes, the pre-election, its timer, and what had ended the leadership before", () => {
   const explanation = why(recording, { kind: "role", replica: "n3", event: won });
-  assert.equal(textOf(explanation?.question ?? []), "Why does n3 lead?");
+  assert.equal(plainText(explanation?.question ?? []), "Why does n3 lead?");
   assert.deepEqual(stepsOf(explanation), [
     "8.158 n1 and n2 voted for it: 3 of 5 votes with its own",
     "8.146 n1 and n4 agreed that a leader was missing",
@@ -73,7 +73,7 @@ test("why a member leads: its votes, the pre-election, its timer, and what had e
 
 test("why a follower has no leader: what it did or heard last, and where the leader is", () => {
   const early = why(recording, { kind: "role", replica: "n2", event: at(0.05) });
-  assert.equal(textOf(early?.question ?? []), "Why does n2 have no leader?");
+  assert.equal(plainText(early?.question ?? []), "Why does n2 have no leader?");
   assert.deepEqual(stepsOf(early), [
     "0.000 it started, and members start as followers",
     "0.000 no leader has been elected yet",
@@ -107,7 +107,7 @@ test("why a client got its answer, and why another never learns what became of i
     "7.058 the last write of that key had committed: k17=…,52",
   ]);
   const unknown = why(recording, { kind: "operation", operation: ofClient("c5", 7600) });
-  assert.equal(textOf(unknown?.question ?? []), "Why is the outcome of cas k17=,52 → 56 unknown?");
+  assert.equal(plainText(unknown?.question ?? []), "Why is the outcome of cas k17=,52 → 56 unknown?");
   assert.deepEqual(stepsOf(unknown), [
     "8.169 it had no effect: another entry committed in its place, 53",
     "8.130 c5 gave up after 500 ms",
@@ -126,7 +126,7 @@ test("a lost message has a reason", () => {
 });
 
 test("times worth a look: the longest without a leader, the longest with two, the slowest answer", () => {
-  assert.deepEqual(worthALook(recording).map(lineOf), [
+  assert.deepEqual(notableMoments(recording).map(lineOf), [
     "0.136 Slowest answer: 487 ms for append k1",
     "2.283 Two leaders for 467 ms: n1 in term 1, n4 in term 2",
     "2.969 Two leaders for 440 ms: n4 in term 2, n3 in term 3",

@@ -1,5 +1,11 @@
 // Recordings of real runs, and explanations as plain text, for tests.
-import { type Explanation, type Happening, type Phrase, Recording, textOf } from "../../src/lab/explain/index.ts";
+import {
+  type Explanation,
+  type NarrationLine,
+  type Phrase,
+  plainText,
+  Recording,
+} from "../../src/lab/explain/index.ts";
 import { simulateSeed } from "../../src/lab/simulator/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 
@@ -21,6 +27,6 @@ export function stepsOf(explanation: Explanation | undefined): readonly string[]
   return (explanation?.steps ?? []).map(({ at, text }) => lineOf({ at, text }));
 }
 
-export function lineOf({ at, text }: Pick<Happening, "at"> & { readonly text: Phrase }): string {
-  return `${(at / 1000).toFixed(3)} ${textOf(text)}`;
+export function lineOf({ at, text }: Pick<NarrationLine, "at"> & { readonly text: Phrase }): string {
+  return `${(at / 1000).toFixed(3)} ${plainText(text)}`;
 }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import path from "node:path";
 import { test } from "node:test";
-import { headline, type Story, story, textOf, why } from "../../src/lab/explain/index.ts";
+import { headline, plainText, type Story, story, why } from "../../src/lab/explain/index.ts";
 import type { RunEvent } from "../../src/lab/trace/index.ts";
 import { REPLICAS, Run } from "../course/explain/events.ts";
 import { plantedBugs } from "../mutations/catalogue/index.ts";
@@ -41,7 +41,7 @@ test("the story of a course run is its first cause, and marks advice that rests 
   run.elect(4, "0002", ["0003", "0004"], { term: 2 }).event({ type: "heal", at: 5 });
   run.ask(6, "get", { to: "0002" })(6.002, { returns: "", isWrong: true });
   const told = storyOf(run);
-  assert.equal(textOf(told?.title ?? []), "0000 acknowledged a put before a majority had confirmed it");
+  assert.equal(plainText(told?.title ?? []), "0000 acknowledged a put before a majority had confirmed it");
   assert.deepEqual(told?.steps.map(lineOf), [
     "2.000 A partition cut 0000 off from the majority.",
     "3.002 0000 acknowledged the put #M001 at 3.002 s, when only 0001 can have confirmed it.",
@@ -51,8 +51,8 @@ test("the story of a course run is its first cause, and marks advice that rests 
     told.steps.map(({ isBroken }) => isBroken === true),
     [false, true, false],
   );
-  assert.match(textOf(told.toChange?.text ?? []), /^A guess: the leader commits an entry that only a minority/);
-  assert.equal(textOf(told.order?.reason ?? []), "fits nowhere: v was written before");
+  assert.match(plainText(told.toChange?.text ?? []), /^A guess: the leader commits an entry that only a minority/);
+  assert.equal(plainText(told.order?.reason ?? []), "fits nowhere: v was written before");
   assert.ok(told.toSeeMore);
 });
 
@@ -86,15 +86,15 @@ test("messages of any program show who acts as the leader and why, and answers t
   ]);
   const end = recording.eventCount;
   const { title } = headline(recording, end);
-  assert.equal(textOf(title), "n1 acts as the leader: it sends entries and heartbeats to n2 and n3.");
+  assert.equal(plainText(title), "n1 acts as the leader: it sends entries and heartbeats to n2 and n3.");
   const explanation = why(recording, { kind: "role", replica: "n1", event: end });
   assert.equal(
     explanation && lineOf(explanation.steps[0] ?? { at: 0, text: [] }),
     "0.102 n2 voted for it: 2 of 3 votes with its own",
   );
   const told = story(recording);
-  assert.equal(textOf(told?.title ?? []), "c1 got an answer that fits nowhere: get k → nothing");
-  assert.equal(textOf(told?.order?.reason ?? []), "fits nowhere: 1 was written before");
+  assert.equal(plainText(told?.title ?? []), "c1 got an answer that fits nowhere: get k → nothing");
+  assert.equal(plainText(told?.order?.reason ?? []), "fits nowhere: 1 was written before");
 });
 
 /** What `keelson simulate --seed` says after its figures, with a bug planted in the core. */

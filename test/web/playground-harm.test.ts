@@ -7,7 +7,7 @@ import { plantedBugs, switches, switchOn } from "../../web/playground/bugs/plant
 import { patchModules } from "../mutations/patched-modules.ts";
 
 patchModules(switches);
-const { Recording, textOf } = await import("../../src/lab/explain/index.ts");
+const { Recording, plainText } = await import("../../src/lab/explain/index.ts");
 const { defaultSettings, SteppedRun } = await import("../../src/lab/simulator/index.ts");
 const { verdictAt } = await import("../../web/playground/checked.ts");
 const { demonstrations } = await import("../../web/playground/bugs/demonstrations.ts");
@@ -165,7 +165,7 @@ for (const demonstration of demonstrations) {
     const { event: end } = momentAt(recording, demonstration.withBug.at(-1)?.[0] ?? 0);
     const harms = harmsOf(recording).filter(({ event }) => event <= end);
     assert.deepEqual(
-      harms.map(({ title, detail }) => `${textOf(title)}. ${textOf(detail)}`),
+      harms.map(({ title, detail }) => `${plainText(title)}. ${plainText(detail)}`),
       proof?.harms,
     );
     const [harm] = harms;

@@ -1,7 +1,7 @@
 // The playground's drawing and words, held against the runs that they show.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { headline, Recording, textOf } from "../../src/lab/explain/index.ts";
+import { headline, plainText, Recording } from "../../src/lab/explain/index.ts";
 import { defaultSettings, SteppedRun } from "../../src/lab/simulator/index.ts";
 import { actsFrom } from "../../web/playground/acts.ts";
 import { answersAt } from "../../web/playground/checked.ts";
@@ -82,5 +82,5 @@ test("a client that gave up has no answer", () => {
 
 test("a paused member is not called down", () => {
   const { recording, moment } = shown(planOf("pause:a3@1000 crash:a2@1000"), 3000);
-  assert.equal(textOf(headline(recording, moment.event).detail ?? []), "a2 is down. a3 is paused.");
+  assert.equal(plainText(headline(recording, moment.event).detail ?? []), "a2 is down. a3 is paused.");
 });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Recording } from "../../src/lab/explain/index.ts";
 import { simulateSeed } from "../../src/lab/simulator/index.ts";
-import { electionsOf, standingAfter } from "../../web/trace/moment.ts";
+import { electionsOf, roleStateAfter } from "../../web/trace/moment.ts";
 import { MessageIndex } from "../../web/trace/search/message-index.ts";
 import { nextEvent } from "../../web/trace/search/navigation.ts";
 import { OperationIndex } from "../../web/trace/search/operation-index.ts";
@@ -46,7 +46,7 @@ test("steps and elections follow the messages, not the runner's belief about the
   const format = { format: "keelson-trace", version: 1, producer: "keelson", name: "simple-1", seed: "1" } as const;
   const course = recordingOf([{ type: "run", at: 0, ...format, replicas: REPLICAS, clients: [] }, ...run.events]);
   course.complete();
-  assert.deepEqual(standingAfter(course, "0000", course.eventCount), { role: "leader", term: 1 });
+  assert.deepEqual(roleStateAfter(course, "0000", course.eventCount), { role: "leader", term: 1 });
   assert.deepEqual(
     [...electionsOf(course)].map((event) => course.event(event).at),
     [1002],

@@ -9,7 +9,7 @@ import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { type ServedSite, serveSite } from "../../src/cli/site/index.ts";
 import { TraceFile } from "../../src/course/log/index.ts";
-import { diagnose, story, textOf } from "../../src/lab/explain/index.ts";
+import { diagnose, plainText, story } from "../../src/lab/explain/index.ts";
 import { simulateSeed } from "../../src/lab/simulator/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../src/lab/trace/index.ts";
 import { REPLICAS, Run } from "../course/explain/events.ts";
@@ -342,7 +342,7 @@ test("a student's failed run opens with the diagnosis that the terminal prints",
   if (cause.guess) await page.getByText(cause.guess.check).first().waitFor();
   const steps = await page.locator(".steps").first().getByRole("button").allTextContents();
   assert.ok(
-    cause.steps.every(({ text }, place) => steps[place]?.startsWith(textOf(text))),
+    cause.steps.every(({ text }, place) => steps[place]?.startsWith(plainText(text))),
     "a step begins with its words",
   );
   const clients = texts.filter(({ text }) => text === "0015");
@@ -408,7 +408,7 @@ test("beside seven lanes, steps and advice are on the first screen; spare machin
   const file = path.join(directory, "spares.jsonl");
   writeFileSync(file, events.map((event) => `${JSON.stringify(event)}\n`).join(""));
   const { page, errors } = await open([file]);
-  await title(page, textOf(story(recordingIn(file))?.title ?? []));
+  await title(page, plainText(story(recordingIn(file))?.title ?? []));
   await paintingAt(page, LAPTOP);
   await assertOnFirstScreen(page, ".steps li, .advice, .lane-label");
   await page.getByText("5 to 7 members").waitFor();

@@ -3,8 +3,8 @@ import type { ComponentChildren, JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import {
   type Explanation,
-  type Happening,
-  happenings,
+  type NarrationLine,
+  narrate,
   type Question,
   type Recording,
   type Story,
@@ -147,7 +147,7 @@ function Happenings({
     // After a quiet time, the last thing that happened is further back.
     for (let beforeMs = BEFORE_MS; ; beforeMs *= 4) {
       const from = recording.eventAt(second - beforeMs);
-      const told = happenings(recording, { from, to }).filter((line) => isOfInterest(recording, line));
+      const told = narrate(recording, { from, to }).filter((line) => isOfInterest(recording, line));
       const found = [...told, ...clientRemarks(recording, { from, to, isWatching })];
       if (beforeMs >= second || found.some((line) => line.at <= second))
         return found.toSorted((one, other) => one.event - other.event);
@@ -181,8 +181,8 @@ function Happenings({
 function clientRemarks(
   recording: Recording,
   { from, to, isWatching }: { readonly from: number; readonly to: number; readonly isWatching: boolean },
-): readonly Happening[] {
-  const remarks: Happening[] = [];
+): readonly NarrationLine[] {
+  const remarks: NarrationLine[] = [];
   for (let event = from; event <= to; event++) {
     const remark = recording.event(event);
     if (remark.type !== "annotation" || remark.topic !== "client") continue;
@@ -192,7 +192,7 @@ function clientRemarks(
 }
 
 /** What the database writes for itself is no news. */
-function isOfInterest(recording: Recording, { event }: Happening): boolean {
+function isOfInterest(recording: Recording, { event }: NarrationLine): boolean {
   const about = recording.event(event);
   if (about.type !== "state" || about.role !== undefined) return true;
   const appended = about.log?.flatMap((change) => (change.kind === "append" ? change.entries : [])) ?? [];

@@ -2,7 +2,7 @@
 import type { ReplicaView, TraceEntry } from "../../src/lab/trace/index.ts";
 
 /** How an entry stands in one member's log. */
-export interface EntryStanding {
+export interface EntryStatus {
   readonly isCommitted: boolean;
   /** Not on this member's disk yet. */
   readonly isUnwritten: boolean;
@@ -11,7 +11,7 @@ export interface EntryStanding {
 }
 
 /** How an entry of `view` stands; `leader` is the log of the member that leads the highest term. */
-export function standingOf({ index, term }: TraceEntry, view: ReplicaView, leader?: ReplicaView): EntryStanding {
+export function entryStatusOf({ index, term }: TraceEntry, view: ReplicaView, leader?: ReplicaView): EntryStatus {
   const { commitIndex = 0, durable } = view;
   const ofLeader = leader?.log?.entries.find((entry) => entry.index === index);
   return {

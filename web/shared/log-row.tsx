@@ -1,18 +1,12 @@
 // A member's log as a row of entries, which stand in one column with the same entries of the others.
 import type { JSX } from "preact";
 import type { TraceEntry } from "../../src/lab/trace/index.ts";
-import { type EntryStanding, textOfEntry } from "./log-entry.ts";
+import { type EntryStatus, textOfEntry } from "./log-entry.ts";
 import { termColour } from "./term-colour.ts";
 
 /** One entry. The first of a term says so instead of its command, which is empty. */
-export function Entry({
-  entry,
-  standing,
-}: {
-  readonly entry: TraceEntry;
-  readonly standing: EntryStanding;
-}): JSX.Element {
-  const { isCommitted, isUnwritten, isConflicting } = standing;
+export function Entry({ entry, status }: { readonly entry: TraceEntry; readonly status: EntryStatus }): JSX.Element {
+  const { isCommitted, isUnwritten, isConflicting } = status;
   const states = [!isCommitted && "uncommitted", isUnwritten && "unwritten", isConflicting && "conflicting"];
   return (
     <div

@@ -1,5 +1,5 @@
 // Events and messages in one line: for hints, steps, labels and screen readers.
-import { happenings, type Messages, type Phrase, type Recording, textOf } from "../../src/lab/explain/index.ts";
+import { type Messages, narrate, type Phrase, plainText, type Recording } from "../../src/lab/explain/index.ts";
 import type { DropEvent, ProbeEvent, SendEvent, StateEvent, TraceEvent } from "../../src/lab/trace/index.ts";
 
 const LOST: Readonly<Record<string, string>> = {
@@ -48,7 +48,7 @@ export function lineOf(recording: Recording, number: number): Phrase {
     case "verdict":
       return [`The run ${event.passed ? "passed" : "failed"}`];
     default:
-      return happenings(recording, { from: number, to: number })[0]?.text ?? [event.type];
+      return narrate(recording, { from: number, to: number })[0]?.text ?? [event.type];
   }
 }
 
@@ -153,5 +153,5 @@ export function probeLine({ key, outcome, replica, value = "", acknowledged }: P
 }
 
 export function plainLine(recording: Recording, number: number): string {
-  return textOf(lineOf(recording, number));
+  return plainText(lineOf(recording, number));
 }

@@ -79,7 +79,7 @@ export function useGestures(canvas: RefObject<HTMLCanvasElement | null>, effects
 function useWheel(canvas: RefObject<HTMLCanvasElement | null>, effects: { readonly current: GestureEffects }): void {
   // A listener that may keep the page from scrolling has to say so.
   useLayoutEffect(() => {
-    const turn = (wheel: WheelEvent): void => {
+    const onWheel = (wheel: WheelEvent): void => {
       wheel.preventDefault();
       const { scaleAt, onRange } = effects.current;
       const scale = scaleAt(wheel.offsetX);
@@ -96,7 +96,7 @@ function useWheel(canvas: RefObject<HTMLCanvasElement | null>, effects: { readon
       onRange({ from: at - (at - scale.from) * factor, to: at + (scale.to - at) * factor });
     };
     const element = canvas.current;
-    element?.addEventListener("wheel", turn, { passive: false });
-    return () => element?.removeEventListener("wheel", turn);
+    element?.addEventListener("wheel", onWheel, { passive: false });
+    return () => element?.removeEventListener("wheel", onWheel);
   }, []);
 }

@@ -44,7 +44,7 @@ export function usePageKeys(search?: () => void): {
   return { areKeysShown, hideKeys: () => setKeysShown(false) };
 }
 
-export interface Acts {
+export interface KeyActions {
   readonly member: TraceNodeId | undefined;
   readonly walk: (walk: Walk) => void;
   readonly zoom: (factor: number) => void;
@@ -57,9 +57,9 @@ export interface Acts {
 const GOALS: Readonly<Record<string, Goal>> = { e: "election", c: "commit", v: "violation" };
 const PLAY_MS = 250;
 
-export function useKeys(acts: Acts): void {
-  const latest = useRef(acts);
-  latest.current = acts;
+export function useKeys(actions: KeyActions): void {
+  const latest = useRef(actions);
+  latest.current = actions;
   // Not useEffect, which runs after the next frame: a key that is pressed as soon as the run appears would be lost.
   useLayoutEffect(() => {
     let playing: ReturnType<typeof setInterval> | undefined;

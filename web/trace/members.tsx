@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import type { Recording } from "../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 import { MemberLabel } from "../shared/member-label.tsx";
-import { standingAfter } from "./moment.ts";
+import { roleStateAfter } from "./moment.ts";
 import { countOf } from "./panels/headline-bar.tsx";
 import type { Walk } from "./search/navigation.ts";
 
@@ -80,7 +80,7 @@ export function LaneLabel({
   readonly event: number;
 }): JSX.Element {
   const at = event < 1 ? 0 : recording.event(event).at;
-  const { role, term } = standingAfter(recording, replica, event);
+  const { role, term } = roleStateAfter(recording, replica, event);
   // A leader that removes itself leads until that has committed.
   if (recording.memberships.has(replica, at) || role === "leader") {
     return <MemberLabel name={replica} {...{ role, term }} />;

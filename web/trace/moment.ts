@@ -1,5 +1,5 @@
 // What the page takes a moment to be, and what it asks about it unless the user does.
-import type { Question, Recording, Standing } from "../../src/lab/explain/index.ts";
+import type { Question, Recording, RoleState } from "../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 
 /** What a member does at one moment is several events: the page shows it as it is after them. All members start with the run. */
@@ -18,14 +18,14 @@ export function momentEnd(recording: Recording, event: number): number {
 }
 
 /** A replica's role and term right after an event: as it reported them, or else as its messages show them. */
-export function standingAfter(
+export function roleStateAfter(
   recording: Recording,
   replica: TraceNodeId,
   event: number,
-): Pick<Standing, "role" | "term"> {
+): Pick<RoleState, "role" | "term"> {
   const { role, term } = recording.isInferred(replica)
     ? (recording.lane(replica).spans.findLast((span) => span.event <= event) ?? {})
-    : recording.turns.standingAfter(replica, event);
+    : recording.transitions.roleStateAfter(replica, event);
   return { role, term };
 }
 
@@ -34,7 +34,7 @@ export function electionsOf(recording: Recording): ReadonlySet<number> {
   const events = recording.replicas.flatMap((replica) => {
     const changes = recording.isInferred(replica)
       ? recording.lane(replica).spans
-      : recording.turns.of(replica).map(({ event, after }) => ({ event, role: after.role }));
+      : recording.transitions.of(replica).map(({ event, after }) => ({ event, role: after.role }));
     const awake = changes.filter(({ role }) => role !== "paused");
     return awake.filter(({ role }, place) => role === "leader" && awake[place - 1]?.role !== "leader");
   });
@@ -42,22 +42,26 @@ export function electionsOf(recording: Recording): ReadonlySet<number> {
 }
 
 /** Why did a member's role just change? Or else: why does the leader lead, or is there none? */
-export function standingQuestion(recording: Recording, event: number): Question | undefined {
+export function defaultQuestion(recording: Recording, event: number): Question | undefined {
   if (event < 1) return undefined;
   const end = momentEnd(recording, event);
-  const turn = recording.turns.at(event);
-  if (turn !== undefined && !recording.isInferred(turn.replica) && turn.before.role !== turn.after.role)
-    return { kind: "role", replica: turn.replica, event };
-  const standings = recording.replicas.map((replica) => ({
+  const transition = recording.transitions.at(event);
+  if (
+    transition !== undefined &&
+    !recording.isInferred(transition.replica) &&
+    transition.before.role !== transition.after.role
+  )
+    return { kind: "role", replica: transition.replica, event };
+  const states = recording.replicas.map((replica) => ({
     replica,
-    ...standingAfter(recording, replica, end),
+    ...roleStateAfter(recording, replica, end),
   }));
-  const leader = standings
+  const leader = states
     .filter(({ role }) => role === "leader")
     .toSorted((one, other) => (other.term ?? 0) - (one.term ?? 0))[0];
   const asked =
     leader ??
-    standings.find(({ role }) => role === "candidate" || role === "pre-candidate") ??
-    standings.find(({ role }) => role !== undefined);
+    states.find(({ role }) => role === "candidate" || role === "pre-candidate") ??
+    states.find(({ role }) => role !== undefined);
   return asked === undefined ? undefined : { kind: "role", replica: asked.replica, event: end };
 }

@@ -1,6 +1,6 @@
 // "Save as HTML": the page with its trace as one file.
 import { savedPage } from "../../src/lab/trace/index.ts";
-import { isGzip, piecesOf } from "./read/gunzip.ts";
+import { chunksOf, isGzip } from "./read/gunzip.ts";
 import type { Source } from "./read/source.ts";
 
 /** This script, as a function: scripts/build-site.ts makes it one. */
@@ -8,9 +8,9 @@ declare const keelsonPage: () => void;
 
 /** Gives the user a file that shows the trace wherever it is opened. */
 export async function saveAsPage(source: Source): Promise<void> {
-  const pieces: BlobPart[] = [];
-  for await (const piece of piecesOf((await source.open()).stream)) pieces.push(piece.slice());
-  const file = new Blob(pieces);
+  const chunks: BlobPart[] = [];
+  for await (const chunk of chunksOf((await source.open()).stream)) chunks.push(chunk.slice());
+  const file = new Blob(chunks);
   const isPacked = isGzip(new Uint8Array(await file.slice(0, 2).arrayBuffer()));
   const packed = isPacked ? file : await new Response(file.stream().pipeThrough(new CompressionStream("gzip"))).blob();
   const page = savedPage({

@@ -1,7 +1,7 @@
 // A failed run opens at its cause: the steps that led to it, on one screen, with the time between them cut out.
 import {
   type Cause,
-  type Operation,
+  type RecordedOperation,
   type Recording,
   type Story,
   type StoryStep,
@@ -82,7 +82,7 @@ function requestsOf(recording: Recording, operation: number): readonly number[] 
 }
 
 /** The events that sent the requests and answers of a course's operation. */
-function sendsOf(attempts: Operation["attempts"]): readonly number[] {
+function sendsOf(attempts: RecordedOperation["attempts"]): readonly number[] {
   return attempts.flatMap(({ event, answers }) => [event, ...answers.map((answer) => answer.event)]);
 }
 

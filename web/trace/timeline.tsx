@@ -1,7 +1,7 @@
 // The timeline as part of the page: a canvas that is painted when something changes, and what wheel, drag and click do on it.
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
-import type { Operation } from "../../src/lab/explain/index.ts";
+import type { RecordedOperation } from "../../src/lab/explain/index.ts";
 import type { Palette } from "../shared/term-colour.ts";
 import { useCanvas } from "../shared/timeline/canvas.ts";
 import { msAt, type TimeRange } from "../shared/timeline/time-scale.ts";
@@ -14,7 +14,7 @@ import { type PaintedPanel, paintTimeline, type TimelinePicture, thingAt } from 
 /** Something that was pointed at. */
 export type Target =
   | { readonly kind: "message"; readonly row: number }
-  | { readonly kind: "operation"; readonly operation: Operation }
+  | { readonly kind: "operation"; readonly operation: RecordedOperation }
   | { readonly kind: "moment"; readonly ms: number; readonly member: string | undefined };
 
 export interface TimelineProps {

@@ -15,7 +15,7 @@ export interface Needs {
 }
 
 /** Heights that fill the window from the top of `element` on; the page scrolls where that isn't enough. */
-export function useRoom(
+export function useTimelineSize(
   element: RefObject<HTMLElement | null>,
   { members, clients: wanted, below, hasHeadings }: Needs,
 ): { readonly heights: TimelineHeights; readonly width: number } {

@@ -23,7 +23,7 @@ export interface View {
   readonly message?: number;
 }
 
-export interface ViewActs {
+export interface ViewActions {
   readonly goTo: (event: number) => void;
   readonly walk: (walk: Walk) => void;
   readonly setRange: (range: TimeRange) => void;
@@ -52,7 +52,7 @@ export interface Viewing {
   /** Whether the user hasn't looked elsewhere yet. */
   readonly isAtCause: boolean;
   readonly index: MessageIndex;
-  readonly acts: ViewActs;
+  readonly actions: ViewActions;
 }
 
 export function useView({ reading, members, whole, found, cause }: ViewOptions): Viewing {
@@ -120,5 +120,5 @@ export function useView({ reading, members, whole, found, cause }: ViewOptions):
   useEffect(() => {
     if (progress.state !== "reading" && view.event !== undefined && view.range === undefined) goTo(event);
   }, [progress.state]);
-  return { view, event, isAtCause, index, acts: { goTo, walk, setRange, pick, ask, reset: () => setView({}) } };
+  return { view, event, isAtCause, index, actions: { goTo, walk, setRange, pick, ask, reset: () => setView({}) } };
 }

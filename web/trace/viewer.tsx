@@ -1,12 +1,12 @@
 // One run: its headline, its lanes, the logs at the cursor, and why things are as they are.
 import type { CSSProperties, JSX } from "preact";
 import { useMemo, useRef } from "preact/hooks";
-import { type Explanation, type Recording, story, textOf, why } from "../../src/lab/explain/index.ts";
+import { type Explanation, plainText, type Recording, story, why } from "../../src/lab/explain/index.ts";
 import type { Palette } from "../shared/term-colour.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
 import { lineOf, plainLine, rowAt, secondsOf } from "./event-line.ts";
 import { lanesOf, Members } from "./members.tsx";
-import { momentEnd, standingQuestion } from "./moment.ts";
+import { defaultQuestion, momentEnd } from "./moment.ts";
 import { diagnosisOf } from "./outcome.ts";
 import type { Highlight } from "./paint/arrows.ts";
 import type { Panel } from "./paint/timeline.ts";
@@ -15,7 +15,7 @@ import { Explanations } from "./panels/explanations.tsx";
 import { HeadlineBar } from "./panels/headline-bar.tsx";
 import { hasLogs, Logs } from "./panels/logs.tsx";
 import { MessagePanel } from "./panels/message-panel.tsx";
-import { WorthALook } from "./panels/notable-moments.tsx";
+import { NotableMoments } from "./panels/notable-moments.tsx";
 import { probingOf } from "./probes.ts";
 import type { Progress } from "./read/read-trace.ts";
 import { sceneOf } from "./scene.ts";
@@ -24,7 +24,7 @@ import type { Found } from "./search/search.ts";
 import { type Target, Timeline } from "./timeline.tsx";
 import { usePanels } from "./use-panels.tsx";
 import type { Reading } from "./use-reading.ts";
-import { useRoom } from "./use-timeline-size.ts";
+import { useTimelineSize } from "./use-timeline-size.ts";
 import { useView } from "./use-view.ts";
 import { WholeRun } from "./whole-run.tsx";
 
@@ -49,7 +49,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
   const told = useMemo(() => (isRead ? story(recording) : undefined), [recording, isRead]);
   const scene = useMemo(() => sceneOf(recording, diagnosis?.causes[0], told), [recording, diagnosis, told]);
   const whole = wholeOf(recording, progress);
-  const { view, event, isAtCause, index, acts } = useView({
+  const { view, event, isAtCause, index, actions } = useView({
     ...{ reading, members, whole },
     found: found?.events,
     cause: scene?.event,
@@ -61,7 +61,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
   const isOverview = !hasCursor && scene === undefined && recording.messages.count >= MANY_MESSAGES;
   const settled = momentEnd(recording, isDiagnosisShown ? scene.event : event);
   const state = useMemo(() => recording.stateAfter(settled), [recording, settled, eventCount]);
-  const question = view.question ?? standingQuestion(recording, event);
+  const question = view.question ?? defaultQuestion(recording, event);
   const answer = useMemo(
     () => (isOverview || question === undefined ? undefined : why(recording, question)),
     [recording, isRead, isOverview, JSON.stringify(question)],
@@ -73,7 +73,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
   const grid = useRef<HTMLDivElement>(null);
   const order = shownScene && told?.order;
   const allPanels = shownScene?.panels ?? [{ range: view.range ?? whole }];
-  const { heights, width } = useRoom(grid, {
+  const { heights, width } = useTimelineSize(grid, {
     members: members.length,
     // Beside the clients stand the explanations, if logs take the room beside the lanes.
     clients: isDiagnosisShown ? 100 : hasLogs(state) ? 230 : 160,
@@ -88,7 +88,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
   const logs = hasLogs(state) && (
     <Logs
       {...{ recording, members, view: state }}
-      onPick={(replica, entry) => acts.ask({ kind: "entry", replica, index: entry, event: settled })}
+      onPick={(replica, entry) => actions.ask({ kind: "entry", replica, index: entry, event: settled })}
     />
   );
   return (
@@ -102,7 +102,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
               ? { kind: "whole" }
               : { kind: "event", event: settled, isChosen: hasCursor }
         }
-        showCause={scene !== undefined && !isAtCause ? acts.reset : undefined}
+        showCause={scene !== undefined && !isAtCause ? actions.reset : undefined}
       />
       {!(view.range === undefined && isOverview) && (
         <div class="map">
@@ -110,7 +110,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
           <WholeRun
             {...{ recording, members, eventCount, isRead, whole, palette }}
             shown={shownRange}
-            onRange={acts.setRange}
+            onRange={actions.setRange}
           />
         </div>
       )}
@@ -126,8 +126,8 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
           chosenEvent={view.event}
           chosenMember={view.member}
           operations={onlyOperations?.size ?? operationIndex.count(shownRange ?? whole)}
-          walk={acts.walk}
-          onPick={(replica) => acts.ask({ kind: "role", replica, event: settled }, replica)}
+          walk={actions.walk}
+          onPick={(replica) => actions.ask({ kind: "role", replica, event: settled }, replica)}
         />
         <Timeline
           picture={{
@@ -140,25 +140,25 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
           palette={palette}
           label={`Timeline of ${name}`}
           event={view.event}
-          text={line === undefined ? "no event selected" : textOf(line)}
+          text={line === undefined ? "no event selected" : plainText(line)}
           textOf={(target) => hintOf(recording, target)}
-          onRange={acts.setRange}
-          onPick={acts.pick}
+          onRange={actions.setRange}
+          onPick={actions.pick}
         />
         <div class="side">
           {isOverview ? (
-            <WorthALook recording={recording} eventCount={eventCount} goTo={acts.goTo} />
+            <NotableMoments recording={recording} eventCount={eventCount} goTo={actions.goTo} />
           ) : isDiagnosisShown ? (
             <>
               {view.message !== undefined && (
                 <div class="explanations picked">
                   <MessagePanel recording={recording} row={view.message} />
-                  <button type="button" class="link" onClick={acts.reset}>
+                  <button type="button" class="link" onClick={actions.reset}>
                     Close
                   </button>
                 </div>
               )}
-              <DiagnosisPanel {...{ recording, told }} causes={diagnosis?.causes ?? []} goTo={acts.goTo} />
+              <DiagnosisPanel {...{ recording, told }} causes={diagnosis?.causes ?? []} goTo={actions.goTo} />
               {logs && (
                 <section class="named-logs">
                   <h2>Logs at {secondsOf(recording.event(settled).at)}</h2>
@@ -172,7 +172,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
               <Explanations
                 {...{ recording, event, line, answer }}
                 isAsked={view.question !== undefined}
-                goTo={acts.goTo}
+                goTo={actions.goTo}
               />
             </>
           )}

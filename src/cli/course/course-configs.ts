@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
-import { type LoadedConfig, parseConfig } from "../../course/runner/index.ts";
+import { type LoadedCourseConfig, parseConfig } from "../../course/runner/index.ts";
 import { readTextFile } from "../../platform/input/index.ts";
 import { ConfigError } from "../flags.ts";
 import { PACKAGE_ROOT } from "../package.ts";
@@ -20,7 +20,7 @@ const CONFIGS = path.join(PACKAGE_ROOT, "configs");
  * The configs in the order of their names, each file once, each with a name of its own. Throws ConfigError when one does not exist or is
  * wrong; warnings go to stderr.
  */
-export function loadConfigs(names: readonly string[]): readonly LoadedConfig[] {
+export function loadConfigs(names: readonly string[]): readonly LoadedCourseConfig[] {
   const files = names
     .flatMap((name) => (name === "all" && !existsSync(name) ? COURSE_CONFIGS : [name]))
     .map(configFile);
@@ -42,7 +42,7 @@ function ownConfigNames(): string[] {
   return [...COURSE_CONFIGS, ...found.filter((name) => !COURSE_CONFIGS.includes(name)).sort()];
 }
 
-function load(file: string): LoadedConfig {
+function load(file: string): LoadedCourseConfig {
   const result = parseConfig(textOf(file), { file });
   if (!result.ok) throw new ConfigError(result.problems.join("\nkeelson: "));
   for (const warning of result.warnings) process.stderr.write(`keelson: warning: ${warning}\n`);
@@ -58,7 +58,7 @@ function textOf(file: string): string {
 }
 
 /** Reports tell configs apart by their names: files of the same name in different folders get their paths as names. */
-function withOwnNames(loaded: readonly LoadedConfig[]): readonly LoadedConfig[] {
+function withOwnNames(loaded: readonly LoadedCourseConfig[]): readonly LoadedCourseConfig[] {
   return loaded.map(({ config, path: file }) => {
     const isOwn = loaded.filter((other) => other.config.name === config.name).length === 1;
     const name = isOwn ? config.name : file.replace(/\.json$/, "").replaceAll(/[\\/]/g, "_");

@@ -4,7 +4,7 @@ import { LOG_FILE, TRACE_FILE } from "../../course/log/index.ts";
 import { paintFor, wantsColors } from "../../course/terminal/index.ts";
 import { ConfigError, existingFile, integer, listOf, type ValueParser } from "../flags.ts";
 import { drawColumns } from "../lab/trace/columns/column-layout.ts";
-import type { Entry } from "../lab/trace/columns/entries.ts";
+import type { ColumnEntry } from "../lab/trace/columns/entries.ts";
 import { entriesOf, type RecordedRun, readRun } from "../lab/trace/columns/recorded-run.ts";
 import { select } from "../lab/trace/columns/selection.ts";
 
@@ -72,7 +72,7 @@ function chosenReplicas({ replicas }: RecordedRun, asked: readonly string[] | un
 }
 
 /** The kinds that there are, when a filter by type found none. */
-function hintFor({ trace }: RecordedRun, entries: readonly Entry[]): string {
+function hintFor({ trace }: RecordedRun, entries: readonly ColumnEntry[]): string {
   const kinds = [...new Set(entries.map(({ type }) => type))].sort();
   const untraced = trace.length > 0 ? "" : "; messages are shown only when the run was traced";
   return `; this log has ${kinds.slice(0, 20).join(", ") || "nothing"}${untraced}`;

@@ -7,7 +7,7 @@ import {
   formatOriginalRow,
   formatOriginalRun,
 } from "../../course/report/index.ts";
-import type { CampaignDisplay, RunResult } from "../../course/runner/index.ts";
+import type { CourseDisplay, RunResult } from "../../course/runner/index.ts";
 import { wantsColors } from "../../course/terminal/index.ts";
 import { conclude, endReplicasOnSignals, findReplica, makeRuns } from "./course.ts";
 import { COURSE_CONFIGS, loadConfigs } from "./course-configs.ts";
@@ -62,7 +62,7 @@ async function run(
   await conclude(results, { view });
 }
 
-function displayOf({ silence }: { readonly silence: boolean }): CampaignDisplay {
+function displayOf({ silence }: { readonly silence: boolean }): CourseDisplay {
   let leader: string | undefined;
   return {
     started() {},

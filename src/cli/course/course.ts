@@ -7,9 +7,9 @@ import { messageOf } from "../../base/index.ts";
 import { formatRun, formatSummary, REPORT_FORMATS, type ReportFormat } from "../../course/report/index.ts";
 import {
   buildReplica,
-  type CampaignDisplay,
+  type CourseDisplay,
   killAllReplicas,
-  type LoadedConfig,
+  type LoadedCourseConfig,
   ProgressDisplay,
   type ReplicaCommand,
   RunDirectoryError,
@@ -45,7 +45,7 @@ interface CourseOptions {
 /** What makes runs; the rest has defaults. */
 interface RunOptions extends Partial<CourseOptions> {
   readonly out: string;
-  readonly display: CampaignDisplay;
+  readonly display: CourseDisplay;
 }
 
 /** The command `keelson course`. */
@@ -115,7 +115,7 @@ export async function conclude(results: readonly RunResult[], { view }: Pick<Cou
 
 /** Configs with a seed of their own keep it, unless --seed says otherwise. */
 export async function makeRuns(
-  configs: readonly LoadedConfig[],
+  configs: readonly LoadedCourseConfig[],
   command: ReplicaCommand,
   { seed, repeat = 1, jobs = 1, out, trace, lenient = false, display }: RunOptions,
 ): Promise<readonly RunResult[]> {

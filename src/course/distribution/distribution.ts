@@ -20,7 +20,7 @@ export interface MeasureDistribution {
 }
 
 /** A run that did not pass. */
-export interface FailedSeed {
+export interface FailedSample {
   readonly seed: string;
   readonly reason: string;
 }
@@ -36,7 +36,7 @@ export interface ConfigDistribution {
   readonly fullScores: number;
   /** Those that were measured in at least one run. */
   readonly measures: readonly MeasureDistribution[];
-  readonly failed: readonly FailedSeed[];
+  readonly failed: readonly FailedSample[];
 }
 
 /** The distributions by config, in order of first appearance; runs may come in any order. */

@@ -1,5 +1,5 @@
 // The logs of a course run: written by the runner, shown by `keelson course log`. See docs/course-runner.md.
-export type { FloodLimits } from "./output-limiter.ts";
+
 export {
   escapeControls,
   formatLogLine,
@@ -9,10 +9,11 @@ export {
   type LogSource,
   parseLogLine,
 } from "./log-line.ts";
+export type { OutputLimits } from "./output-limiter.ts";
 export {
   GZIPPED_TRACE_FILE,
   LOG_FILE,
-  type LogOutput,
+  type OutputChunk,
   type PrintedLine,
   REPLICA_LOG,
   RunLogWriter,

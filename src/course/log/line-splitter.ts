@@ -4,8 +4,8 @@
 export const LINE_CHARACTERS_MAX = 4000;
 
 /** Lines by which a replica tells its inner state may be longer: cut, they would tell nothing. */
-const TOLD_CHARACTERS_MAX = 64 * 1024;
-const TOLD_BEGINNING = '{"keelson"';
+const STATE_LINE_CHARACTERS_MAX = 64 * 1024;
+const STATE_LINE_PREFIX = '{"keelson"';
 
 /** Puts a stream's pieces together again into lines, with bounded memory. */
 export class LineSplitter {
@@ -13,8 +13,8 @@ export class LineSplitter {
   #leftOut = 0;
 
   /** Takes the next piece; returns the lines that it completes, without their ends. */
-  push(piece: string): readonly string[] {
-    const parts = piece.split("\n");
+  push(chunk: string): readonly string[] {
+    const parts = chunk.split("\n");
     const last = parts.pop() ?? "";
     const lines = parts.map((part) => {
       this.#append(part);
@@ -30,8 +30,9 @@ export class LineSplitter {
   }
 
   #append(text: string): void {
-    const isTold = this.#rest === "" ? text.startsWith(TOLD_BEGINNING) : this.#rest.startsWith(TOLD_BEGINNING);
-    const room = (isTold ? TOLD_CHARACTERS_MAX : LINE_CHARACTERS_MAX) - this.#rest.length;
+    const isStateLine =
+      this.#rest === "" ? text.startsWith(STATE_LINE_PREFIX) : this.#rest.startsWith(STATE_LINE_PREFIX);
+    const room = (isStateLine ? STATE_LINE_CHARACTERS_MAX : LINE_CHARACTERS_MAX) - this.#rest.length;
     this.#rest += text.slice(0, room);
     this.#leftOut += Math.max(0, text.length - room);
   }

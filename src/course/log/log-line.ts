@@ -24,12 +24,12 @@ export interface LogLine {
 export const LOG_HEADER = "# keelson course log 1: seconds, replica, role, source, text";
 
 /** Stands for "no replica" and "no role". */
-const NOBODY = "-";
+const NONE = "-";
 
 /** A log line as text without its end of line. Control characters come out escaped, so a replica cannot forge lines. */
 export function formatLogLine({ at, replica, role, source, text }: LogLine): string {
   const seconds = (at / 1000).toFixed(6).padStart(10);
-  return `${seconds} ${(replica ?? NOBODY).padEnd(4)} ${(role ?? NOBODY).padEnd(8)} ${source} ${escapeControls(text)}`;
+  return `${seconds} ${(replica ?? NONE).padEnd(4)} ${(role ?? NONE).padEnd(8)} ${source} ${escapeControls(text)}`;
 }
 
 const LINE =
@@ -42,9 +42,9 @@ export function parseLogLine(line: string): LogLine | undefined {
   const { seconds = "", replica = "", role = "", source = "", text = "" } = groups;
   return {
     at: Math.round(Number(seconds) * 1_000_000) / 1000,
-    replica: replica === NOBODY ? undefined : replica,
+    replica: replica === NONE ? undefined : replica,
     // The expression above admits nothing else.
-    role: role === NOBODY ? undefined : (role as LogRole),
+    role: role === NONE ? undefined : (role as LogRole),
     source: source as LogSource,
     text,
   };

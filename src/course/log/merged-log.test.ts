@@ -9,7 +9,7 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import { formatLogLine, type LogLine, logEventOf, parseLogLine, RunLogWriter } from "./index.ts";
 import { LINE_CHARACTERS_MAX, LineSplitter } from "./line-splitter.ts";
-import { DEFAULT_FLOOD_LIMITS, FloodGate, type FloodLimits } from "./output-limiter.ts";
+import { DEFAULT_OUTPUT_LIMITS, OutputLimiter, type OutputLimits } from "./output-limiter.ts";
 
 const SEED = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
@@ -82,8 +82,8 @@ test("a line without an end keeps its beginning only, in bounded memory", () => 
 
 test("a flood gate bounds lines and characters, of a second and of the run, and counts what it leaves out", () => {
   const loose = { linesPerSecondMax: 99, linesPerRunMax: 99, charactersPerSecondMax: 99, charactersPerRunMax: 99 };
-  const admitted = (limits: Partial<FloodLimits>): string => {
-    const gate = new FloodGate({ ...loose, ...limits });
+  const admitted = (limits: Partial<OutputLimits>): string => {
+    const gate = new OutputLimiter({ ...loose, ...limits });
     const marks = [0, 10, 20, 999, 1000, 1001, 2000].map((at) => (gate.admits({ at, characters: 2 }) ? "+" : "-"));
     assert.equal(gate.takeLeftOut(), marks.filter((mark) => mark === "-").length);
     assert.equal(gate.takeLeftOut(), 0);
@@ -124,7 +124,7 @@ test("all replicas' output is merged in order of time, and kept for each replica
 
 test("a flood is bounded, and the log says how many lines were left out", () => {
   const directory = temporaryDirectory();
-  const log = new RunLogWriter({ directory, limits: { ...DEFAULT_FLOOD_LIMITS, linesPerSecondMax: 3 } });
+  const log = new RunLogWriter({ directory, limits: { ...DEFAULT_OUTPUT_LIMITS, linesPerSecondMax: 3 } });
   for (let line = 0; line < 1000; line++) {
     log.output({ replica: "0000", role: "follower", stream: "stdout", text: `${line}\n`, at: 500 });
   }

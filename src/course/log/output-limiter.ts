@@ -1,7 +1,7 @@
 // Bounds how much of what one replica prints is kept. Pure: the time is an input.
 
 /** How much of one replica's output is kept: lines, and characters in them. */
-export interface FloodLimits {
+export interface OutputLimits {
   readonly linesPerSecondMax: number;
   readonly linesPerRunMax: number;
   readonly charactersPerSecondMax: number;
@@ -9,7 +9,7 @@ export interface FloodLimits {
 }
 
 /** Enough for a replica that logs every message, little enough that flooding ones fill no disk. */
-export const DEFAULT_FLOOD_LIMITS: FloodLimits = {
+export const DEFAULT_OUTPUT_LIMITS: OutputLimits = {
   linesPerSecondMax: 2000,
   linesPerRunMax: 50_000,
   charactersPerSecondMax: 250_000,
@@ -17,14 +17,14 @@ export const DEFAULT_FLOOD_LIMITS: FloodLimits = {
 };
 
 /** Lets one replica's lines pass up to the limits, and counts the others. */
-export class FloodGate {
-  readonly #limits: FloodLimits;
+export class OutputLimiter {
+  readonly #limits: OutputLimits;
   #second = -1;
   #inSecond = { lines: 0, characters: 0 };
   readonly #inRun = { lines: 0, characters: 0 };
   #leftOut = 0;
 
-  constructor(limits: FloodLimits) {
+  constructor(limits: OutputLimits) {
     this.#limits = limits;
   }
 
@@ -35,7 +35,7 @@ export class FloodGate {
       this.#second = second;
       this.#inSecond = { lines: 0, characters: 0 };
     }
-    if (!this.#hasRoomFor(characters)) {
+    if (!this.#fits(characters)) {
       this.#leftOut += 1;
       return false;
     }
@@ -53,7 +53,7 @@ export class FloodGate {
     return leftOut;
   }
 
-  #hasRoomFor(characters: number): boolean {
+  #fits(characters: number): boolean {
     const { linesPerSecondMax, linesPerRunMax, charactersPerSecondMax, charactersPerRunMax } = this.#limits;
     return (
       this.#inSecond.lines < linesPerSecondMax &&

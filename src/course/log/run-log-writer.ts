@@ -4,9 +4,9 @@
 import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../base/index.ts";
-import { DEFAULT_FLOOD_LIMITS, FloodGate, type FloodLimits } from "./output-limiter.ts";
 import { LineSplitter } from "./line-splitter.ts";
 import { formatLogLine, LOG_HEADER, type LogLine, type LogRole, type LogSource } from "./log-line.ts";
+import { DEFAULT_OUTPUT_LIMITS, OutputLimiter, type OutputLimits } from "./output-limiter.ts";
 import { type LogEvent, lineOf } from "./runner-events.ts";
 
 /** The merged log's name in a run's directory. */
@@ -19,7 +19,7 @@ export const TRACE_FILE = "trace.jsonl";
 export const GZIPPED_TRACE_FILE = `${TRACE_FILE}.gz`;
 
 /** A piece of what a replica printed: any number of lines and parts of lines, already decoded. */
-export interface LogOutput {
+export interface OutputChunk {
   readonly replica: string;
   readonly role: LogRole;
   readonly stream: "stdout" | "stderr";
@@ -50,7 +50,7 @@ const FLUSH_CHARACTERS = 64 * 1024;
  */
 export class RunLogWriter {
   readonly #directory: string;
-  readonly #limits: FloodLimits;
+  readonly #limits: OutputLimits;
   readonly #divert: (line: PrintedLine) => boolean;
   readonly #merged: BufferedFile;
   readonly #replicas = new Map<string, ReplicaLog>();
@@ -65,11 +65,11 @@ export class RunLogWriter {
    */
   constructor({
     directory,
-    limits = DEFAULT_FLOOD_LIMITS,
+    limits = DEFAULT_OUTPUT_LIMITS,
     divert = () => false,
   }: {
     directory: string;
-    limits?: FloodLimits;
+    limits?: OutputLimits;
     divert?: (line: PrintedLine) => boolean;
   }) {
     mkdirSync(directory, { recursive: true });
@@ -90,7 +90,7 @@ export class RunLogWriter {
   }
 
   /** Takes what a replica printed. */
-  output({ replica, role, stream, text, at }: LogOutput): void {
+  output({ replica, role, stream, text, at }: OutputChunk): void {
     this.#attempt(() => {
       const log = this.#replicaLog(replica);
       log.role = role;
@@ -132,7 +132,7 @@ export class RunLogWriter {
     const stream = line.source === "err" ? "stderr" : "stdout";
     if (this.#divert({ replica: log.replica, stream, text: line.text, at: line.at })) return;
     this.#lastAt = Math.max(this.#lastAt, line.at);
-    if (!log.gate.admits({ at: line.at, characters: line.text.length })) return;
+    if (!log.limiter.admits({ at: line.at, characters: line.text.length })) return;
     this.#reportLeftOut(log);
     log.file.append(line.text);
     this.#write(line);
@@ -147,7 +147,7 @@ export class RunLogWriter {
   }
 
   #reportLeftOut(log: ReplicaLog): void {
-    const leftOut = log.gate.takeLeftOut();
+    const leftOut = log.limiter.takeLeftOut();
     if (leftOut === 0) return;
     const text = `flood ${leftOut} lines left out`;
     log.file.append(`(${text})`);
@@ -167,7 +167,7 @@ export class RunLogWriter {
       replica,
       role: "follower",
       file: new BufferedFile(join(this.#directory, `${replica}.log`)),
-      gate: new FloodGate(this.#limits),
+      limiter: new OutputLimiter(this.#limits),
       stdout: new LineSplitter(),
       stderr: new LineSplitter(),
     };
@@ -190,7 +190,7 @@ interface ReplicaLog {
   /** The role when it last printed something. */
   role: LogRole;
   readonly file: BufferedFile;
-  readonly gate: FloodGate;
+  readonly limiter: OutputLimiter;
   readonly stdout: LineSplitter;
   readonly stderr: LineSplitter;
 }

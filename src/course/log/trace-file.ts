@@ -12,7 +12,7 @@ import {
 } from "../../lab/trace/index.ts";
 
 /** Text is written in pieces of about this many characters; of a gzipped file, each piece is a member that can be read alone. */
-const PIECE_CHARACTERS = 128 * 1024;
+const CHUNK_CHARACTERS = 128 * 1024;
 
 /**
  * A trace on its way to a file. Never throws after it was made: when the disk fails, it stops writing and `failure` says why.
@@ -71,7 +71,7 @@ export class TraceFile {
     }
     this.#pending.push(line);
     this.#pendingCharacters += line.length;
-    if (this.#pendingCharacters >= PIECE_CHARACTERS) this.#flush();
+    if (this.#pendingCharacters >= CHUNK_CHARACTERS) this.#flush();
   }
 
   #flush(): void {

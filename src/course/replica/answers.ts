@@ -4,7 +4,7 @@
 // The leader answers a put when it has applied it, and notifies one follower. Say 1 answers put 7, notifies 2, and crashes; 3 is elected.
 // In the new term every replica reports what it knows: 2 reports put 7, so 3 does not answer it again. If 2 is cut off, put 7 stays in doubt
 // until 2 is back; meanwhile only requests for its key wait.
-import type { Address } from "../protocol.ts";
+import type { CourseAddress } from "../protocol.ts";
 import type { PutCommand } from "./store.ts";
 
 /** A committed put and its place in the log. */
@@ -27,7 +27,7 @@ export interface AnsweredReport extends Answered {
 
 /** What one replica knows about answers. */
 export class Answers {
-  readonly #others: readonly Address[];
+  readonly #others: readonly CourseAddress[];
   readonly #doubtMs: number;
   #answered: Answered;
   /** Applied puts that are not known to be answered, in log order. */
@@ -35,10 +35,10 @@ export class Answers {
   #term = 0;
   #termBeganAt = 0;
   /** The replicas that have reported what they know since the current term began. */
-  readonly #witnesses = new Set<Address>();
-  #leader: Address | undefined;
+  readonly #witnesses = new Set<CourseAddress>();
+  #leader: CourseAddress | undefined;
   /** The last leader before the current term. It has probably crashed, so the new leader does not wait for its report. */
-  #predecessor: Address | undefined;
+  #predecessor: CourseAddress | undefined;
 
   /** `answered`: what this replica knew before a restart. */
   constructor({
@@ -46,7 +46,7 @@ export class Answers {
     doubtMs,
     answered = { through: 0, doubtful: [] },
   }: {
-    others: readonly Address[];
+    others: readonly CourseAddress[];
     doubtMs: number;
     answered?: Answered | undefined;
   }) {
@@ -71,7 +71,7 @@ export class Answers {
   }
 
   /** This replica's term and leader, after every event. */
-  follow({ term, leader }: { readonly term: number; readonly leader: Address | undefined }, now: number): void {
+  follow({ term, leader }: { readonly term: number; readonly leader: CourseAddress | undefined }, now: number): void {
     if (term !== this.#term) {
       this.#term = term;
       this.#termBeganAt = now;
@@ -82,7 +82,7 @@ export class Answers {
   }
 
   /** Another replica reports what it knows. */
-  hear(from: Address, report: AnsweredReport): void {
+  hear(from: CourseAddress, report: AnsweredReport): void {
     if (report.term === this.#term) this.#witnesses.add(from);
     this.#answered = merge(this.#answered, report);
     this.#open = this.#open.filter(({ index }) => !covers(this.#answered, index));

@@ -9,19 +9,19 @@
 import { Prng } from "../../base/index.ts";
 import { type Entry, type HardState, type Message, membershipOf, RaftNode, type Ready } from "../../raft/index.ts";
 import {
-  type Address,
+  type AnswerDatagram,
   BROADCAST,
-  type ClientAnswer,
-  type ClientRequest,
+  type CourseAddress,
   type JsonObject,
   NO_LEADER,
+  type RequestDatagram,
 } from "../protocol.ts";
 import { type Answered, Answers } from "./answers.ts";
 import { LeaderSearch } from "./leader-search.ts";
-import { decodePeerMessage, encodePeerMessage, type Outgoing, type PeerMessage } from "./peer-messages.ts";
-import { Proposals } from "./proposed-puts.ts";
+import { decodePeerMessage, encodePeerMessage, type Outgoing, type ReplicaMessage } from "./peer-messages.ts";
+import { ProposedPuts } from "./proposed-puts.ts";
 import { courseSettings, type ReplicaSettings } from "./settings.ts";
-import { decodeCommand, encodeCommand, Store } from "./store.ts";
+import { CourseStore, decodePut, encodePut } from "./store.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
 
 /** What must survive a restart; each part replaces an earlier one, entries from their first index on. */
@@ -33,8 +33,8 @@ export interface DurableState {
 
 /** What a replica starts from. */
 export interface CourseReplicaOptions {
-  readonly id: Address;
-  readonly others: readonly Address[];
+  readonly id: CourseAddress;
+  readonly others: readonly CourseAddress[];
   /** Seeds the election timeouts. */
   readonly seed: string;
   /** Monotonic clock, ms; the same for all replicas. */
@@ -45,7 +45,7 @@ export interface CourseReplicaOptions {
    * Makes state durable before any message that promises it is sent. A replica without it must not be restarted: it could vote twice in a
    * term, lose entries that it has acknowledged, or answer a put again.
    */
-  readonly persist?: (news: DurableState) => void;
+  readonly persist?: (changes: DurableState) => void;
   /** Told what the replica does, in a few words. */
   readonly log?: (event: string) => void;
   /** Default: courseSettings. */
@@ -54,15 +54,15 @@ export interface CourseReplicaOptions {
 
 /** The replica. After each call of `start`, `receive` or `tick`, send what `takeMessages` gives. */
 export class CourseReplica {
-  readonly #id: Address;
-  readonly #others: readonly Address[];
+  readonly #id: CourseAddress;
+  readonly #others: readonly CourseAddress[];
   readonly #settings: ReplicaSettings;
-  readonly #persist: (news: DurableState) => void;
+  readonly #persist: (changes: DurableState) => void;
   readonly #log: (event: string) => void;
   readonly #node: RaftNode;
-  readonly #store = new Store();
+  readonly #store = new CourseStore();
   readonly #waiting = new WaitingRequests();
-  readonly #proposals = new Proposals();
+  readonly #proposals = new ProposedPuts();
   readonly #answers: Answers;
   #persistedAnswered: Answered;
   readonly #search: LeaderSearch;
@@ -71,7 +71,7 @@ export class CourseReplica {
   /** What the leader does when a read index arrives, by its context. */
   readonly #uses = new Map<string, (now: number) => void>();
   /** The other replicas, the one that has been silent for longest first. */
-  #bySilence: readonly Address[];
+  #bySilence: readonly CourseAddress[];
   /** Before this time it sends messages only to replicas that have sent it one. */
   #quietUntil: number;
   /** The last term in which this replica led. */
@@ -126,7 +126,7 @@ export class CourseReplica {
   }
 
   /** Whether a client waits, so that a lost message must be noticed soon. Otherwise ticks may come late, several at once. */
-  get isPressed(): boolean {
+  get isUrgent(): boolean {
     const { role, commitIndex, lastIndex } = this.#node;
     const owesAnswers = role === "leader" && (commitIndex < lastIndex || this.#answers.hasOpen);
     return this.#search.isOn || !this.#waiting.isEmpty || owesAnswers;
@@ -150,19 +150,19 @@ export class CourseReplica {
    * A request waits until a replica proves that it leads. The proof is a read index: a leader gets one only while a majority follows it. If
    * this replica leads, it then serves the request. Otherwise it redirects the client as soon as it hears from the leader.
    */
-  #receiveRequest(request: ClientRequest, now: number): void {
+  #receiveRequest(request: RequestDatagram, now: number): void {
     const { MID, src, type, key } = request;
     if (this.#store.hasApplied(MID) || !this.#waiting.add(request, now)) return;
     this.#log(`${src} wants to ${type} ${key} (${MID})`);
     this.#seekProof(request, now);
   }
 
-  #seekProof(request: ClientRequest, now: number): void {
+  #seekProof(request: RequestDatagram, now: number): void {
     if (this.#node.role === "leader") this.#serveWhenProved(request, now);
     else this.#searchLeader(now);
   }
 
-  #serveWhenProved(request: ClientRequest, now: number): void {
+  #serveWhenProved(request: RequestDatagram, now: number): void {
     this.#whenProved(now, (later) => this.#serve(request, later));
   }
 
@@ -174,24 +174,24 @@ export class CourseReplica {
   }
 
   /** This replica leads, and the store holds all that was committed when it asked for the proof. */
-  #serve(request: ClientRequest, now: number): void {
+  #serve(request: RequestDatagram, now: number): void {
     const { src: client, MID, type, key } = request;
     if (!this.#waiting.has(MID)) return;
     // A client must not read a put before the put is answered. The request stays; the next tick tries it again.
     if (type === "get" && this.#answers.isOpen(key)) return;
     this.#waiting.remove(MID);
     if (type === "get") return this.#answer(client, { type: "ok", MID, value: this.#store.get(key) });
-    const result = this.#node.propose(encodeCommand({ client, MID, key, value: request.value }), now);
+    const result = this.#node.propose(encodePut({ client, MID, key, value: request.value }), now);
     if (result.accepted) this.#proposals.add({ index: result.index, term: result.term, at: now, request });
     else this.#answer(client, { type: "fail", MID });
   }
 
-  #answer(client: Address, answer: Pick<ClientAnswer, "type" | "MID" | "value">): void {
+  #answer(client: CourseAddress, answer: Pick<AnswerDatagram, "type" | "MID" | "value">): void {
     this.#send({ dst: client, ...answer });
     this.#log(`${answer.type} ${answer.MID} to ${client}`);
   }
 
-  #redirect(requests: readonly ClientRequest[], leader: Address): void {
+  #redirect(requests: readonly RequestDatagram[], leader: CourseAddress): void {
     for (const { src, MID } of requests) {
       this.#send({ dst: src, type: "redirect", MID, leader });
       this.#log(`redirect ${MID} of ${src} to ${leader}`);
@@ -231,7 +231,7 @@ export class CourseReplica {
 
   // ---- other replicas
 
-  #receivePeer({ from, answered, raft: message }: PeerMessage, now: number): void {
+  #receivePeer({ from, answered, raft: message }: ReplicaMessage, now: number): void {
     // The others were started long enough ago, too: one of them has begun to send messages.
     this.#quietUntil = now;
     this.#bySilence = [...this.#bySilence.filter((id) => id !== from), from];
@@ -281,7 +281,7 @@ export class CourseReplica {
   }
 
   #apply(entry: Entry, now: number): void {
-    const command = entry.type === "command" ? decodeCommand(entry.command) : undefined;
+    const command = entry.type === "command" ? decodePut(entry.command) : undefined;
     // A put whose entry was replaced by another leader's was never applied, so its request can be served again.
     for (const request of this.#proposals.settle(entry, now)) {
       this.#waiting.addAgain(request, now);
@@ -309,7 +309,7 @@ export class CourseReplica {
    * at once, more followers receive it.
    */
   #reportAnswers(count: number): void {
-    const matchIndex = (id: Address) => this.#node.matchIndexOf(id) ?? 0;
+    const matchIndex = (id: CourseAddress) => this.#node.matchIndexOf(id) ?? 0;
     const mostUpToDateFirst = this.#others.toSorted((a, b) => matchIndex(b) - matchIndex(a));
     const copies = count > 1 || this.#proposals.areOftenSlow ? this.#settings.noticesUnderLoss : 1;
     for (const id of mostUpToDateFirst.slice(0, copies)) this.#sendPeer(id, undefined);
@@ -329,19 +329,19 @@ export class CourseReplica {
     for (const message of messages) this.#sendPeer(message.to, message);
   }
 
-  #sendPeer(to: Address, raft: Message | undefined): void {
+  #sendPeer(to: CourseAddress, raft: Message | undefined): void {
     const { term, leader = NO_LEADER } = this.#node;
     const answered = { term, ...this.#answers.answered };
     this.#outgoing.push(encodePeerMessage({ from: this.#id, answered, raft }, { to, leader }));
   }
 
-  #send(message: { readonly dst: Address; readonly type: string } & JsonObject): void {
+  #send(message: { readonly dst: CourseAddress; readonly type: string } & JsonObject): void {
     this.#outgoing.push({ src: this.#id, leader: this.#node.leader ?? NO_LEADER, ...message });
   }
 }
 
 /** Whether a datagram is a whole request of a client. */
-function isClientRequest(message: JsonObject): message is JsonObject & ClientRequest {
+function isClientRequest(message: JsonObject): message is JsonObject & RequestDatagram {
   const { type, src, MID, key, value } = message;
   const named = typeof src === "string" && typeof MID === "string" && typeof key === "string";
   return named && (type === "get" || (type === "put" && typeof value === "string"));

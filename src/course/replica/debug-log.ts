@@ -8,7 +8,7 @@ type RaftState = Pick<RaftNode, "role" | "term" | "votedFor" | "leader" | "commi
 const standardOutput = 1;
 
 /** Writes lines of ASCII with the time in seconds since the process started. */
-export class ReplicaLog {
+export class DebugLog {
   readonly #descriptor: number | undefined;
   readonly #traces: boolean;
   #role = "";

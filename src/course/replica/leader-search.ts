@@ -5,14 +5,14 @@ import type { ReplicaSettings } from "./settings.ts";
 
 /** The search of one replica for its leader: begins when a request needs one, and ends when the leader sends a message. */
 export class LeaderSearch {
-  readonly #settings: Pick<ReplicaSettings, "askMs" | "patienceMs">;
+  readonly #settings: Pick<ReplicaSettings, "askMs" | "searchTimeoutMs">;
   readonly #random: Prng;
   #askAt = Number.POSITIVE_INFINITY;
   #electionAt = Number.POSITIVE_INFINITY;
   /** Elections since the last message from a leader. */
   #elections = 0;
 
-  constructor(settings: Pick<ReplicaSettings, "askMs" | "patienceMs">, random: Prng) {
+  constructor(settings: Pick<ReplicaSettings, "askMs" | "searchTimeoutMs">, random: Prng) {
     this.#settings = settings;
     this.#random = random;
   }
@@ -56,6 +56,6 @@ export class LeaderSearch {
 
   /** At random, so that two replicas seldom start together (§5.2); ever later, because without a majority no election succeeds. */
   #scheduleElection(now: number): void {
-    this.#electionAt = now + this.#settings.patienceMs * (1 + this.#random.float()) * 4 ** this.#elections;
+    this.#electionAt = now + this.#settings.searchTimeoutMs * (1 + this.#random.float()) * 4 ** this.#elections;
   }
 }

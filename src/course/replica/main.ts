@@ -3,9 +3,9 @@ import { createSocket, type Socket } from "node:dgram";
 import { flushCompileCache } from "node:module";
 import { isAddress, type JsonObject } from "../protocol.ts";
 import { CourseReplica } from "./course-replica.ts";
-import { ReplicaLog } from "./debug-log.ts";
+import { DebugLog } from "./debug-log.ts";
 import { StateFile, StateFileError } from "./state-file.ts";
-import { monotonicMs, Ticks } from "./ticks.ts";
+import { machineClockMs, Ticks } from "./ticks.ts";
 
 const usage = "usage: 3700kvstore <UDP port> <own id> <other id> [<other id> ...]";
 
@@ -34,15 +34,15 @@ function main(): void {
 
 function run({ port, id, others }: Arguments): void {
   const { KEELSON_STATE_DIR, KEELSON_REPLICA_LOG, KEELSON_TRACE, KEELSON_SEED } = process.env;
-  const log = new ReplicaLog({ id, place: KEELSON_REPLICA_LOG, traces: KEELSON_TRACE !== undefined });
+  const log = new DebugLog({ id, place: KEELSON_REPLICA_LOG, traces: KEELSON_TRACE !== undefined });
   const stateFile = KEELSON_STATE_DIR === undefined ? undefined : new StateFile(KEELSON_STATE_DIR);
   const replica = new CourseReplica({
     id,
     others,
     seed: KEELSON_SEED ?? String(process.pid),
-    now: monotonicMs(),
+    now: machineClockMs(),
     log: (event) => log.write(event),
-    ...(stateFile && { restored: stateFile.restored, persist: (news) => stateFile.save(news) }),
+    ...(stateFile && { restored: stateFile.restored, persist: (changes) => stateFile.save(changes) }),
   });
   const socket = createSocket("udp4");
   const noteRefusal = endWithSimulator(socket);
@@ -54,18 +54,18 @@ function run({ port, id, others }: Arguments): void {
   socket.on("message", (datagram) => {
     const message = parse(datagram);
     if (message === undefined) return;
-    replica.receive(message, monotonicMs());
+    replica.receive(message, machineClockMs());
     flush();
-    ticks.hasten();
+    ticks.reschedule();
   });
   socket.bind(0, "127.0.0.1", () => {
     // A connected socket sends without a name lookup, and hears only the simulator.
     socket.connect(port, "127.0.0.1", () => {
-      replica.start(monotonicMs());
+      replica.start(machineClockMs());
       flush();
       // Node saves its compiled code when it exits, but not when a signal kills it. Saved now, it makes the next start 70 of 100 ms shorter.
       flushCompileCache();
-      ticks.hasten();
+      ticks.reschedule();
     });
   });
 }
@@ -78,8 +78,8 @@ function endWithSimulator(socket: Socket): (error: NodeJS.ErrnoException | null)
   let refusedSince: number | undefined;
   const noteRefusal = (error: NodeJS.ErrnoException | null) => {
     if (error?.code !== "ECONNREFUSED") return;
-    refusedSince ??= monotonicMs();
-    if (monotonicMs() - refusedSince > orphanedMs) process.exit(0);
+    refusedSince ??= machineClockMs();
+    if (machineClockMs() - refusedSince > orphanedMs) process.exit(0);
   };
   socket.on("message", () => {
     refusedSince = undefined;

@@ -1,5 +1,5 @@
 // The puts that this replica has proposed as a leader and whose outcome is still unknown.
-import type { ClientRequest } from "../protocol.ts";
+import type { RequestDatagram } from "../protocol.ts";
 
 /** A put that takes longer has lost a message: Raft sends it again after 30 to 40 ms (resendTicks in settings.ts). */
 const slowMs = 25;
@@ -9,10 +9,10 @@ interface Proposal {
   readonly term: number;
   /** When it was proposed, ms. */
   readonly at: number;
-  readonly request: ClientRequest;
+  readonly request: RequestDatagram;
 }
 
-export class Proposals {
+export class ProposedPuts {
   #open: Proposal[] = [];
   /** The share of slow ones among the recent puts, 0 to 1. */
   #slowShare = 0;
@@ -30,7 +30,7 @@ export class Proposals {
    * This entry is committed. Returns the puts that therefore can never be committed: the entry has replaced theirs, or it stands before theirs
    * and has a later term. Terms never decrease in a log.
    */
-  settle({ index, term }: { readonly index: number; readonly term: number }, now: number): ClientRequest[] {
+  settle({ index, term }: { readonly index: number; readonly term: number }, now: number): RequestDatagram[] {
     const committed = this.#open.find((put) => put.index === index && put.term === term);
     if (committed !== undefined) this.#slowShare += (Number(now - committed.at > slowMs) - this.#slowShare) / 8;
     const isLost = (put: Proposal) => (put.index === index ? put.term !== term : put.index > index && put.term < term);

@@ -6,7 +6,7 @@ export interface ReplicaSettings {
   /** A new replica sends nothing before this age: the course counts a replica as dead that gets a message before it has said hello. */
   readonly quietMs: number;
   /** While a client waits, a follower that hears nothing from its leader starts an election after this time, or up to twice as much. */
-  readonly patienceMs: number;
+  readonly searchTimeoutMs: number;
   /** While a client waits, a follower asks its leader for a sign of life this often. */
   readonly askMs: number;
   /** A request that has waited this long is sent to a replica that may be on the other side of a partition. */
@@ -24,7 +24,7 @@ export interface ReplicaSettings {
 export const courseSettings: ReplicaSettings = {
   // Clients come 5 s after the simulator has started, and a leader is elected within 0.3 s. The rest is for machines that start replicas slowly.
   quietMs: 4_300,
-  patienceMs: 100,
+  searchTimeoutMs: 100,
   askMs: 40,
   handOverMs: 350,
   // The course's partitions last 5 s at most.

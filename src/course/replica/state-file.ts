@@ -36,8 +36,8 @@ export class StateFile {
   }
 
   /** Appends news, as one write. */
-  save(news: DurableState): void {
-    const lines = encode(news);
+  save(changes: DurableState): void {
+    const lines = encode(changes);
     if (lines.length > 0) writeFileSync(this.#descriptor, `${lines.join("\n")}\n`);
   }
 }

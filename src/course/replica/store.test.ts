@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { decodeCommand, encodeCommand, type PutCommand, Store } from "./store.ts";
+import { CourseStore, decodePut, encodePut, type PutCommand } from "./store.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
 test("a key has the value that was put last, and an unknown one has none", () => {
-  const store = new Store();
+  const store = new CourseStore();
   store.put(put("K", "1"));
   store.put(put("K", "2"));
   assert.equal(store.get("K"), "2");
@@ -15,7 +15,7 @@ test("a key has the value that was put last, and an unknown one has none", () =>
 });
 
 test("a put with the same MID is carried out once", () => {
-  const store = new Store();
+  const store = new CourseStore();
   assert.deepEqual([store.put(put("K", "1")), store.put(put("K", "2")), store.put(put("K", "1"))], [true, true, false]);
   assert.equal(store.get("K"), "2");
   assert.deepEqual([store.hasApplied("K=1"), store.hasApplied("K=3")], [true, false]);
@@ -25,7 +25,7 @@ test("a command survives the log, whatever characters it holds", () => {
   const text = fc.string({ unit: "binary" });
   const command = fc.record({ client: text, MID: text, key: text, value: text }, { noNullPrototype: true });
   fc.assert(
-    fc.property(command, (sent) => assert.deepEqual(decodeCommand(encodeCommand(sent)), sent)),
+    fc.property(command, (sent) => assert.deepEqual(decodePut(encodePut(sent)), sent)),
     { seed },
   );
 });

@@ -12,18 +12,18 @@ export interface PutCommand {
 }
 
 /** The command as the log keeps it: the JSON of [client, MID, key, value]. */
-export function encodeCommand({ client, MID, key, value }: PutCommand): Uint8Array {
+export function encodePut({ client, MID, key, value }: PutCommand): Uint8Array {
   return encoder.encode(JSON.stringify([client, MID, key, value]));
 }
 
 /** The inverse of encodeCommand; commands come from this program's own log, so a malformed one is a broken invariant. */
-export function decodeCommand(command: Uint8Array): PutCommand {
+export function decodePut(command: Uint8Array): PutCommand {
   const [client, MID, key, value] = JSON.parse(decoder.decode(command)) as [string, string, string, string];
   return { client, MID, key, value };
 }
 
 /** Keys and their latest committed values. */
-export class Store {
+export class CourseStore {
   readonly #values = new Map<string, string>();
   readonly #applied = new Set<string>();
 

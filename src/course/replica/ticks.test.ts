@@ -11,7 +11,7 @@ test("an idle replica gets its ticks several at once; one that has just sent som
   mock.timers.enable({ apis: ["setTimeout"] });
   const replica = { isPressed: false, ticks: 0, tick: () => replica.ticks++ };
   const ticks = new Ticks(replica as unknown as CourseReplica, () => {});
-  ticks.hasten();
+  ticks.reschedule();
   mock.timers.tick(4 * tickMs);
   assert.equal(replica.ticks, 0);
   mock.timers.tick(tickMs);
@@ -19,7 +19,7 @@ test("an idle replica gets its ticks several at once; one that has just sent som
   // A put arrives when the idle timer is nearly due.
   mock.timers.tick(5 * tickMs - 1);
   replica.isPressed = true;
-  ticks.hasten();
+  ticks.reschedule();
   mock.timers.tick(tickMs - 1);
   assert.equal(replica.ticks, 5);
   mock.timers.tick(1);

@@ -8,7 +8,7 @@ const { tickMs } = courseSettings.raft;
 const idleTicks = 5;
 
 /** The clock of the machine, which all replicas share; performance.now() begins anew in every process. */
-export function monotonicMs(): number {
+export function machineClockMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
 
@@ -29,8 +29,8 @@ export class Ticks {
    * Sets the timer. If the replica was idle and is pressed now, the ticks of the idle time are left out: counted, they would make what it has
    * just sent look lost.
    */
-  hasten(): void {
-    const ticks = this.#replica.isPressed ? 1 : idleTicks;
+  reschedule(): void {
+    const ticks = this.#replica.isUrgent ? 1 : idleTicks;
     if (this.#ticks > 0 && this.#ticks <= ticks) return;
     clearTimeout(this.#timer);
     this.#ticks = ticks;
@@ -39,9 +39,9 @@ export class Ticks {
 
   /** A timer that goes off late stands for no more ticks: on a busy machine, what is awaited is late as well, and not lost. */
   #pass(): void {
-    for (let tick = 0; tick < this.#ticks; tick++) this.#replica.tick(monotonicMs());
+    for (let tick = 0; tick < this.#ticks; tick++) this.#replica.tick(machineClockMs());
     this.#afterwards();
     this.#ticks = 0;
-    this.hasten();
+    this.reschedule();
   }
 }

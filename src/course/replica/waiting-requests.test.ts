@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClientRequest } from "../protocol.ts";
+import type { RequestDatagram } from "../protocol.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
 
 test("requests wait in the order in which they came, and each datagram counts once", () => {
@@ -31,10 +31,10 @@ test("the usual gap between requests settles within some seconds of them, and st
   }
 });
 
-function get(MID: string): ClientRequest {
+function get(MID: string): RequestDatagram {
   return { src: "0015", dst: "0000", leader: "FFFF", type: "get", MID, key: "K" };
 }
 
-function mids(requests: readonly ClientRequest[]): string[] {
+function mids(requests: readonly RequestDatagram[]): string[] {
   return requests.map(({ MID }) => MID);
 }

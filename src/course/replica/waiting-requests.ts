@@ -1,9 +1,9 @@
 // Client requests that wait until a replica proves that it leads. Clients never resend, so none may get lost.
-import type { ClientRequest } from "../protocol.ts";
+import type { RequestDatagram } from "../protocol.ts";
 
 /** Requests in order of arrival, each with the clock (ms) of when it began to wait. */
 export class WaitingRequests {
-  readonly #byMID = new Map<string, { readonly request: ClientRequest; readonly since: number }>();
+  readonly #byMID = new Map<string, { readonly request: RequestDatagram; readonly since: number }>();
   /** The MIDs of all requests that this replica has ever received. */
   readonly #received = new Set<string>();
   #lastAt = Number.NEGATIVE_INFINITY;
@@ -15,7 +15,7 @@ export class WaitingRequests {
   }
 
   /** Adds a new request. False: this MID was received before, so the request must be neither executed nor answered again. */
-  add(request: ClientRequest, now: number): boolean {
+  add(request: RequestDatagram, now: number): boolean {
     if (this.#received.has(request.MID)) return false;
     this.#received.add(request.MID);
     this.#gapMs += (Math.min(now - this.#lastAt, 1_000) - this.#gapMs) / 8;
@@ -25,7 +25,7 @@ export class WaitingRequests {
   }
 
   /** Adds a request again whose put was lost from the log. */
-  addAgain(request: ClientRequest, now: number): void {
+  addAgain(request: RequestDatagram, now: number): void {
     this.#byMID.set(request.MID, { request, since: now });
   }
 
@@ -34,7 +34,7 @@ export class WaitingRequests {
   }
 
   /** All waiting requests, in order. */
-  list(): ClientRequest[] {
+  list(): RequestDatagram[] {
     return [...this.#byMID.values()].map(({ request }) => request);
   }
 
@@ -47,7 +47,7 @@ export class WaitingRequests {
   }
 
   /** Removes and returns the requests that have waited since `moment` or longer. */
-  takeSince(moment: number): ClientRequest[] {
+  takeSince(moment: number): RequestDatagram[] {
     const due = [...this.#byMID.values()].filter(({ since }) => since <= moment).map(({ request }) => request);
     for (const { MID } of due) this.remove(MID);
     return due;

@@ -4,17 +4,17 @@ import type { Metric, Tier } from "../runner/result/result.ts";
 import type { Paint, Style } from "../terminal/index.ts";
 
 /** Stands for a figure that does not exist. */
-export const NO_FIGURE = "-";
+export const NO_VALUE = "-";
 
 /** A count, or a mean of counts with at most one decimal. */
 export function formatCount(value: number | undefined): string {
-  if (value === undefined) return NO_FIGURE;
+  if (value === undefined) return NO_VALUE;
   return Number.isInteger(value) ? String(value) : value.toFixed(1);
 }
 
 /** Milliseconds with as many decimals as are worth reading. */
 export function formatMs(value: number | undefined): string {
-  if (value === undefined) return NO_FIGURE;
+  if (value === undefined) return NO_VALUE;
   const decimals = value < 1 ? 3 : value < 100 ? 2 : 0;
   return value.toFixed(decimals);
 }

@@ -12,9 +12,9 @@ import type { TableOptions } from "./tables.ts";
 export function formatOriginalLine(event: TraceEvent): string | undefined {
   const time = (event.at / 1000).toFixed(4);
   if (event.type === "replica-output") return `[${time}  Replica ${event.replica}]: ${escapeControls(event.text)}`;
-  const told = event.type === "run" ? undefined : logEventOf(event);
-  if (told === undefined) return undefined;
-  const words = [told.type, told.about?.replica, told.text].filter((word) => word !== undefined && word !== "");
+  const entry = event.type === "run" ? undefined : logEventOf(event);
+  if (entry === undefined) return undefined;
+  const words = [entry.type, entry.about?.replica, entry.text].filter((word) => word !== undefined && word !== "");
   return `[${time}  Simulator]: ${escapeControls(words.join(" "))}`;
 }
 

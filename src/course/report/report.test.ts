@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { FAILED, PASSED, STATISTICS } from "../../../test/course/report/results.ts";
-import type { RunResult, Score, Verdict } from "../runner/result/result.ts";
+import type { RunResult, RunVerdict, Score } from "../runner/result/result.ts";
 import { formatRun, formatSummary, summarize, wilsonInterval } from "./index.ts";
 
 const SEED = Number(process.env["KEELSON_SEED"] ?? 20260718);
@@ -145,7 +145,7 @@ test("what was never measured is a dash, not a zero", () => {
 });
 
 test("duplicates are named among the warnings of many runs", () => {
-  const duplicate = (replica: string): Verdict => ({
+  const duplicate = (replica: string): RunVerdict => ({
     severity: "warning",
     code: "duplicate-answer",
     replica,

@@ -11,7 +11,7 @@ import {
   formatShare,
   formatThreshold,
   METRIC_NAMES,
-  NO_FIGURE,
+  NO_VALUE,
   paintTier,
 } from "./number-format.ts";
 import { type ConfigSummary, summarize } from "./summary.ts";
@@ -73,7 +73,7 @@ function summaryRow(summary: ConfigSummary, metrics: readonly Metric[], paint: P
     `${formatShare(passRate.low)}..${formatShare(passRate.high)} %`,
     ...metrics.map((metric) => {
       const scored = summary.metrics.find((one) => one.metric === metric);
-      if (scored === undefined) return NO_FIGURE;
+      if (scored === undefined) return NO_VALUE;
       return `${formatMetric(metric, scored.value)} ${paintTier(scored.worstTier, paint)}`;
     }),
     formatMs(endToEndMedianMs),
@@ -98,11 +98,11 @@ function warningLines({ config, runs, warnings }: ConfigSummary, paint: Paint): 
 
 function statisticsTable(statistics: Statistics): string {
   const table = plainTable(["statistics", ""]);
-  for (const [name, value] of statisticsFigures(statistics)) table.push([name, value]);
+  for (const [name, value] of statisticsRows(statistics)) table.push([name, value]);
   return table.toString();
 }
 
-function statisticsFigures(of: Statistics): readonly (readonly [string, string])[] {
+function statisticsRows(of: Statistics): readonly (readonly [string, string])[] {
   const hop = of.hopLatency;
   const endToEnd = of.endToEndLatency;
   return [
@@ -135,7 +135,7 @@ function byType(counts: Readonly<Record<string, number>>): string {
   const sorted = Object.entries(counts).sort(([, left], [, right]) => right - left);
   const shown = sorted.slice(0, 6).map(([type, count]) => `${count} ${shorten(type, 24)}`);
   if (sorted.length > shown.length) shown.push(`${sorted.length - shown.length} other types`);
-  return shown.join("\n") || NO_FIGURE;
+  return shown.join("\n") || NO_VALUE;
 }
 
 function scoresTable(scores: readonly Score[], paint: Paint): string {
@@ -173,7 +173,7 @@ function plainTable(head: readonly string[]): Table.Table {
 
 /** The first leaders, and how many more times messages named another. */
 function leadersText(leaders: readonly string[]): string {
-  if (leaders.length === 0) return NO_FIGURE;
+  if (leaders.length === 0) return NO_VALUE;
   const more = leaders.length - LEADERS_SHOWN;
   return wrap(leaders.slice(0, LEADERS_SHOWN).join(" ") + (more > 0 ? ` and ${more} more changes` : ""), DETAIL_WIDTH);
 }

@@ -10,13 +10,13 @@ import { RESULT_FILE } from "./processes/run-directory.ts";
 import type { RunResult } from "./result/result.ts";
 
 /** A config and where it came from. */
-export interface LoadedConfig {
+export interface LoadedCourseConfig {
   readonly config: CourseConfig;
   readonly path: string;
 }
 
 /** A config with the seeds to run it with, one run each. */
-export interface PlannedConfig extends LoadedConfig {
+export interface PlannedConfig extends LoadedCourseConfig {
   readonly seeds: readonly string[];
 }
 
@@ -24,7 +24,7 @@ export interface PlannedConfig extends LoadedConfig {
 const STAGGER_MS = 700;
 
 /** What to run. */
-export interface CampaignOptions {
+export interface CourseCampaignOptions {
   readonly plan: readonly PlannedConfig[];
   readonly command: ReplicaCommand;
   /** Runs side by side. */
@@ -38,11 +38,11 @@ export interface CampaignOptions {
   readonly program: string;
   /** The program and its version, for traces. */
   readonly producer: string;
-  readonly display: CampaignDisplay;
+  readonly display: CourseDisplay;
 }
 
 /** Shows a campaign while it goes on. */
-export interface CampaignDisplay {
+export interface CourseDisplay {
   /** Told everything that happens in the runs, what replicas print included. */
   observe?(event: TraceEvent): void;
   started(run: PlannedRun, live: ProcessRun): void;
@@ -66,7 +66,7 @@ export interface PlannedRun {
  * Makes all runs; the results are in the order of the plan, configs first, then seeds. Throws RunDirectoryError when a run's directory
  * cannot be had, and begins no further run then.
  */
-export async function runCampaign(options: CampaignOptions): Promise<readonly RunResult[]> {
+export async function runCampaign(options: CourseCampaignOptions): Promise<readonly RunResult[]> {
   const planned = planRuns(options);
   const results = new Map<PlannedRun, RunResult>();
   const waiting = [...planned];
@@ -90,7 +90,10 @@ export function seedsFrom(first: number, repeat: number): string[] {
   return Array.from({ length: repeat }, (_, at) => String(first + at));
 }
 
-async function makeRun(run: PlannedRun, { command, strict, producer, display }: CampaignOptions): Promise<RunResult> {
+async function makeRun(
+  run: PlannedRun,
+  { command, strict, producer, display }: CourseCampaignOptions,
+): Promise<RunResult> {
   const observe = (event: TraceEvent): void => display.observe?.(event);
   const live = new ProcessRun({ ...run, command, strict, producer, observe });
   display.started(run, live);
@@ -100,7 +103,14 @@ async function makeRun(run: PlannedRun, { command, strict, producer, display }: 
   return result;
 }
 
-function planRuns({ plan, command, strict = true, outDirectory, traceFile, program }: CampaignOptions): PlannedRun[] {
+function planRuns({
+  plan,
+  command,
+  strict = true,
+  outDirectory,
+  traceFile,
+  program,
+}: CourseCampaignOptions): PlannedRun[] {
   const names = new Set<string>();
   const isSingle = plan.length === 1 && plan[0]?.seeds.length === 1;
   return plan.flatMap(({ config, path: configPath, seeds }) =>

@@ -1,5 +1,11 @@
 // The course's world: configs in, replicas of any language driven through them, results out.
-export { type CampaignDisplay, type CampaignOptions, type LoadedConfig, runCampaign, seedsFrom } from "./campaign.ts";
+export {
+  type CourseCampaignOptions,
+  type CourseDisplay,
+  type LoadedCourseConfig,
+  runCampaign,
+  seedsFrom,
+} from "./campaign.ts";
 export { type ConfigResult, type CourseConfig, parseConfig } from "./config/config.ts";
 export { killAllReplicas } from "./processes/process-groups.ts";
 export { buildReplica } from "./processes/replica-build.ts";

@@ -1,6 +1,6 @@
 // Shows runs under way: live lines on a terminal, otherwise now and then a plain line. Process shell: owns a timer.
 import { NO_LEADER } from "../protocol.ts";
-import type { CampaignDisplay, PlannedRun } from "./campaign.ts";
+import type { CourseDisplay, PlannedRun } from "./campaign.ts";
 import type { ProcessRun } from "./processes/process-host.ts";
 import type { RunResult } from "./result/result.ts";
 
@@ -16,7 +16,7 @@ const PLAIN_LINE_MS = 10_000;
 const BAR_WIDTH = 20;
 
 /** A display of runs under way; `close` it in the end. */
-export class ProgressDisplay implements CampaignDisplay {
+export class ProgressDisplay implements CourseDisplay {
   readonly #stream: DisplayStream;
   readonly #total: number;
   readonly #running = new Map<PlannedRun, ProcessRun>();
@@ -30,7 +30,7 @@ export class ProgressDisplay implements CampaignDisplay {
     this.#stream = stream;
     this.#total = total;
     const isLive = stream.isTTY === true;
-    this.#timer = setInterval(() => (isLive ? this.#draw() : this.#tell()), isLive ? REDRAW_MS : PLAIN_LINE_MS);
+    this.#timer = setInterval(() => (isLive ? this.#draw() : this.#notify()), isLive ? REDRAW_MS : PLAIN_LINE_MS);
     this.#timer.unref();
   }
 
@@ -59,7 +59,7 @@ export class ProgressDisplay implements CampaignDisplay {
     this.#stream.write(`${line}\n`);
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const [run, live] of this.#running) this.#stream.write(`${describe(run, live)}\n`);
   }
 

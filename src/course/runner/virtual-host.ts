@@ -2,13 +2,13 @@
 // Everything is a function of config, seed and the replicas' code.
 import { Prng } from "../../base/index.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
-import { type Address, type JsonObject, parseMessage } from "../protocol.ts";
+import { type CourseAddress, type JsonObject, parseMessage } from "../protocol.ts";
 import type { CourseConfig } from "./config/config.ts";
-import { judge, verdictEventOf } from "./result/judgement.ts";
+import { judgeRun, verdictEventOf } from "./result/judgement.ts";
 import type { RunResult } from "./result/result.ts";
-import type { Effect, Machine } from "./world/effects.ts";
+import type { Effect, HostedMachine } from "./world/effects.ts";
 import { TimedQueue } from "./world/timed-queue.ts";
-import { World } from "./world/world.ts";
+import { CourseWorld } from "./world/world.ts";
 
 /** A replica in memory. Times are in ms; `takeMessages` is called after every other call and empties its outbox. */
 export interface VirtualReplica {
@@ -20,8 +20,8 @@ export interface VirtualReplica {
 
 /** Makes a replica, anew also after a restart. */
 export type VirtualReplicaFactory = (options: {
-  readonly id: Address;
-  readonly others: readonly Address[];
+  readonly id: CourseAddress;
+  readonly others: readonly CourseAddress[];
   /** Differs by replica and incarnation. */
   readonly seed: string;
   readonly now: number;
@@ -47,10 +47,10 @@ export function runVirtually(options: VirtualRunOptions): RunResult {
   return new VirtualRun(options).run();
 }
 
-type Happening =
+type VirtualEvent =
   | { readonly type: "tick" }
-  | { readonly type: "to-world"; readonly from: Address; readonly text: string; readonly incarnation: number }
-  | { readonly type: "to-replica"; readonly to: Address; readonly text: string; readonly incarnation: number };
+  | { readonly type: "to-world"; readonly from: CourseAddress; readonly text: string; readonly incarnation: number }
+  | { readonly type: "to-replica"; readonly to: CourseAddress; readonly text: string; readonly incarnation: number };
 
 interface Slot {
   /** undefined while it is killed. */
@@ -66,20 +66,20 @@ interface Slot {
 
 class VirtualRun {
   readonly #options: VirtualRunOptions;
-  readonly #world: World<string>;
-  readonly #queue = new TimedQueue<Happening>();
-  readonly #slots = new Map<Address, Slot>();
+  readonly #world: CourseWorld<string>;
+  readonly #queue = new TimedQueue<VirtualEvent>();
+  readonly #slots = new Map<CourseAddress, Slot>();
   readonly #hops: Prng;
   readonly #hop: { readonly base: number; readonly jitter: number };
   readonly #tickMs: number;
-  #machine: Machine<string>;
+  #machine: HostedMachine<string>;
   #now = 0;
   #finished = false;
 
   constructor(options: VirtualRunOptions) {
     this.#options = options;
     const { config, seed, observe, hop, tickMs } = options;
-    this.#world = new World({ config, seed, observe, observeMessage: observe });
+    this.#world = new CourseWorld({ config, seed, observe, observeMessage: observe });
     this.#machine = this.#world;
     this.#hops = new Prng(`${seed}/hops`);
     this.#hop = hop ?? { base: 0.1, jitter: 0.02 };
@@ -96,7 +96,7 @@ class VirtualRun {
     return this.#result(endedAt);
   }
 
-  #drive(machine: Machine<string>): void {
+  #drive(machine: HostedMachine<string>): void {
     this.#machine = machine;
     this.#finished = false;
     for (this.#act(); !this.#finished; this.#act()) this.#step();
@@ -110,18 +110,18 @@ class VirtualRun {
     const worldDue = this.#machine.nextDeadline();
     this.#now = Math.min(worldDue, this.#queue.nextDue());
     if (worldDue <= this.#now) this.#machine.advance(this.#now);
-    else this.#happen(this.#queue.takeDue(this.#now)?.item);
+    else this.#dispatch(this.#queue.takeDue(this.#now)?.item);
   }
 
-  #happen(happening: Happening | undefined): void {
-    if (happening === undefined) return;
-    switch (happening.type) {
+  #dispatch(event: VirtualEvent | undefined): void {
+    if (event === undefined) return;
+    switch (event.type) {
       case "tick":
         return this.#tick();
       case "to-world":
-        return this.#receiveFrom(happening.from, happening);
+        return this.#receiveFrom(event.from, event);
       case "to-replica":
-        return this.#receiveAt(happening.to, happening);
+        return this.#receiveAt(event.to, event);
     }
   }
 
@@ -134,14 +134,14 @@ class VirtualRun {
     }
   }
 
-  #receiveFrom(from: Address, { text, incarnation }: { text: string; incarnation: number }): void {
+  #receiveFrom(from: CourseAddress, { text, incarnation }: { text: string; incarnation: number }): void {
     if (this.#slots.get(from)?.incarnation !== incarnation) return;
     const { replicas } = this.#world.config;
     const parsed = parseMessage(JSON.parse(text), { from, replicas });
     this.#machine.receive(from, { parsed, packet: text, bytes: text.length, now: this.#now });
   }
 
-  #receiveAt(to: Address, { text, incarnation }: { text: string; incarnation: number }): void {
+  #receiveAt(to: CourseAddress, { text, incarnation }: { text: string; incarnation: number }): void {
     const slot = this.#slots.get(to);
     if (slot?.replica === undefined || slot.incarnation !== incarnation) return;
     if (slot.paused) {
@@ -170,7 +170,7 @@ class VirtualRun {
     }
   }
 
-  #start(id: Address, incarnation: number): void {
+  #start(id: CourseAddress, incarnation: number): void {
     const { ids } = this.#world.fleet;
     const seed = `${this.#options.seed}/replica/${id}/${incarnation}`;
     const others = new Prng(seed).shuffle(ids.filter((other) => other !== id));
@@ -181,12 +181,12 @@ class VirtualRun {
     this.#collect(id, slot);
   }
 
-  #kill(id: Address): void {
+  #kill(id: CourseAddress): void {
     const slot = this.#slots.get(id);
     if (slot !== undefined) slot.replica = undefined;
   }
 
-  #setPaused(id: Address, paused: boolean): void {
+  #setPaused(id: CourseAddress, paused: boolean): void {
     const slot = this.#slots.get(id);
     if (slot === undefined) return;
     slot.paused = paused;
@@ -196,18 +196,23 @@ class VirtualRun {
     for (const text of backlog) this.#receiveAt(id, { text, incarnation: slot.incarnation });
   }
 
-  #deliver(to: Address, text: string): void {
+  #deliver(to: CourseAddress, text: string): void {
     const slot = this.#slots.get(to);
     if (slot === undefined) return;
     slot.lastReceivedDue = Math.max(this.#now + this.#hopTime(), slot.lastReceivedDue);
-    const item: Happening = { type: "to-replica", to, text, incarnation: slot.incarnation };
+    const item: VirtualEvent = { type: "to-replica", to, text, incarnation: slot.incarnation };
     this.#queue.add({ due: slot.lastReceivedDue, item });
   }
 
-  #collect(from: Address, slot: Slot): void {
+  #collect(from: CourseAddress, slot: Slot): void {
     for (const message of slot.replica?.takeMessages() ?? []) {
       slot.lastSentDue = Math.max(this.#now + this.#hopTime(), slot.lastSentDue);
-      const item: Happening = { type: "to-world", from, text: JSON.stringify(message), incarnation: slot.incarnation };
+      const item: VirtualEvent = {
+        type: "to-world",
+        from,
+        text: JSON.stringify(message),
+        incarnation: slot.incarnation,
+      };
       this.#queue.add({ due: slot.lastSentDue, item });
     }
   }
@@ -218,7 +223,7 @@ class VirtualRun {
 
   #result(endedAt: number): RunResult {
     const { config, seed, observe } = this.#options;
-    const judgement = judge(config, this.#world.outcome());
+    const judgement = judgeRun(config, this.#world.outcome());
     observe?.(verdictEventOf(judgement, { at: this.#now, endedAt }));
     return {
       config: config.name,

@@ -1,6 +1,6 @@
 // What passes between the command and its workers, all of it plain JSON: the job once, then tasks and their reports.
 import type { RunSample } from "../../course/distribution/index.ts";
-import type { LoadedConfig } from "../../course/runner/index.ts";
+import type { LoadedCourseConfig } from "../../course/runner/index.ts";
 
 /** Clusters under faults drawn from each seed: of the bare Raft core, or of whole members with log, store, leases and watches. */
 export interface ClusterJob {
@@ -14,7 +14,7 @@ export interface ClusterJob {
 /** Configs of the course with this project's replica. */
 export interface CourseJob {
   readonly kind: "course";
-  readonly configs: readonly LoadedConfig[];
+  readonly configs: readonly LoadedCourseConfig[];
   readonly twice: boolean;
 }
 

@@ -14,7 +14,7 @@ export function changesAt(recording: Recording, event: number): readonly Phrase[
   const after = recording.stateAfter(last).replicas[replica];
   if (after === undefined) return [];
   return [
-    ...standingChanges(before ?? { status: "up" }, after),
+    ...roleChanges(before ?? { status: "up" }, after),
     ...logChanges(before ?? { status: "up" }, after),
     ...indexChanges(before ?? { status: "up" }, after),
   ].map((change) => say`${replica}: ${change}`);
@@ -40,7 +40,7 @@ function momentOf(recording: Recording, event: number, replica: TraceNodeId): re
   return [first, last];
 }
 
-function standingChanges(before: ReplicaView, after: ReplicaView): readonly Phrase[] {
+function roleChanges(before: ReplicaView, after: ReplicaView): readonly Phrase[] {
   const [was, is] = [before, after].map(({ status, role }) => (status === "up" ? role : status));
   const changes: Phrase[] = [];
   if (is !== undefined && was !== is)

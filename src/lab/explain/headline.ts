@@ -3,11 +3,11 @@ import type { ReplicaView, RunView, TraceEntry, TraceNodeId } from "../trace/ind
 import { actingLeader } from "./recording/acting-leader.ts";
 import { holdersOf } from "./recording/holders.ts";
 import type { LaneSpan } from "./recording/lanes.ts";
-import { canDecide, majorityOf, sideOf, votersOf } from "./recording/reach.ts";
+import { canDecide, majoritySize, sideOf, votersOf } from "./recording/reach.ts";
 import type { Recording } from "./recording/recording.ts";
 import { code, type Phrase, say } from "./text/phrase.ts";
-import { count, duration, entryName, list, seconds } from "./text/words.ts";
-import { endingBefore, endingOf } from "./why/leadership-end.ts";
+import { count, durationText, entryName, listText, seconds } from "./text/words.ts";
+import { leadershipEndBefore, leadershipEndOf } from "./why/leadership-end.ts";
 
 /** An entry that waits for longer than this is worth a word: messages and disks take milliseconds. */
 const LONG_MS = 1000;
@@ -72,23 +72,27 @@ class Moment {
   }
 
   hasJustWon(leader: TraceNodeId): boolean {
-    const turn = this.recording.turns.last(leader, this.event, ({ before, after }) => before.role !== after.role);
-    return turn !== undefined && turn.at === this.at && turn.after.term !== undefined;
+    const transition = this.recording.transitions.last(
+      leader,
+      this.event,
+      ({ before, after }) => before.role !== after.role,
+    );
+    return transition !== undefined && transition.at === this.at && transition.after.term !== undefined;
   }
 }
 
 function afterElection(moment: Moment, leader: TraceNodeId): Headline {
   const title = say`${leader} wins the election for term ${moment.termOf(leader)}`;
-  const turn = moment.recording.turns.last(leader, moment.event, ({ after }) => after.role === "leader");
-  const ending = turn && endingBefore(moment.recording, turn);
+  const transition = moment.recording.transitions.last(leader, moment.event, ({ after }) => after.role === "leader");
+  const ending = transition && leadershipEndBefore(moment.recording, transition);
   return { title, ...(ending && { detail: say`${ending.text}.` }) };
 }
 
 function underLeader(moment: Moment, leader: TraceNodeId): Headline {
   const { voters, view } = moment;
   const reach = moment.reachOf(leader);
-  const isTold = moment.replica(leader).term !== undefined;
-  const leads = isTold ? "leads" : "acts as the leader";
+  const isReported = moment.replica(leader).term !== undefined;
+  const leads = isReported ? "leads" : "acts as the leader";
   const detail =
     oldLeaderDetail(moment, leader) ?? cutOffDetail(moment, { leader, reach }) ?? entryDetail(moment, leader);
   const withDetail = (title: Phrase): Headline => ({ title, ...(detail && { detail }) });
@@ -99,12 +103,12 @@ function underLeader(moment: Moment, leader: TraceNodeId): Headline {
   const waiting = waitingEntry(moment, leader);
   if (waiting !== undefined) {
     return withDetail(
-      say`${leader} leads, but ${entryName(waiting.entry)} has waited for ${duration(waiting.ms)} to commit.`,
+      say`${leader} leads, but ${entryName(waiting.entry)} has waited for ${durationText(waiting.ms)} to commit.`,
     );
   }
   if (reach.length === voters.length)
     return withDetail(say`${leader} ${leads}, and reaches all ${voters.length} members.`);
-  const so = isTold ? "so writes still commit" : "which is enough for writes";
+  const so = isReported ? "so writes still commit" : "which is enough for writes";
   return withDetail(say`${leader} ${leads}. It reaches ${reach.length} of ${voters.length} members, ${so}.`);
 }
 
@@ -136,13 +140,13 @@ function cutOffDetail(
   const missing = voters.filter((id) => !reach.includes(id));
   if (missing.length === 0) return undefined;
   if (missing.every((id) => view.replicas[id]?.status !== "up")) return absenceDetail(view, missing);
-  const since = recording.cuts.at(at)?.from;
+  const since = recording.partitions.at(at)?.from;
   if (since === undefined) return undefined;
   // The smaller side is the one that is cut off.
   const off = canDecide(view, reach, leader) ? missing : reach;
-  const cut = recording.isOfVisitor
-    ? say`You cut off ${list(off)} at ${seconds(since)}.`
-    : say`${list(off)} ${off.length === 1 ? "has" : "have"} been cut off since ${seconds(since)}.`;
+  const cut = recording.isInteractive
+    ? say`You cut off ${listText(off)} at ${seconds(since)}.`
+    : say`${listText(off)} ${off.length === 1 ? "has" : "have"} been cut off since ${seconds(since)}.`;
   const lost = off === missing ? replacedEntry(view, { leader, missing }) : undefined;
   if (lost === undefined || recording.entries.commitOf(lost.entry.index)?.term === lost.entry.term) return cut;
   return say`${cut} The newest entry of ${lost.replica}, ${entryName(lost.entry)}, never committed: ${leader} has another one in its place.`;
@@ -151,7 +155,7 @@ function cutOffDetail(
 /** "a1 and a2 are down. a3 is paused." */
 function absenceDetail({ replicas }: RunView, absent: readonly TraceNodeId[]): Phrase {
   const groups = Map.groupBy(absent, (id) => (replicas[id]?.status === "paused" ? "paused" : "down"));
-  return [[...groups].map(([state, ids]) => `${list(ids)} ${ids.length === 1 ? "is" : "are"} ${state}.`).join(" ")];
+  return [[...groups].map(([state, ids]) => `${listText(ids)} ${ids.length === 1 ? "is" : "are"} ${state}.`).join(" ")];
 }
 
 /** The last entry of a member, where the leader has another one. */
@@ -190,14 +194,15 @@ function startOf([first, ...rest]: Phrase): Phrase {
 
 function withoutLeader(moment: Moment): Headline {
   const { recording, event, voters } = moment;
-  if (recording.turns.all.length === 0) return untold(recording, event);
-  const ending = endingOf(recording, { event: event + 1, at: moment.at });
-  const isTold = Object.values(moment.view.replicas).some(({ term }) => term !== undefined);
-  if (!isTold) return { title: say`No member acts as the leader.`, ...(ending && { detail: say`${ending.text}.` }) };
+  if (recording.transitions.all.length === 0) return withoutRoles(recording, event);
+  const ending = leadershipEndOf(recording, { event: event + 1, at: moment.at });
+  const isReported = Object.values(moment.view.replicas).some(({ term }) => term !== undefined);
+  if (!isReported)
+    return { title: say`No member acts as the leader.`, ...(ending && { detail: say`${ending.text}.` }) };
   const wait = say`Writes wait until a new leader is elected.`;
   const detail = ending === undefined ? wait : say`${ending.text}. ${wait}`;
   const living = voters.filter((id) => moment.replica(id).status === "up");
-  const most = majorityOf(voters.length);
+  const most = majoritySize(voters.length);
   if (living.length < most) {
     return {
       title: say`No leader: only ${living.length} of ${voters.length} members are up, and ${most} must agree on one.`,
@@ -207,22 +212,22 @@ function withoutLeader(moment: Moment): Headline {
 }
 
 /** No member tells what it is: then there is only what it does. */
-function untold(recording: Recording, event: number): Headline {
+function withoutRoles(recording: Recording, event: number): Headline {
   const acting = actingLeader(recording, event);
   const title =
     acting === undefined
       ? say`${count(recording.replicas.length, "member")} exchange messages.`
-      : say`${acting.replica} acts as the leader: it sends entries and heartbeats to ${list(acting.to)}.`;
-  return { title, detail: UNTOLD };
+      : say`${acting.replica} acts as the leader: it sends entries and heartbeats to ${listText(acting.to)}.`;
+  return { title, detail: HOW_TO_REPORT_STATE };
 }
 
 function campaignWords(moment: Moment): string {
   const candidates = moment.withRole("candidate");
   const [first] = moment.withRole("pre-candidate");
-  if (candidates.length > 1) return `${list(candidates)} compete for the votes.`;
-  if (candidates.length === 1) return `${list(candidates)} asks the others for their votes.`;
+  if (candidates.length > 1) return `${listText(candidates)} compete for the votes.`;
+  if (candidates.length === 1) return `${listText(candidates)} asks the others for their votes.`;
   if (first !== undefined) return `${first} asks whether the others miss one, too.`;
   return "The first member whose election timer fires will ask for votes.";
 }
 
-const UNTOLD = say`This trace has only messages. To see roles, terms and logs, print a line when they change: ${code('{"keelson": "state", "role": "leader", "term": 3}')}`;
+const HOW_TO_REPORT_STATE = say`This trace has only messages. To see roles, terms and logs, print a line when they change: ${code('{"keelson": "state", "role": "leader", "term": 3}')}`;

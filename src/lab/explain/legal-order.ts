@@ -1,9 +1,9 @@
 // The order in which operations can have taken effect, and the one that fits nowhere.
 import { checkRecorded, readHistory } from "../checker/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
-import type { Operation } from "./recording/operations.ts";
+import type { RecordedOperation } from "./recording/operations.ts";
 import type { Recording } from "./recording/recording.ts";
-import type { LegalOrder } from "./story-parts.ts";
+import type { OrderSummary } from "./story-parts.ts";
 import { say } from "./text/phrase.ts";
 import { shortened, valueText } from "./text/words.ts";
 
@@ -13,15 +13,15 @@ const STEPS_MAX = 1_000_000;
 const SHOWN_MAX = 5;
 
 /** Undefined when all operations fit, or none can be named in a short time. `key`: look at this one first. */
-export function legalOrder(recording: Recording, key?: string): LegalOrder | undefined {
+export function legalOrder(recording: Recording, key?: string): OrderSummary | undefined {
   const { all } = recording.operations;
   const ofKey = key === undefined ? undefined : all.filter(({ invoked }) => invoked.key === key);
   return (ofKey && orderOf(ofKey)) ?? orderOf(all);
 }
 
-function orderOf(operations: readonly Operation[]): LegalOrder | undefined {
+function orderOf(operations: readonly RecordedOperation[]): OrderSummary | undefined {
   // By line of the history: what began there.
-  const begun = new Map<number, Operation>();
+  const begun = new Map<number, RecordedOperation>();
   const history = readHistory(historyText(operations, begun));
   if (history.kind !== "history") return undefined;
   const result = checkRecorded(history.history, { stepsMax: STEPS_MAX });
@@ -34,7 +34,7 @@ function orderOf(operations: readonly Operation[]): LegalOrder | undefined {
 }
 
 /** The operations as a trace of their own, as the checker reads it. */
-function historyText(operations: readonly Operation[], begun: Map<number, Operation>): string {
+function historyText(operations: readonly RecordedOperation[], begun: Map<number, RecordedOperation>): string {
   const events = operations
     .flatMap((operation) => [
       { event: operation.event, operation, line: operation.invoked },
@@ -49,14 +49,14 @@ function historyText(operations: readonly Operation[], begun: Map<number, Operat
 }
 
 /** "c1 get v1": what was written, or read. */
-function named({ invoked, returned }: Operation): LegalOrder["misfit"] {
+function named({ invoked, returned }: RecordedOperation): OrderSummary["misfit"] {
   const { client, name, value, operation } = invoked;
   const result = value ?? returned?.value;
   return { operation, text: say`${client} ${name} ${shortened(valueText(result))}` };
 }
 
 /** The proof in a few words, where there is a short one: another value had been written or read before. */
-function reasonOf(operations: readonly Operation[], misfit: Operation): LegalOrder["reason"] {
+function reasonOf(operations: readonly RecordedOperation[], misfit: RecordedOperation): OrderSummary["reason"] {
   const { invoked, returned } = misfit;
   const earlier = operations.filter(
     (each) =>

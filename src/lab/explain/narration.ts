@@ -1,14 +1,14 @@
 // What happens between two events, one line each, folded so that people can follow.
 import type { SendEvent, StateEvent, TimerEvent, TraceEvent, TraceNodeId } from "../trace/index.ts";
-import { FATE } from "./recording/messages.ts";
+import { OUTCOME } from "./recording/messages.ts";
 import type { Recording } from "./recording/recording.ts";
 import { eventText } from "./text/event-text.ts";
 import { code, type Phrase, say, strong } from "./text/phrase.ts";
-import { entryNames, list, requestText, valueText } from "./text/words.ts";
+import { entryNames, listText, requestText, valueText } from "./text/words.ts";
 import { ruleWords } from "./violation/rules.ts";
 
 /** Something that happens, as a line. */
-export interface Happening {
+export interface NarrationLine {
   /** Where it begins. */
   readonly event: number;
   readonly at: number;
@@ -42,10 +42,10 @@ type Line = Pick<Draft, "text"> & {
 };
 
 /** One line for each thing that happens after event `from` - 1, up to and including event `to`. */
-export function happenings(
+export function narrate(
   recording: Recording,
   range: { readonly from: number; readonly to: number },
-): readonly Happening[] {
+): readonly NarrationLine[] {
   const [from, to] = [Math.max(1, range.from), Math.min(range.to, recording.eventCount)];
   const drafts: Draft[] = [];
   const latest = new Map<string, Draft>();
@@ -118,7 +118,7 @@ function timerLines(recording: Recording, { replica, timer, action, at }: TimerE
   if (action !== "fire") return [];
   if (timer === "check quorum") return [{ text: () => say`${replica} hears from no majority any more` }];
   if (timer !== "election") return [];
-  const leader = recording.turns.standingAfter(replica, number).leader;
+  const leader = recording.transitions.roleStateAfter(replica, number).leader;
   const text =
     leader === undefined ? say`${replica} hears from no leader` : say`${replica} misses the heartbeats of ${leader}`;
   return [{ text: () => text, key: `timer:${replica}:${at}` }];
@@ -131,18 +131,18 @@ function stateLines(recording: Recording, event: StateEvent, number: number): re
   for (const change of log) {
     if (change.kind !== "append" || change.entries.length === 0) continue;
     // A second leader of a term gives its entries the index and term of known ones.
-    const { role: now, term } = recording.turns.standingAfter(replica, number);
+    const { role: now, term } = recording.transitions.roleStateAfter(replica, number);
     const own = change.entries.filter(
       (entry) => recording.entries.origin(entry)?.event === number || (now === "leader" && entry.term === term),
     );
     const [first] = change.entries;
     if (own.length > 0) {
       const text = (names: readonly TraceNodeId[]): Phrase =>
-        say`${replica} appends ${entryNames(own)}${names.length === 0 ? "" : ` and sends ${own.length === 1 ? "it" : "them"} to ${list(names)}`}`;
+        say`${replica} appends ${entryNames(own)}${names.length === 0 ? "" : ` and sends ${own.length === 1 ? "it" : "them"} to ${listText(names)}`}`;
       lines.push({ text, key: `append:${replica}:${own.at(-1)?.index}`, role: "begins" });
     } else if (first !== undefined) {
       const text = (names: readonly TraceNodeId[]): Phrase =>
-        say`${list(names)} ${names.length === 1 ? "receives" : "receive"} ${entryNames(change.entries)}`;
+        say`${listText(names)} ${names.length === 1 ? "receives" : "receive"} ${entryNames(change.entries)}`;
       lines.push({ text, key: `receive:${first.index}:${first.term}:${first.text}`, name: replica, isMinor: true });
     }
   }
@@ -155,15 +155,15 @@ function stateLines(recording: Recording, event: StateEvent, number: number): re
     const have = last.holders.length === 1 ? "has" : "have";
     lines.push({
       text: () =>
-        say`${entryNames(entries)} ${isOne ? "commits" : "commit"}: ${list(last.holders)} ${have} ${isOne ? "it" : "them"}`,
+        say`${entryNames(entries)} ${isOne ? "commits" : "commit"}: ${listText(last.holders)} ${have} ${isOne ? "it" : "them"}`,
     });
   }
   return lines;
 }
 
 function roleLines(recording: Recording, { replica, role, term }: StateEvent, number: number): readonly Line[] {
-  const before = recording.turns.standingBefore(replica, number).role;
-  const inTerm = term ?? recording.turns.standingAfter(replica, number).term;
+  const before = recording.transitions.roleStateBefore(replica, number).role;
+  const inTerm = term ?? recording.transitions.roleStateAfter(replica, number).term;
   if (role === before) return [];
   // Without a term nothing was told by the replica itself: its messages call it the leader, and it may be wrong.
   if (inTerm === undefined) return role === "leader" ? [{ text: () => say`${replica} acts as the leader` }] : [];
@@ -187,12 +187,12 @@ function sendLines(recording: Recording, event: SendEvent): readonly Line[] {
   if (kind === "append" && !isAnswer) return carriedLines(recording, event);
   if (kind === "vote" && !isAnswer) {
     return [
-      { key: `ask:${from}:${term}`, name: to, text: (names) => say`${from} asks ${list(names)} for their votes` },
+      { key: `ask:${from}:${term}`, name: to, text: (names) => say`${from} asks ${listText(names)} for their votes` },
     ];
   }
   if (kind === "vote" && isYes === true) {
     const text = (names: readonly TraceNodeId[]): Phrase =>
-      say`${list(names)} ${names.length === 1 ? "votes" : "vote"} for ${to}`;
+      say`${listText(names)} ${names.length === 1 ? "votes" : "vote"} for ${to}`;
     return [{ key: `vote:${to}:${term}`, name: from, text }];
   }
   if (kind === "handover" && !isAnswer) {
@@ -204,7 +204,7 @@ function sendLines(recording: Recording, event: SendEvent): readonly Line[] {
 /** The entries that a message carries, as an addition to the lines that say who wrote them. */
 function carriedLines({ messages }: Recording, { id, at, from, to, summary = "" }: SendEvent): readonly Line[] {
   const row = messages.rowOf(id) ?? 0;
-  const isStopped = messages.fate.values[row] === FATE.lost && messages.endedAt.values[row] === at;
+  const isStopped = messages.outcome.values[row] === OUTCOME.lost && messages.endedAt.values[row] === at;
   const { first, last } = /entries (?<first>\d+)\.\.(?<last>\d+)/.exec(summary)?.groups ?? {};
   if (isStopped || first === undefined || last === undefined) return [];
   const count = Math.min(Number(last) - Number(first) + 1, CARRIED_MAX);

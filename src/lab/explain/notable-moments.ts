@@ -1,15 +1,15 @@
 // Times worth a look in a long run.
 import type { TraceNodeId } from "../trace/index.ts";
-import type { Happening } from "./narration.ts";
+import type { NarrationLine } from "./narration.ts";
 import type { Recording } from "./recording/recording.ts";
 import { code, say, strong } from "./text/phrase.ts";
-import { duration } from "./text/words.ts";
+import { durationText } from "./text/words.ts";
 
 /** Of each kind, the longest ones. */
 const KIND_MAX = 4;
 
 /** Times without a leader, with two leaders, the slowest answer, broken rules; in order of time. */
-export function worthALook(recording: Recording): readonly Happening[] {
+export function notableMoments(recording: Recording): readonly NarrationLine[] {
   const periods = leaderPeriods(recording);
   const led = periods.findIndex(({ leaders }) => leaders.length > 0);
   const none = periods.filter(({ leaders }, place) => leaders.length === 0 && place > led && led >= 0);
@@ -36,10 +36,10 @@ interface Period {
   readonly leaders: readonly Leader[];
 }
 
-function leaderPeriods({ turns, endMs }: Recording): readonly Period[] {
+function leaderPeriods({ transitions, endMs }: Recording): readonly Period[] {
   const leading = new Map<TraceNodeId, Leader>();
   const periods: Period[] = [{ event: 1, from: 0, to: endMs, leaders: [] }];
-  for (const { event, at, replica, before, after } of turns.all) {
+  for (const { event, at, replica, before, after } of transitions.all) {
     if (after.role === "leader") leading.set(replica, { replica, term: after.term });
     else if (before.role === "leader") leading.delete(replica);
     else continue;
@@ -54,36 +54,36 @@ function longest(periods: readonly Period[]): readonly Period[] {
   return periods.toSorted((one, other) => other.to - other.from - (one.to - one.from)).slice(0, KIND_MAX);
 }
 
-function withoutLeader(periods: readonly Period[], period: Period): Happening {
+function withoutLeader(periods: readonly Period[], period: Period): NarrationLine {
   const { event, from, to } = period;
   const [next] = periods[periods.indexOf(period) + 1]?.leaders ?? [];
   const then = next === undefined ? say`, until the end` : say`, then ${next.replica} leads${termOf(next, " term ")}`;
-  return { event, at: from, text: say`${strong("No leader")} for ${duration(to - from)}${then}` };
+  return { event, at: from, text: say`${strong("No leader")} for ${durationText(to - from)}${then}` };
 }
 
-function withLeaders({ event, from, to, leaders }: Period): Happening {
+function withLeaders({ event, from, to, leaders }: Period): NarrationLine {
   const names = leaders.map((leader) => `${leader.replica}${termOf(leader, " in term ")}`).join(", ");
   const title = leaders.length === 2 ? "Two leaders" : `${leaders.length} leaders`;
-  return { event, at: from, text: say`${strong(title)} for ${duration(to - from)}: ${names}` };
+  return { event, at: from, text: say`${strong(title)} for ${durationText(to - from)}: ${names}` };
 }
 
 function termOf({ term }: Leader, words: string): string {
   return term === undefined ? "" : `${words}${term}`;
 }
 
-function slowestAnswer({ operations }: Recording): readonly Happening[] {
-  let slowest: Happening | undefined;
+function slowestAnswer({ operations }: Recording): readonly NarrationLine[] {
+  let slowest: NarrationLine | undefined;
   let slowestMs = 0;
   for (const { event, invoked, returned } of operations.all) {
     if (returned?.outcome !== "ok" || returned.at - invoked.at <= slowestMs) continue;
     slowestMs = returned.at - invoked.at;
-    const text = say`${strong("Slowest answer")}: ${duration(slowestMs)} for ${invoked.name} ${code(invoked.key)}`;
+    const text = say`${strong("Slowest answer")}: ${durationText(slowestMs)} for ${invoked.name} ${code(invoked.key)}`;
     slowest = { event, at: invoked.at, text };
   }
   return slowest === undefined ? [] : [slowest];
 }
 
-function violations(recording: Recording): readonly Happening[] {
+function violations(recording: Recording): readonly NarrationLine[] {
   return recording.violations.slice(0, KIND_MAX).map(({ event, violation }) => ({
     event,
     at: violation.at,

@@ -1,6 +1,6 @@
 // How the story of a broken rule looks.
 import type { Phrase } from "./text/phrase.ts";
-import type { Step } from "./why/question.ts";
+import type { ExplanationStep } from "./why/question.ts";
 
 export interface Story {
   /** "Rule broken: fresh reads", "Wrong answer". */
@@ -14,12 +14,12 @@ export interface Story {
   readonly steps: readonly StoryStep[];
   readonly toChange?: { readonly text: Phrase; readonly rule?: string };
   /** The operations in their only legal order, and the one that fits nowhere. */
-  readonly order?: LegalOrder;
+  readonly order?: OrderSummary;
   /** Set when the replicas tell no state: how to see more. */
   readonly toSeeMore?: { readonly text: Phrase; readonly program: string };
 }
 
-export interface StoryStep extends Step {
+export interface StoryStep extends ExplanationStep {
   /** One or two words for the panel's head: "Cut", "New leader". */
   readonly name: string;
   /** The time to show, in ms. */
@@ -27,7 +27,7 @@ export interface StoryStep extends Step {
   readonly to: number;
 }
 
-export interface LegalOrder {
+export interface OrderSummary {
   readonly operations: readonly { readonly operation: number; readonly text: Phrase }[];
   /** It fits nowhere. */
   readonly misfit: { readonly operation: number; readonly text: Phrase };

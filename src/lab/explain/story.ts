@@ -9,11 +9,11 @@ import { violationStory } from "./violation/violation-story.ts";
 
 /** Undefined when nothing is broken. */
 export function story(recording: Recording): Story | undefined {
-  const told = recording.isOfCourse
+  const found = recording.isOfCourse
     ? courseStory(recording)
     : (violationStory(recording) ?? wrongAnswerStory(recording));
-  if (told === undefined || recording.turns.all.some(({ after }) => after.term !== undefined)) return told;
-  return { ...told, toSeeMore: TO_SEE_MORE };
+  if (found === undefined || recording.transitions.all.some(({ after }) => after.term !== undefined)) return found;
+  return { ...found, toSeeMore: TO_SEE_MORE };
 }
 
 /** Of a program that checks no answers itself: the first one that fits nowhere. */

@@ -1,7 +1,7 @@
 // The diagnosis of known mistakes in every dialect. It must name the mistake first, say nothing false, and accuse no correct replica.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { type CauseKind, type Diagnosis, diagnose, Recording, textOf } from "../../../src/lab/explain/index.ts";
+import { type CauseKind, type Diagnosis, diagnose, plainText, Recording } from "../../../src/lab/explain/index.ts";
 import { harshWorld } from "../virtual/harsh-worlds.ts";
 import { DIALECTS, type DialectName } from "./dialects.ts";
 import { MISTAKES, type Mistake, WORLDS, type WorldName } from "./mistakes.ts";
@@ -75,7 +75,7 @@ function checkedDiagnosis(plant: Plant): Diagnosis & { readonly report: string }
     const isFair =
       NO_ACCUSATION.includes(kind) || (mistake && (certainty === "guess" || kind === MISTAKES[mistake].kind));
     assert.ok(isFair, `the replica is accused of ${kind}\n${report}`);
-    const claims = [title, proof, ...steps.map(({ text }) => textOf(text))].flatMap((text) => claimsIn(text, truth));
+    const claims = [title, proof, ...steps.map(({ text }) => plainText(text))].flatMap((text) => claimsIn(text, truth));
     for (const { name, quote, isTrue } of claims) {
       assert.ok(isTrue, `false: ${quote}\n${report}`);
       checkedClaims.add(name);

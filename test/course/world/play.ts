@@ -1,9 +1,9 @@
 // A world without processes and sockets: the test plays the host, datagram by datagram.
 import assert from "node:assert/strict";
-import { type ClientRequest, parseMessage, replicaIds } from "../../../src/course/protocol.ts";
+import { parseMessage, type RequestDatagram, replicaIds } from "../../../src/course/protocol.ts";
 import { parseConfig } from "../../../src/course/runner/index.ts";
 import type { Effect } from "../../../src/course/runner/world/effects.ts";
-import { World } from "../../../src/course/runner/world/world.ts";
+import { CourseWorld } from "../../../src/course/runner/world/world.ts";
 
 interface AnswerFields {
   readonly type: "ok" | "fail" | "redirect";
@@ -14,10 +14,10 @@ interface AnswerFields {
 
 /** Plays the host of a world by hand. Packets are texts; times are in ms. */
 export class Play {
-  readonly world: World<string>;
+  readonly world: CourseWorld<string>;
   readonly killed: string[] = [];
   readonly restarted: string[] = [];
-  readonly #requests: ClientRequest[] = [];
+  readonly #requests: RequestDatagram[] = [];
   readonly #delivered: { to: string; packet: string }[] = [];
   finished = false;
   now = 0;
@@ -33,7 +33,7 @@ export class Play {
     });
     const parsed = parseConfig(text, { file: "test.json" });
     assert.ok(parsed.ok, JSON.stringify(parsed));
-    this.world = new World({ config: parsed.config, seed: "1", strict });
+    this.world = new CourseWorld({ config: parsed.config, seed: "1", strict });
   }
 
   advance(ms: number): void {
@@ -63,7 +63,7 @@ export class Play {
   }
 
   /** Answers a request; gives the retry, if there is one. */
-  answer({ src: dst, dst: src, MID }: ClientRequest, fields: AnswerFields): ClientRequest | undefined {
+  answer({ src: dst, dst: src, MID }: RequestDatagram, fields: AnswerFields): RequestDatagram | undefined {
     const before = this.#requests.length;
     const from = fields.src ?? src;
     this.#receive(from, { src: from, dst, leader: "FFFF", MID, ...fields }, "answer");
@@ -75,12 +75,12 @@ export class Play {
   }
 
   /** The requests so far that went to a replica. */
-  requestsTo(to: string): ClientRequest[] {
+  requestsTo(to: string): RequestDatagram[] {
     return this.#requests.filter(({ dst }) => dst === to);
   }
 
   /** Advances until a client asks something. */
-  nextRequest(): ClientRequest {
+  nextRequest(): RequestDatagram {
     const before = this.#requests.length;
     while (this.#requests.length === before && !this.finished) this.advance(this.world.nextDeadline() - this.now);
     const request = this.#requests[before];
@@ -88,7 +88,7 @@ export class Play {
     return request;
   }
 
-  nextRequestOf(client: string): ClientRequest {
+  nextRequestOf(client: string): RequestDatagram {
     for (;;) {
       const request = this.nextRequest();
       if (request.src === client) return request;

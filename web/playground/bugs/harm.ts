@@ -1,8 +1,8 @@
 // Harm that a user of the cluster would notice, found in the trace alone: two leaders in a term, a lost write, a stale read.
 import {
   code,
-  type Operation,
   type Phrase,
+  type RecordedOperation,
   type Recording,
   requestText,
   say,
@@ -28,8 +28,13 @@ export type Harm = {
       readonly voters: readonly string[];
     }
   /** `member` committed another entry at `index`. */
-  | { readonly kind: "lost-write"; readonly operation: Operation; readonly member: string; readonly index: number }
-  | { readonly kind: "stale-read"; readonly operation: Operation; readonly member: string | undefined }
+  | {
+      readonly kind: "lost-write";
+      readonly operation: RecordedOperation;
+      readonly member: string;
+      readonly index: number;
+    }
+  | { readonly kind: "stale-read"; readonly operation: RecordedOperation; readonly member: string | undefined }
 );
 
 /** In order of time. */
@@ -41,7 +46,7 @@ export function harmsOf(recording: Recording): readonly Harm[] {
 
 function twoLeaders(recording: Recording): readonly Harm[] {
   const firstLeaders = new Map<number, string>();
-  return recording.turns.all.flatMap(({ event, replica, before, after: { role, term } }): Harm[] => {
+  return recording.transitions.all.flatMap(({ event, replica, before, after: { role, term } }): Harm[] => {
     if (role !== "leader" || before.role !== "candidate" || term === undefined) return [];
     const first = firstLeaders.get(term);
     if (first === undefined) firstLeaders.set(term, replica);
@@ -73,7 +78,7 @@ function votersFor(
 function lostWrites(recording: Recording): readonly Harm[] {
   const { entries, operations } = recording;
   const repeated = new Set(entries.repeated.map(({ entry }) => entry.operation));
-  const acknowledged = new Map<Operation, number>();
+  const acknowledged = new Map<RecordedOperation, number>();
   const state = new RunState();
   const harms: Harm[] = [];
   for (let event = 1; event <= recording.eventCount; event++) {
@@ -123,11 +128,14 @@ function staleReads(recording: Recording): readonly Harm[] {
 }
 
 /** Whether one operation was acknowledged before the other began. */
-function precedes({ returned, returnedEvent = Number.POSITIVE_INFINITY }: Operation, other: Operation): boolean {
+function precedes(
+  { returned, returnedEvent = Number.POSITIVE_INFINITY }: RecordedOperation,
+  other: RecordedOperation,
+): boolean {
   return returned?.outcome === "ok" && returnedEvent < other.event;
 }
 
 /** "k0=fig". */
-export function writeText({ invoked }: Operation): string {
+export function writeText({ invoked }: RecordedOperation): string {
   return requestText(invoked).replace(/^put /, "");
 }

@@ -1,6 +1,6 @@
 // The words beside a member's log: harm, a lost disk, votes, or the copies of the newest entry.
 import type { ReplicaView, TraceEntry } from "../../../src/lab/trace/index.ts";
-import { standingOf } from "../../shared/log-entry.ts";
+import { entryStatusOf } from "../../shared/log-entry.ts";
 import { type Harm, writeText } from "../bugs/harm.ts";
 import { isHousekeeping } from "./log-columns.ts";
 import { type Moment, roleOf } from "./moment.ts";
@@ -32,7 +32,7 @@ export function remarkOn(
     return tallyOf(moment, { count, noun: `${noun}s`, term: replica.term });
   }
   const last = replica.log?.entries.at(-1);
-  const standing = last && standingOf(last, replica, view.replicas[leader ?? ""]);
+  const standing = last && entryStatusOf(last, replica, view.replicas[leader ?? ""]);
   if (last !== undefined && standing?.isCommitted === false && !hidesVerdicts) {
     if (standing.isConflicting) return { text: "not committed" };
     if (role === "leader" && !isHousekeeping(last))

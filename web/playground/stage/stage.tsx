@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { GaugeReading } from "../../../src/lab/simulator/index.ts";
 import type { TraceEntry } from "../../../src/lab/trace/index.ts";
-import { standingOf } from "../../shared/log-entry.ts";
+import { entryStatusOf } from "../../shared/log-entry.ts";
 import { Entry } from "../../shared/log-row.tsx";
 import { MemberLabel } from "../../shared/member-label.tsx";
 import { termColour } from "../../shared/term-colour.ts";
@@ -184,7 +184,7 @@ function Log({ id, columns, moment, harms, hidesVerdicts, select }: RowProps): J
           >
             <Entry
               entry={isHousekeeping(entry) ? { ...entry, text: "internal" } : entry}
-              standing={standingOf(entry, replica, leading)}
+              status={entryStatusOf(entry, replica, leading)}
             />
             {isIneffective && <span class="effect">no effect</span>}
           </button>

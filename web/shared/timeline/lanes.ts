@@ -214,7 +214,7 @@ function paintCuts(
   const { scale, top, laneHeight, barHeight } = layout;
   const words: Box[] = [];
   const end = Math.min(scale.to, recording.endMs);
-  for (const { from, to, withoutMajority } of recording.cuts.all) {
+  for (const { from, to, withoutMajority } of recording.partitions.all) {
     if (to <= scale.from || from >= end) continue;
     const x = Math.max(scale.left, xAt(scale, from));
     const width = xAt(scale, Math.min(to, end)) - x;

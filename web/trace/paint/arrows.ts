@@ -1,5 +1,5 @@
 // Paints messages as arrows from sending to arrival. Those that answer "why?" have the colour of their term, all others are grey.
-import { FATE, type Recording } from "../../../src/lab/explain/index.ts";
+import { OUTCOME, type Recording } from "../../../src/lab/explain/index.ts";
 import { type Palette, termColour } from "../../shared/term-colour.ts";
 import { type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";
 import { cross } from "../../shared/timeline/shapes.ts";
@@ -64,7 +64,7 @@ export function wayOf({ recording, layout, clientY }: Omit<ArrowsPicture, "rows"
   const { messages, replicas, endMs } = recording;
   const { scale, barHeight, members = replicas } = layout;
   const [from = 0, to = 0] = [messages.from.values[row], messages.to.values[row]];
-  const isUnderway = messages.fate.values[row] === FATE.underway;
+  const isUnderway = messages.outcome.values[row] === OUTCOME.inFlight;
   const sentAt = messages.sentAt.values[row] ?? 0;
   const endedAt = isUnderway ? endMs : (messages.endedAt.values[row] ?? 0);
   const ends = [
@@ -108,31 +108,31 @@ function paintArrow(
   const { row, colour, width, head, lost } = pen;
   const way = wayOf(picture, row);
   if (way === undefined) return;
-  const fate = picture.recording.messages.fate.values[row];
+  const fate = picture.recording.messages.outcome.values[row];
   const { fromX, fromY } = way;
-  const part = fate === FATE.delivered ? 1 : LOST_AFTER;
+  const part = fate === OUTCOME.delivered ? 1 : LOST_AFTER;
   const [toX, toY] = [fromX + (way.toX - fromX) * part, fromY + (way.toY - fromY) * part];
   const length = Math.hypot(toX - fromX, toY - fromY) || 1;
   const [alongX, alongY] = [(toX - fromX) / length, (toY - fromY) / length];
   context.strokeStyle = colour;
   context.lineWidth = width;
   context.beginPath();
-  if (fate !== FATE.delivered) context.setLineDash([3, 3]);
+  if (fate !== OUTCOME.delivered) context.setLineDash([3, 3]);
   context.moveTo(fromX, fromY);
   // A line that reached the tip would blunt it.
-  const short = fate === FATE.delivered ? head * 0.7 : 0;
+  const short = fate === OUTCOME.delivered ? head * 0.7 : 0;
   context.lineTo(toX - alongX * short, toY - alongY * short);
   context.stroke();
   context.setLineDash([]);
   context.beginPath();
-  if (fate === FATE.delivered) {
+  if (fate === OUTCOME.delivered) {
     const half = head * 0.38;
     context.moveTo(toX, toY);
     context.lineTo(toX - alongX * head - alongY * half, toY - alongY * head + alongX * half);
     context.lineTo(toX - alongX * head + alongY * half, toY - alongY * head - alongX * half);
     context.fillStyle = colour;
     context.fill();
-  } else if (fate === FATE.lost) {
+  } else if (fate === OUTCOME.lost) {
     cross(context, { x: toX, y: toY, size: 7 });
     context.strokeStyle = lost;
     context.lineWidth = Math.max(1.3, width * 0.8);

@@ -1,6 +1,6 @@
 // The diagnosis beside the drawing. Each level has its own section: proven steps, probes, and a guess in a dashed frame.
 import type { JSX } from "preact";
-import type { Cause, LegalOrder, Phrase, Recording, Story, StoryStep } from "../../../src/lab/explain/index.ts";
+import type { Cause, OrderSummary, Phrase, Recording, Story, StoryStep } from "../../../src/lab/explain/index.ts";
 import { Words } from "../../shared/words.tsx";
 import { probeLine, secondsOf } from "../event-line.ts";
 import { probingOf } from "../probes.ts";
@@ -145,7 +145,7 @@ function Probes({ recording }: { readonly recording: Recording }): JSX.Element |
 }
 
 /** The operations in the only order that is legal, and the one that fits nowhere in it. */
-export function OrderStrip({ order }: { readonly order: LegalOrder }): JSX.Element {
+export function OrderStrip({ order }: { readonly order: OrderSummary }): JSX.Element {
   const { operations, misfit, reason } = order;
   return (
     <div class="order">

@@ -2,7 +2,7 @@
 import type { CSSProperties, JSX } from "preact";
 import type { Recording } from "../../../src/lab/explain/index.ts";
 import type { ReplicaView, RunView, TraceEntry, TraceNodeId } from "../../../src/lab/trace/index.ts";
-import { standingOf } from "../../shared/log-entry.ts";
+import { entryStatusOf } from "../../shared/log-entry.ts";
 import { Entry } from "../../shared/log-row.tsx";
 import { termColour } from "../../shared/term-colour.ts";
 
@@ -102,7 +102,7 @@ function LogOf({
         }
         return (
           <button type="button" key={index} class="plain" onClick={() => onPick(replica, index)}>
-            <Entry entry={entry} standing={standingOf(entry, view, leader)} />
+            <Entry entry={entry} status={entryStatusOf(entry, view, leader)} />
           </button>
         );
       })}

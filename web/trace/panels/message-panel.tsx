@@ -1,6 +1,6 @@
 // One message in full: its route, its fate, and every field that the trace has of it.
 import type { JSX } from "preact";
-import { FATE, type Recording } from "../../../src/lab/explain/index.ts";
+import { OUTCOME, type Recording } from "../../../src/lab/explain/index.ts";
 import type { JsonValue, SendEvent } from "../../../src/lab/trace/index.ts";
 import { lossOf, secondsOf, sendOf } from "../event-line.ts";
 
@@ -19,7 +19,7 @@ export function MessagePanel({ recording, row }: MessagePanelProps): JSX.Element
         <code>{send.message}</code> from {send.from} to {send.to}
       </h2>
       <p class="quiet">
-        Sent at {secondsOf(send.at)}; {fateOf(recording, row)}.
+        Sent at {secondsOf(send.at)}; {outcomeText(recording, row)}.
       </p>
       <dl>
         {fieldsOf(send).map(([name, value]) => (
@@ -58,9 +58,9 @@ function fieldsOf({ body, term, summary, bytes }: SendEvent): readonly (readonly
   );
 }
 
-function fateOf(recording: Recording, row: number): string {
-  const { fate, ended } = recording.messages;
-  if (fate.values[row] === FATE.underway) return "still in flight at the end of the trace";
+function outcomeText(recording: Recording, row: number): string {
+  const { outcome, ended } = recording.messages;
+  if (outcome.values[row] === OUTCOME.inFlight) return "still in flight at the end of the trace";
   const end = recording.event(ended.values[row] ?? 1);
   return end.type === "drop" ? lossOf(end) : `delivered at ${secondsOf(end.at)}`;
 }

@@ -1,20 +1,20 @@
 // Where to begin in a long run.
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import { type Recording, worthALook } from "../../../src/lab/explain/index.ts";
+import { notableMoments, type Recording } from "../../../src/lab/explain/index.ts";
 import { Words } from "../../shared/words.tsx";
 
-export interface WorthALookProps {
+export interface NotableMomentsProps {
   readonly recording: Recording;
   /** Changes when the recording has grown. */
   readonly eventCount: number;
   readonly goTo: (event: number) => void;
 }
 
-export function WorthALook({ recording, eventCount, goTo }: WorthALookProps): JSX.Element {
-  const times = useMemo(() => worthALook(recording), [recording, eventCount]);
+export function NotableMoments({ recording, eventCount, goTo }: NotableMomentsProps): JSX.Element {
+  const times = useMemo(() => notableMoments(recording), [recording, eventCount]);
   return (
-    <section class="worth-a-look">
+    <section class="notable-moments">
       <h2>Worth a look</h2>
       {times.length === 0 && <p class="quiet">Nothing stands out: one leader at a time, and no rule broken.</p>}
       <ul>

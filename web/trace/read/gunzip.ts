@@ -4,7 +4,7 @@
 const HEAD = 10;
 
 /** The pieces of a stream. (Safari can't iterate over one.) */
-export async function* piecesOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* chunksOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   const reader = stream.getReader();
   try {
     for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
@@ -31,7 +31,7 @@ export async function* gunzip(packed: AsyncIterable<Uint8Array>): AsyncGenerator
         if (next.done || next.value.begins) controller.close();
       },
     });
-    yield* piecesOf(member.pipeThrough(new DecompressionStream("gzip")));
+    yield* chunksOf(member.pipeThrough(new DecompressionStream("gzip")));
   }
 }
 
@@ -44,10 +44,10 @@ interface Part {
 async function* splitMembers(packed: AsyncIterable<Uint8Array>): AsyncGenerator<Part> {
   let rest = new Uint8Array(0);
   let begins = true;
-  for await (const piece of packed) {
-    const bytes = new Uint8Array(rest.length + piece.length);
+  for await (const chunk of packed) {
+    const bytes = new Uint8Array(rest.length + chunk.length);
     bytes.set(rest);
-    bytes.set(piece, rest.length);
+    bytes.set(chunk, rest.length);
     let from = 0;
     for (let place = headIn(bytes, 1); place > 0; place = headIn(bytes, place + 1)) {
       yield { bytes: bytes.slice(from, place), begins };

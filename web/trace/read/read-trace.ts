@@ -3,7 +3,7 @@
 import { messageOf } from "../../../src/base/index.ts";
 import { Recording } from "../../../src/lab/explain/index.ts";
 import { TraceReader } from "../../../src/lab/trace/index.ts";
-import { gunzip, isGzip, piecesOf } from "./gunzip.ts";
+import { chunksOf, gunzip, isGzip } from "./gunzip.ts";
 import type { Content, Source } from "./source.ts";
 
 /** How far reading is. A trace that is damaged or was stopped can be used up to there. */
@@ -25,7 +25,7 @@ export interface Damage {
 }
 
 /** The page can answer its user after so many ms. */
-const PORTION_MS = 12;
+const SLICE_MS = 12;
 
 /** Reads `source` into a recording; `onProgress` is called after each portion, and at the end. */
 export function readTrace(
@@ -60,17 +60,17 @@ class Reading {
       return this.#onProgress({ state: "unavailable", part: undefined, problem });
     }
     this.#bytes = content.bytes ?? 0;
-    const pieces = this.#counted(content.stream);
+    const chunks = this.#counted(content.stream);
     let damage: Damage | undefined;
     try {
-      damage = await this.#lines(this.#text(pieces));
+      damage = await this.#lines(this.#text(chunks));
       if (damage === undefined && this.#reader.run === undefined) damage = { line: 1, reason: "the file is empty" };
     } catch (error) {
       const reason = error instanceof TypeError ? "the compressed data is damaged or ends early" : String(error);
       damage = { line: this.#reader.lineNumber + 1, reason };
     }
     // A response that is left half read would keep its connection.
-    void pieces.return(undefined);
+    void chunks.return(undefined);
     this.#recording.complete();
     const state = damage !== undefined ? "damaged" : this.#signal.aborted ? "stopped" : "complete";
     this.#onProgress({ state, part: this.#part(), ...(damage !== undefined && { damage }) });
@@ -81,22 +81,22 @@ class Reading {
   }
 
   async *#counted(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
-    for await (const piece of piecesOf(stream)) {
-      this.#bytesRead += piece.length;
-      yield piece;
+    for await (const chunk of chunksOf(stream)) {
+      this.#bytesRead += chunk.length;
+      yield chunk;
     }
   }
 
-  async *#text(pieces: AsyncGenerator<Uint8Array>): AsyncGenerator<string> {
-    const first = await pieces.next();
+  async *#text(chunks: AsyncGenerator<Uint8Array>): AsyncGenerator<string> {
+    const first = await chunks.next();
     if (first.done) return;
     const all = async function* (): AsyncGenerator<Uint8Array> {
       yield first.value;
-      yield* pieces;
+      yield* chunks;
     };
     const decoder = new TextDecoder();
-    for await (const piece of isGzip(first.value) ? gunzip(all()) : all())
-      yield decoder.decode(piece, { stream: true });
+    for await (const chunk of isGzip(first.value) ? gunzip(all()) : all())
+      yield decoder.decode(chunk, { stream: true });
     yield decoder.decode();
   }
 
@@ -109,7 +109,7 @@ class Reading {
       for (const line of lines) {
         const damage = this.#line(line);
         if (damage !== undefined) return damage;
-        if (performance.now() - began < PORTION_MS) continue;
+        if (performance.now() - began < SLICE_MS) continue;
         this.#onProgress({ state: "reading", part: this.#part() });
         await nextTask();
         if (this.#signal.aborted) return undefined;

@@ -1,5 +1,5 @@
 // Finds and counts the messages of a part of a run quickly: they are almost in order of time, and there may be a million.
-import { FATE, type Recording } from "../../../src/lab/explain/index.ts";
+import { OUTCOME, type Recording } from "../../../src/lab/explain/index.ts";
 import type { TimeRange } from "../../shared/timeline/time-scale.ts";
 import { countBefore } from "./sorted-times.ts";
 
@@ -68,7 +68,7 @@ export class MessageIndex {
       if (!this.#isShown(row, found)) continue;
       const [sender = 0, sentAt = 0] = [messages.from.values[row], messages.sentAt.values[row]];
       sent[sender]?.push(sentAt);
-      if (messages.fate.values[row] === FATE.lost) lost[sender]?.push(sentAt);
+      if (messages.outcome.values[row] === OUTCOME.lost) lost[sender]?.push(sentAt);
       ended.push(this.#endOf(row));
     }
     const sorted = (times: readonly number[]): Float64Array => Float64Array.from(times).sort();
@@ -76,8 +76,8 @@ export class MessageIndex {
   }
 
   #endOf(row: number): number {
-    const { fate, sentAt, endedAt } = this.#recording.messages;
-    return (fate.values[row] === FATE.underway ? sentAt.values[row] : endedAt.values[row]) ?? 0;
+    const { outcome, sentAt, endedAt } = this.#recording.messages;
+    return (outcome.values[row] === OUTCOME.inFlight ? sentAt.values[row] : endedAt.values[row]) ?? 0;
   }
 
   /** Whether a message is one between members that no page folds; with a search, whether that has found it, too. */

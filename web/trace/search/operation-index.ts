@@ -1,5 +1,5 @@
 // The times of all operations as columns: a long run has many thousands, and every frame asks which of them can be seen.
-import type { Operation, Recording } from "../../../src/lab/explain/index.ts";
+import type { RecordedOperation, Recording } from "../../../src/lab/explain/index.ts";
 import type { TimeRange } from "../../shared/timeline/time-scale.ts";
 import { countBefore } from "./sorted-times.ts";
 
@@ -44,7 +44,7 @@ export class OperationIndex {
   }
 
   /** The operations that overlap a range. */
-  operationsIn({ from, to }: TimeRange): readonly Operation[] {
+  operationsIn({ from, to }: TimeRange): readonly RecordedOperation[] {
     const { invokedAt, returnedAt } = this.times;
     return this.#recording.operations.all
       .slice(0, countBefore(invokedAt, to))

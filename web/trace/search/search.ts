@@ -9,7 +9,7 @@ export interface Found {
   readonly count: number;
 }
 
-const PORTION = 20_000;
+const CHUNK_EVENTS = 20_000;
 
 /** Looks through a run in portions. Every word must match: a member's whole name, `term:6` or `t6`, or a part of the event's text. */
 export async function search(recording: Recording, query: string, signal: AbortSignal): Promise<Found | undefined> {
@@ -24,7 +24,7 @@ export async function search(recording: Recording, query: string, signal: AbortS
       events[number] = 1;
       count++;
     }
-    if (number % PORTION !== 0) continue;
+    if (number % CHUNK_EVENTS !== 0) continue;
     await new Promise((resolve) => setTimeout(resolve));
     if (signal.aborted) return undefined;
   }

@@ -1,7 +1,7 @@
 // One seed in this process: everything that happened in it, and its trace if one is wanted.
 import { runOwnReplica } from "../../../course/distribution/index.ts";
 import { formatRun } from "../../../course/report/index.ts";
-import { type LoadedConfig, type RunResult, runEventOf } from "../../../course/runner/index.ts";
+import { type LoadedCourseConfig, type RunResult, runEventOf } from "../../../course/runner/index.ts";
 import { paintFor } from "../../../course/terminal/index.ts";
 import { type ClusterJob, runClusterTask, type TaskReport } from "../../../lab/campaign/index.ts";
 import { packageVersion } from "../../package.ts";
@@ -20,7 +20,11 @@ export function explainClusterSeed(job: ClusterJob, seed: string): string | unde
 }
 
 /** Runs one config with one seed. */
-export function runConfigSeed({ config, path }: LoadedConfig, seed: string, traceFile: string | undefined): RunResult {
+export function runConfigSeed(
+  { config, path }: LoadedCourseConfig,
+  seed: string,
+  traceFile: string | undefined,
+): RunResult {
   return traced(traceFile, (trace) => {
     trace?.(runEventOf(config, { seed, producer: `keelson ${packageVersion()}` }));
     return { ...runOwnReplica(config, { seed, ...(trace && { observe: trace }) }), configPath: path };

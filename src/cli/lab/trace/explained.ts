@@ -4,17 +4,17 @@ import { paintFor } from "../../../course/terminal/index.ts";
 import {
   diagnose,
   type Explanation,
-  type Happening,
-  happenings,
+  type ExplanationStep,
   headline,
+  type NarrationLine,
+  narrate,
+  notableMoments,
   type Phrase,
+  plainText,
   Recording,
-  type Step,
   type Story,
   story,
-  textOf,
   why,
-  worthALook,
 } from "../../../lab/explain/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 
@@ -24,16 +24,16 @@ const AFTER_MS = 100;
 const LINES_MAX = 20;
 
 /** What a broken rule comes down to, from its badge to what to change. */
-function storyText(told: Story): string {
-  const { badge, title, detail, question, steps, toChange, order } = told;
+function storyText(found: Story): string {
+  const { badge, title, detail, question, steps, toChange, order } = found;
   const paper = toChange?.rule === undefined ? "" : ` (${toChange.rule})`;
   return [
-    `${badge}. ${textOf(title)}`,
-    ...(detail === undefined ? [] : [textOf(detail)]),
+    `${badge}. ${plainText(title)}`,
+    ...(detail === undefined ? [] : [plainText(detail)]),
     "",
-    textOf(question),
+    plainText(question),
     ...steps.map(stepText),
-    ...(toChange === undefined ? [] : ["", `What to change: ${textOf(toChange.text)}${paper}`]),
+    ...(toChange === undefined ? [] : ["", `What to change: ${plainText(toChange.text)}${paper}`]),
     ...(order === undefined ? [] : ["", orderText(order)]),
   ].join("\n");
 }
@@ -49,17 +49,17 @@ export function momentText(
   const { title, detail } = headline(recording, event);
   const { at } = recording.event(event);
   const range = { from: recording.eventAt(at - BEFORE_MS), to: recording.eventAt(at + AFTER_MS) };
-  const lines = happenings(recording, range).filter(({ isMinor }) => isMinor !== true);
+  const lines = narrate(recording, range).filter(({ isMinor }) => isMinor !== true);
   const view = recording.stateAfter(event);
   const asked = replica ?? recording.replicas.find((id) => view.replicas[id]?.role === "leader");
   const reason = asked === undefined ? undefined : why(recording, { kind: "role", replica: asked, event });
   const own = withEvent ? why(recording, { kind: "event", event }) : undefined;
   return [
-    textOf(title),
-    ...(detail === undefined ? [] : [textOf(detail)]),
+    plainText(title),
+    ...(detail === undefined ? [] : [plainText(detail)]),
     ...section("What happens", lines.slice(-LINES_MAX)),
     ...(reason === undefined ? [] : ["", ...explanationLines(reason)]),
-    ...(own === undefined || textOf(own.question) === textOf(reason?.question ?? [])
+    ...(own === undefined || plainText(own.question) === plainText(reason?.question ?? [])
       ? []
       : ["", ...explanationLines(own)]),
   ].join("\n");
@@ -71,16 +71,16 @@ export function runText(recording: Recording): string {
   const heading = `${recording.run?.name}, seed ${recording.run?.seed}: ${VERDICTS[verdict]}`;
   const diagnosed = { passed: verdict === "passed", failures, causes };
   const lines = [heading, ...diagnosisLines(diagnosed, paintFor({ colors: false }))];
-  const told = story(recording);
+  const found = story(recording);
   const [cause] = causes;
   if (cause === undefined) {
-    if (told !== undefined) return [heading, storyText(told)].join("\n");
+    if (found !== undefined) return [heading, storyText(found)].join("\n");
     return [...lines, endText(recording)].join("\n");
   }
   return [
     ...lines,
     ...(cause.steps.length === 0 ? [] : ["", cause.title, ...cause.steps.map(stepText)]),
-    ...(told?.order === undefined ? [] : ["", orderText(told.order)]),
+    ...(found?.order === undefined ? [] : ["", orderText(found.order)]),
   ].join("\n");
 }
 
@@ -90,8 +90,8 @@ const VERDICTS = { passed: "passed", failed: "FAILED", "not recorded": "the trac
 function endText(recording: Recording): string {
   const { title, detail } = headline(recording, recording.eventCount);
   return [
-    `At its end: ${textOf(title)}${detail === undefined ? "" : ` ${textOf(detail)}`}`,
-    ...section("Worth a look", worthALook(recording)),
+    `At its end: ${plainText(title)}${detail === undefined ? "" : ` ${plainText(detail)}`}`,
+    ...section("Worth a look", notableMoments(recording)),
   ].join("\n");
 }
 
@@ -99,16 +99,16 @@ function endText(recording: Recording): string {
 export function storyOfRun(run: (observe: (event: TraceEvent) => void) => void): string | undefined {
   const recording = new Recording();
   run((event) => recording.add(event));
-  const told = story(recording);
-  return told === undefined ? undefined : storyText(told);
+  const found = story(recording);
+  return found === undefined ? undefined : storyText(found);
 }
 
-function section(title: string, lines: readonly Happening[]): readonly string[] {
+function section(title: string, lines: readonly NarrationLine[]): readonly string[] {
   return lines.length === 0 ? [] : ["", title, ...lines.map(stepText)];
 }
 
 function explanationLines({ question, steps }: Explanation): readonly string[] {
-  return [textOf(question), ...steps.map(stepText)];
+  return [plainText(question), ...steps.map(stepText)];
 }
 
 function stepText({
@@ -116,12 +116,12 @@ function stepText({
   text,
   rule,
   isBroken,
-}: { readonly at: number; readonly text: Phrase } & Partial<Step>): string {
+}: { readonly at: number; readonly text: Phrase } & Partial<ExplanationStep>): string {
   const time = `${(at / 1000).toFixed(3)} s`.padStart(11);
-  return `${isBroken === true ? "✗" : " "}${time}  ${textOf(text)}${rule === undefined ? "" : ` (${rule})`}`;
+  return `${isBroken === true ? "✗" : " "}${time}  ${plainText(text)}${rule === undefined ? "" : ` (${rule})`}`;
 }
 
 function orderText({ operations, misfit, reason }: NonNullable<Story["order"]>): string {
-  const order = operations.map(({ text }) => textOf(text));
-  return `Legal order: ${[...order, `✗ ${textOf(misfit.text)}`].join(" → ")} (${textOf(reason)})`;
+  const order = operations.map(({ text }) => plainText(text));
+  return `Legal order: ${[...order, `✗ ${plainText(misfit.text)}`].join(" → ")} (${plainText(reason)})`;
 }

@@ -21,7 +21,7 @@ export interface OpenTraceOptions {
 }
 
 const STDIN = "-";
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
 /**
  * Reads a trace, many items at a time. Begins with the run event, also when it then goes on at a keyframe: that is its second item.
@@ -45,7 +45,7 @@ export async function* readTrace(
       parser.continueAt(seek);
     }
     const start = seek?.offset ?? 0;
-    yield* parser.parse(textPieces(handle.createReadStream({ start, highWaterMark: PIECE_BYTES, autoClose: false })));
+    yield* parser.parse(textPieces(handle.createReadStream({ start, highWaterMark: CHUNK_BYTES, autoClose: false })));
   } finally {
     await handle.close();
   }
@@ -101,11 +101,11 @@ class TraceParser {
     this.#origin = `(after event ${events})+`;
   }
 
-  async *parse(pieces: AsyncIterable<string>): AsyncGenerator<readonly TraceItem[]> {
+  async *parse(chunks: AsyncIterable<string>): AsyncGenerator<readonly TraceItem[]> {
     let rest = "";
     try {
-      for await (const piece of pieces) {
-        const text = rest + piece;
+      for await (const chunk of chunks) {
+        const text = rest + chunk;
         const end = text.lastIndexOf("\n");
         rest = text.slice(end + 1);
         if (end >= 0) yield this.#parseLines(text.slice(0, end).split("\n"));

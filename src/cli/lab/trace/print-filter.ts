@@ -18,7 +18,7 @@ export interface PrintFilter {
 }
 
 /** "heartbeat": it would be printed, but is only counted. */
-export type Verdict = "print" | "heartbeat" | "hide";
+export type FilterDecision = "print" | "heartbeat" | "hide";
 
 interface Sent {
   readonly send: SendEvent;
@@ -42,7 +42,7 @@ export class PrintSelector {
   }
 
   /** Judges the next event; `state` is what the run looks like after it. */
-  judge(event: TraceEvent, state: RunState): Verdict {
+  judge(event: TraceEvent, state: RunState): FilterDecision {
     const sent = this.#sendOf(event);
     const { fromMs = 0, toMs = Number.POSITIVE_INFINITY } = this.#filter;
     // Keys are followed from the start, so this comes before the time.
@@ -120,7 +120,7 @@ export class PrintSelector {
     return typeof request === "string" && this.#requests.has(request);
   }
 
-  #volume(event: TraceEvent, sent: Sent | undefined): Verdict {
+  #volume(event: TraceEvent, sent: Sent | undefined): FilterDecision {
     const { all, types = [], messages = [] } = this.#filter;
     if (all || event.type === "run") return "print";
     if (sent?.isQuiet === true) return messages.includes(sent.send.message) ? "print" : "heartbeat";

@@ -3,7 +3,7 @@ import { paintFor } from "../../../course/terminal/index.ts";
 import { type RunEvent, RunState, type TraceEvent } from "../../../lab/trace/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { ColumnLayout } from "./columns/column-layout.ts";
-import type { Entry } from "./columns/entries.ts";
+import type { ColumnEntry } from "./columns/entries.ts";
 import { CLIENTS_COLUMN, EventRows } from "./columns/event-rows.ts";
 import { readTrace } from "./open-trace.ts";
 import { type PrintFilter, PrintSelector } from "./print-filter.ts";
@@ -31,7 +31,7 @@ export interface PrintResult {
   readonly printed: number;
 }
 
-const PIECE_LINES = 2000;
+const CHUNK_LINES = 2000;
 
 /** Prints the events of a trace that pass the filter. Throws ConfigError when the file is no trace or has nothing of what is asked for. */
 export async function printTrace(file: string, options: PrintOptions): Promise<PrintResult> {
@@ -94,7 +94,7 @@ class TracePrinter {
 
   /** What there is to write by now. */
   take(): string {
-    if (this.#lines.length === 0 || (this.#lines.length < PIECE_LINES && !this.#isEnding)) return "";
+    if (this.#lines.length === 0 || (this.#lines.length < CHUNK_LINES && !this.#isEnding)) return "";
     const text = `${this.#lines.join("\n")}\n`;
     this.#lines = [];
     return text;
@@ -180,7 +180,7 @@ class TracePrinter {
     this.#draw(this.#rows?.add(event, { number, marked, begun }) ?? []);
   }
 
-  #draw(entries: readonly Entry[]): void {
+  #draw(entries: readonly ColumnEntry[]): void {
     for (const entry of entries) {
       for (const line of this.#layout?.draw(entry) ?? []) this.#lines.push(line);
     }

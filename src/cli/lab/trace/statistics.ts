@@ -9,7 +9,7 @@ export interface MessageCounts {
 }
 
 /** One uninterrupted time in which a replica was the leader; pauses do not interrupt it. */
-export interface Reign {
+export interface LeaderPeriod {
   readonly replica: string;
   /** Undefined when the trace tells no terms. */
   readonly term: number | undefined;
@@ -19,7 +19,7 @@ export interface Reign {
 }
 
 /** What became of the operations of one name. */
-export interface OperationCounts {
+export interface OperationStatistics {
   readonly ok: number;
   readonly fail: number;
   readonly unknown: number;
@@ -54,8 +54,8 @@ export interface TraceStatistics {
   readonly elections: number;
   readonly preElections: number;
   readonly highestTerm: number | undefined;
-  readonly leaders: readonly Reign[];
-  readonly operations: Readonly<Record<string, OperationCounts>>;
+  readonly leaders: readonly LeaderPeriod[];
+  readonly operations: Readonly<Record<string, OperationStatistics>>;
   readonly violations: readonly { readonly atMs: number; readonly rule: string; readonly detail: string }[];
 }
 
@@ -76,7 +76,7 @@ export class StatisticsCounter {
   readonly #links = new Map<string, MessageCounts>();
   readonly #drops = new Map<string, number>();
   readonly #operations = new Map<string, Operations>();
-  readonly #reigns: Reign[] = [];
+  readonly #leaderPeriods: LeaderPeriod[] = [];
   readonly #violations: TraceStatistics["violations"][number][] = [];
   readonly #messages = { sent: 0, delivered: 0, dropped: 0, heartbeats: 0, bytes: 0 };
   #run: RunEvent | undefined;
@@ -100,10 +100,10 @@ export class StatisticsCounter {
       case "send":
         return this.#send(event);
       case "deliver":
-        return this.#fate(event, "delivered");
+        return this.#count(event, "delivered");
       case "drop":
         increase(this.#drops, event.reason);
-        return this.#fate(event, "dropped");
+        return this.#count(event, "dropped");
       case "client-invoke":
         this.#operationsOf(event.name).begun += 1;
         return;
@@ -120,9 +120,9 @@ export class StatisticsCounter {
         if (event.role === "candidate") this.#elections += 1;
         if (event.role === "pre-candidate") this.#preElections += 1;
         if (event.term !== undefined) this.#highestTerm = Math.max(this.#highestTerm ?? 0, event.term);
-        return this.#followReign(event.replica);
+        return this.#trackLeadership(event.replica);
       default:
-        if ("replica" in event && event.replica !== undefined) this.#followReign(event.replica);
+        if ("replica" in event && event.replica !== undefined) this.#trackLeadership(event.replica);
     }
   }
 
@@ -143,7 +143,7 @@ export class StatisticsCounter {
       elections: this.#elections,
       preElections: this.#preElections,
       highestTerm: this.#highestTerm,
-      leaders: this.#reigns,
+      leaders: this.#leaderPeriods,
       operations: Object.fromEntries([...this.#operations].map(([name, counts]) => [name, summaryOf(counts)])),
       violations: this.#violations,
     };
@@ -158,21 +158,21 @@ export class StatisticsCounter {
     countsOf(this.#links, `${from}/${to}`).sent += 1;
   }
 
-  #fate({ from, to, message }: { from: string; to: string; message: string }, fate: "delivered" | "dropped"): void {
-    this.#messages[fate] += 1;
-    countsOf(this.#messageTypes, message)[fate] += 1;
-    countsOf(this.#links, `${from}/${to}`)[fate] += 1;
+  #count({ from, to, message }: { from: string; to: string; message: string }, outcome: "delivered" | "dropped"): void {
+    this.#messages[outcome] += 1;
+    countsOf(this.#messageTypes, message)[outcome] += 1;
+    countsOf(this.#links, `${from}/${to}`)[outcome] += 1;
   }
 
   /** Begins and ends reigns, as the replica's role tells. */
-  #followReign(replica: string): void {
+  #trackLeadership(replica: string): void {
     // A paused leader goes on leading as far as it knows.
     if (this.#state.roleOf(replica) === "paused") return;
-    const current = this.#reigns.findLast((reign) => reign.replica === replica && reign.toMs === undefined);
+    const current = this.#leaderPeriods.findLast((period) => period.replica === replica && period.toMs === undefined);
     const [leads, term] = [this.#state.roleOf(replica) === "leader", this.#state.termOf(replica)];
     if (current !== undefined && (!leads || current.term !== term)) current.toMs = this.#at;
     if (leads && (current === undefined || current.toMs !== undefined)) {
-      this.#reigns.push({ replica, term, fromMs: this.#at, toMs: undefined });
+      this.#leaderPeriods.push({ replica, term, fromMs: this.#at, toMs: undefined });
     }
   }
 
@@ -185,7 +185,7 @@ export class StatisticsCounter {
   }
 }
 
-function summaryOf({ ok, fail, unknown, begun, latencies }: Operations): OperationCounts {
+function summaryOf({ ok, fail, unknown, begun, latencies }: Operations): OperationStatistics {
   const ascending = Float64Array.from(latencies).sort();
   const at = (part: number): number => round(ascending[Math.ceil(part * ascending.length) - 1] ?? 0);
   const latencyMs = ascending.length === 0 ? undefined : { median: at(0.5), p95: at(0.95), p99: at(0.99), max: at(1) };

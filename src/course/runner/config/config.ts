@@ -1,7 +1,7 @@
 // Reads a config: from the text of a file to values in ms that the runner trusts, or to problems that name their place.
 import type * as z from "zod";
 import { messageOf } from "../../../base/index.ts";
-import { type Address, isReplicaId } from "../../protocol.ts";
+import { type CourseAddress, isReplicaId } from "../../protocol.ts";
 import type { Metric } from "../result/result.ts";
 import { type ConfigFile, configSchema, type EventFile } from "./config-schema.ts";
 
@@ -40,7 +40,7 @@ export interface LinkFaults {
 }
 
 /** Whom an event strikes: a replica's id, or the leader (or another than the leader) at that moment. */
-export type Target = "leader" | "non_leader" | Address;
+export type Target = "leader" | "non_leader" | CourseAddress;
 
 /** Something that happens to the world at `atMs` since the run began. */
 export type ConfigEvent = { readonly atMs: number } & (

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import fc from "fast-check";
-import { LinkFates } from "../world/fault-injector.ts";
+import { FaultInjector } from "../world/fault-injector.ts";
 import { type CourseConfig, parseConfig } from "./config.ts";
 import { makeSchedule, type ScheduledRequest } from "./schedule.ts";
 
@@ -80,7 +80,7 @@ test("the n-th fate of a link depends on the seed and the link alone, however li
 
 test("losses come at about the asked rate, and not at all at rate 0", () => {
   const lossesOf = (drops: number) => {
-    const fates = new LinkFates({ seed: "1", drops, faults: NO_FAULTS });
+    const fates = new FaultInjector({ seed: "1", drops, faults: NO_FAULTS });
     return Array.from({ length: 10_000 }, () => fates.next({ from: "0000", to: "0001" })).filter(({ lost }) => lost);
   };
   assert.equal(lossesOf(0).length, 0);
@@ -104,7 +104,7 @@ function countStarved({ events }: CourseConfig, requests: readonly ScheduledRequ
 
 function fatesOf(seed: string, order: readonly string[]) {
   const faults = { delayMs: 1, jitterMs: 5, reorder: 0.3, reorderMs: 10, duplicate: 0.2 };
-  const fates = new LinkFates({ seed, drops: 0.3, faults });
+  const fates = new FaultInjector({ seed, drops: 0.3, faults });
   return order.map((name) => fates.next({ from: name.slice(0, 4), to: name.slice(5) }));
 }
 

@@ -1,6 +1,6 @@
 // Everything a run does that does not depend on the replicas, as a function of config and seed: requests and events.
 import { Prng } from "../../../base/index.ts";
-import { type Address, clientIds, replicaIds } from "../../protocol.ts";
+import { type CourseAddress, clientIds, replicaIds } from "../../protocol.ts";
 import type { ConfigEvent, CourseConfig } from "./config.ts";
 import { suppliesGets } from "./starved-gets.ts";
 
@@ -9,7 +9,7 @@ export interface ScheduledRequest {
   /** Its place in the schedule, from 0. */
   readonly index: number;
   readonly atMs: number;
-  readonly client: Address;
+  readonly client: CourseAddress;
   readonly operation: ScheduledOperation;
 }
 
@@ -31,7 +31,7 @@ export type ScheduledOperation =
 /** One event, with the replicas in the seeded order in which it prefers its victims or members. */
 export interface ScheduledEvent {
   readonly event: ConfigEvent;
-  readonly order: readonly Address[];
+  readonly order: readonly CourseAddress[];
 }
 
 /** A run's schedule; both lists are sorted by time. */
@@ -90,7 +90,7 @@ function drawRequests(config: CourseConfig, seed: string): ScheduledRequest[] {
 class KeyChooser {
   readonly #random: Prng;
   readonly #shared: readonly string[];
-  readonly #ownKeys = new Map<Address, string[]>();
+  readonly #ownKeys = new Map<CourseAddress, string[]>();
 
   constructor(config: CourseConfig, seed: string) {
     const random = new Prng(`${seed}/keys`);
@@ -103,7 +103,7 @@ class KeyChooser {
     return this.#shared.length > 0 ? this.#random.pick(this.#shared) : randomKey(this.#random);
   }
 
-  choose(client: Address): string {
+  choose(client: CourseAddress): string {
     if (this.#shared.length > 0) return this.#random.pick(this.#shared);
     const own = this.#ownKeys.get(client) ?? [];
     if (own.length > 0 && this.#random.chance(OVERWRITE_PROBABILITY)) return this.#random.pick(own);

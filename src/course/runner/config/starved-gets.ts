@@ -1,11 +1,11 @@
 // Foresees from the schedule alone how many gets will find no acknowledged key to ask for.
-import type { Address } from "../../protocol.ts";
+import type { CourseAddress } from "../../protocol.ts";
 import type { CourseConfig } from "./config.ts";
 
 /** What matters here of a scheduled request. */
 interface Request {
   readonly atMs: number;
-  readonly client: Address;
+  readonly client: CourseAddress;
   readonly operation: { readonly type: "get" | "put" };
 }
 
@@ -45,7 +45,7 @@ function countStarvedGets(config: CourseConfig, requests: readonly Request[]): n
 }
 
 /** With shared keys all clients are one owner. */
-function ownerOf({ sharedKeys }: CourseConfig, client: Address): string {
+function ownerOf({ sharedKeys }: CourseConfig, client: CourseAddress): string {
   return sharedKeys > 0 ? "all" : client;
 }
 

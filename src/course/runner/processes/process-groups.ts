@@ -8,7 +8,7 @@ const living = new Set<number>();
  * Reads "+PID" and "-PID" lines, and when they end, which is when this program does, kills the groups that are left, and the processes with
  * the variable that is its argument. It is no process of the terminal's group: what ends this program at the keyboard does not end it.
  */
-const WATCHMAN = `
+const WATCHDOG = `
 trap '' INT TERM HUP
 living=' '
 while read -r line; do
@@ -24,20 +24,20 @@ for file in $(grep -lsF "$1" /proc/[0-9]*/environ); do
   kill -s KILL "\${pid%/environ}" 2>/dev/null
 done`;
 
-let watchman: ChildProcess | undefined;
+let watchdog: ChildProcess | undefined;
 
 /** Notes a group, named by the process that leads it. */
 export function addGroup(pid: number): void {
   living.add(pid);
-  watchman ??= startWatchman();
-  watchman.stdin?.write(`+${pid}\n`);
+  watchdog ??= startWatchdog();
+  watchdog.stdin?.write(`+${pid}\n`);
 }
 
 /** Ends what is left of a group, now that its leader has ended: it must not outlive the replica, nor keep its pipes open. */
 export function dissolveGroup(pid: number): void {
   if (!living.delete(pid)) return;
   signalGroup(pid, "SIGKILL");
-  watchman?.stdin?.write(`-${pid}\n`);
+  watchdog?.stdin?.write(`-${pid}\n`);
 }
 
 /** Kills every replica that this program started, at once. For signals and the end of the program. */
@@ -56,8 +56,8 @@ export function signalGroup(pid: number, signal: NodeJS.Signals): void {
 }
 
 /** Where there is no shell, replicas outlive a program that was ended by SIGKILL, and nothing else changes. */
-function startWatchman(): ChildProcess {
-  const args = ["-c", WATCHMAN, "watchman", `${MARK_VARIABLE}=${PROGRAM_MARK}`];
+function startWatchdog(): ChildProcess {
+  const args = ["-c", WATCHDOG, "watchman", `${MARK_VARIABLE}=${PROGRAM_MARK}`];
   const child = spawn("/bin/sh", args, { stdio: ["pipe", "ignore", "ignore"], detached: true });
   child.on("error", () => {});
   child.stdin?.on("error", () => {});

@@ -7,20 +7,20 @@ import { Prng } from "../../../base/index.ts";
 import { type Cause, diagnosing, Recording } from "../../../lab/explain/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import type { LogRole } from "../../log/index.ts";
-import { type Address, parseDatagram } from "../../protocol.ts";
+import { type CourseAddress, parseDatagram } from "../../protocol.ts";
 import type { CourseConfig } from "../config/config.ts";
-import { type Judgement, judge, verdictEventOf } from "../result/judgement.ts";
+import { judgeRun, type RunJudgement, verdictEventOf } from "../result/judgement.ts";
 import type { RunResult } from "../result/result.ts";
 import { runEventOf } from "../run-event.ts";
-import type { Effect, Machine } from "../world/effects.ts";
-import { type Progress, World } from "../world/world.ts";
+import type { Effect, HostedMachine } from "../world/effects.ts";
+import { CourseWorld, type RunProgress } from "../world/world.ts";
 import { Arrivals } from "./arrivals.ts";
 import { killMarked, MARK_VARIABLE, runMark } from "./leftovers.ts";
 import { ProjectCopy } from "./project-copy.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
-import { type Ending, ReplicaProcess } from "./replica-process.ts";
+import { ReplicaProcess, type Termination } from "./replica-process.ts";
 import {
-  claimDirectory,
+  claimRunDirectory,
   inDirectory,
   noteLeftovers,
   releaseDirectory,
@@ -56,21 +56,21 @@ interface Datagram {
 }
 
 /** An ending that takes longer than this is worth a warning: the original simulator stands still meanwhile. */
-const SLOW_ENDING_MS = 300;
+const SLOW_TERMINATION_MS = 300;
 
 /** A run under way. */
 export class ProcessRun {
   readonly #options: ProcessRunOptions;
-  readonly #world: World<Buffer>;
+  readonly #world: CourseWorld<Buffer>;
   readonly #recorder: RunRecorder;
   /** The events of the trace file, so that a reader of the file comes to the same diagnosis. */
   readonly #recording = new Recording({ skipsRetries: true });
-  readonly #replicas = new Map<Address, ReplicaProcess>();
-  readonly #endings: Promise<void>[] = [];
+  readonly #replicas = new Map<CourseAddress, ReplicaProcess>();
+  readonly #terminations: Promise<void>[] = [];
   readonly #arrivals = new Arrivals<Datagram>();
   /** Whatever the replicas start carries it. */
   readonly #mark: string;
-  #machine: Machine<Buffer>;
+  #machine: HostedMachine<Buffer>;
   #startedAt = performance.now();
   #timer: NodeJS.Timeout | undefined;
   /** What the timer is set for. */
@@ -82,14 +82,14 @@ export class ProcessRun {
     this.#options = options;
     const { config, seed, strict, directory, traceFile } = options;
     this.#mark = runMark(path.resolve(directory));
-    claimDirectory(directory);
-    const roleOf = (id: Address): LogRole => this.#roleOf(id);
+    claimRunDirectory(directory);
+    const roleOf = (id: CourseAddress): LogRole => this.#roleOf(id);
     const traced = (event: TraceEvent): void => this.#recording.add(event);
     const recorder = inDirectory(
-      () => new RunRecorder({ directory, traceFile, roleOf, tell: options.observe, traced }),
+      () => new RunRecorder({ directory, traceFile, roleOf, notify: options.observe, traced }),
     );
     this.#recorder = recorder;
-    this.#world = new World({
+    this.#world = new CourseWorld({
       config,
       seed,
       strict,
@@ -100,13 +100,13 @@ export class ProcessRun {
   }
 
   /** How it stands. */
-  get progress(): Progress & { readonly now: number; readonly endsAt: number } {
+  get progress(): RunProgress & { readonly now: number; readonly endsAt: number } {
     return { ...this.#world.progress, now: this.#now(), endsAt: this.#world.endsAt };
   }
 
   /** Runs from start to end. Ends whatever the replicas do, at most some seconds after the config's time. */
   async run(): Promise<RunResult> {
-    const tidy = await this.#furnish().catch(throwAsDirectoryError);
+    const tidy = await this.#prepareDirectory().catch(throwAsDirectoryError);
     const finished = this.#nextFinish();
     await this.#start();
     await finished;
@@ -114,11 +114,11 @@ export class ProcessRun {
     this.#reportSocketLosses(durationMs);
     await this.#probe();
     for (const id of this.#world.fleet.ids) this.#end(id);
-    await Promise.all(this.#endings);
+    await Promise.all(this.#terminations);
     killMarked(this.#mark);
     for (const replica of this.#replicas.values()) replica.close();
     await tidy();
-    const judgement = judge(this.#options.config, this.#world.outcome());
+    const judgement = judgeRun(this.#options.config, this.#world.outcome());
     this.#recorder.close(verdictEventOf(judgement, { at: this.#now(), endedAt: durationMs }));
     releaseDirectory(this.#options.directory);
     this.#reportRecorderFailure(durationMs);
@@ -126,7 +126,7 @@ export class ProcessRun {
   }
 
   /** Puts into the run's directory what the replicas need. Gives the function that tidies it after them. */
-  async #furnish(): Promise<() => Promise<void>> {
+  async #prepareDirectory(): Promise<() => Promise<void>> {
     const { directory, command } = this.#options;
     const { project } = command;
     const replicas = this.#world.fleet.ids;
@@ -169,13 +169,13 @@ export class ProcessRun {
     this.#act();
   }
 
-  async #restart(id: Address): Promise<void> {
+  async #restart(id: CourseAddress): Promise<void> {
     const replica = this.#replicas.get(id);
     await replica?.start();
     replica?.release();
   }
 
-  #open(id: Address): Promise<ReplicaProcess> {
+  #open(id: CourseAddress): Promise<ReplicaProcess> {
     const { seed, directory, command } = this.#options;
     const others = this.#world.fleet.ids.filter((other) => other !== id);
     const environment = {
@@ -201,7 +201,7 @@ export class ProcessRun {
   }
 
   /** A datagram is handled once everything that has arrived with it is read. */
-  #arrived(from: Address, datagram: Datagram): void {
+  #arrived(from: CourseAddress, datagram: Datagram): void {
     if (this.#arrivals.isEmpty) {
       setImmediate(() => {
         for (const arrival of this.#arrivals.take()) this.#receive(arrival.from, arrival.datagram);
@@ -210,7 +210,7 @@ export class ProcessRun {
     this.#arrivals.add(from, datagram);
   }
 
-  #receive(from: Address, { bytes, port }: Datagram): void {
+  #receive(from: CourseAddress, { bytes, port }: Datagram): void {
     const now = this.#now();
     const text = utf8Text(bytes);
     if (text === undefined) {
@@ -262,7 +262,7 @@ export class ProcessRun {
   }
 
   /** Most replicas that forget their vote forget everything: they never wrote it down. */
-  #remarkEmptyState(replica: Address): void {
+  #remarkEmptyState(replica: CourseAddress): void {
     if (readdirSync(this.#stateDirectory(replica)).length > 0) return;
     const text =
       "was restarted with an empty KEELSON_STATE_DIR: unless it keeps its term, vote and log elsewhere, it votes again in a term " +
@@ -270,21 +270,21 @@ export class ProcessRun {
     this.#world.remark({ severity: "warning", code: "empty-state", replica, at: this.#now(), text });
   }
 
-  #stateDirectory(replica: Address): string {
+  #stateDirectory(replica: CourseAddress): string {
     return path.join(path.resolve(this.#options.directory), STATE_FOLDER, replica);
   }
 
-  #end(id: Address): void {
+  #end(id: CourseAddress): void {
     const ending = this.#replicas.get(id)?.end();
-    if (ending !== undefined) this.#endings.push(ending.then((how) => this.#remarkEnding(id, how)));
+    if (ending !== undefined) this.#terminations.push(ending.then((how) => this.#remarkTermination(id, how)));
   }
 
-  #remarkEnding(replica: Address, { tookMs, ignoredSigterm }: Ending): void {
+  #remarkTermination(replica: CourseAddress, { tookMs, ignoredSigterm }: Termination): void {
     const at = this.#now();
     if (ignoredSigterm) {
       const text = "ignored SIGTERM for 2 s and was killed with SIGKILL; the original simulator would wait forever";
       this.#world.remark({ severity: "failure", code: "ignored-sigterm", replica, at, text });
-    } else if (tookMs > SLOW_ENDING_MS) {
+    } else if (tookMs > SLOW_TERMINATION_MS) {
       const text = `took ${Math.round(tookMs)} ms to end after SIGTERM; the original simulator stands still meanwhile`;
       this.#world.remark({ severity: "warning", code: "slow-sigterm", replica, at, text });
     }
@@ -315,7 +315,7 @@ export class ProcessRun {
     this.#recorder.message(runEventOf(config, { seed, producer, startedAt, replay }));
   }
 
-  #roleOf(replica: Address): LogRole {
+  #roleOf(replica: CourseAddress): LogRole {
     const { fleet, leader } = this.#world;
     if (!fleet.isLiving(replica)) return "dead";
     if (fleet.isPaused(replica)) return "paused";
@@ -326,7 +326,7 @@ export class ProcessRun {
     return performance.now() - this.#startedAt;
   }
 
-  async #result(judgement: Judgement, durationMs: number): Promise<RunResult> {
+  async #result(judgement: RunJudgement, durationMs: number): Promise<RunResult> {
     const { config, configPath, seed, command, directory, replay, logCommand } = this.#options;
     // Other runs share the event loop, and a stall there would look like a lost heartbeat.
     const steps = diagnosing(this.#recording);

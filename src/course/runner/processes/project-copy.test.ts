@@ -13,7 +13,7 @@ import path from "node:path";
 import { test } from "node:test";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { ProjectCopy } from "./project-copy.ts";
-import { claimDirectory, noteLeftovers, releaseDirectory } from "./run-directory.ts";
+import { claimRunDirectory, noteLeftovers, releaseDirectory } from "./run-directory.ts";
 
 test("replicas write into the copy, and only what they wrote remains of it", async () => {
   const { project, directory, copy } = projectWith(["kv.py", "lib/a.py", "data/log.json"]);
@@ -54,7 +54,7 @@ test("the next run in a directory finds no file of earlier replicas, and the use
   const { directory } = projectWith([]);
   for (const name of ["notes.txt", "store.json"]) writeFileSync(path.join(directory, name), "");
   noteLeftovers(directory, { names: readdirSync(directory), before: ["notes.txt"] });
-  claimDirectory(directory);
+  claimRunDirectory(directory);
   releaseDirectory(directory);
   assert.deepEqual(entriesOf(directory), [".replica-files", "notes.txt"]);
 });

@@ -6,7 +6,7 @@
 import { constants, type Dirent, existsSync } from "node:fs";
 import { copyFile, lstat, mkdir, readdir, realpath, rmdir, symlink, unlink, utimes } from "node:fs/promises";
 import path from "node:path";
-import type { Address } from "../../protocol.ts";
+import type { CourseAddress } from "../../protocol.ts";
 import { isRunDirectory, isRunnersFile } from "./run-directory.ts";
 
 /** Dependencies, build caches and hidden files: large or private, and no place for a replica's files. */
@@ -33,11 +33,15 @@ interface Item {
 export class ProjectCopy {
   readonly #project: string;
   readonly #directory: string;
-  readonly #replicas: readonly Address[];
+  readonly #replicas: readonly CourseAddress[];
   /** What was created, parents first, with each file's state then. */
   readonly #made: (Item & { readonly stamp?: string })[] = [];
 
-  constructor({ project, directory, replicas }: { project: string; directory: string; replicas: readonly Address[] }) {
+  constructor({
+    project,
+    directory,
+    replicas,
+  }: { project: string; directory: string; replicas: readonly CourseAddress[] }) {
     this.#project = project;
     this.#directory = directory;
     this.#replicas = replicas;

@@ -5,10 +5,10 @@ import { once } from "node:events";
 import { Writable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
 import { messageOf } from "../../../base/index.ts";
-import type { Address } from "../../protocol.ts";
+import type { CourseAddress } from "../../protocol.ts";
 import { addGroup, dissolveGroup, signalGroup } from "./process-groups.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
-import { CRLF_CURE, showsCrlf } from "./script-file.ts";
+import { CRLF_REMEDY, showsCrlf } from "./script-file.ts";
 
 /** What a replica's process tells its host. */
 export interface ReplicaListener {
@@ -20,8 +20,8 @@ export interface ReplicaListener {
 
 /** How a replica is started. */
 export interface ReplicaProcessOptions {
-  readonly id: Address;
-  readonly others: readonly Address[];
+  readonly id: CourseAddress;
+  readonly others: readonly CourseAddress[];
   readonly command: ReplicaCommand;
   readonly directory: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -29,17 +29,17 @@ export interface ReplicaProcessOptions {
 }
 
 /** How an ending went. */
-export interface Ending {
+export interface Termination {
   /** From SIGTERM to the end of the process. */
   readonly tookMs: number;
   /** Whether SIGKILL was needed. */
   readonly ignoredSigterm: boolean;
 }
 
-const SIGTERM_PATIENCE_MS = 2000;
+const SIGTERM_TIMEOUT_MS = 2000;
 /** How long the last words of an ended process may take to arrive. */
-const LAST_WORDS_MS = 50;
-const LAST_WORDS_CHARACTERS = 400;
+const STDERR_TAIL_MS = 50;
+const STDERR_TAIL_CHARACTERS = 400;
 /** The kernel caps this at its own limit (net.core.rmem_max). */
 const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
 
@@ -55,9 +55,9 @@ export class ReplicaProcess {
   readonly #socket: Socket;
   #child: ChildProcess | undefined;
   #port: number | undefined;
-  #lastWords = "";
+  #stderrTail = "";
   /** Set while an ending is under way, and kept after it. */
-  #ending: Promise<Ending> | undefined;
+  #termination: Promise<Termination> | undefined;
 
   private constructor(options: ReplicaProcessOptions, socket: Socket) {
     this.#options = options;
@@ -98,10 +98,10 @@ export class ReplicaProcess {
 
   /** Starts the process, after an ending once that is over. Its program begins when `release` is called. */
   async start(): Promise<void> {
-    await this.#ending;
-    this.#ending = undefined;
+    await this.#termination;
+    this.#termination = undefined;
     this.#port = undefined;
-    this.#lastWords = "";
+    this.#stderrTail = "";
     try {
       this.#attend(this.#spawn());
     } catch (error) {
@@ -131,9 +131,9 @@ export class ReplicaProcess {
   }
 
   /** Ends the process: SIGTERM, and SIGKILL when that does not help in time. Never waits longer. */
-  end(): Promise<Ending> {
-    this.#ending ??= this.#terminate();
-    return this.#ending;
+  end(): Promise<Termination> {
+    this.#termination ??= this.#terminate();
+    return this.#termination;
   }
 
   /** Closes the socket; the process must have ended. */
@@ -161,7 +161,7 @@ export class ReplicaProcess {
     child.on("error", (error) => this.#ended(child, `cannot be started: ${error.message}`));
     child.on("exit", (status, signal) => {
       const how = signal === null ? `exit status ${status}` : signal;
-      const timer = setTimeout(() => this.#ended(child, how), LAST_WORDS_MS);
+      const timer = setTimeout(() => this.#ended(child, how), STDERR_TAIL_MS);
       child.once("close", () => {
         clearTimeout(timer);
         this.#ended(child, how);
@@ -169,7 +169,7 @@ export class ReplicaProcess {
     });
   }
 
-  async #terminate(): Promise<Ending> {
+  async #terminate(): Promise<Termination> {
     const child = this.#child;
     if (child?.pid === undefined || hasEnded(child)) return { tookMs: 0, ignoredSigterm: false };
     const startedAt = performance.now();
@@ -182,7 +182,7 @@ export class ReplicaProcess {
     const timer = setTimeout(() => {
       ignoredSigterm = true;
       signalGroup(pid, "SIGKILL");
-    }, SIGTERM_PATIENCE_MS);
+    }, SIGTERM_TIMEOUT_MS);
     await ended;
     clearTimeout(timer);
     return { tookMs: performance.now() - startedAt, ignoredSigterm };
@@ -192,7 +192,7 @@ export class ReplicaProcess {
     const decoder = new StringDecoder("utf8");
     child[stream]?.on("data", (bytes: Buffer) => {
       const text = decoder.write(bytes);
-      if (stream === "stderr") this.#lastWords = (this.#lastWords + text).slice(-LAST_WORDS_CHARACTERS);
+      if (stream === "stderr") this.#stderrTail = (this.#stderrTail + text).slice(-STDERR_TAIL_CHARACTERS);
       this.#options.listener.output(stream, text);
     });
   }
@@ -203,12 +203,12 @@ export class ReplicaProcess {
     child.stderr?.destroy();
     if (this.#child !== child) return;
     this.#child = undefined;
-    if (this.#ending === undefined) this.#options.listener.died(withLastWords(how, this.#lastWords));
+    if (this.#termination === undefined) this.#options.listener.died(withStderrTail(how, this.#stderrTail));
   }
 }
 
-function withLastWords(how: string, stderr: string): string {
-  if (showsCrlf(stderr)) return `${how}; a script that it starts has Windows line endings (CRLF): ${CRLF_CURE}`;
+function withStderrTail(how: string, stderr: string): string {
+  if (showsCrlf(stderr)) return `${how}; a script that it starts has Windows line endings (CRLF): ${CRLF_REMEDY}`;
   const lastLine = stderr.trimEnd().split("\n").at(-1) ?? "";
   return lastLine === "" ? how : `${how}; its last output: ${lastLine}`;
 }

@@ -46,14 +46,14 @@ export function noteLeftovers(
 }
 
 /** Makes the directory, claims it, and deletes what earlier replicas wrote. Throws RunDirectoryError when it cannot be made, or a run that still goes on has it. */
-export function claimDirectory(directory: string): void {
+export function claimRunDirectory(directory: string): void {
   const holder = livingHolder(directory);
   if (holder !== undefined) {
     throw new RunDirectoryError(`${directory} is in use by a run of process ${holder}; name another with --out`);
   }
   inDirectory(() => {
     mkdirSync(directory, { recursive: true });
-    writeFileSync(path.join(directory, CLAIM_FILE), `${process.pid} ${birthOf(process.pid)}\n`);
+    writeFileSync(path.join(directory, CLAIM_FILE), `${process.pid} ${startTimeOf(process.pid)}\n`);
     const list = path.join(directory, LEFTOVERS_FILE);
     const stale = new Set([STATE_FOLDER, ...(existsSync(list) ? readFileSync(list, "utf8").split("\n") : [])]);
     for (const name of readdirSync(directory)) {
@@ -90,11 +90,11 @@ function livingHolder(directory: string): number | undefined {
     return undefined;
   }
   const [, id, birth] = /^(\d+) (.+)$/m.exec(claim) ?? [];
-  return id !== undefined && birth === birthOf(Number(id)) ? Number(id) : undefined;
+  return id !== undefined && birth === startTimeOf(Number(id)) ? Number(id) : undefined;
 }
 
 /** When a process was started, in the system's own words: clock ticks since boot, or a date. Undefined when there is no such process. */
-function birthOf(pid: number): string | undefined {
+function startTimeOf(pid: number): string | undefined {
   try {
     const fields = readFileSync(`/proc/${pid}/stat`, "utf8");
     // The second field is the program's name in parentheses, and may hold anything. The 22nd is the start.

@@ -45,7 +45,7 @@ function record(play: (recorder: RunRecorder) => void): TraceEvent[] {
   const directory = temporaryDirectory();
   const traced: TraceEvent[] = [];
   const recorder = new RunRecorder({
-    ...{ directory, traceFile: undefined, roleOf: () => "follower", tell: () => {} },
+    ...{ directory, traceFile: undefined, roleOf: () => "follower", notify: () => {} },
     traced: (event) => traced.push(event),
   });
   recorder.message({

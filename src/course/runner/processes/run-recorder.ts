@@ -12,7 +12,7 @@ import {
   TraceFile,
   verdictText,
 } from "../../log/index.ts";
-import type { Address } from "../../protocol.ts";
+import type { CourseAddress } from "../../protocol.ts";
 import { TracedErrors } from "./traced-errors.ts";
 
 /** Of longer messages, a trace that nobody asked for keeps only the plain fields: some replicas send their whole log each time. */
@@ -25,12 +25,12 @@ export class RunRecorder {
   readonly #log: RunLogWriter;
   readonly #trace: TraceFile;
   readonly #keepsAllBodies: boolean;
-  readonly #tell: (event: TraceEvent) => void;
+  readonly #notify: (event: TraceEvent) => void;
   readonly #traced: (event: TraceEvent) => void;
-  readonly #errors = new Map<Address, TracedErrors>();
-  readonly #roleOf: (replica: Address) => LogRole;
+  readonly #errors = new Map<CourseAddress, TracedErrors>();
+  readonly #roleOf: (replica: CourseAddress) => LogRole;
   /** Replicas that tell their own state, so that what others say about them is not needed. */
-  readonly #tellers = new Set<string>();
+  readonly #selfReporting = new Set<string>();
   #isProbing = false;
 
   /**
@@ -42,20 +42,20 @@ export class RunRecorder {
     directory,
     traceFile: wanted,
     roleOf,
-    tell,
+    notify,
     traced,
   }: {
     directory: string;
     traceFile: string | undefined;
-    roleOf: (replica: Address) => LogRole;
-    tell: (event: TraceEvent) => void;
+    roleOf: (replica: CourseAddress) => LogRole;
+    notify: (event: TraceEvent) => void;
     traced: (event: TraceEvent) => void;
   }) {
     this.#roleOf = roleOf;
-    this.#tell = tell;
+    this.#notify = notify;
     this.#traced = traced;
     this.#keepsAllBodies = wanted !== undefined;
-    this.#log = new RunLogWriter({ directory, divert: (line) => this.#told(line) });
+    this.#log = new RunLogWriter({ directory, divert: (line) => this.#traceLine(line) });
     for (const name of [TRACE_FILE, GZIPPED_TRACE_FILE]) rmSync(path.join(directory, name), { force: true });
     const traceFile = wanted ?? path.join(directory, TRACE_FILE);
     const traceInDirectory = path.join(directory, traceFile.endsWith(".gz") ? GZIPPED_TRACE_FILE : TRACE_FILE);
@@ -72,16 +72,16 @@ export class RunRecorder {
 
   /** Takes an event of the world that is no message. */
   event(event: TraceEvent): void {
-    this.#tell(event);
+    this.#notify(event);
     if (event.type === "crash") this.#write(...this.#errorsOf(event.replica).takeLast());
-    if (event.type !== "state" || !this.#tellers.has(event.replica)) this.#write(event);
+    if (event.type !== "state" || !this.#selfReporting.has(event.replica)) this.#write(event);
     const told = logEventOf(event);
     if (told !== undefined) this.#log.event(told);
   }
 
   /** Takes a message or an operation. */
   message(event: TraceEvent): void {
-    this.#tell(event);
+    this.#notify(event);
     const isTooLong = !this.#keepsAllBodies && event.type === "send" && (event.bytes ?? 0) > BODY_BYTES_MAX;
     this.#write(isTooLong ? { ...event, body: plainFieldsOf(event.body ?? {}) } : event);
   }
@@ -93,7 +93,7 @@ export class RunRecorder {
     text,
     at,
   }: {
-    replica: Address;
+    replica: CourseAddress;
     stream: "stdout" | "stderr";
     text: string;
     at: number;
@@ -119,14 +119,14 @@ export class RunRecorder {
     for (const event of events) this.#traced(this.#trace.write(event));
   }
 
-  #errorsOf(replica: Address): TracedErrors {
+  #errorsOf(replica: CourseAddress): TracedErrors {
     const errors = this.#errors.get(replica) ?? new TracedErrors();
     this.#errors.set(replica, errors);
     return errors;
   }
 
   /** Whether a line told the replica's inner state; then it is in the trace. */
-  #told({ replica, stream, text, at }: PrintedLine): boolean {
+  #traceLine({ replica, stream, text, at }: PrintedLine): boolean {
     const line = parseReplicaLine(text, { replica, at });
     if (this.#isProbing) return line?.kind === "event";
     if (line?.kind === "error") {
@@ -142,14 +142,14 @@ export class RunRecorder {
     }
     if (line?.kind !== "event") {
       const printed = { type: "replica-output", at, replica, stream, text } as const;
-      this.#tell(printed);
+      this.#notify(printed);
       if (stream === "stderr") this.#write(...this.#errorsOf(replica).take(printed));
       return false;
     }
     // What arrives after its end was printed before it.
     if (this.#roleOf(replica) === "dead") return true;
-    if (line.event.type === "state") this.#tellers.add(replica);
-    this.#tell(line.event);
+    if (line.event.type === "state") this.#selfReporting.add(replica);
+    this.#notify(line.event);
     this.#write(line.event);
     return true;
   }

@@ -3,7 +3,7 @@ import { closeSync, openSync, readSync } from "node:fs";
 import path from "node:path";
 
 /** The cure for Windows line endings. */
-export const CRLF_CURE = "save it with LF, or run dos2unix on it";
+export const CRLF_REMEDY = "save it with LF, or run dos2unix on it";
 
 const HEAD_BYTES = 4096;
 const UTF8_BOM = "\xef\xbb\xbf";
@@ -31,7 +31,7 @@ export function scriptProblem(file: string, { shell = isShellScript(file) } = {}
   }
   // Perl, Ruby and `env -S` take a CR after their options for a space.
   const isBroken = line.endsWith("\r") && (shell || (line.startsWith("#!") && !/(?:perl|ruby) +-|env +-S/.test(line)));
-  return isBroken ? `"${file}" has Windows line endings (CRLF); ${CRLF_CURE}` : undefined;
+  return isBroken ? `"${file}" has Windows line endings (CRLF); ${CRLF_REMEDY}` : undefined;
 }
 
 /** Whether a program's stderr shows that it could not start a script with CRLF: the CR is part of a name that was not found. */

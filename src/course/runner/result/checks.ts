@@ -2,7 +2,7 @@
 import type { CourseConfig } from "../config/config.ts";
 import type { WorldOutcome } from "../world/world.ts";
 import { checkOperations } from "./history.ts";
-import type { Check, Verdict } from "./result.ts";
+import type { Check, RunVerdict } from "./result.ts";
 
 /** Judges a finished run by every rule, in the order in which a report shows them. */
 export function checkRun(config: CourseConfig, outcome: WorldOutcome): Check[] {
@@ -26,7 +26,7 @@ export function messageFloor({ requests, replicas, mix, tests }: CourseConfig): 
 }
 
 /** Verdicts that have a check of their own; every other failing one fails "conduct". */
-const OWN_CHECK: ReadonlySet<Verdict["code"]> = new Set([
+const OWN_CHECK: ReadonlySet<RunVerdict["code"]> = new Set([
   "incorrect-message",
   "incorrect-answer",
   "not-utf8",
@@ -129,11 +129,11 @@ function linearizableCheck({ operations }: WorldOutcome): Check {
   }
 }
 
-function failures(verdicts: readonly Verdict[], codes: readonly Verdict["code"][]): string[] {
+function failures(verdicts: readonly RunVerdict[], codes: readonly RunVerdict["code"][]): string[] {
   return verdicts.filter(({ severity, code }) => severity === "failure" && codes.includes(code)).map(describe);
 }
 
-function describe({ replica, text, times }: Verdict): string {
+function describe({ replica, text, times }: RunVerdict): string {
   return `${replica === undefined ? "" : `${replica} `}${text}${times > 1 ? ` (${times} times)` : ""}`;
 }
 

@@ -1,9 +1,9 @@
 // The clients' operations as a history for the linearizability checker.
 import { checkHistory, type KeyValueInput, type KeyValueOutput, keyValueModel } from "../../../lab/checker/index.ts";
-import type { Operation } from "./result.ts";
+import type { CourseOperation } from "./result.ts";
 
 /** Checks whether the operations are linearizable. */
-export function checkOperations(operations: readonly Operation[]) {
+export function checkOperations(operations: readonly CourseOperation[]) {
   return checkHistory<KeyValueInput, KeyValueOutput>({
     model: keyValueModel({ absent: "" }),
     history: operations.map(historyOperation),
@@ -11,13 +11,13 @@ export function checkOperations(operations: readonly Operation[]) {
 }
 
 /** For each key without a linear order, the first get that fits into none. */
-export function nonLinearizableGets(operations: readonly Operation[]): Pick<Operation, "key" | "client">[] {
+export function nonLinearizableGets(operations: readonly CourseOperation[]): Pick<CourseOperation, "key" | "client">[] {
   const result = checkOperations(operations);
   if (result.verdict !== "not-linearizable") return [];
   return result.violations.map(({ blocked }) => ({ key: blocked.input.key, client: String(blocked.process) }));
 }
 
-function historyOperation({ client, type, key, value, invokedAt, completedAt }: Operation) {
+function historyOperation({ client, type, key, value, invokedAt, completedAt }: CourseOperation) {
   const output = type === "get" ? value : undefined;
   return {
     process: client,

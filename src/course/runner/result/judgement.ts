@@ -7,10 +7,10 @@ import type { RunResult } from "./result.ts";
 import { scoreRun } from "./scoring.ts";
 
 /** The part of a result that follows from the world alone. */
-export type Judgement = Pick<RunResult, "passed" | "checks" | "scores" | "verdicts" | "statistics" | "operations">;
+export type RunJudgement = Pick<RunResult, "passed" | "checks" | "scores" | "verdicts" | "statistics" | "operations">;
 
 /** Judges a run: it has passed when all checks have. */
-export function judge(config: CourseConfig, outcome: WorldOutcome): Judgement {
+export function judgeRun(config: CourseConfig, outcome: WorldOutcome): RunJudgement {
   const { verdicts, statistics, operations } = outcome;
   const checks = checkRun(config, outcome);
   const passed = checks.every((check) => check.passed);
@@ -19,7 +19,7 @@ export function judge(config: CourseConfig, outcome: WorldOutcome): Judgement {
 
 /** A judgement as the last event of the run's trace. */
 export function verdictEventOf(
-  { passed, checks, scores }: Judgement,
+  { passed, checks, scores }: RunJudgement,
   { at, endedAt }: { readonly at: number; readonly endedAt: number },
 ): VerdictEvent {
   return {

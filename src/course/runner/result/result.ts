@@ -1,6 +1,6 @@
 // What a run gives: the facts, the judgements on them, and the history of the clients' operations. Plain JSON values only.
 import type { CauseKind } from "../../../lab/explain/index.ts";
-import type { Address } from "../../protocol.ts";
+import type { CourseAddress } from "../../protocol.ts";
 
 /** Everything known about one finished run of one config with one seed. */
 export interface RunResult {
@@ -16,10 +16,10 @@ export interface RunResult {
   readonly checks: readonly Check[];
   readonly scores: readonly Score[];
   /** Remarkable things about replicas; a failure among them also fails a check. */
-  readonly verdicts: readonly Verdict[];
+  readonly verdicts: readonly RunVerdict[];
   readonly statistics: Statistics;
   /** All operations of all clients by time of invocation. */
-  readonly operations: readonly Operation[];
+  readonly operations: readonly CourseOperation[];
   /** Length of the run in ms; wall-clock or virtual. */
   readonly durationMs: number;
   /** Where log, trace and results were written, if anywhere. */
@@ -27,13 +27,13 @@ export interface RunResult {
   /** The facts that failed the run, one sentence each, from the diagnosis. Reports show them before any cause. */
   readonly failures?: readonly string[];
   /** Why it failed, or lost a tier, as far as that can be told; the most important first. */
-  readonly causes?: readonly Cause[];
+  readonly causes?: readonly ReportedCause[];
   /** The command that runs the same schedule and link fates again. */
   readonly replay?: string;
 }
 
 /** Something that went wrong and what it led to, in words for people. */
-export interface Cause {
+export interface ReportedCause {
   /** Stable names for programs; absent in results of version 0.1. */
   readonly kind?: CauseKind;
   readonly certainty?: "proven" | "guess" | "unknown";
@@ -91,12 +91,12 @@ export type VerdictCode =
   | "log-incomplete";
 
 /** One remarkable thing that happened, in words for people. */
-export interface Verdict {
+export interface RunVerdict {
   /** A failure fails the run; a warning says what may go wrong elsewhere. */
   readonly severity: "failure" | "warning";
   readonly code: VerdictCode;
   /** Which replica, where it is about one. */
-  readonly replica?: Address;
+  readonly replica?: CourseAddress;
   /** When it happened first, in ms since the run began. */
   readonly at: number;
   readonly text: string;
@@ -105,8 +105,8 @@ export interface Verdict {
 }
 
 /** A client's logical request: from its first sending to its final answer, over all redirects and retries. */
-export interface Operation {
-  readonly client: Address;
+export interface CourseOperation {
+  readonly client: CourseAddress;
   readonly type: "get" | "put";
   readonly key: string;
   /** The value put, or the value a get returned; `undefined` for an unanswered get. */
@@ -120,7 +120,7 @@ export interface Operation {
   /** How many times it was sent: 1 + redirects + fails. */
   readonly attempts: number;
   /** Who gave the final answer. */
-  readonly replica?: Address;
+  readonly replica?: CourseAddress;
 }
 
 /** A distribution of times in ms; every field is `undefined` when nothing was measured. */
@@ -135,7 +135,7 @@ export interface Latency {
 /** The run's counts. The first group has the original simulator's meanings; the second is ours. */
 export interface Statistics {
   /** Leaders in the order in which messages named them. */
-  readonly leaders: readonly Address[];
+  readonly leaders: readonly CourseAddress[];
   /** Replicas that ended although nobody ended them, or that never said hello. */
   readonly died: number;
   readonly killed: number;

@@ -1,10 +1,10 @@
 // The eight clients: whom they ask, how they retry, and what they make of the answers.
 import { Prng } from "../../../base/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
-import { type Address, type ClientAnswer, type ClientRequest, NO_LEADER } from "../../protocol.ts";
+import { type AnswerDatagram, type CourseAddress, NO_LEADER, type RequestDatagram } from "../../protocol.ts";
 import type { CourseConfig } from "../config/config.ts";
 import { randomMid, type ScheduledRequest } from "../config/schedule.ts";
-import type { Operation } from "../result/result.ts";
+import type { CourseOperation } from "../result/result.ts";
 import { Acknowledged } from "./acknowledged.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MessageNumbers } from "./network.ts";
@@ -28,7 +28,7 @@ export interface ClientParts<Packet> {
 /** A logical request, from its first sending to its final answer. */
 interface Request {
   readonly index: number;
-  readonly client: Address;
+  readonly client: CourseAddress;
   readonly type: "get" | "put";
   readonly key: string;
   /** The value to put, later the value that a get returned. */
@@ -38,7 +38,7 @@ interface Request {
   readonly random: Prng;
   attempts: number;
   completedAt: number | undefined;
-  answeredBy: Address | undefined;
+  answeredBy: CourseAddress | undefined;
 }
 
 /** One sending of a request; its MID is remembered to the end of the run, to judge late and second answers. */
@@ -52,12 +52,12 @@ interface Attempt {
 export class Clients<Packet> {
   readonly acknowledged: Acknowledged;
   /** The gets that did not return the last acknowledged put. */
-  readonly wrongGets: Pick<Operation, "key" | "client">[] = [];
+  readonly wrongGets: Pick<CourseOperation, "key" | "client">[] = [];
   readonly #parts: ClientParts<Packet>;
   readonly #requests: Request[] = [];
   readonly #attempts = new Map<string, Attempt>();
   /** Whom each client believes to be the leader. */
-  readonly #beliefs = new Map<Address, Address>();
+  readonly #beliefs = new Map<CourseAddress, CourseAddress>();
 
   constructor(parts: ClientParts<Packet>) {
     this.#parts = parts;
@@ -104,7 +104,7 @@ export class Clients<Packet> {
   }
 
   /** Takes an answer of the replica `from`. `bytes` is the datagram's size, for the trace. */
-  answer(from: Address, message: ClientAnswer, { now, bytes }: { now: number; bytes: number }): void {
+  answer(from: CourseAddress, message: AnswerDatagram, { now, bytes }: { now: number; bytes: number }): void {
     const attempt = this.#attempts.get(message.MID);
     this.#observeAnswer(from, message, { now, bytes });
     const fault = answerFault(message, attempt);
@@ -140,7 +140,7 @@ export class Clients<Packet> {
   }
 
   /** The history of all operations. */
-  operations(): Operation[] {
+  operations(): CourseOperation[] {
     return this.#requests.map((request) => ({
       client: request.client,
       type: request.type,
@@ -166,7 +166,7 @@ export class Clients<Packet> {
     const traceId = numbers.next();
     this.#attempts.set(MID, { request, sentAt: now, state: "waiting" });
     const envelope = { src: client, dst: to, leader };
-    const message: ClientRequest =
+    const message: RequestDatagram =
       type === "get"
         ? { ...envelope, type: "get", MID, key }
         : { ...envelope, type: "put", MID, key, value: request.value ?? "" };
@@ -178,14 +178,17 @@ export class Clients<Packet> {
   }
 
   /** Whom a client believes to be the leader. It forgets a dead one as soon as it wants to ask it. */
-  #livingLeader(client: Address): Address {
+  #livingLeader(client: CourseAddress): CourseAddress {
     const believed = this.#beliefs.get(client);
     if (believed !== undefined && this.#parts.fleet.isLiving(believed)) return believed;
     this.#beliefs.delete(client);
     return NO_LEADER;
   }
 
-  #complete(request: Request, { from, message, now }: { from: Address; message: ClientAnswer; now: number }): void {
+  #complete(
+    request: Request,
+    { from, message, now }: { from: CourseAddress; message: AnswerDatagram; now: number },
+  ): void {
     const { counts, observeMessage } = this.#parts;
     request.completedAt = now;
     request.answeredBy = from;
@@ -217,20 +220,20 @@ export class Clients<Packet> {
     return overlapping ? " (a put of this key overlapped the get or was never answered)" : "";
   }
 
-  #duplicate(from: Address, { request }: Attempt, now: number): void {
+  #duplicate(from: CourseAddress, { request }: Attempt, now: number): void {
     this.#parts.counts.duplicates++;
     const text = `sent a duplicate answer: ${request.answeredBy} had answered that ${request.type} of ${request.client} before`;
     this.#parts.verdicts.add({ severity: "warning", code: "duplicate-answer", replica: from, at: now, text });
   }
 
-  #incorrect(from: Address, text: string, now: number): void {
+  #incorrect(from: CourseAddress, text: string, now: number): void {
     const { counts, verdicts, observe } = this.#parts;
     counts.incorrect++;
     verdicts.add({ severity: "failure", code: "incorrect-answer", replica: from, at: now, text });
     observe?.({ type: "violation", at: now, rule: "correct answers", detail: text, replica: from });
   }
 
-  #observeAnswer(from: Address, message: ClientAnswer, { now, bytes }: { now: number; bytes: number }): void {
+  #observeAnswer(from: CourseAddress, message: AnswerDatagram, { now, bytes }: { now: number; bytes: number }): void {
     const { observeMessage, numbers } = this.#parts;
     const id = numbers.next();
     const { dst: to, type } = message;
@@ -240,7 +243,7 @@ export class Clients<Packet> {
 }
 
 /** What is wrong with an answer by itself, whatever value it carries; undefined: nothing. */
-function answerFault(message: ClientAnswer, attempt: Attempt | undefined): string | undefined {
+function answerFault(message: AnswerDatagram, attempt: Attempt | undefined): string | undefined {
   const { MID, type, dst } = message;
   if (attempt === undefined) return `answered MID "${MID}", which no client ever used`;
   const { request, state } = attempt;

@@ -1,8 +1,8 @@
 // The interface between the world and its host. The host runs the effects in order, on real processes or on replicas in memory.
-import type { Address, ClientRequest, ParsedDatagram } from "../../protocol.ts";
+import type { CourseAddress, ParsedDatagram, RequestDatagram } from "../../protocol.ts";
 
 /** A datagram as the host received it. */
-export interface Received<Packet> {
+export interface ReceivedDatagram<Packet> {
   readonly parsed: ParsedDatagram;
   /** What the host wants back in the effect that delivers the message. */
   readonly packet: Packet;
@@ -11,12 +11,12 @@ export interface Received<Packet> {
 }
 
 /** What a host drives: the world, and after it the probes. Times are in ms since the run began, and never go back. */
-export interface Machine<Packet> {
+export interface HostedMachine<Packet> {
   /** Takes a datagram of a replica. */
-  receive(from: Address, received: Received<Packet>): void;
-  receiveNotUtf8(from: Address, now: number): void;
+  receive(from: CourseAddress, received: ReceivedDatagram<Packet>): void;
+  receiveNotUtf8(from: CourseAddress, now: number): void;
   /** A replica's process ended. `how` says so in words: "exit status 1", "SIGSEGV", with its last words if there are any. */
-  exited(replica: Address, how: string, now: number): void;
+  exited(replica: CourseAddress, how: string, now: number): void;
   /** When `advance` is to be called next, at the latest. */
   nextDeadline(): number;
   /** Does everything that is due by `now`. */
@@ -25,8 +25,8 @@ export interface Machine<Packet> {
 
 /** `Packet` is whatever the host handed in with a replica's message; it goes out unchanged. */
 export type Effect<Packet> =
-  | { readonly type: "deliver"; readonly to: Address; readonly packet: Packet }
-  | { readonly type: "request"; readonly to: Address; readonly message: ClientRequest }
-  | { readonly type: "kill" | "pause" | "resume" | "restart"; readonly replica: Address }
+  | { readonly type: "deliver"; readonly to: CourseAddress; readonly packet: Packet }
+  | { readonly type: "request"; readonly to: CourseAddress; readonly message: RequestDatagram }
+  | { readonly type: "kill" | "pause" | "resume" | "restart"; readonly replica: CourseAddress }
   /** The machine has stopped. After the world the host runs the probes, if any; then it ends all replicas and asks for the result. */
   | { readonly type: "finish" };

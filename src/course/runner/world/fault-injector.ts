@@ -1,10 +1,10 @@
 // What becomes of the n-th message on a directed link: a function of seed, sender, receiver and n, whatever happens elsewhere.
 import { Prng } from "../../../base/index.ts";
-import type { Address } from "../../protocol.ts";
+import type { CourseAddress } from "../../protocol.ts";
 import type { LinkFaults } from "../config/config.ts";
 
 /** The fate of one message. */
-export interface Fate {
+export interface InjectedFaults {
   readonly lost: boolean;
   /** Delays in ms of the message and of its copies; one element unless it is duplicated. */
   readonly delaysMs: readonly number[];
@@ -13,7 +13,7 @@ export interface Fate {
 }
 
 /** Deals out the fates of all links of a run. */
-export class LinkFates {
+export class FaultInjector {
   readonly #seed: string;
   readonly #drops: number;
   readonly #faults: LinkFaults;
@@ -27,7 +27,7 @@ export class LinkFates {
   }
 
   /** The fate of the next message from `from` to `to`. */
-  next({ from, to }: { from: Address; to: Address }): Fate {
+  next({ from, to }: { from: CourseAddress; to: CourseAddress }): InjectedFaults {
     const name = `${from}/${to}`;
     let random = this.#links.get(name);
     if (random === undefined) {
@@ -38,7 +38,7 @@ export class LinkFates {
   }
 
   /** Always draws the same number of values, so that the n-th fate does not depend on the earlier ones. */
-  #draw(random: Prng): Fate {
+  #draw(random: Prng): InjectedFaults {
     const { delayMs, jitterMs, reorder, reorderMs, duplicate } = this.#faults;
     const lost = random.chance(this.#drops);
     const jitter = random.float() * jitterMs;

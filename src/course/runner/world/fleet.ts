@@ -1,6 +1,6 @@
 // The replicas as the world sees them: which run, which have said hello, which are paused; and what is held for a late hello.
 import type { DropReason } from "../../../lab/trace/index.ts";
-import { type Address, replicaIds } from "../../protocol.ts";
+import { type CourseAddress, replicaIds } from "../../protocol.ts";
 import type { Effect } from "./effects.ts";
 
 /** A replica's life: "starting" until its hello; "killed" by an event, "died" by itself. */
@@ -24,8 +24,8 @@ const HELD_MAX = 1000;
 
 /** Something on its way from a replica or client to the replica `to`. */
 export interface Sending {
-  readonly from: Address;
-  readonly to: Address;
+  readonly from: CourseAddress;
+  readonly to: CourseAddress;
   readonly now: number;
 }
 
@@ -34,8 +34,8 @@ export type EarlySendingRule = (sending: Sending) => "held" | "lost";
 
 /** All replicas of a run, and the effects of the world in order. */
 export class Fleet<Packet> {
-  readonly ids: readonly Address[];
-  readonly #replicas: ReadonlyMap<Address, Replica<Packet>>;
+  readonly ids: readonly CourseAddress[];
+  readonly #replicas: ReadonlyMap<CourseAddress, Replica<Packet>>;
   readonly #judgeEarly: EarlySendingRule;
   #effects: Effect<Packet>[] = [];
 
@@ -46,48 +46,48 @@ export class Fleet<Packet> {
   }
 
   /** Whether its process runs, as far as the world knows. False for ids that are no replica's. */
-  isRunning(id: Address): boolean {
+  isRunning(id: CourseAddress): boolean {
     const life = this.#replicas.get(id)?.life;
     return life === "starting" || life === "running";
   }
 
   /** Whether it runs and was not given up: clients ask only these, and events kill only these. */
-  isLiving(id: Address): boolean {
+  isLiving(id: CourseAddress): boolean {
     return this.isRunning(id) && this.#replicas.get(id)?.givenUp === false;
   }
 
-  isPaused(id: Address): boolean {
+  isPaused(id: CourseAddress): boolean {
     return this.#replicas.get(id)?.paused ?? false;
   }
 
-  wasEverReady(id: Address): boolean {
+  wasEverReady(id: CourseAddress): boolean {
     return this.#replicas.get(id)?.everReady ?? false;
   }
 
-  living(): Address[] {
+  living(): CourseAddress[] {
     return this.ids.filter((id) => this.isLiving(id));
   }
 
-  running(): Address[] {
+  running(): CourseAddress[] {
     return this.ids.filter((id) => this.isRunning(id));
   }
 
   /** Those that run and have said hello. */
-  listening(): Address[] {
+  listening(): CourseAddress[] {
     return this.ids.filter((id) => this.#replicas.get(id)?.life === "running");
   }
 
   /** Those that an event killed and that no event restarted. */
-  killed(): Address[] {
+  killed(): CourseAddress[] {
     return this.ids.filter((id) => this.#replicas.get(id)?.life === "killed");
   }
 
-  paused(): Address[] {
+  paused(): CourseAddress[] {
     return this.ids.filter((id) => this.isPaused(id));
   }
 
   /** It said hello: what waited for it goes out now. */
-  ready(id: Address): void {
+  ready(id: CourseAddress): void {
     const replica = this.#replicas.get(id);
     if (replica?.life !== "starting") return;
     replica.life = "running";
@@ -97,7 +97,7 @@ export class Fleet<Packet> {
   }
 
   /** Ends a life; `life` says how. */
-  end(id: Address, life: "killed" | "died"): void {
+  end(id: CourseAddress, life: "killed" | "died"): void {
     const replica = this.#replicas.get(id);
     if (replica === undefined) return;
     replica.life = life;
@@ -106,13 +106,13 @@ export class Fleet<Packet> {
   }
 
   /** Counts it among the dead although it goes on running. */
-  giveUp(id: Address): void {
+  giveUp(id: CourseAddress): void {
     const replica = this.#replicas.get(id);
     if (replica !== undefined) replica.givenUp = true;
   }
 
   /** Starts a killed replica again. */
-  restart(id: Address): void {
+  restart(id: CourseAddress): void {
     const replica = this.#replicas.get(id);
     if (replica?.life !== "killed") return;
     replica.life = "starting";
@@ -121,7 +121,7 @@ export class Fleet<Packet> {
   }
 
   /** Stops or continues a living replica without its noticing. */
-  setPaused(id: Address, paused: boolean): void {
+  setPaused(id: CourseAddress, paused: boolean): void {
     const replica = this.#replicas.get(id);
     if (replica === undefined || !this.isLiving(id) || replica.paused === paused) return;
     replica.paused = paused;

@@ -1,15 +1,15 @@
 // The network between replicas: partitions, one-way cuts, loss, delay, reordering, duplication. Clients are not on it.
 import type { DropReason, TraceEvent } from "../../../lab/trace/index.ts";
-import { type Address, BROADCAST, type PeerMessage } from "../../protocol.ts";
+import { BROADCAST, type CourseAddress, type PeerDatagram } from "../../protocol.ts";
 import type { CourseConfig } from "../config/config.ts";
+import { FaultInjector } from "./fault-injector.ts";
 import type { Fleet } from "./fleet.ts";
-import { LinkFates } from "./fault-injector.ts";
 import type { Counts } from "./statistics.ts";
 import { TimedQueue } from "./timed-queue.ts";
 
 /** A message of a replica with the host's own form of it. */
 export interface PeerPacket<Packet> {
-  readonly message: PeerMessage;
+  readonly message: PeerDatagram;
   readonly packet: Packet;
   readonly bytes: number;
 }
@@ -17,8 +17,8 @@ export interface PeerPacket<Packet> {
 /** One message to one receiver; `id` names it in the trace. */
 interface Transmission<Packet> {
   readonly id: number;
-  readonly from: Address;
-  readonly to: Address;
+  readonly from: CourseAddress;
+  readonly to: CourseAddress;
   readonly type: string;
   readonly packet: Packet;
 }
@@ -42,31 +42,31 @@ export interface NetworkParts<Packet> {
 }
 
 /** Carries messages between replicas, or loses them. */
-export class Network<Packet> {
+export class CourseNetwork<Packet> {
   readonly #parts: NetworkParts<Packet>;
-  readonly #fates: LinkFates;
-  readonly #underway = new TimedQueue<Transmission<Packet>>();
+  readonly #injector: FaultInjector;
+  readonly #inFlight = new TimedQueue<Transmission<Packet>>();
   /** When the last message that may not be overtaken is due, by link. */
   readonly #lastDue = new Map<string, number>();
   /** One side of the partition, the one that the simulator listens to; undefined: no partition. */
-  #majority: ReadonlySet<Address> | undefined;
+  #majority: ReadonlySet<CourseAddress> | undefined;
   /** Links cut in one direction, as "from/to". */
   readonly #cuts = new Set<string>();
 
   constructor(parts: NetworkParts<Packet>) {
     this.#parts = parts;
     const { seed, config } = parts;
-    this.#fates = new LinkFates({ seed, drops: config.drops, faults: config.faults });
+    this.#injector = new FaultInjector({ seed, drops: config.drops, faults: config.faults });
   }
 
   /** Splits the replicas: `majority` on one side, all others on the other. Replaces an earlier split. */
-  partition(majority: readonly Address[], now: number): void {
+  partition(majority: readonly CourseAddress[], now: number): void {
     this.#majority = new Set(majority);
     this.#observePartition(now);
   }
 
   /** Cuts links in one direction, beside those that are cut already. */
-  cut(links: readonly { readonly from: Address; readonly to: Address }[], now: number): void {
+  cut(links: readonly { readonly from: CourseAddress; readonly to: CourseAddress }[], now: number): void {
     for (const { from, to } of links) this.#cuts.add(`${from}/${to}`);
     this.#observePartition(now);
   }
@@ -79,12 +79,12 @@ export class Network<Packet> {
   }
 
   /** Whether the simulator learns about leaders from this replica: always, but for the minority of a partition. */
-  isHeard(id: Address): boolean {
+  isHeard(id: CourseAddress): boolean {
     return this.#majority === undefined || this.#majority.has(id);
   }
 
   /** Carries a message of the replica `from` to its receiver, or to all others. */
-  route(from: Address, packet: PeerPacket<Packet>, now: number): void {
+  route(from: CourseAddress, packet: PeerPacket<Packet>, now: number): void {
     const { dst } = packet.message;
     if (dst !== BROADCAST) return this.#send({ from, to: dst }, packet, now);
     for (const to of this.#parts.fleet.ids) {
@@ -94,17 +94,17 @@ export class Network<Packet> {
 
   /** When the next delayed message is due, or Infinity. */
   nextDeadline(): number {
-    return this.#underway.nextDue();
+    return this.#inFlight.nextDue();
   }
 
   /** Delivers what is due. */
   advance(now: number): void {
-    for (let due = this.#underway.takeDue(now); due !== undefined; due = this.#underway.takeDue(now)) {
+    for (let due = this.#inFlight.takeDue(now); due !== undefined; due = this.#inFlight.takeDue(now)) {
       this.#arrive(due.item, now);
     }
   }
 
-  #send({ from, to }: { from: Address; to: Address }, sent: PeerPacket<Packet>, now: number): void {
+  #send({ from, to }: { from: CourseAddress; to: CourseAddress }, sent: PeerPacket<Packet>, now: number): void {
     const { fleet, counts, numbers, observeMessage } = this.#parts;
     const { type } = sent.message;
     const transmission = { id: numbers.next(), from, to, type, packet: sent.packet };
@@ -120,14 +120,14 @@ export class Network<Packet> {
       body: sent.message,
     });
     // Every message uses up its link's fate, also a cut-off one: the n-th fate belongs to the n-th message.
-    const fate = this.#fates.next({ from, to });
+    const injected = this.#injector.next({ from, to });
     if (!fleet.isRunning(to)) return this.#drop(transmission, "dead", now);
     if (this.#isSeparated(from, to)) return this.#drop(transmission, "partition", now);
-    if (fate.lost) return this.#drop(transmission, "loss", now);
-    if (fate.mayBeOvertaken) counts.messagesReordered++;
-    if (fate.delaysMs.length > 1) counts.messagesDuplicated++;
-    for (const delay of fate.delaysMs)
-      this.#dispatch(transmission, { delay, mayBeOvertaken: fate.mayBeOvertaken }, now);
+    if (injected.lost) return this.#drop(transmission, "loss", now);
+    if (injected.mayBeOvertaken) counts.messagesReordered++;
+    if (injected.delaysMs.length > 1) counts.messagesDuplicated++;
+    for (const delay of injected.delaysMs)
+      this.#dispatch(transmission, { delay, mayBeOvertaken: injected.mayBeOvertaken }, now);
   }
 
   #dispatch(
@@ -140,7 +140,7 @@ export class Network<Packet> {
     const due = Math.max(now + delay, earliest);
     if (due <= now) return this.#arrive(transmission, now);
     if (!mayBeOvertaken) this.#lastDue.set(link, due);
-    this.#underway.add({ due, item: transmission });
+    this.#inFlight.add({ due, item: transmission });
   }
 
   #arrive(transmission: Transmission<Packet>, now: number): void {
@@ -161,7 +161,7 @@ export class Network<Packet> {
     observeMessage?.({ type: "drop", at: now, id, from, to, message: type, reason });
   }
 
-  #isSeparated(from: Address, to: Address): boolean {
+  #isSeparated(from: CourseAddress, to: CourseAddress): boolean {
     if (this.#cuts.has(`${from}/${to}`)) return true;
     return this.#majority !== undefined && this.#majority.has(from) !== this.#majority.has(to);
   }

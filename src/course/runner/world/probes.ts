@@ -5,16 +5,16 @@
 // They have no access to the run's counts, verdicts or history, so they cannot change its judgement.
 import { Prng } from "../../../base/index.ts";
 import type { ProbeEvent, TraceEvent } from "../../../lab/trace/index.ts";
-import { type Address, BROADCAST, type ClientAnswer, NO_LEADER } from "../../protocol.ts";
+import { type AnswerDatagram, BROADCAST, type CourseAddress, NO_LEADER } from "../../protocol.ts";
 import { randomMid } from "../config/schedule.ts";
-import type { Machine, Received } from "./effects.ts";
+import type { HostedMachine, ReceivedDatagram } from "./effects.ts";
 import type { Fleet } from "./fleet.ts";
 
 /** A key that a get returned wrongly. */
 export interface WrongKey {
   readonly key: string;
   /** The client that got the wrong value. */
-  readonly client: Address;
+  readonly client: CourseAddress;
   /** The value of the key's last acknowledged put. */
   readonly acknowledged: string | undefined;
 }
@@ -24,7 +24,7 @@ export interface ProbeParts<Packet> {
   readonly keys: readonly WrongKey[];
   readonly fleet: Fleet<Packet>;
   /** The leader at the end of the run, or NO_LEADER. */
-  readonly leader: Address;
+  readonly leader: CourseAddress;
   readonly seed: string;
   /** Probing stops after this many datagrams. */
   readonly datagramsMax: number;
@@ -47,17 +47,17 @@ interface Probe extends WrongKey {
   /** When its next get is sent. */
   due: number;
   /** The target of the last redirect. */
-  redirectedTo: Address | undefined;
+  redirectedTo: CourseAddress | undefined;
 }
 
 /** The probes of one run. They take the world's place at the host, and end with a `finish` effect of their own. */
-export class Probes<Packet> implements Machine<Packet> {
+export class Probes<Packet> implements HostedMachine<Packet> {
   readonly #parts: ProbeParts<Packet>;
   readonly #random: Prng;
   readonly #pending: Set<Probe>;
   readonly #byMid = new Map<string, Probe>();
   /** The leader that each replica named last. */
-  readonly #named: Map<Address, Address>;
+  readonly #named: Map<CourseAddress, CourseAddress>;
   readonly #endsAt: number;
   #datagrams = 0;
 
@@ -77,7 +77,7 @@ export class Probes<Packet> implements Machine<Packet> {
     this.#annotate(`the run is over; the network is healed to read ${wanted} again`, now);
   }
 
-  receive(from: Address, { parsed, packet, now }: Received<Packet>): void {
+  receive(from: CourseAddress, { parsed, packet, now }: ReceivedDatagram<Packet>): void {
     const { fleet, datagramsMax } = this.#parts;
     if (this.#pending.size === 0 || !fleet.isRunning(from)) return;
     if (++this.#datagrams > datagramsMax) return this.#giveUp(now);
@@ -93,7 +93,7 @@ export class Probes<Packet> implements Machine<Packet> {
 
   receiveNotUtf8(): void {}
 
-  exited(replica: Address, how: string, now: number): void {
+  exited(replica: CourseAddress, how: string, now: number): void {
     const { fleet } = this.#parts;
     if (this.#pending.size === 0 || !fleet.isRunning(replica)) return;
     fleet.end(replica, "died");
@@ -125,12 +125,13 @@ export class Probes<Packet> implements Machine<Packet> {
   }
 
   /** The replica that most replicas name as their leader; chance breaks a tie. */
-  #likeliestLeader(listening: readonly Address[]): Address | undefined {
-    const followers = (leader: Address): number => listening.filter((id) => this.#named.get(id) === leader).length;
+  #likeliestLeader(listening: readonly CourseAddress[]): CourseAddress | undefined {
+    const followers = (leader: CourseAddress): number =>
+      listening.filter((id) => this.#named.get(id) === leader).length;
     return this.#random.shuffle(listening).toSorted((one, other) => followers(other) - followers(one))[0];
   }
 
-  #answer(replica: Address, { type, MID, leader, value }: ClientAnswer, now: number): void {
+  #answer(replica: CourseAddress, { type, MID, leader, value }: AnswerDatagram, now: number): void {
     const probe = this.#byMid.get(MID);
     this.#byMid.delete(MID);
     if (probe === undefined || !this.#pending.has(probe)) return;

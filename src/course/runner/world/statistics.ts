@@ -1,13 +1,13 @@
 // The counts of a run while it goes on, and their summary in the end.
-import type { Address } from "../../protocol.ts";
+import type { CourseAddress } from "../../protocol.ts";
 import { summarizeLatencies } from "../result/latency.ts";
 import type { Statistics } from "../result/result.ts";
 
 /** Counters that the parts of the world raise; each has the meaning of its namesake in Statistics. */
 export class Counts {
-  readonly leaders: Address[] = [];
+  readonly leaders: CourseAddress[] = [];
   readonly messagesByType = new Map<string, number>();
-  readonly messagesBySender = new Map<Address, number>();
+  readonly messagesBySender = new Map<CourseAddress, number>();
   readonly hopLatenciesMs: number[] = [];
   readonly endToEndLatenciesMs: number[] = [];
   died = 0;
@@ -34,7 +34,7 @@ export class Counts {
   acknowledgedPuts = 0;
 
   /** Counts one message on its way to one receiver. */
-  countMessage({ from, type, bytes }: { from: Address; type: string; bytes: number }): void {
+  countMessage({ from, type, bytes }: { from: CourseAddress; type: string; bytes: number }): void {
     this.totalMessages++;
     this.bytesBetweenReplicas += bytes;
     this.messagesByType.set(type, (this.messagesByType.get(type) ?? 0) + 1);

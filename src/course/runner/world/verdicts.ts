@@ -1,19 +1,19 @@
 // Collects what is remarkable about replicas, each kind once per replica, with a count.
-import type { Address } from "../../protocol.ts";
-import type { Verdict, VerdictCode } from "../result/result.ts";
+import type { CourseAddress } from "../../protocol.ts";
+import type { RunVerdict, VerdictCode } from "../result/result.ts";
 
 /** A verdict that is about to be recorded. */
 export interface Remark {
   readonly severity: "failure" | "warning";
   readonly code: VerdictCode;
-  readonly replica?: Address;
+  readonly replica?: CourseAddress;
   readonly at: number;
   readonly text: string;
 }
 
 /** The verdicts of one run, in the order of their first times. */
 export class Verdicts {
-  readonly #byKind = new Map<string, Verdict>();
+  readonly #byKind = new Map<string, RunVerdict>();
 
   /** Records a remark; a further one of the same kind about the same replica only counts. Returns whether it is new. */
   add(remark: Remark): boolean {
@@ -24,7 +24,7 @@ export class Verdicts {
   }
 
   /** All verdicts so far. */
-  list(): Verdict[] {
+  list(): RunVerdict[] {
     return [...this.#byKind.values()];
   }
 }

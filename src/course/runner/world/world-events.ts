@@ -1,25 +1,25 @@
 // What the events of a config do to the world: kills, restarts, pauses, partitions.
 import { unreachable } from "../../../base/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
-import { type Address, NO_LEADER } from "../../protocol.ts";
+import { type CourseAddress, NO_LEADER } from "../../protocol.ts";
 import type { Side, Target } from "../config/config.ts";
 import type { ScheduledEvent } from "../config/schedule.ts";
 import type { Clients } from "./clients.ts";
 import type { Fleet } from "./fleet.ts";
-import type { Network } from "./network.ts";
+import type { CourseNetwork } from "./network.ts";
 import type { Counts } from "./statistics.ts";
 import type { Remark } from "./verdicts.ts";
 
 /** What events act on: the world, as far as they know it. */
 export interface Stage<Packet> {
   readonly fleet: Fleet<Packet>;
-  readonly network: Network<Packet>;
+  readonly network: CourseNetwork<Packet>;
   readonly clients: Clients<Packet>;
   readonly counts: Counts;
   readonly observe: ((event: TraceEvent) => void) | undefined;
   /** Whom the last heard message named as the leader. */
-  leader: Address;
-  kill(replica: Address, now: number): void;
+  leader: CourseAddress;
+  kill(replica: CourseAddress, now: number): void;
   remark(remark: Remark): void;
 }
 
@@ -55,7 +55,7 @@ export function applyEvent<Packet>(world: Stage<Packet>, { event, order }: Sched
 
 function killTarget<Packet>(
   world: Stage<Packet>,
-  { target, order, name }: { target: Target; order: readonly Address[]; name: string },
+  { target, order, name }: { target: Target; order: readonly CourseAddress[]; name: string },
   now: number,
 ): void {
   const victim = resolve(world, target, order);
@@ -69,7 +69,7 @@ function killTarget<Packet>(
   world.kill(victim, now);
 }
 
-function restart<Packet>(world: Stage<Packet>, replicas: readonly Address[], now: number): void {
+function restart<Packet>(world: Stage<Packet>, replicas: readonly CourseAddress[], now: number): void {
   for (const replica of replicas.filter((id) => world.fleet.killed().includes(id))) {
     world.counts.restarted++;
     world.fleet.restart(replica);
@@ -79,7 +79,7 @@ function restart<Packet>(world: Stage<Packet>, replicas: readonly Address[], now
 
 function setPaused<Packet>(
   world: Stage<Packet>,
-  replicas: readonly Address[],
+  replicas: readonly CourseAddress[],
   { paused, now }: { paused: boolean; now: number },
 ): void {
   for (const replica of replicas.filter((id) => world.fleet.isLiving(id) && world.fleet.isPaused(id) !== paused)) {
@@ -97,7 +97,7 @@ function forgetLeader<Packet>(world: Stage<Packet>): void {
 /** A bare majority, chosen by the seeded order; `keepLeader` puts the known leader into it. */
 function partition<Packet>(
   world: Stage<Packet>,
-  { order, keepLeader }: { order: readonly Address[]; keepLeader: boolean },
+  { order, keepLeader }: { order: readonly CourseAddress[]; keepLeader: boolean },
   now: number,
 ): void {
   const size = Math.floor(order.length / 2) + 1;
@@ -109,7 +109,7 @@ function partition<Packet>(
 
 function cut<Packet>(
   world: Stage<Packet>,
-  { from, to, order }: { from: Side; to: Side; order: readonly Address[] },
+  { from, to, order }: { from: Side; to: Side; order: readonly CourseAddress[] },
   now: number,
 ): void {
   const senders = members(world, from, order);
@@ -123,7 +123,11 @@ function cut<Packet>(
 }
 
 /** The replicas of one side; undefined stands for "others". */
-function members<Packet>(world: Stage<Packet>, side: Side, order: readonly Address[]): Address[] | undefined {
+function members<Packet>(
+  world: Stage<Packet>,
+  side: Side,
+  order: readonly CourseAddress[],
+): CourseAddress[] | undefined {
   if (side === "others") return undefined;
   return side.flatMap((target) => resolve(world, target, order) ?? []);
 }
@@ -131,15 +135,19 @@ function members<Packet>(world: Stage<Packet>, side: Side, order: readonly Addre
 function chosen<Packet>(
   world: Stage<Packet>,
   target: Target | undefined,
-  order: readonly Address[],
-): Address[] | undefined {
+  order: readonly CourseAddress[],
+): CourseAddress[] | undefined {
   if (target === undefined) return undefined;
   const replica = resolve(world, target, order);
   return replica === undefined ? [] : [replica];
 }
 
 /** Who a target is at this moment; undefined when there is nobody. */
-function resolve<Packet>(world: Stage<Packet>, target: Target, order: readonly Address[]): Address | undefined {
+function resolve<Packet>(
+  world: Stage<Packet>,
+  target: Target,
+  order: readonly CourseAddress[],
+): CourseAddress | undefined {
   switch (target) {
     case "leader":
       return order.includes(world.leader) ? world.leader : undefined;

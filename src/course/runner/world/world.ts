@@ -2,23 +2,23 @@
 // The host reads the clock and moves the bytes; whatever decides about a run is here and in the files beside it.
 import { unreachable } from "../../../base/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
-import { type Address, isClientId, NO_LEADER } from "../../protocol.ts";
+import { type CourseAddress, isClientId, NO_LEADER } from "../../protocol.ts";
 import type { CourseConfig } from "../config/config.ts";
 import { makeSchedule, type Schedule } from "../config/schedule.ts";
 import { countKeylessGets } from "../config/starved-gets.ts";
 import { nonLinearizableGets } from "../result/history.ts";
-import type { Operation, Statistics, Verdict } from "../result/result.ts";
+import type { CourseOperation, RunVerdict, Statistics } from "../result/result.ts";
 import { Clients } from "./clients.ts";
-import type { Effect, Machine, Received } from "./effects.ts";
+import type { Effect, HostedMachine, ReceivedDatagram } from "./effects.ts";
 import { Fleet, type Sending } from "./fleet.ts";
-import { Network } from "./network.ts";
+import { CourseNetwork } from "./network.ts";
 import { Probes } from "./probes.ts";
 import { Counts } from "./statistics.ts";
 import { type Remark, Verdicts } from "./verdicts.ts";
 import { applyEvent, type Stage } from "./world-events.ts";
 
 /** What makes a world. */
-export interface WorldOptions {
+export interface CourseWorldOptions {
   readonly config: CourseConfig;
   readonly seed: string;
   /** The original's rule, and the default: a replica that is sent something before its hello counts as died. Otherwise it gets it then. */
@@ -30,10 +30,10 @@ export interface WorldOptions {
 }
 
 /** How a run stands, for a display. */
-export interface Progress {
+export interface RunProgress {
   readonly answered: number;
   readonly messages: number;
-  readonly leader: Address;
+  readonly leader: CourseAddress;
   readonly living: number;
 }
 
@@ -46,8 +46,8 @@ export interface WorldOutcome {
   readonly keylessGets: number;
   /** Puts that were acknowledged. */
   readonly stored: number;
-  readonly operations: readonly Operation[];
-  readonly verdicts: readonly Verdict[];
+  readonly operations: readonly CourseOperation[];
+  readonly verdicts: readonly RunVerdict[];
 }
 
 /** More answers to clients than this many times max_packets end the run: somebody bounces requests around. */
@@ -60,16 +60,16 @@ const ANSWERS_PER_PACKET_MAX = 50;
 const QUIET_TURN_MS = 100;
 
 /** One run's world. All times are in ms since the run began; calls must not go back in time. */
-export class World<Packet> implements Stage<Packet>, Machine<Packet> {
+export class CourseWorld<Packet> implements Stage<Packet>, HostedMachine<Packet> {
   readonly config: CourseConfig;
   readonly fleet: Fleet<Packet>;
-  readonly network: Network<Packet>;
+  readonly network: CourseNetwork<Packet>;
   readonly clients: Clients<Packet>;
   readonly counts = new Counts();
   readonly verdicts = new Verdicts();
   readonly observe: ((event: TraceEvent) => void) | undefined;
   /** Whom the last heard message named as the leader. */
-  leader: Address = NO_LEADER;
+  leader: CourseAddress = NO_LEADER;
   readonly #seed: string;
   readonly #strict: boolean;
   readonly #schedule: Schedule;
@@ -80,7 +80,7 @@ export class World<Packet> implements Stage<Packet>, Machine<Packet> {
   #lastTurn = 0;
   #finished = false;
 
-  constructor({ config, seed, strict = true, observe, observeMessage }: WorldOptions) {
+  constructor({ config, seed, strict = true, observe, observeMessage }: CourseWorldOptions) {
     this.config = config;
     this.observe = observe;
     this.#seed = seed;
@@ -91,7 +91,7 @@ export class World<Packet> implements Stage<Packet>, Machine<Packet> {
     const numbers = { next: () => ++lastNumber };
     const { fleet, counts, verdicts } = this;
     const parts = { config, seed, fleet, counts, verdicts, numbers, observe, observeMessage };
-    this.network = new Network(parts);
+    this.network = new CourseNetwork(parts);
     this.clients = new Clients(parts);
   }
 
@@ -101,14 +101,14 @@ export class World<Packet> implements Stage<Packet>, Machine<Packet> {
     return startWaitMs + lifetimeMs + endWaitMs;
   }
 
-  receive(from: Address, received: Received<Packet>): void {
+  receive(from: CourseAddress, received: ReceivedDatagram<Packet>): void {
     if (this.#finished || !this.fleet.isRunning(from)) return;
     this.#handle(from, received);
     this.#takeTurn(received.now);
   }
 
   /** Takes a datagram that is not UTF-8: its replica is closed, as in the original. */
-  receiveNotUtf8(from: Address, now: number): void {
+  receiveNotUtf8(from: CourseAddress, now: number): void {
     if (this.#finished || !this.fleet.isRunning(from)) return;
     this.counts.incorrect++;
     this.#countDeath(from);
@@ -120,7 +120,7 @@ export class World<Packet> implements Stage<Packet>, Machine<Packet> {
     this.#finishWithoutReplicas(now);
   }
 
-  exited(replica: Address, how: string, now: number): void {
+  exited(replica: CourseAddress, how: string, now: number): void {
     if (this.#finished || !this.fleet.isRunning(replica)) return;
     this.#countDeath(replica);
     this.fleet.end(replica, "died");
@@ -160,13 +160,13 @@ export class World<Packet> implements Stage<Packet>, Machine<Packet> {
   }
 
   /** Kills a replica, as an event or for what it did. */
-  kill(replica: Address, now: number): void {
+  kill(replica: CourseAddress, now: number): void {
     this.fleet.end(replica, "killed");
     this.fleet.emit({ type: "kill", replica });
     this.observe?.({ type: "kill", at: now, replica });
   }
 
-  get progress(): Progress {
+  get progress(): RunProgress {
     const { answered } = this.clients;
     const living = this.fleet.living().length;
     return { answered, messages: this.counts.totalMessages, leader: this.leader, living };
@@ -202,7 +202,7 @@ export class World<Packet> implements Stage<Packet>, Machine<Packet> {
     return new Probes({ keys, fleet, leader, seed: this.#seed, datagramsMax: config.maxPackets, observe }, now);
   }
 
-  #handle(from: Address, { parsed, packet, bytes, now }: Received<Packet>): void {
+  #handle(from: CourseAddress, { parsed, packet, bytes, now }: ReceivedDatagram<Packet>): void {
     if ("warning" in parsed && parsed.warning !== undefined) {
       this.remark({ severity: "warning", code: "foreign-src", replica: from, at: now, text: parsed.warning });
     }
@@ -264,7 +264,7 @@ export class World<Packet> implements Stage<Packet>, Machine<Packet> {
     }
   }
 
-  #hello(from: Address, now: number): void {
+  #hello(from: CourseAddress, now: number): void {
     const isLate = now >= this.config.startWaitMs && !this.fleet.wasEverReady(from);
     this.fleet.ready(from);
     if (!isLate) return;
@@ -273,7 +273,7 @@ export class World<Packet> implements Stage<Packet>, Machine<Packet> {
   }
 
   /** Only replicas on the majority's side are heard, and hello says nothing about leaders. */
-  #learnLeader(from: Address, leader: Address, now: number): void {
+  #learnLeader(from: CourseAddress, leader: CourseAddress, now: number): void {
     if (leader === this.leader || !this.network.isHeard(from)) return;
     if (this.fleet.isLiving(this.leader)) {
       this.observe?.({ type: "state", at: now, replica: this.leader, role: "follower" });
@@ -306,11 +306,11 @@ export class World<Packet> implements Stage<Packet>, Machine<Packet> {
   }
 
   /** Each replica dies once, whatever else happens to one that was given up. */
-  #countDeath(id: Address): void {
+  #countDeath(id: CourseAddress): void {
     if (this.fleet.isLiving(id)) this.counts.died++;
   }
 
-  #incorrect(from: Address, reason: string, now: number): void {
+  #incorrect(from: CourseAddress, reason: string, now: number): void {
     this.counts.incorrect++;
     const text = `sent a message that breaks the protocol: ${reason}`;
     this.remark({ severity: "failure", code: "incorrect-message", replica: from, at: now, text });

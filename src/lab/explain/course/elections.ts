@@ -1,37 +1,44 @@
 // Broken rules of terms and elections (§5.1, §5.2, §5.4.1).
-import { isAppend, isVoteRequest, mayCarry, type PeerMessage } from "../recording/peer-messages.ts";
-import { majorityOf } from "../recording/reach.ts";
+import { isAppend, isVoteRequest, mayCarry, type RecordedPeerMessage } from "../recording/peer-messages.ts";
+import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
-import { list, seconds } from "../text/words.ts";
-import type { Finding } from "./finding.ts";
-import { campaignsOf, cutMoment, inTerm, possibleVoters, type Reign, reignMoment } from "./leadership.ts";
-import { type Answered, answered, isUnconfirmed, markOf, putMoment } from "./replication.ts";
+import { listText, seconds } from "../text/words.ts";
+import type { RuleFinding } from "./finding.ts";
+import {
+  campaignsOf,
+  inTerm,
+  type Leadership,
+  leadershipMoment,
+  partitionMoment,
+  possibleVoters,
+} from "./leadership.ts";
+import { type AnsweredOperation, answered, isUnconfirmed, markOf, putMoment } from "./replication.ts";
 
 /** The first of the reigns that no majority can have voted for. */
-export function minorityLeader(recording: Recording, reigns: readonly Reign[]): Finding | undefined {
+export function minorityLeader(recording: Recording, leaderships: readonly Leadership[]): RuleFinding | undefined {
   const { length } = recording.replicas;
   // Votes may look exactly like their requests.
   if (!recording.peers.some(({ kind, isAnswer }) => kind === "vote" && isAnswer)) return undefined;
-  for (const reign of reigns) {
-    const { leader, campaign, event, from } = reign;
+  for (const leadership of leaderships) {
+    const { leader, campaign, event, from } = leadership;
     if (campaign === undefined || campaign.event > event) continue;
     const voters = possibleVoters(recording, campaign, event);
-    if (voters.length >= majorityOf(length)) continue;
-    const text = `${leader} began to lead${inTerm(reign)} at ${seconds(from)}, when only ${list(voters)} can have voted for it.`;
+    if (voters.length >= majoritySize(length)) continue;
+    const text = `${leader} began to lead${inTerm(leadership)} at ${seconds(from)}, when only ${listText(voters)} can have voted for it.`;
     const last = { event, name: "No majority", text, isBroken: true };
     return {
       kind: "election-quorum",
       title: `${leader} led without the votes of a majority`,
-      proof: `${text} A leader needs ${majorityOf(length)} of ${length} votes.`,
-      steps: [cutMoment(recording, leader, from), askMoment(campaign), last],
+      proof: `${text} A leader needs ${majoritySize(length)} of ${length} votes.`,
+      steps: [partitionMoment(recording, leader, from), askMoment(campaign), last],
     };
   }
   return undefined;
 }
 
 /** A replica that granted its vote to two candidates in one term. */
-export function doubleVote(recording: Recording): Finding | undefined {
-  const firsts = new Map<string, PeerMessage>();
+export function doubleVote(recording: Recording): RuleFinding | undefined {
+  const firsts = new Map<string, RecordedPeerMessage>();
   const votes = recording.peers.filter(
     (one) => one.kind === "vote" && one.isYes && one.term === one.request?.term && one.fields.get("dst") === one.to,
   );
@@ -56,8 +63,8 @@ export function doubleVote(recording: Recording): Finding | undefined {
 }
 
 /** Two replicas that asked for votes in the same term, and both led it. */
-export function twoLeaders(reigns: readonly Reign[]): Finding | undefined {
-  const elected = reigns.filter(({ campaign }) => campaign !== undefined);
+export function twoLeaders(leaderships: readonly Leadership[]): RuleFinding | undefined {
+  const elected = leaderships.filter(({ campaign }) => campaign !== undefined);
   for (const [first, ...others] of Map.groupBy(elected, ({ term }) => term).values()) {
     const second = others.find(({ leader }) => leader !== first?.leader);
     if (first === undefined || second === undefined) continue;
@@ -65,7 +72,7 @@ export function twoLeaders(reigns: readonly Reign[]): Finding | undefined {
       kind: "double-vote",
       title: `Term ${first.term} had two leaders`,
       proof: `${first.leader} sent appends in it from ${seconds(first.from)} on, and ${second.leader} from ${seconds(second.from)} on.`,
-      steps: [reignMoment(first), { ...reignMoment(second), isBroken: true }],
+      steps: [leadershipMoment(first), { ...leadershipMoment(second), isBroken: true }],
       evidence: "Each needed a majority, and two majorities share a replica.",
       candidates: ["election-quorum"],
     };
@@ -74,8 +81,8 @@ export function twoLeaders(reigns: readonly Reign[]): Finding | undefined {
 }
 
 /** A replica that acted in a term, and later accepted a request of an older one, or was restarted into an older one. */
-export function olderTerm(recording: Recording): Finding | undefined {
-  const highest = new Map<string, PeerMessage>();
+export function olderTerm(recording: Recording): RuleFinding | undefined {
+  const highest = new Map<string, RecordedPeerMessage>();
   for (const message of recording.peers) {
     const { from, kind, isAnswer, isYes, term, at, event, type } = message;
     if (term === undefined || (kind !== "append" && kind !== "vote") || (isAnswer && isYes !== true)) continue;
@@ -107,20 +114,24 @@ export function olderTerm(recording: Recording): Finding | undefined {
 const BACKLOG_MS = 1000;
 
 /** A leader that kept sending appends after a higher term had reached it: in its old term, or in the new one without an election. */
-export function noStepDown(recording: Recording, reigns: readonly Reign[], suspects = reigns): Finding | undefined {
+export function noStepDown(
+  recording: Recording,
+  leaderships: readonly Leadership[],
+  suspects = leaderships,
+): RuleFinding | undefined {
   const campaigns = campaignsOf(recording);
-  for (const reign of suspects) {
-    const { leader, term, event, to: end } = reign;
+  for (const leadership of suspects) {
+    const { leader, term, event, to: end } = leadership;
     if (term === undefined) continue;
-    const before = reigns.findLast((each) => each.leader === leader && each.event < event);
+    const before = leaderships.findLast((each) => each.leader === leader && each.event < event);
     const lastCampaign = campaigns.findLast((each) => each.from === leader && each.event < event);
     if (before?.campaign !== undefined && before.campaign === lastCampaign && term > (before.term ?? term)) {
-      const text = `${leader} sent appends in term ${term} from ${seconds(reign.from)} on, without asking for votes in it.`;
+      const text = `${leader} sent appends in term ${term} from ${seconds(leadership.from)} on, without asking for votes in it.`;
       return {
         kind: "no-step-down",
         title: `${leader} led a term for which it was not elected`,
         proof: `${text} It had been the leader of term ${before.term}.`,
-        steps: [reignMoment(before), { event, name: "Still leading", text, isBroken: true }],
+        steps: [leadershipMoment(before), { event, name: "Still leading", text, isBroken: true }],
       };
     }
     const during = recording.peersBetween(event, recording.eventAt(end));
@@ -149,13 +160,13 @@ export function noStepDown(recording: Recording, reigns: readonly Reign[], suspe
 /** The first of the reigns whose leader lacked one of the puts, although a majority can have confirmed it in an earlier term. */
 export function outdatedLeader(
   recording: Recording,
-  reigns: readonly Reign[],
+  leaderships: readonly Leadership[],
   puts = answered(recording, "put"),
-): Finding | undefined {
-  for (const reign of reigns) {
-    const { leader, campaign, event } = reign;
+): RuleFinding | undefined {
+  for (const leadership of leaderships) {
+    const { leader, campaign, event } = leadership;
     if (campaign === undefined) continue;
-    const put = puts.findLast(({ ok }) => ok.event < campaign.event && termAt(recording, ok) < (reign.term ?? 0));
+    const put = puts.findLast(({ ok }) => ok.event < campaign.event && termAt(recording, ok) < (leadership.term ?? 0));
     if (put === undefined || !lacks(recording, put, campaign) || isUnconfirmed(recording, put, put.ok)) continue;
     const holders = recording
       .peersBetween(put.event, campaign.event)
@@ -165,14 +176,14 @@ export function outdatedLeader(
       .peersBetween(campaign.event, event)
       .filter(({ kind, isYes, to }) => kind === "vote" && isYes === true && to === leader);
     const vote = votes.find(({ from }) => holders.includes(from));
-    const text = `${leader} began to lead${inTerm(reign)} at ${seconds(reign.from)}. No append that it could accept had brought it that put.`;
+    const text = `${leader} began to lead${inTerm(leadership)} at ${seconds(leadership.from)}. No append that it could accept had brought it that put.`;
     const voted = vote && `${vote.from}, which had received the put, voted for ${leader}.`;
     return {
       kind: "vote-without-log-check",
       title: `${leader} was elected without an acknowledged put`,
       proof: `${put.ok.from} acknowledged the put ${markOf(put)} at ${seconds(put.ok.at)}. ${text}`,
       steps: [
-        cutMoment(recording, leader, put.ok.at),
+        partitionMoment(recording, leader, put.ok.at),
         putMoment(put),
         vote && { event: vote.event, name: "Vote", text: voted ?? "" },
         { event, name: "New leader", text, isBroken: true },
@@ -185,7 +196,11 @@ export function outdatedLeader(
 }
 
 /** Whether no message brought a put to a candidate, except appends that it had to reject for their older term. */
-export function lacks(recording: Recording, put: Answered, { from: candidate, event }: PeerMessage): boolean {
+export function lacks(
+  recording: Recording,
+  put: AnsweredOperation,
+  { from: candidate, event }: RecordedPeerMessage,
+): boolean {
   if (put.attempts.some(({ to, answers }) => to === candidate && answers[0]?.type !== "redirect")) return false;
   return !recording.peersBetween(put.event, event).some((message) => {
     const { to, arrived, arrivedAt, term = Infinity } = message;
@@ -198,11 +213,11 @@ function termAt(recording: Recording, { from, at }: { from: string; at: number }
   return recording.inferredLane(from).at(at)?.term ?? unknown;
 }
 
-function askMoment(campaign: PeerMessage) {
+function askMoment(campaign: RecordedPeerMessage) {
   return { event: campaign.event, name: "Election", text: `${campaign.from} asked for votes${inTerm(campaign)}.` };
 }
 
-function restartBetween({ lifeEvents }: Recording, first: PeerMessage, second: PeerMessage) {
+function restartBetween({ lifeEvents }: Recording, first: RecordedPeerMessage, second: RecordedPeerMessage) {
   const restart = lifeEvents.find(
     ({ type, replica, event }) =>
       type === "restart" && replica === first.from && event > first.event && event < second.event,

@@ -7,7 +7,7 @@ import type { Cause } from "./diagnosis.ts";
 import { type CauseKind, isMistake, MISTAKES, type MistakeKind } from "./mistakes.ts";
 
 /** `title`, `proof` and `steps` must hold for every replica that can have produced the trace. All else goes into `evidence`. */
-export interface Finding {
+export interface RuleFinding {
   readonly kind: CauseKind;
   readonly title: string;
   readonly proof: string;
@@ -32,7 +32,7 @@ const STEPS_MAX = 5;
 const STEP_MS = 15;
 const LOG_MS = 300;
 
-export function causeOf(recording: Recording, finding: Finding): Cause {
+export function causeOf(recording: Recording, finding: RuleFinding): Cause {
   const { kind, title, proof, evidence, replicas = [] } = finding;
   const steps = finding.steps
     .filter((moment) => moment !== undefined)

@@ -4,13 +4,13 @@ import type { Recording } from "../recording/recording.ts";
 import { count } from "../text/words.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 import { doubleVote, minorityLeader, noStepDown, olderTerm, outdatedLeader, twoLeaders } from "./elections.ts";
-import { causeOf, type Finding } from "./finding.ts";
-import { type Reign, reignsOf } from "./leadership.ts";
+import { causeOf, type RuleFinding } from "./finding.ts";
+import { type Leadership, leadershipsOf } from "./leadership.ts";
 import { isMistake } from "./mistakes.ts";
 import { crashes, messageCount, oversizedMessages, protocolViolations, silentReplica } from "./processes.ts";
 import { earlyAnswers, noReplication } from "./replication.ts";
 import { endlessRefusals, unrepairedGap, wrongRedirects } from "./stalls.ts";
-import { needlessElections, noLeader } from "./timers.ts";
+import { leaderlessPeriod, needlessElections } from "./timers.ts";
 import { unansweredRequests } from "./unanswered.ts";
 import { explainWrongGets } from "./wrong-gets.ts";
 
@@ -54,27 +54,27 @@ export function* diagnosing(recording: Recording): Steps<Diagnosis> {
 }
 
 /** Crashes and protocol violations, one explanation of the wrong or missing answers, and then only proven mistakes. */
-function* findingsOf(recording: Recording, verdict: Diagnosis["verdict"]): Steps<readonly Finding[]> {
-  const reigns = reignsOf(recording);
-  const election = minorityLeader(recording, reigns) ?? doubleVote(recording) ?? twoLeaders(reigns);
+function* findingsOf(recording: Recording, verdict: Diagnosis["verdict"]): Steps<readonly RuleFinding[]> {
+  const leaderships = leadershipsOf(recording);
+  const election = minorityLeader(recording, leaderships) ?? doubleVote(recording) ?? twoLeaders(leaderships);
   yield;
-  const unsafe = election ?? earlyAnswers(recording) ?? outdatedLeader(recording, reigns);
-  const latent = [unsafe, olderTerm(recording), noStepDown(recording, reigns)];
-  const churn = (min?: number) => needlessElections(recording, reigns, min);
+  const unsafe = election ?? earlyAnswers(recording) ?? outdatedLeader(recording, leaderships);
+  const latent = [unsafe, olderTerm(recording), noStepDown(recording, leaderships)];
+  const churn = (min?: number) => needlessElections(recording, leaderships, min);
   if (verdict === "passed")
     return distinct([churn(CONSTANT_ELECTIONS), ...latent, ...lostTiers(recording)]).map(withoutGuess);
   yield;
   const direct = [...crashes(recording), ...protocolViolations(recording)];
-  const read = explainWrongGets(recording, reigns);
+  const read = explainWrongGets(recording, leaderships);
   const wrong = unsafe?.kind === "commit-quorum" && LOSSES.includes(read?.kind ?? "") ? unsafe : read;
   yield;
   const isStalled = isStorm(recording) || lacksAnswers(recording);
-  const hasFaults = recording.cuts.all.length + recording.lifeEvents.length > 0;
+  const hasFaults = recording.partitions.all.length + recording.lifeEvents.length > 0;
   const lastResort = isStorm(recording) ? messageCount : unansweredRequests;
   const explanations = [
     wrong && wrong.kind !== "unknown" && !EXPOSED.includes(wrong.kind) ? wrong : undefined,
     wrong || isStalled ? churn(hasFaults ? CONSTANT_ELECTIONS : undefined) : undefined,
-    isStalled ? stallOf(recording, reigns) : undefined,
+    isStalled ? stallOf(recording, leaderships) : undefined,
     wrong?.kind === "unknown" ? (unsafe ?? olderTerm(recording) ?? wrong) : wrong,
     isStalled ? (churn() ?? election ?? lastResort(recording)) : undefined,
   ];
@@ -85,15 +85,15 @@ function* findingsOf(recording: Recording, verdict: Diagnosis["verdict"]): Steps
   return findings.length > 0 || verdict !== "failed" ? findings : [unsafe ?? unexplained(recording)];
 }
 
-function stallOf(recording: Recording, reigns: readonly Reign[]): Finding | undefined {
-  const lasting = reigns.filter(({ from, to }) => to - from > LASTING_MS);
+function stallOf(recording: Recording, leaderships: readonly Leadership[]): RuleFinding | undefined {
+  const lasting = leaderships.filter(({ from, to }) => to - from > LASTING_MS);
   return (
-    noStepDown(recording, reigns, lasting) ??
+    noStepDown(recording, leaderships, lasting) ??
     oversizedMessages(recording) ??
     noReplication(recording) ??
     wrongRedirects(recording) ??
-    noLeader(recording) ??
-    unrepairedGap(recording, reigns) ??
+    leaderlessPeriod(recording) ??
+    unrepairedGap(recording, leaderships) ??
     endlessRefusals(recording) ??
     silentReplica(recording)
   );
@@ -111,18 +111,18 @@ function lacksAnswers({ verdict, violations, operations: { all } }: Recording): 
 }
 
 /** The facts behind the metrics in which a passed run missed full credit. Second answers have a warning of the runner. */
-function lostTiers(recording: Recording): readonly (Finding | undefined)[] {
+function lostTiers(recording: Recording): readonly (RuleFinding | undefined)[] {
   const lost = recording.verdict?.scores?.filter(({ tier }) => tier === "partial" || tier === "none") ?? [];
   return lost.map(({ metric }) => TIER_RULES.get(metric)?.(recording));
 }
 
 /** A passed run gets the facts and the mistakes that would fit them, but no guess. */
-function withoutGuess({ evidence, kind, candidates = [], ...facts }: Finding): Finding {
+function withoutGuess({ evidence, kind, candidates = [], ...facts }: RuleFinding): RuleFinding {
   if (evidence === undefined || !isMistake(kind)) return { ...facts, kind, candidates };
   return { ...facts, kind: "unknown", candidates: candidates.length > 0 ? [kind, ...candidates] : [] };
 }
 
-function unexplained(recording: Recording): Finding {
+function unexplained(recording: Recording): RuleFinding {
   const { peers, operations } = recording;
   const proof = `It has ${count(operations.all.length, "request")} and ${count(peers.length, "message")} between replicas.`;
   const steps = [{ event: operations.all[0]?.event ?? 1, name: "Start", text: "The run's requests begin." }];
@@ -130,7 +130,7 @@ function unexplained(recording: Recording): Finding {
 }
 
 /** The first finding of each kind. */
-function distinct(findings: readonly (Finding | undefined)[]): readonly Finding[] {
+function distinct(findings: readonly (RuleFinding | undefined)[]): readonly RuleFinding[] {
   const found = findings.filter((finding) => finding !== undefined);
   return found.filter((finding) => finding === found.find(({ kind }) => kind === finding.kind));
 }

@@ -1,11 +1,11 @@
 // Campaigns and reigns, read from the messages of a recording.
-import { isAppend, isVoteRequest, type PeerMessage } from "../recording/peer-messages.ts";
-import { majorityOf, sideOf } from "../recording/reach.ts";
+import { isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/peer-messages.ts";
+import { majoritySize, sideOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { Moment } from "./finding.ts";
 
 /** A time in which a replica sent appends in one term, and nothing that shows another role. */
-export interface Reign {
+export interface Leadership {
   readonly leader: string;
   readonly term: number | undefined;
   /** Its first append. */
@@ -13,30 +13,30 @@ export interface Reign {
   readonly from: number;
   readonly to: number;
   /** Its first vote request in that term. */
-  readonly campaign: PeerMessage | undefined;
+  readonly campaign: RecordedPeerMessage | undefined;
 }
 
 /** In order of time. */
-export function reignsOf(recording: Recording): readonly Reign[] {
+export function leadershipsOf(recording: Recording): readonly Leadership[] {
   const campaigns = new Map(campaignsOf(recording).map((request) => [`${request.from}/${request.term}`, request]));
-  const reigns = recording.replicas.flatMap((leader) =>
+  const leaderships = recording.replicas.flatMap((leader) =>
     recording.inferredLane(leader).spans.flatMap(({ role, term, event, from, to }) => {
       const campaign = term === undefined ? undefined : campaigns.get(`${leader}/${term}`);
       const isNew = role === "leader" && recording.event(event).type === "send";
       return isNew ? [{ leader, term, event, from, to, campaign }] : [];
     }),
   );
-  return reigns.toSorted((one, other) => one.event - other.event);
+  return leaderships.toSorted((one, other) => one.event - other.event);
 }
 
 /** The first vote request of each candidate in each term. */
-export function campaignsOf({ peers }: Recording): readonly PeerMessage[] {
+export function campaignsOf({ peers }: Recording): readonly RecordedPeerMessage[] {
   const byCampaign = Map.groupBy(peers.filter(isVoteRequest), ({ from, term }) => `${from}/${term}`);
   return [...byCampaign.values()].flatMap((requests) => requests.slice(0, 1));
 }
 
 /** The replicas whose messages can have been votes for a candidate before an event, itself included. */
-export function possibleVoters(recording: Recording, campaign: PeerMessage, until: number): readonly string[] {
+export function possibleVoters(recording: Recording, campaign: RecordedPeerMessage, until: number): readonly string[] {
   // A vote that the candidate counted may have been sent for an earlier campaign, so all that arrived since this one count.
   const heard = recording.peers.filter(
     ({ to, arrived }) => to === campaign.from && arrived > campaign.event && arrived < until,
@@ -61,21 +61,27 @@ export function isRunning(recording: Recording, replica: string, at: number): bo
 
 /** Whether a replica runs, and is connected to enough running replicas to form a majority. */
 export function hasMajority(recording: Recording, replica: string, at: number): boolean {
-  const side = sideOf(recording.cuts.at(at), replica, recording.replicas).filter((id) => isRunning(recording, id, at));
-  return side.includes(replica) && side.length >= majorityOf(recording.replicas.length);
+  const side = sideOf(recording.partitions.at(at), replica, recording.replicas).filter((id) =>
+    isRunning(recording, id, at),
+  );
+  return side.includes(replica) && side.length >= majoritySize(recording.replicas.length);
 }
 
 export function inTerm({ term }: { readonly term: number | undefined }): string {
   return term === undefined ? "" : ` in term ${term}`;
 }
 
-export function reignMoment(reign: Reign): Moment {
-  return { event: reign.event, name: "New leader", text: `${reign.leader} began to lead${inTerm(reign)}.` };
+export function leadershipMoment(leadership: Leadership): Moment {
+  return {
+    event: leadership.event,
+    name: "New leader",
+    text: `${leadership.leader} began to lead${inTerm(leadership)}.`,
+  };
 }
 
 /** The partition that leaves a replica without a majority at a time. */
-export function cutMoment({ cuts }: Recording, replica: string, at: number): Moment | undefined {
-  const cut = cuts.at(at);
+export function partitionMoment({ partitions }: Recording, replica: string, at: number): Moment | undefined {
+  const cut = partitions.at(at);
   if (cut?.withoutMajority.has(replica) !== true) return undefined;
   return { event: cut.event, name: "Cut", text: `A partition cut ${replica} off from the majority.` };
 }

@@ -1,9 +1,9 @@
 // Replicas that crashed or hang, oversized messages, and broken rules of the course's protocol.
 import { ATTEMPTS_MAX } from "../recording/operations.ts";
 import type { Recording } from "../recording/recording.ts";
-import { list, seconds } from "../text/words.ts";
+import { listText, seconds } from "../text/words.ts";
 import { Exceptions, type PrintedException } from "./exceptions.ts";
-import { type Finding, mostCommon } from "./finding.ts";
+import { mostCommon, type RuleFinding } from "./finding.ts";
 import { isRunning } from "./leadership.ts";
 
 const TOO_LONG = /message too long|EMSGSIZE|message too large/i;
@@ -17,7 +17,7 @@ const IGNORED_MIN = 20;
 const SILENT_MS = 3000;
 
 /** One finding for each exception or way of exiting. */
-export function crashes(recording: Recording): readonly Finding[] {
+export function crashes(recording: Recording): readonly RuleFinding[] {
   const exceptions = exceptionsOf(recording);
   const all = recording.lifeEvents.flatMap((change) => {
     const crash = recording.event(change.event);
@@ -30,7 +30,7 @@ export function crashes(recording: Recording): readonly Finding[] {
     if (first === undefined) return [];
     const { replica, at, event, why } = first;
     const text = `${replica} exited at ${seconds(at)}: ${why}.`;
-    const also = others.length === 0 ? "" : ` So did ${list(others.map((one) => one.replica))}.`;
+    const also = others.length === 0 ? "" : ` So did ${listText(others.map((one) => one.replica))}.`;
     const received = recording.peers.filter(({ to, arrived }) => to === replica && arrived < event).slice(-IGNORED_MIN);
     const large = BAD_JSON.test(why) ? received.find(({ bytes }) => bytes > BUFFER_BYTES) : undefined;
     return {
@@ -45,7 +45,7 @@ export function crashes(recording: Recording): readonly Finding[] {
 }
 
 /** A replica printed that a message was too long. */
-export function oversizedMessages(recording: Recording): Finding | undefined {
+export function oversizedMessages(recording: Recording): RuleFinding | undefined {
   const place = recording.events.findIndex((each) => each.type === "replica-output" && TOO_LONG.test(each.text));
   const printed = recording.events[place];
   if (printed?.type !== "replica-output") return undefined;
@@ -59,7 +59,7 @@ export function oversizedMessages(recording: Recording): Finding | undefined {
 }
 
 /** The first replica that kept running, but sent nothing until the end. */
-export function silentReplica(recording: Recording): Finding | undefined {
+export function silentReplica(recording: Recording): RuleFinding | undefined {
   const { events, replicas, operations } = recording;
   const end = recording.verdict?.endedAt ?? recording.endMs;
   for (const replica of replicas.filter((id) => isRunning(recording, id, end))) {
@@ -85,7 +85,7 @@ export function silentReplica(recording: Recording): Finding | undefined {
 }
 
 /** The first offence against each rule that the runner or a replica reported. Wrong values and deaths have rules of their own. */
-export function protocolViolations(recording: Recording): readonly Finding[] {
+export function protocolViolations(recording: Recording): readonly RuleFinding[] {
   const violations = recording.violations.filter(
     ({ event, violation }) =>
       !["died", "no-replica-left", "redirect-storm"].includes(violation.rule) &&
@@ -101,7 +101,7 @@ export function protocolViolations(recording: Recording): readonly Finding[] {
 }
 
 /** The most frequent type of message between replicas. */
-export function messageCount({ peers }: Recording): Finding | undefined {
+export function messageCount({ peers }: Recording): RuleFinding | undefined {
   const most = mostCommon(peers, ({ type }) => type);
   const example = most[most.length >> 1];
   if (example === undefined) return undefined;

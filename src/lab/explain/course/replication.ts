@@ -4,23 +4,29 @@
 // counts if a chain of messages that can carry the put leads to it, and any chain leads from there to the replica that answers:
 //   client → 0000 → 0001 → 0000 → ok     0000 and 0001 can have confirmed the put; 0002 cannot.
 // The bound is never too low, so "fewer than a majority" is a proof.
-import { type Answer, ATTEMPTS_MAX, type Operation } from "../recording/operations.ts";
+import { ATTEMPTS_MAX, type RecordedAnswer, type RecordedOperation } from "../recording/operations.ts";
 import { mayCarry } from "../recording/peer-messages.ts";
-import { majorityOf } from "../recording/reach.ts";
+import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
-import { list, seconds } from "../text/words.ts";
-import type { Finding, Moment } from "./finding.ts";
-import { cutMoment } from "./leadership.ts";
+import { listText, seconds } from "../text/words.ts";
+import type { Moment, RuleFinding } from "./finding.ts";
+import { partitionMoment } from "./leadership.ts";
 
 /** An operation with its `ok`. */
-export type Answered = Operation & { readonly ok: Answer };
+export type AnsweredOperation = RecordedOperation & { readonly ok: RecordedAnswer };
 
-export function answered({ operations }: Recording, name: "get" | "put"): readonly Answered[] {
-  return operations.all.filter((each): each is Answered => each.invoked.name === name && each.ok !== undefined);
+export function answered({ operations }: Recording, name: "get" | "put"): readonly AnsweredOperation[] {
+  return operations.all.filter(
+    (each): each is AnsweredOperation => each.invoked.name === name && each.ok !== undefined,
+  );
 }
 
 /** The replicas of which the sender of `answer` can have known that they had the put, or had heard of the get. */
-function possibleConfirmers(recording: Recording, request: Operation, answer: Answer): readonly string[] {
+function possibleConfirmers(
+  recording: Recording,
+  request: RecordedOperation,
+  answer: RecordedAnswer,
+): readonly string[] {
   const messages = recording.peersBetween(request.event, answer.event);
   const receivers =
     request.attempts.length === ATTEMPTS_MAX ? recording.replicas : request.attempts.map(({ to }) => to);
@@ -37,27 +43,27 @@ function possibleConfirmers(recording: Recording, request: Operation, answer: An
   return recording.replicas.filter((id) => id === answer.from || (heard.get(id) ?? Infinity) < (told.get(id) ?? 0));
 }
 
-export function isUnconfirmed(recording: Recording, request: Operation, answer: Answer): boolean {
-  return possibleConfirmers(recording, request, answer).length < majorityOf(recording.replicas.length);
+export function isUnconfirmed(recording: Recording, request: RecordedOperation, answer: RecordedAnswer): boolean {
+  return possibleConfirmers(recording, request, answer).length < majoritySize(recording.replicas.length);
 }
 
 /** Puts that were acknowledged before a majority can have confirmed them. `example`: the one to show. */
-export function earlyAnswers(recording: Recording, example?: Answered): Finding | undefined {
+export function earlyAnswers(recording: Recording, example?: AnsweredOperation): RuleFinding | undefined {
   const puts = answered(recording, "put");
   const early = puts.filter((put) => isUnconfirmed(recording, put, put.ok));
   const put = example ?? early[0];
   if (put === undefined) return undefined;
   const { from, at, event } = put.ok;
   const others = possibleConfirmers(recording, put, put.ok).filter((id) => id !== from);
-  const who = others.length === 0 ? "no other replica" : `only ${list(others)}`;
+  const who = others.length === 0 ? "no other replica" : `only ${listText(others)}`;
   const text = `${from} acknowledged the put ${markOf(put)} at ${seconds(at)}, when ${who} can have confirmed it.`;
   const alone = early.filter((each) => possibleConfirmers(recording, each, each.ok).length === 1).length;
   const isUnasked = alone * 3 > puts.length;
   return {
     kind: isUnasked ? "answer-before-commit" : "commit-quorum",
     title: `${from} acknowledged a put before a majority had confirmed it`,
-    proof: `${text} ${early.length} of ${puts.length} acknowledged puts had fewer than ${majorityOf(recording.replicas.length)} confirmations, the leader's included.`,
-    steps: [cutMoment(recording, from, at), { event, name: "Too early", text, isBroken: true }],
+    proof: `${text} ${early.length} of ${puts.length} acknowledged puts had fewer than ${majoritySize(recording.replicas.length)} confirmations, the leader's included.`,
+    steps: [partitionMoment(recording, from, at), { event, name: "Too early", text, isBroken: true }],
     ...(!isUnasked && {
       evidence: "Another replica answered during most puts, so the leader seems to wait for some.",
       candidates: ["answer-before-commit"],
@@ -66,7 +72,7 @@ export function earlyAnswers(recording: Recording, example?: Answered): Finding 
 }
 
 /** A run that failed the message floor, in which no message shows a put. */
-export function noReplication(recording: Recording): Finding | undefined {
+export function noReplication(recording: Recording): RuleFinding | undefined {
   const { peers, verdict } = recording;
   const [put] = answered(recording, "put");
   if (!put || !verdict?.failed.some(({ name }) => name === "message floor")) return undefined;
@@ -76,15 +82,15 @@ export function noReplication(recording: Recording): Finding | undefined {
   return { kind: "no-replication", title, proof, steps: [putMoment(put)], evidence: "That is too few for all puts." };
 }
 
-export function putMoment(put: Answered): Moment {
+export function putMoment(put: AnsweredOperation): Moment {
   return { event: put.ok.event, name: "Written", text: `${put.ok.from} acknowledged the put ${markOf(put)}.` };
 }
 
-export function lastSent({ attempts, event }: Operation): number {
+export function lastSent({ attempts, event }: RecordedOperation): number {
   return attempts.at(-1)?.event ?? event;
 }
 
 /** A request as the run's log marks it: by the beginning of its last MID. */
-export function markOf({ attempts }: Operation): string {
+export function markOf({ attempts }: RecordedOperation): string {
   return `#${attempts.at(-1)?.mid.slice(0, 4) ?? ""}`;
 }

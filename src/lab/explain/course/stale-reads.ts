@@ -1,26 +1,26 @@
 // The reason why a get missed an acknowledged put. A missed put need not be lost: it may be in a log, and not in the store.
-import { isAppend, mayCarry, type PeerMessage } from "../recording/peer-messages.ts";
+import { isAppend, mayCarry, type RecordedPeerMessage } from "../recording/peer-messages.ts";
 import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
 import { doubleVote, minorityLeader, noStepDown, outdatedLeader, twoLeaders } from "./elections.ts";
-import type { Finding } from "./finding.ts";
-import { cutMoment, inTerm, type Reign, reignMoment } from "./leadership.ts";
-import { type Answered, answered, earlyAnswers, isUnconfirmed, lastSent } from "./replication.ts";
+import type { RuleFinding } from "./finding.ts";
+import { inTerm, type Leadership, leadershipMoment, partitionMoment } from "./leadership.ts";
+import { type AnsweredOperation, answered, earlyAnswers, isUnconfirmed, lastSent } from "./replication.ts";
 
 /** A finding that continues the description of the get. */
-export type Reason = Omit<Finding, "title"> & { readonly title?: string };
+export type Reason = Omit<RuleFinding, "title"> & { readonly title?: string };
 
 interface Miss {
-  readonly get: Answered;
-  readonly put: Answered;
+  readonly get: AnsweredOperation;
+  readonly put: AnsweredOperation;
 }
 
 const CANDIDATES = ["read-before-commit-in-term", "vote-without-log-check", "no-truncation"] as const;
 const UNKNOWN: Reason = { kind: "unknown", proof: "", steps: [], candidates: CANDIDATES };
 
-export function staleReason(recording: Recording, allReigns: readonly Reign[], { get, put }: Miss): Reason {
+export function staleReason(recording: Recording, allLeaderships: readonly Leadership[], { get, put }: Miss): Reason {
   const { from: replica, at, event: answer, leader: named } = get.ok;
-  if (allReigns.length > 0 && isFollowerRead(recording, get)) {
+  if (allLeaderships.length > 0 && isFollowerRead(recording, get)) {
     const proof = `${replica} was not acting as the leader, and asked no other replica during the get.`;
     return { kind: "read-at-follower", proof, steps: [] };
   }
@@ -33,19 +33,21 @@ export function staleReason(recording: Recording, allReigns: readonly Reign[], {
     return { kind: "state-lost-in-restart", proof, steps, evidence, candidates: ["entries-not-applied"] };
   }
   // A new leader may answer a get before it sends its first append.
-  const reigns = allReigns.filter((each) => ((each.leader === named && each.campaign) || each).event < answer);
-  const reader = reigns.findLast(({ leader }) => leader === replica);
-  const writer = reigns.findLast(({ leader, event }) => leader === put.ok.from && event < put.ok.event);
-  const since = reigns.filter((each) => each === writer || each === reader || each.event > put.event);
+  const leaderships = allLeaderships.filter(
+    (each) => ((each.leader === named && each.campaign) || each).event < answer,
+  );
+  const reader = leaderships.findLast(({ leader }) => leader === replica);
+  const writer = leaderships.findLast(({ leader, event }) => leader === put.ok.from && event < put.ok.event);
+  const since = leaderships.filter((each) => each === writer || each === reader || each.event > put.event);
   const newest = since.filter(({ term = 0 }) => term >= (reader?.term ?? 0));
   const broken =
     minorityLeader(recording, since) ??
     (twoLeaders(since) && (doubleVote(recording) ?? twoLeaders(since))) ??
-    (isUnconfirmed(recording, put, put.ok) ? earlyAnswers(recording, put) : noStepDown(recording, reigns, newest));
+    (isUnconfirmed(recording, put, put.ok) ? earlyAnswers(recording, put) : noStepDown(recording, leaderships, newest));
   if (broken !== undefined || reader === undefined || writer === undefined) return broken ?? UNKNOWN;
   if (writer.leader !== replica && (writer.term ?? writer.event) > (reader.term ?? reader.event)) {
     const proof = `${replica} had led${inTerm(reader)}, and ${writer.leader} had replaced it${inTerm(writer)}.`;
-    const steps = [cutMoment(recording, replica, at), reignMoment(writer)];
+    const steps = [partitionMoment(recording, replica, at), leadershipMoment(writer)];
     const kind = "read-at-deposed-leader";
     if (named === replica && isUnconfirmed(recording, get, get.ok)) {
       return { kind, proof: `${proof} No majority answered ${replica} during the get.`, steps };
@@ -59,20 +61,20 @@ export function staleReason(recording: Recording, allReigns: readonly Reign[], {
 }
 
 /** The put was acknowledged by an earlier leader, and can have reached the new one. */
-function newLeaderReason(recording: Recording, reign: Reign, { get, put }: Miss): Reason {
-  const { leader } = reign;
-  const before = recording.peersBetween(put.event, reign.event);
-  const received = before.filter((one) => one.to === leader && one.arrived < reign.event && isAppend(one));
+function newLeaderReason(recording: Recording, leadership: Leadership, { get, put }: Miss): Reason {
+  const { leader } = leadership;
+  const before = recording.peersBetween(put.event, leadership.event);
+  const received = before.filter((one) => one.to === leader && one.arrived < leadership.event && isAppend(one));
   if (!received.some((one) => mayCarry(one, put))) return UNKNOWN;
   const carrier = received.find(({ puts }) => puts.includes(put));
   const reached = carrier ? `The put had reached ${leader} at ${seconds(carrier.arrivedAt)}.` : "";
   const puts = answered(recording, "put");
   const firstCommit = Math.min(
-    ...puts.flatMap((each) => (each.ok.from === leader && lastSent(each) > reign.event ? each.ok.event : [])),
+    ...puts.flatMap((each) => (each.ok.from === leader && lastSent(each) > leadership.event ? each.ok.event : [])),
   );
   const hasCommitted = firstCommit < get.ok.event;
-  const state = `${leader} was the new leader${inTerm(reign)}${hasCommitted ? "" : ", and had acknowledged no new put yet"}.`;
-  const steps = [carrier && { event: carrier.arrived, name: "Received", text: reached }, reignMoment(reign)];
+  const state = `${leader} was the new leader${inTerm(leadership)}${hasCommitted ? "" : ", and had acknowledged no new put yet"}.`;
+  const steps = [carrier && { event: carrier.arrived, name: "Received", text: reached }, leadershipMoment(leadership)];
   const facts = { proof: `${reached} ${state}`.trim(), steps };
 
   // Appends that follow the acknowledgement announce the commit. Some followers ignore it in heartbeats.
@@ -83,7 +85,7 @@ function newLeaderReason(recording: Recording, reign: Reign, { get, put }: Miss)
     const evidence = `A follower learns of a commit from later appends, and ${news}`;
     return { ...facts, kind: "read-before-commit-in-term", evidence, candidates: ["entries-not-applied"] };
   }
-  const refuses = ({ from, isYes, request }: PeerMessage): boolean | undefined =>
+  const refuses = ({ from, isYes, request }: RecordedPeerMessage): boolean | undefined =>
     from === leader && request !== undefined && isAppend(request) && mayCarry(request, put)
       ? isYes === false
       : undefined;
@@ -92,11 +94,14 @@ function newLeaderReason(recording: Recording, reign: Reign, { get, put }: Miss)
     return { ...facts, kind: "vote-without-log-check", evidence, candidates: ["commit-quorum", "entries-not-applied"] };
   }
   // A store that serves most inherited values has applied them.
-  const inherited = new Set(puts.filter(({ ok }) => ok.event < reign.event).map(({ invoked }) => invoked.value));
+  const inherited = new Set(puts.filter(({ ok }) => ok.event < leadership.event).map(({ invoked }) => invoked.value));
   const right = answered(recording, "get").filter(({ ok, returned, returnedEvent = 0 }) => {
     const isRejected = recording.violations.some(({ event }) => event === returnedEvent + 1);
     const isAlike =
-      ok.from === leader && ok.at >= reign.from && ok.at < reign.to && ok.event > firstCommit === hasCommitted;
+      ok.from === leader &&
+      ok.at >= leadership.from &&
+      ok.at < leadership.to &&
+      ok.event > firstCommit === hasCommitted;
     return isAlike && !isRejected && inherited.has(returned?.value);
   });
   if (right.length <= 2 * recording.violations.length) {
@@ -125,7 +130,7 @@ export function laterRead(recording: Recording, { get, put }: Miss): { text: str
 }
 
 /** Whether a replica that neither led nor was about to answered a get without sending anything to another. */
-function isFollowerRead(recording: Recording, get: Answered): boolean {
+function isFollowerRead(recording: Recording, get: AnsweredOperation): boolean {
   const { from, at, event, leader } = get.ok;
   const lane = recording.inferredLane(from);
   const [role, next] = lane.spans.slice(lane.placeAt(at)).map((span) => span.role);

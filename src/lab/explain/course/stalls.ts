@@ -1,11 +1,11 @@
 // Replication that makes no progress, and redirects that lead nowhere.
 import { numberIn } from "../recording/message-meaning.ts";
 import { ATTEMPTS_MAX } from "../recording/operations.ts";
-import { isAppend, type PeerMessage } from "../recording/peer-messages.ts";
+import { isAppend, type RecordedPeerMessage } from "../recording/peer-messages.ts";
 import type { Recording } from "../recording/recording.ts";
 import { count, seconds } from "../text/words.ts";
-import { type Finding, mostCommon } from "./finding.ts";
-import { leaderAt, type Reign } from "./leadership.ts";
+import { mostCommon, type RuleFinding } from "./finding.ts";
+import { type Leadership, leaderAt } from "./leadership.ts";
 import { markOf } from "./replication.ts";
 
 /** A repair takes less time and fewer appends. */
@@ -14,9 +14,9 @@ const STUCK_APPENDS = 10;
 const FLOOD_APPENDS = 300;
 
 /** A put that never reached a follower, although a leader kept sending it appends. */
-export function unrepairedGap(recording: Recording, reigns: readonly Reign[]): Finding | undefined {
+export function unrepairedGap(recording: Recording, leaderships: readonly Leadership[]): RuleFinding | undefined {
   const puts = recording.operations.all.filter(({ invoked }) => invoked.name === "put");
-  for (const { leader, event, to: end } of reigns) {
+  for (const { leader, event, to: end } of leaderships) {
     const until = recording.eventAt(end);
     const appends = recording.peersBetween(event - 1, until).filter((one) => one.from === leader && isAppend(one));
     for (const [follower, sent] of Map.groupBy(appends, ({ to }) => to)) {
@@ -58,9 +58,9 @@ export function unrepairedGap(recording: Recording, reigns: readonly Reign[]): F
 }
 
 /** The longest series of refusals of one follower to one leader. */
-export function endlessRefusals({ peers }: Recording): Finding | undefined {
-  const series: PeerMessage[][] = [];
-  const open = new Map<string, PeerMessage[]>();
+export function endlessRefusals({ peers }: Recording): RuleFinding | undefined {
+  const series: RecordedPeerMessage[][] = [];
+  const open = new Map<string, RecordedPeerMessage[]>();
   for (const answer of peers) {
     const { kind, isYes, from, to, request, term } = answer;
     if (kind !== "append" || request === undefined || (term ?? 0) > (request.term ?? Infinity)) continue;
@@ -103,7 +103,7 @@ export function endlessRefusals({ peers }: Recording): Finding | undefined {
   };
 }
 
-function previousIndexOf(answer: PeerMessage | undefined): number | undefined {
+function previousIndexOf(answer: RecordedPeerMessage | undefined): number | undefined {
   return answer?.request && numberIn(answer.request.fields, /prev.*(?:index|idx)/i);
 }
 
@@ -112,7 +112,7 @@ const SETTLED_MS = 500;
 const REDIRECTS_MIN = 10;
 
 /** Followers that confirm their leader's appends and send clients elsewhere. */
-export function wrongRedirects(recording: Recording): Finding | undefined {
+export function wrongRedirects(recording: Recording): RuleFinding | undefined {
   const redirects = recording.operations.all
     .flatMap(({ attempts }) => attempts.flatMap(({ answers }) => answers))
     .flatMap((answer) => {

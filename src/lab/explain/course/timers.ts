@@ -1,11 +1,19 @@
 // Elections that come too often, or never produce a leader.
-import { isAppend, isVoteRequest, type PeerMessage } from "../recording/peer-messages.ts";
-import { majorityOf } from "../recording/reach.ts";
+import { isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/peer-messages.ts";
+import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
-import { count, duration, list, seconds } from "../text/words.ts";
+import { count, durationText, listText, seconds } from "../text/words.ts";
 import { lacks } from "./elections.ts";
-import type { Finding } from "./finding.ts";
-import { campaignsOf, hasMajority, inTerm, isRunning, leaderAt, possibleVoters, type Reign } from "./leadership.ts";
+import type { RuleFinding } from "./finding.ts";
+import {
+  campaignsOf,
+  hasMajority,
+  inTerm,
+  isRunning,
+  type Leadership,
+  leaderAt,
+  possibleVoters,
+} from "./leadership.ts";
 import { answered, markOf } from "./replication.ts";
 
 /** A slow machine costs a leader now and then; a mistake does so all the time. */
@@ -16,9 +24,9 @@ const SHORT_MS = 100;
 
 /** An election that a follower started while its leader ran and no message between them was lost. */
 interface Needless {
-  readonly campaign: PeerMessage;
+  readonly campaign: RecordedPeerMessage;
   /** The last append that it had received. */
-  readonly last: PeerMessage;
+  readonly last: RecordedPeerMessage;
   readonly silenceMs: number;
   /** The longest earlier silence of that leader, which started no election. */
   readonly toleratedMs: number;
@@ -26,20 +34,20 @@ interface Needless {
 
 export function needlessElections(
   recording: Recording,
-  reigns: readonly Reign[],
+  leaderships: readonly Leadership[],
   min = NEEDLESS_MIN,
-): Finding | undefined {
-  const seen = new Set<Reign>();
+): RuleFinding | undefined {
+  const seen = new Set<Leadership>();
   const needless = campaignsOf(recording).flatMap((campaign) => {
-    const reign = reigns.findLast(({ event }) => event < campaign.event);
-    const found = reign && !seen.has(reign) ? needlessOf(recording, reign, campaign) : undefined;
-    if (reign && found) seen.add(reign);
+    const leadership = leaderships.findLast(({ event }) => event < campaign.event);
+    const found = leadership && !seen.has(leadership) ? needlessOf(recording, leadership, campaign) : undefined;
+    if (leadership && found) seen.add(leadership);
     return found ?? [];
   });
   const typical = needless.toSorted((one, other) => one.silenceMs - other.silenceMs)[needless.length >> 1];
   if (typical === undefined || needless.length < min) return undefined;
   const { campaign, last, silenceMs } = typical;
-  const text = `${campaign.from} asked for votes at ${seconds(campaign.at)}, ${duration(silenceMs)} after an append of ${last.from} had reached it.`;
+  const text = `${campaign.from} asked for votes at ${seconds(campaign.at)}, ${durationText(silenceMs)} after an append of ${last.from} had reached it.`;
   const facts = {
     title: `Followers started ${needless.length} elections while their leader was running`,
     proof: `No lost append explains them. A typical case: ${text}`,
@@ -59,17 +67,21 @@ export function needlessElections(
     const evidence = "No leader sent an empty append after a pause.";
     return { ...facts, kind: "no-heartbeats", evidence, candidates: ["timeout-too-short"] };
   }
-  const evidence = `The leader had typically been silent for only ${duration(silenceMs)}.`;
+  const evidence = `The leader had typically been silent for only ${durationText(silenceMs)}.`;
   return { ...facts, kind: "timeout-too-short", evidence, candidates: ["no-heartbeats", "timer-not-reset"] };
 }
 
-function needlessOf(recording: Recording, { leader, event, term }: Reign, campaign: PeerMessage): Needless | undefined {
+function needlessOf(
+  recording: Recording,
+  { leader, event, term }: Leadership,
+  campaign: RecordedPeerMessage,
+): Needless | undefined {
   const { from: follower, at } = campaign;
   const since = recording.peersBetween(event - 1, campaign.event);
   const appends = since.filter((one) => one.from === leader && one.to === follower && isAppend(one));
   const last = appends.findLast(({ arrived }) => arrived < campaign.event);
   if (last === undefined || appends.some((one) => one.event > last.event && one.arrived === Infinity)) return undefined;
-  const involves = ({ from, to, arrived }: PeerMessage): boolean =>
+  const involves = ({ from, to, arrived }: RecordedPeerMessage): boolean =>
     [leader, follower].some((id) => from === id || (to === id && arrived < campaign.event));
   const isDisturbed =
     recording.lifeEvents.some((change) => change.event > last.event && change.event < campaign.event) ||
@@ -99,7 +111,7 @@ const LEADERLESS_MS = 3000;
 const SAMPLE_MS = 50;
 
 /** The longest time without a leader in which clients asked and a majority was connected. */
-export function noLeader(recording: Recording): Finding | undefined {
+export function leaderlessPeriod(recording: Recording): RuleFinding | undefined {
   let longest = { from: 0, to: 0 };
   let from = recording.operations.all[0]?.invoked.at ?? Infinity;
   for (let at = from; at < (recording.verdict?.endedAt ?? recording.endMs); at += SAMPLE_MS) {
@@ -130,10 +142,10 @@ export function noLeader(recording: Recording): Finding | undefined {
 
 function failedCampaigns(
   recording: Recording,
-  campaigns: readonly PeerMessage[],
-  facts: Pick<Finding, "title" | "proof">,
-): Finding {
-  const needed = majorityOf(recording.replicas.length);
+  campaigns: readonly RecordedPeerMessage[],
+  facts: Pick<RuleFinding, "title" | "proof">,
+): RuleFinding {
+  const needed = majoritySize(recording.replicas.length);
   const results = campaigns.map((campaign) => {
     const end = recording.inferredLane(campaign.from).at(campaign.at)?.to ?? Infinity;
     return { campaign, voters: possibleVoters(recording, campaign, recording.eventAt(end)) };
@@ -143,14 +155,14 @@ function failedCampaigns(
   const steps = (isWon ? won : results).slice(0, 3).map(({ campaign: { from, event, term }, voters }) => {
     const others = voters.filter((id) => id !== from);
     const answers =
-      others.length === 0 ? "No vote reached it" : `${list(others)} sent it an answer that shows no refusal`;
+      others.length === 0 ? "No vote reached it" : `${listText(others)} sent it an answer that shows no refusal`;
     return { event, name: "Election", text: `${from} asked for votes${inTerm({ term })}. ${answers}.` };
   });
   const found = { ...facts, proof: `${facts.proof} Candidates asked for votes ${campaigns.length} times.`, steps };
   const spanMs = (campaigns.at(-1)?.at ?? 0) - (campaigns[0]?.at ?? 0);
   const intervalMs = (spanMs * new Set(campaigns.map(({ from }) => from)).size) / campaigns.length;
   if (intervalMs < SHORT_MS / 2) {
-    const evidence = `Each candidate started a new election about every ${duration(intervalMs)}.`;
+    const evidence = `Each candidate started a new election about every ${durationText(intervalMs)}.`;
     return { ...found, kind: "timeout-too-short", evidence, candidates: ["votes-not-counted"] };
   }
   const crowds = [...Map.groupBy(campaigns, ({ term }) => term).values()].filter(
@@ -158,7 +170,7 @@ function failedCampaigns(
   );
   const isGranted = isWon && recording.peers.some(({ kind, isYes }) => kind === "vote" && isYes === true);
   if (crowds.flat().length > 0.7 * campaigns.length && !isGranted) {
-    const evidence = `In ${count(crowds.length, "term")}, most replicas asked within ${duration(SHORT_MS / 2)}.`;
+    const evidence = `In ${count(crowds.length, "term")}, most replicas asked within ${durationText(SHORT_MS / 2)}.`;
     return { ...found, kind: "fixed-timeout", evidence, candidates: ["votes-withheld", "votes-not-counted"] };
   }
   if (isWon) {

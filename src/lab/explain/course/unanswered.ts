@@ -1,28 +1,28 @@
 // Requests that were never answered, grouped by the state of the replica that got them.
-import { ATTEMPTS_MAX, type Attempt, type Operation } from "../recording/operations.ts";
+import { ATTEMPTS_MAX, type RecordedOperation, type RequestAttempt } from "../recording/operations.ts";
 import { mayCarry } from "../recording/peer-messages.ts";
-import { majorityOf } from "../recording/reach.ts";
+import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { count, seconds } from "../text/words.ts";
-import { type Finding, mostCommon } from "./finding.ts";
-import { cutMoment, hasMajority, isRunning, leaderAt } from "./leadership.ts";
+import { mostCommon, type RuleFinding } from "./finding.ts";
+import { hasMajority, isRunning, leaderAt, partitionMoment } from "./leadership.ts";
 import { markOf } from "./replication.ts";
 
 /** A replica that stays in one state for this long has had time to answer. */
 const ENOUGH_MS = 1000;
 
-type Fate = Pick<Finding, "kind" | "evidence" | "candidates"> & {
+type Circumstance = Pick<RuleFinding, "kind" | "evidence" | "candidates"> & {
   /** Follows "7 of 9 unanswered requests". */
   readonly words: string;
 };
 
 /** The most frequent fate. Gets may wait for stalled puts, so a fate that suggests a mistake goes first. */
-export function unansweredRequests(recording: Recording): Finding | undefined {
+export function unansweredRequests(recording: Recording): RuleFinding | undefined {
   const unanswered = recording.operations.all.flatMap((request) => {
     const last = request.returned === undefined ? request.attempts.at(-1) : undefined;
     return last === undefined || last.answers[0]?.type === "ok"
       ? []
-      : [{ request, last, fate: fateOf(recording, request, last) }];
+      : [{ request, last, fate: circumstanceOf(recording, request, last) }];
   });
   const telling = unanswered.filter(({ fate }) => fate.kind !== "unknown");
   const same = mostCommon(telling.length * 4 > unanswered.length ? telling : unanswered, ({ fate }) => fate.words);
@@ -30,15 +30,19 @@ export function unansweredRequests(recording: Recording): Finding | undefined {
   const { request, last, fate } = same[0];
   const text = `The ${request.invoked.name} ${markOf(request)} was last sent at ${seconds(last.at)}, to ${last.to}, and got no ok.`;
   const steps = [
-    cutMoment(recording, last.to, last.at),
+    partitionMoment(recording, last.to, last.at),
     { event: last.event, name: "No answer", text, isBroken: true },
   ];
   const title = `${same.length} of ${count(unanswered.length, "unanswered request")} ${fate.words}`;
   return { ...fate, title, proof: text, steps };
 }
 
-function fateOf(recording: Recording, request: Operation, { at, to: replica, event, answers }: Attempt): Fate {
-  const unknown = (words: string): Fate => ({ kind: "unknown", words });
+function circumstanceOf(
+  recording: Recording,
+  request: RecordedOperation,
+  { at, to: replica, event, answers }: RequestAttempt,
+): Circumstance {
+  const unknown = (words: string): Circumstance => ({ kind: "unknown", words });
   const later = at + ENOUGH_MS;
   if (request.attempts.length === ATTEMPTS_MAX) return unknown("were redirected or failed again and again");
   if (later > (recording.verdict?.endedAt ?? recording.endMs))
@@ -69,7 +73,7 @@ function fateOf(recording: Recording, request: Operation, { at, to: replica, eve
     return { kind: "no-replication", words, evidence, candidates: ["oversized-datagram", "no-backtracking"] };
   }
   const reached = new Set(carriers.filter(({ arrived }) => arrived < Infinity).map(({ to }) => to));
-  if (reached.size + 1 < majorityOf(recording.replicas.length)) {
+  if (reached.size + 1 < majoritySize(recording.replicas.length)) {
     const words = "were puts that did not reach a majority within a second";
     const evidence = "The leader stayed connected to a majority, so another append would have arrived.";
     return { kind: "no-retransmission", words, evidence, candidates: ["no-backtracking"] };

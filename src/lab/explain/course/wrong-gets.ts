@@ -1,18 +1,18 @@
 // Gets that returned a wrong value, and the reason for each.
-import type { Operation } from "../recording/operations.ts";
+import type { RecordedOperation } from "../recording/operations.ts";
 import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
-import { type Finding, mostCommon } from "./finding.ts";
-import type { Reign } from "./leadership.ts";
-import { type Answered, answered, isUnconfirmed, lastSent, markOf, putMoment } from "./replication.ts";
+import { mostCommon, type RuleFinding } from "./finding.ts";
+import type { Leadership } from "./leadership.ts";
+import { type AnsweredOperation, answered, isUnconfirmed, lastSent, markOf, putMoment } from "./replication.ts";
 import { laterRead, type Reason, staleReason } from "./stale-reads.ts";
 
 export interface WrongGet {
-  readonly get: Answered;
+  readonly get: AnsweredOperation;
   /** The put whose value was expected. */
-  readonly put: Answered | undefined;
+  readonly put: AnsweredOperation | undefined;
   /** The put whose value it returned. */
-  readonly source: Operation | undefined;
+  readonly source: RecordedOperation | undefined;
 }
 
 /** Each costs a pass over the messages, and this many show the pattern. */
@@ -31,7 +31,9 @@ export function wrongGetsOf(recording: Recording): readonly WrongGet[] {
     const ofKey = puts.get(get.invoked.key) ?? [];
     const isRejected = rejected.has(get.returnedEvent ?? 0);
     const put = ofKey
-      .filter((each): each is Answered => (each.ok?.event ?? Infinity) < (isRejected ? get.ok.event : get.event))
+      .filter(
+        (each): each is AnsweredOperation => (each.ok?.event ?? Infinity) < (isRejected ? get.ok.event : get.event),
+      )
       .toSorted((one, other) => one.ok.event - other.ok.event)
       .at(-1);
     const source = ofKey.find(({ invoked }) => invoked.value === get.returned?.value);
@@ -41,15 +43,19 @@ export function wrongGetsOf(recording: Recording): readonly WrongGet[] {
 }
 
 /** A wrong get with the most frequent reason. */
-export function explainWrongGets(recording: Recording, reigns: readonly Reign[]): Finding | undefined {
+export function explainWrongGets(recording: Recording, leaderships: readonly Leadership[]): RuleFinding | undefined {
   const wrong = wrongGetsOf(recording).slice(0, EXAMINED_MAX);
-  const findings = wrong.map((each) => findingOf(recording, reigns, each));
+  const findings = wrong.map((each) => findingOf(recording, leaderships, each));
   const explained = findings.filter(({ kind }) => kind !== "unknown");
   const same = mostCommon(explained.length > 0 ? explained : findings, ({ kind }) => kind);
   return same.find(({ evidence }) => evidence === undefined) ?? same[0];
 }
 
-function findingOf(recording: Recording, reigns: readonly Reign[], { get, put, source }: WrongGet): Finding {
+function findingOf(
+  recording: Recording,
+  leaderships: readonly Leadership[],
+  { get, put, source }: WrongGet,
+): RuleFinding {
   const { from, at, event } = get.ok;
   const isEmpty = get.returned?.value === "";
   const unwritten = isEmpty ? "an empty value" : "a value that no put of that key had";
@@ -62,7 +68,7 @@ function findingOf(recording: Recording, reigns: readonly Reign[], { get, put, s
     reason = newerReason(recording, get, source);
   } else if (put && (source || isEmpty)) {
     title = `${from} returned ${source ? "an old value" : "no value for a key that was written"}`;
-    reason = staleReason(recording, reigns, { get, put });
+    reason = staleReason(recording, leaderships, { get, put });
     later = laterRead(recording, { get, put })?.text;
   }
   const steps = [put && putMoment(put), ...reason.steps].filter((step) => step !== undefined && step.event < event);
@@ -74,7 +80,7 @@ function findingOf(recording: Recording, reigns: readonly Reign[], { get, put, s
 }
 
 /** The get returned the value of a put that was sent after the expected one, or not acknowledged yet. */
-function newerReason(recording: Recording, { ok: answer }: Answered, source: Operation): Reason {
+function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, source: RecordedOperation): Reason {
   const { ok, attempts } = source;
   const name = `The put ${markOf(source)}`;
   const steps = [{ event: lastSent(source), name: "Put", text: `${name} went to ${attempts.at(-1)?.to}.` }];

@@ -1,6 +1,6 @@
 // Who behaves like a leader, where no member tells its role: it sends entries and heartbeats, and the others don't.
 import type { TraceNodeId } from "../../trace/index.ts";
-import { heardAt } from "../why/election.ts";
+import { messageEndedBy } from "../why/election.ts";
 import type { Recording } from "./recording.ts";
 
 /** Heartbeats come several times in this time. */
@@ -34,7 +34,7 @@ export function lastVoteFor(recording: Recording, replica: TraceNodeId, event: n
   for (let number = event; number >= 1; number--) {
     const each = recording.event(number);
     if (each.type !== "deliver" || each.to !== replica) continue;
-    const sent = heardAt(recording, number)?.sent;
+    const sent = messageEndedBy(recording, number)?.sent;
     const meaning = sent && recording.meaningOf(sent);
     if (meaning?.kind === "vote" && meaning.isYes === true) return number;
   }

@@ -9,10 +9,10 @@
 //   a yes          is the answer after which a candidate leads, or a leader acknowledges a put
 // A shape that fits none of these keeps the meaning of its name.
 import type { Steps } from "../../../base/index.ts";
-import type { Operation } from "./operations.ts";
-import { isAppend, isVoteRequest, type PeerMessage } from "./peer-messages.ts";
+import type { RecordedOperation } from "./operations.ts";
+import { isAppend, isVoteRequest, type RecordedPeerMessage } from "./peer-messages.ts";
 
-type Shape = readonly PeerMessage[];
+type Shape = readonly RecordedPeerMessage[];
 
 /** A request is answered within this time, or not at all. */
 const ANSWER_MS = 2000;
@@ -21,10 +21,13 @@ const ANSWER_MS = 2000;
 const BROADCAST_MS = 20;
 
 /** Sets the meaning of each message. */
-export function* learnDialect(peers: readonly PeerMessage[], operations: readonly Operation[]): Steps<void> {
+export function* learnDialect(
+  peers: readonly RecordedPeerMessage[],
+  operations: readonly RecordedOperation[],
+): Steps<void> {
   const open = peers.filter(({ kind }) => kind === "vote" || kind === "append" || kind === "other");
   const shapes = new Set<Shape>(Map.groupBy(open, shapeOf).values());
-  const classify = (fits: (shape: Shape) => boolean, meaning: Pick<PeerMessage, "kind" | "isAnswer">): void => {
+  const classify = (fits: (shape: Shape) => boolean, meaning: Pick<RecordedPeerMessage, "kind" | "isAnswer">): void => {
     for (const shape of [...shapes].filter(fits)) {
       for (const message of shape) Object.assign(message, meaning, !meaning.isAnswer && { isYes: undefined });
       shapes.delete(shape);
@@ -80,16 +83,16 @@ export function* learnDialect(peers: readonly PeerMessage[], operations: readonl
 }
 
 /** Only a flag may tell a pre-vote from a vote request. */
-function shapeOf({ label, fields, isAnswer }: PeerMessage): string {
+function shapeOf({ label, fields, isAnswer }: RecordedPeerMessage): string {
   return [label, ...[...fields].map(([name, value]) => (value === true && !isAnswer ? `${name}!` : name))].join();
 }
 
-function share(shape: Shape, passes: (message: PeerMessage) => boolean): number {
+function share(shape: Shape, passes: (message: RecordedPeerMessage) => boolean): number {
   return shape.filter(passes).length / shape.length;
 }
 
 /** Without a field named like a term: the one small number that other types repeat, and that only the first type raises. */
-function learnTerms(peers: readonly PeerMessage[]): void {
+function learnTerms(peers: readonly RecordedPeerMessage[]): void {
   const [first] = peers;
   if (first === undefined || peers.some(({ term }) => term !== undefined)) return;
   const isMonologue = peers.every(({ label }) => label === first.label);
@@ -108,17 +111,17 @@ function learnTerms(peers: readonly PeerMessage[]): void {
 }
 
 /** The shape that introduces the most terms. */
-function openingShape(peers: readonly PeerMessage[]): string | undefined {
-  const openers: PeerMessage[] = [];
+function openingShape(peers: readonly RecordedPeerMessage[]): string | undefined {
+  const openers: RecordedPeerMessage[] = [];
   for (const message of peers) if ((message.term ?? -1) > (openers.at(-1)?.term ?? 0)) openers.push(message);
   const byShape = [...Map.groupBy(openers, shapeOf)].filter(([, [first]]) => first !== undefined && !isAppend(first));
   return byShape.toSorted(([, one], [, other]) => other.length - one.length)[0]?.[0];
 }
 
 /** The messages next to which their sender sent the same type to another replica. */
-function broadcastsIn(peers: readonly PeerMessage[]): ReadonlySet<PeerMessage> {
-  const found = new Set<PeerMessage>();
-  const latest = new Map<string, PeerMessage>();
+function broadcastsIn(peers: readonly RecordedPeerMessage[]): ReadonlySet<RecordedPeerMessage> {
+  const found = new Set<RecordedPeerMessage>();
+  const latest = new Map<string, RecordedPeerMessage>();
   for (const message of peers) {
     const last = latest.get(message.from);
     latest.set(message.from, message);
@@ -130,14 +133,14 @@ function broadcastsIn(peers: readonly PeerMessage[]): ReadonlySet<PeerMessage> {
 }
 
 /** `request` is undefined when several fit. `isLast`: no other message has arrived on that link since the request. */
-type Pairing = Readonly<{ request: PeerMessage | undefined; isLast: boolean }>;
+type Pairing = Readonly<{ request: RecordedPeerMessage | undefined; isLast: boolean }>;
 
 /** The messages that can answer a request, each with that request. `answersOnce`: a type answers a request at most once. */
 function* pair(
-  peers: readonly PeerMessage[],
-  { isRequest, answersOnce }: { isRequest: (message: PeerMessage) => boolean; answersOnce: boolean },
-): Steps<ReadonlyMap<PeerMessage, Pairing>> {
-  const pairs = new Map<PeerMessage, Pairing>();
+  peers: readonly RecordedPeerMessage[],
+  { isRequest, answersOnce }: { isRequest: (message: RecordedPeerMessage) => boolean; answersOnce: boolean },
+): Steps<ReadonlyMap<RecordedPeerMessage, Pairing>> {
+  const pairs = new Map<RecordedPeerMessage, Pairing>();
   for (const link of Map.groupBy(peers, ({ from, to }) => [from, to].sort().join()).values()) {
     const answered = new Set<string>();
     yield;
@@ -166,9 +169,9 @@ function* pair(
 const PAIRED_MAX = 16;
 
 /** Gives a verdict to the answers whose names have none. */
-function learnVerdicts(peers: readonly PeerMessage[], operations: readonly Operation[]): void {
+function learnVerdicts(peers: readonly RecordedPeerMessage[], operations: readonly RecordedOperation[]): void {
   const acknowledgements = operations.flatMap(({ invoked, ok }) => (invoked.name === "put" && ok ? [ok] : []));
-  const lastAsked = new Map<string, PeerMessage>();
+  const lastAsked = new Map<string, RecordedPeerMessage>();
   const victories = peers.filter((message) => {
     if (isVoteRequest(message)) lastAsked.set(message.from, message);
     return isAppend(message) && lastAsked.delete(message.from);
@@ -177,14 +180,15 @@ function learnVerdicts(peers: readonly PeerMessage[], operations: readonly Opera
     const answers = peers.filter((message) => message.kind === kind && message.isAnswer);
     if (answers.every(({ isYes }) => isYes !== undefined)) continue;
     const flags = flagsOf(answers);
-    const wordingOf = (answer: PeerMessage): string => [answer.label, ...(flags.get(answer) ?? [])].join();
+    const wordingOf = (answer: RecordedPeerMessage): string => [answer.label, ...(flags.get(answer) ?? [])].join();
     const decisive = outcomes
       .slice(0, OUTCOMES_MAX)
       .flatMap(({ from, event }) => answers.findLast(({ to, arrived }) => to === from && arrived < event) ?? []);
     const [yes] =
       [...Map.groupBy(decisive, wordingOf).values()].find((same) => same.length > decisive.length / 2) ?? [];
     if (yes === undefined || yes.isYes === false) continue;
-    const isAlike = (answer: PeerMessage): boolean => answer.label === yes.label && flags.get(answer)?.length === 1;
+    const isAlike = (answer: RecordedPeerMessage): boolean =>
+      answer.label === yes.label && flags.get(answer)?.length === 1;
     // Logs are empty at first, so the first append succeeds. If its answer differs, the flag means something else.
     const isVerdict = isAlike(yes) && (kind === "vote" || wordingOf(answers.find(isAlike) ?? yes) === wordingOf(yes));
     for (const answer of answers) {
@@ -198,13 +202,13 @@ function learnVerdicts(peers: readonly PeerMessage[], operations: readonly Opera
 const OUTCOMES_MAX = 200;
 
 /** The fields of each answer that can be its verdict: booleans, null, numbers that are only ever 0 or 1, and the receiver's id. */
-function flagsOf(answers: readonly PeerMessage[]): ReadonlyMap<PeerMessage, readonly string[]> {
+function flagsOf(answers: readonly RecordedPeerMessage[]): ReadonlyMap<RecordedPeerMessage, readonly string[]> {
   const counters = new Set(
     answers.flatMap(({ fields }) => [...fields.keys()].filter((name) => Math.abs(Number(fields.get(name))) > 1)),
   );
   const isTerm = (name: string): boolean => answers.every(({ fields, term }) => fields.get(name) === term);
   for (const name of answers[0]?.fields.keys() ?? []) if (isTerm(name)) counters.add(name);
-  const flagsIn = ({ fields, to }: PeerMessage): readonly string[] =>
+  const flagsIn = ({ fields, to }: RecordedPeerMessage): readonly string[] =>
     [...fields].flatMap(([name, value]) => {
       if (typeof value === "string")
         return value === to && name !== "dst" && name !== "leader" ? [`${name}=receiver`] : [];

@@ -20,7 +20,7 @@ export interface EntryCommit {
 }
 
 /** Index and term name an entry: Raft gives them to no other one. */
-export class Entries {
+export class EntryHistory {
   readonly #origins = new Map<string, EntryOrigin>();
   readonly #byOperation = new Map<number, EntryOrigin>();
   readonly #commits = new Map<number, EntryCommit>();
@@ -59,7 +59,7 @@ export class Entries {
   }
 
   /** Takes a state event that was applied to `state`. */
-  look(state: RunState, { event, number }: { readonly event: StateEvent; readonly number: number }): void {
+  observe(state: RunState, { event, number }: { readonly event: StateEvent; readonly number: number }): void {
     for (const change of event.log ?? []) {
       if (change.kind !== "append") continue;
       for (const entry of change.entries) {

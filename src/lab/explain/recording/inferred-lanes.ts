@@ -1,7 +1,7 @@
 // Roles and terms of replicas as their messages show them: appends come from a leader, vote requests from a candidate.
 import type { TraceRole } from "../../trace/index.ts";
 import { Lane } from "./lanes.ts";
-import { isAppend, isVoteRequest, type PeerMessage } from "./peer-messages.ts";
+import { isAppend, isVoteRequest, type RecordedPeerMessage } from "./peer-messages.ts";
 
 /** An event that shows something about a replica. */
 interface Sign {
@@ -19,7 +19,7 @@ export type LifeEvent = Pick<Sign, "event" | "at" | "replica"> & { readonly type
 /** A change shows with the replica's next message, so a span may begin later than the role did. */
 export function inferLanes(
   replicas: readonly string[],
-  peers: readonly PeerMessage[],
+  peers: readonly RecordedPeerMessage[],
   lifeEvents: readonly LifeEvent[],
 ): ReadonlyMap<string, Lane> {
   // In an unreadable dialect only the `leader` field is left. It is useless if the first candidate already names itself.
@@ -47,12 +47,12 @@ export function inferLanes(
   return lanes;
 }
 
-function signInEnvelope({ fields, from }: PeerMessage): Pick<Sign, "role"> {
+function signInEnvelope({ fields, from }: RecordedPeerMessage): Pick<Sign, "role"> {
   return { role: fields.get("leader") === from ? "leader" : "follower" };
 }
 
 /** A refusal may repeat the term of its request, and a pre-vote carries a term that no replica has entered. */
-function signInMeaning(message: PeerMessage): Pick<Sign, "role" | "term"> {
+function signInMeaning(message: RecordedPeerMessage): Pick<Sign, "role" | "term"> {
   const { kind, isYes, term, request, to, fields } = message;
   // A request that a follower forwards to its leader may be named like an append.
   if (isAppend(message)) return fields.get("leader") === to ? {} : { role: "leader", term };

@@ -32,7 +32,7 @@ export class Memberships {
   }
 
   /** Takes a state event that `state` has already applied. */
-  look(state: RunState, { at, replica, role, membership: changed }: StateEvent): void {
+  observe(state: RunState, { at, replica, role, membership: changed }: StateEvent): void {
     if (changed === undefined && role !== "leader") return;
     const membership = changed ?? this.#reported.get(replica);
     if (membership === undefined || membership.voters.length === 0) return;

@@ -13,7 +13,7 @@ export interface MessageMeaning {
 }
 
 /** The fields of a message that are not lists, by path: "term", "payload.term". */
-export type Fields = ReadonlyMap<string, JsonValue>;
+export type MessageFields = ReadonlyMap<string, JsonValue>;
 
 const KINDS: readonly (readonly [RegExp, MessageKind])[] = [
   [/pre[-_ ]?(?:vote|elect|candidate)/i, "pre-vote"],
@@ -34,8 +34,8 @@ const TERM =
 
 type Message = Pick<SendEvent, "message" | "summary" | "term"> & { readonly body?: JsonValue | undefined };
 
-export function meaningOf({ message, summary, body, term }: Message): MessageMeaning {
-  const fields = fieldsOf(body);
+export function classifyMessage({ message, summary, body, term }: Message): MessageMeaning {
+  const fields = messageFieldsOf(body);
   const isPreVote = [...fields].some(([name, value]) => value === true && PRE_VOTE.test(name));
   const kind = isPreVote ? "pre-vote" : (KINDS.find(([name]) => name.test(message))?.[1] ?? "other");
   const verdict = verdictIn(fields) ?? verdictOfWord(message);
@@ -44,17 +44,21 @@ export function meaningOf({ message, summary, body, term }: Message): MessageMea
   return { kind, isAnswer, isYes, term: term ?? numberIn(fields, TERM) };
 }
 
-export function fieldsOf(body: JsonValue | undefined, prefix = "", into = new Map<string, JsonValue>()): Fields {
+export function messageFieldsOf(
+  body: JsonValue | undefined,
+  prefix = "",
+  into = new Map<string, JsonValue>(),
+): MessageFields {
   if (typeof body !== "object" || body === null || Array.isArray(body)) return into;
   for (const [name, value] of Object.entries(body)) {
     if (typeof value !== "object" || value === null) into.set(prefix + name, value ?? null);
-    else if (prefix === "") fieldsOf(value, `${name}.`, into);
+    else if (prefix === "") messageFieldsOf(value, `${name}.`, into);
   }
   return into;
 }
 
 /** The first whole number among the fields with such a name; it may be written as a string. */
-export function numberIn(fields: Fields, name: RegExp): number | undefined {
+export function numberIn(fields: MessageFields, name: RegExp): number | undefined {
   for (const [path, value] of fields) if (name.test(path) && /^-?\d{1,15}$/.test(String(value))) return Number(value);
   return undefined;
 }
@@ -66,7 +70,7 @@ export function fieldOf(body: JsonValue | undefined, name: string): JsonValue | 
 }
 
 /** `voteGranted: true`, `rejected: false`, `status: "denied"`. Fields that disagree give none: one of them is unused. */
-function verdictIn(fields: Fields): boolean | undefined {
+function verdictIn(fields: MessageFields): boolean | undefined {
   const verdicts = [...fields].flatMap(([path, value]) => {
     const meansYes = verdictOfWord(path.slice(path.indexOf(".") + 1)) ?? (VERDICT.test(path) || undefined);
     const says = typeof value === "string" ? verdictOfWord(value) : value;

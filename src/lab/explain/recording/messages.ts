@@ -3,7 +3,7 @@ import { type DeliverEvent, type DropEvent, Heartbeats, type SendEvent } from ".
 import { Column } from "./column.ts";
 
 /** What became of a message. */
-export const FATE = { underway: 0, delivered: 1, lost: 2 } as const;
+export const OUTCOME = { inFlight: 0, delivered: 1, lost: 2 } as const;
 
 /**
  * A row per message, in the order of sending. Each further copy of a duplicated message gets a row of its own when its fate is known, so
@@ -20,7 +20,7 @@ export class Messages {
   readonly from = new Column(Uint16Array);
   readonly to = new Column(Uint16Array);
   /** One of FATE. */
-  readonly fate = new Column(Uint8Array);
+  readonly outcome = new Column(Uint8Array);
   /** 1: a heartbeat or the answer to one, which pages fold. */
   readonly isQuiet = new Column(Uint8Array);
   readonly #heartbeats = new Heartbeats();
@@ -53,7 +53,7 @@ export class Messages {
     const row = this.ended.values[first] === 0 ? first : this.#copyOf(first);
     this.ended.values[row] = number;
     this.endedAt.values[row] = event.at;
-    this.fate.values[row] = event.type === "deliver" ? FATE.delivered : FATE.lost;
+    this.outcome.values[row] = event.type === "deliver" ? OUTCOME.delivered : OUTCOME.lost;
   }
 
   #copyOf(row: number): number {
@@ -72,6 +72,6 @@ export class Messages {
     this.#quietCount += row.isQuiet;
     this.ended.push(0);
     this.endedAt.push(Number.POSITIVE_INFINITY);
-    this.fate.push(FATE.underway);
+    this.outcome.push(OUTCOME.inFlight);
   }
 }

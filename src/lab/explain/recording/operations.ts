@@ -6,7 +6,7 @@ import { fieldOf } from "./message-meaning.ts";
 export const ATTEMPTS_MAX = 20;
 
 /** A replica's answer to a client of the course. */
-export interface Answer {
+export interface RecordedAnswer {
   readonly event: number;
   readonly at: number;
   readonly from: string;
@@ -17,17 +17,17 @@ export interface Answer {
 }
 
 /** One sending of a request of the course. */
-export interface Attempt {
+export interface RequestAttempt {
   readonly event: number;
   readonly at: number;
   readonly to: string;
   readonly mid: string;
   /** The first is the one that counts. */
-  readonly answers: Answer[];
+  readonly answers: RecordedAnswer[];
 }
 
 /** One operation of a client. */
-export interface Operation {
+export interface RecordedOperation {
   /** The event that began it. */
   readonly event: number;
   readonly invoked: ClientInvokeEvent;
@@ -36,29 +36,29 @@ export interface Operation {
   /** The event that ended it. */
   returnedEvent?: number;
   /** Empty outside the course. */
-  readonly attempts: Attempt[];
+  readonly attempts: RequestAttempt[];
   /** The answer that ended it, in the course. */
-  ok?: Answer;
+  ok?: RecordedAnswer;
 }
 
 export class Operations {
-  readonly #all: Operation[] = [];
-  readonly #byNumber = new Map<number, Operation>();
-  readonly #byMid = new Map<string, { readonly operation: Operation; readonly attempt: Attempt }>();
+  readonly #all: RecordedOperation[] = [];
+  readonly #byNumber = new Map<number, RecordedOperation>();
+  readonly #byMid = new Map<string, { readonly operation: RecordedOperation; readonly attempt: RequestAttempt }>();
   /** By client: the operation that its next request belongs to. Clients retry immediately after a redirect or a fail. */
-  readonly #next = new Map<string, Operation>();
+  readonly #next = new Map<string, RecordedOperation>();
 
   /** In the order in which they began. */
-  get all(): readonly Operation[] {
+  get all(): readonly RecordedOperation[] {
     return this.#all;
   }
 
-  of(number: number): Operation | undefined {
+  of(number: number): RecordedOperation | undefined {
     return this.#byNumber.get(number);
   }
 
   begin(invoked: ClientInvokeEvent, event: number): void {
-    const operation: Operation = { event, invoked, attempts: [] };
+    const operation: RecordedOperation = { event, invoked, attempts: [] };
     this.#next.set(invoked.client, operation);
     this.#all.push(operation);
     this.#byNumber.set(invoked.operation, operation);

@@ -2,7 +2,7 @@
 import type { CutLink, PartitionEvent, TraceMembership, TraceNodeId } from "../../trace/index.ts";
 
 /** A time in which the network was cut in one way. */
-export interface Cut {
+export interface PartitionSpan {
   /** The event that cut it. */
   readonly event: number;
   /** In ms; Infinity: it was never healed. */
@@ -14,16 +14,16 @@ export interface Cut {
   readonly withoutMajority: ReadonlySet<TraceNodeId>;
 }
 
-export class Cuts {
-  readonly #cuts: Cut[] = [];
+export class PartitionSpans {
+  readonly #spans: PartitionSpan[] = [];
 
   /** In order of time; they don't overlap. */
-  get all(): readonly Cut[] {
-    return this.#cuts;
+  get all(): readonly PartitionSpan[] {
+    return this.#spans;
   }
 
-  at(ms: number): Cut | undefined {
-    return this.#cuts.findLast(({ from, to }) => from <= ms && ms < to);
+  at(ms: number): PartitionSpan | undefined {
+    return this.#spans.findLast(({ from, to }) => from <= ms && ms < to);
   }
 
   cut({ at, groups, oneWay = [] }: PartitionEvent, event: number, membership?: TraceMembership): void {
@@ -35,11 +35,11 @@ export class Cuts {
     );
     if (groups.length < 2 && oneWay.length === 0) return;
     const withoutMajority = new Set(minorities.flat());
-    this.#cuts.push({ event, from: at, to: Number.POSITIVE_INFINITY, groups, oneWay, withoutMajority });
+    this.#spans.push({ event, from: at, to: Number.POSITIVE_INFINITY, groups, oneWay, withoutMajority });
   }
 
   heal(at: number): void {
-    const last = this.#cuts.at(-1);
-    if (last?.to === Number.POSITIVE_INFINITY) this.#cuts[this.#cuts.length - 1] = { ...last, to: at };
+    const last = this.#spans.at(-1);
+    if (last?.to === Number.POSITIVE_INFINITY) this.#spans[this.#spans.length - 1] = { ...last, to: at };
   }
 }

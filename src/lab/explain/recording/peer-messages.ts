@@ -1,11 +1,11 @@
 // The messages between the replicas of a course run, with their fates and the puts that they carry.
 import type { Steps } from "../../../base/index.ts";
 import type { JsonValue, SendEvent, TraceEvent } from "../../trace/index.ts";
-import { type Fields, fieldsOf, type MessageMeaning, meaningOf } from "./message-meaning.ts";
-import { FATE, type Messages } from "./messages.ts";
-import type { Operation, Operations } from "./operations.ts";
+import { classifyMessage, type MessageFields, type MessageMeaning, messageFieldsOf } from "./message-meaning.ts";
+import { type Messages, OUTCOME } from "./messages.ts";
+import type { Operations, RecordedOperation } from "./operations.ts";
 
-export interface PeerMessage extends Mutable<MessageMeaning> {
+export interface RecordedPeerMessage extends Mutable<MessageMeaning> {
   /** The event that sent it. */
   readonly event: number;
   readonly at: number;
@@ -15,16 +15,16 @@ export interface PeerMessage extends Mutable<MessageMeaning> {
   /** Its type and the words in its fields, since some replicas name the method in a field. */
   readonly label: string;
   readonly bytes: number;
-  readonly fields: Fields;
+  readonly fields: MessageFields;
   /** The event that delivered it, and its time; both are Infinity if none did. */
   readonly arrived: number;
   readonly arrivedAt: number;
   /** The puts whose values appear in it. */
-  readonly puts: readonly Operation[];
+  readonly puts: readonly RecordedOperation[];
   /** It may carry other puts, too: the trace has only a part of it, or it is encoded. */
   isOpaque: boolean;
   /** Of an answer: its request, if only one fits. */
-  request?: PeerMessage;
+  request?: RecordedPeerMessage;
 }
 
 interface Source {
@@ -46,12 +46,12 @@ const ENCODED_LENGTH = 44;
 const COMPLETE_BYTES = 2000;
 
 /** In the order of sending, with the meanings that their names suggest. A replica's messages to itself are left out. */
-export function* peerMessagesOf(recording: Source): Steps<readonly PeerMessage[]> {
+export function* peerMessagesOf(recording: Source): Steps<readonly RecordedPeerMessage[]> {
   const { messages, operations, replicas } = recording;
   const written = operations.all.filter(({ invoked }) => invoked.name === "put");
   const byValue = new Map(written.map((put) => [put.invoked.value, put]));
   // By the event that sent it. A duplicated message has a row for each copy, and the first that arrived counts.
-  const found = new Map<number, PeerMessage>();
+  const found = new Map<number, RecordedPeerMessage>();
   for (let row = 0; row < messages.count; row++) {
     if (row % 256 === 0) yield;
     const event = messages.sent.values[row] ?? 0;
@@ -60,15 +60,15 @@ export function* peerMessagesOf(recording: Source): Steps<readonly PeerMessage[]
     const { at, from, to, message: type, body, bytes = 0 } = send;
     if (from === to || !replicas.includes(from) || !replicas.includes(to)) continue;
     const ended = (column: ArrayLike<number>): number =>
-      (messages.fate.values[row] === FATE.delivered ? column[row] : undefined) ?? Number.POSITIVE_INFINITY;
-    const fate = { arrived: ended(messages.ended.values), arrivedAt: ended(messages.endedAt.values) };
-    const fields = fieldsOf(body);
+      (messages.outcome.values[row] === OUTCOME.delivered ? column[row] : undefined) ?? Number.POSITIVE_INFINITY;
+    const arrival = { arrived: ended(messages.ended.values), arrivedAt: ended(messages.endedAt.values) };
+    const fields = messageFieldsOf(body);
     const words = [...fields].filter(
       ([name, value]) => !ENVELOPE.test(name) && typeof value === "string" && WORD.test(value),
     );
     const label = [type, ...words.map(([, word]) => word)].join();
-    const content = { fields, label, ...cargoOf(send, byValue), ...meaningOf(send) };
-    found.set(event, { event, at, from, to, type, bytes, ...fate, ...content });
+    const content = { fields, label, ...payloadOf(send, byValue), ...classifyMessage(send) };
+    found.set(event, { event, at, from, to, type, bytes, ...arrival, ...content });
   }
   const peers = [...found.values()];
   if (!peers.some(({ puts }) => puts.length > 0)) for (const message of peers) message.isOpaque = true;
@@ -76,7 +76,7 @@ export function* peerMessagesOf(recording: Source): Steps<readonly PeerMessage[]
 }
 
 /** Whether a message can have brought a put to its receiver. */
-export function mayCarry({ puts, isOpaque, kind }: PeerMessage, put: Operation): boolean {
+export function mayCarry({ puts, isOpaque, kind }: RecordedPeerMessage, put: RecordedOperation): boolean {
   return isOpaque || kind === "snapshot" || puts.includes(put);
 }
 
@@ -88,11 +88,11 @@ export function isVoteRequest({ kind, isAnswer }: MessageMeaning): boolean {
   return kind === "vote" && !isAnswer;
 }
 
-function cargoOf(
+function payloadOf(
   { body, bytes = 0 }: SendEvent,
-  byValue: ReadonlyMap<JsonValue | undefined, Operation>,
-): Pick<PeerMessage, "puts" | "isOpaque"> {
-  const puts: Operation[] = [];
+  byValue: ReadonlyMap<JsonValue | undefined, RecordedOperation>,
+): Pick<RecordedPeerMessage, "puts" | "isOpaque"> {
+  const puts: RecordedOperation[] = [];
   const json = JSON.stringify(body ?? null);
   let isOpaque = bytes > 2 * json.length || (bytes > COMPLETE_BYTES && !json.includes('":['));
   const pending = [body];

@@ -24,13 +24,13 @@ export function reachesMajority(
   replica: TraceNodeId,
   voters: readonly TraceNodeId[],
 ): boolean {
-  return sideOf(partition, replica, voters).length >= majorityOf(voters.length);
+  return sideOf(partition, replica, voters).length >= majoritySize(voters.length);
 }
 
 /** The members that decide, as `replica` knows them; all replicas that take part where the trace doesn't tell. */
 export function votersOf({ replicas }: RunView, replica?: TraceNodeId): readonly TraceNodeId[] {
-  const told = replica === undefined ? Object.values(replicas) : [replicas[replica]];
-  const voters = told.find((view) => view?.membership !== undefined)?.membership?.voters;
+  const views = replica === undefined ? Object.values(replicas) : [replicas[replica]];
+  const voters = views.find((view) => view?.membership !== undefined)?.membership?.voters;
   return voters ?? Object.keys(replicas);
 }
 
@@ -38,11 +38,11 @@ export function votersOf({ replicas }: RunView, replica?: TraceNodeId): readonly
 export function canDecide(view: RunView, ids: readonly TraceNodeId[], replica?: TraceNodeId): boolean {
   const before = replica === undefined ? undefined : view.replicas[replica]?.membership?.outgoing;
   return [votersOf(view, replica), ...(before === undefined || before.length === 0 ? [] : [before])].every(
-    (voters) => voters.filter((id) => ids.includes(id)).length >= majorityOf(voters.length),
+    (voters) => voters.filter((id) => ids.includes(id)).length >= majoritySize(voters.length),
   );
 }
 
 /** So many of `count` members are a majority. */
-export function majorityOf(count: number): number {
+export function majoritySize(count: number): number {
   return Math.floor(count / 2) + 1;
 }

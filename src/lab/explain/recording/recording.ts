@@ -10,24 +10,24 @@ import {
   type VerdictEvent,
   type ViolationEvent,
 } from "../../trace/index.ts";
-import { Cuts } from "./partition-spans.ts";
 import { learnDialect } from "./dialect.ts";
-import { Entries } from "./entries.ts";
+import { EntryHistory } from "./entries.ts";
 import { inferLanes, type LifeEvent } from "./inferred-lanes.ts";
 import { Lane } from "./lanes.ts";
 import { Memberships } from "./memberships.ts";
-import { fieldOf, type MessageMeaning, meaningOf } from "./message-meaning.ts";
+import { classifyMessage, fieldOf, type MessageMeaning } from "./message-meaning.ts";
 import { Messages } from "./messages.ts";
 import { Operations } from "./operations.ts";
-import { type PeerMessage, peerMessagesOf } from "./peer-messages.ts";
-import { standingOf, Turns } from "./role-transitions.ts";
+import { PartitionSpans } from "./partition-spans.ts";
+import { peerMessagesOf, type RecordedPeerMessage } from "./peer-messages.ts";
+import { RoleTransitions, roleStateOf } from "./role-transitions.ts";
 
 /** A state is kept after so many events at least, and only when they are many times what it holds: so states take little room and time. */
 const EVENTS_BETWEEN_STATES = 1000;
 const EVENTS_PER_ITEM = 8;
 
 /** What can change a replica's role, term or leader. */
-const TURNING: ReadonlySet<string> = new Set(["state", "kill", "crash", "restart", "pause", "resume"]);
+const ROLE_EVENTS: ReadonlySet<string> = new Set(["state", "kill", "crash", "restart", "pause", "resume"]);
 
 /** `skipsRetries` leaves out the messages of a redirect loop. Event numbers then differ from the trace's. */
 type RecordingOptions = Readonly<Partial<Record<"isOfVisitor" | "skipsRetries", boolean>>>;
@@ -36,10 +36,10 @@ type RecordingOptions = Readonly<Partial<Record<"isOfVisitor" | "skipsRetries", 
 export class Recording {
   readonly messages = new Messages();
   readonly operations = new Operations();
-  readonly cuts = new Cuts();
+  readonly partitions = new PartitionSpans();
   readonly memberships = new Memberships();
-  readonly entries = new Entries();
-  readonly turns = new Turns();
+  readonly entries = new EntryHistory();
+  readonly transitions = new RoleTransitions();
   /** The broken rules that the trace names, in order of time. */
   readonly violations: { readonly event: number; readonly violation: ViolationEvent }[] = [];
   readonly lifeEvents: LifeEvent[] = [];
@@ -52,7 +52,7 @@ export class Recording {
   readonly #skipsRetries: boolean;
   #run: RunEvent | undefined;
   #verdict: VerdictEvent | undefined;
-  #peers: readonly PeerMessage[] = [];
+  #peers: readonly RecordedPeerMessage[] = [];
   #inferredLanes: ReadonlyMap<TraceNodeId, Lane> = new Map();
   /** The number of events when `complete` last ran. */
   #completed = 0;
@@ -60,11 +60,11 @@ export class Recording {
   #reached: { event: number; state: RunState } | undefined;
 
   /** Faults are the acts of the person who looks at the run, as in the playground: explanations say "you". */
-  readonly isOfVisitor: boolean;
+  readonly isInteractive: boolean;
 
   constructor({ isOfVisitor = false, skipsRetries = false }: RecordingOptions = {}) {
     this.#skipsRetries = skipsRetries;
-    this.isOfVisitor = isOfVisitor;
+    this.isInteractive = isOfVisitor;
   }
 
   /** The run's first event; undefined before it. */
@@ -137,12 +137,12 @@ export class Recording {
   }
 
   /** The messages between the replicas of a completed course run, in the order of sending. */
-  get peers(): readonly PeerMessage[] {
+  get peers(): readonly RecordedPeerMessage[] {
     return this.#peers;
   }
 
   /** The peer messages sent after one event and before another. */
-  peersBetween(after: number, before: number): readonly PeerMessage[] {
+  peersBetween(after: number, before: number): readonly RecordedPeerMessage[] {
     const until = (last: number): number => countWhile(this.#peers, ({ event }) => event <= last);
     return this.#peers.slice(until(after), until(before - 1));
   }
@@ -151,7 +151,7 @@ export class Recording {
   meaningOf(send: SendEvent): MessageMeaning {
     const sent = this.messages.sent.values[this.messages.rowOf(send.id) ?? -1] ?? 0;
     const peer = this.#peers[countWhile(this.#peers, ({ event }) => event < sent)];
-    return peer?.event === sent ? peer : meaningOf(send);
+    return peer?.event === sent ? peer : classifyMessage(send);
   }
 
   /** Roles and terms as the replica reported them; if it reported no term, as its messages show them. */
@@ -161,7 +161,9 @@ export class Recording {
 
   /** Whether `lane` comes from messages. The roles in `turns` and `stateAfter` are then only the runner's belief. */
   isInferred(replica: TraceNodeId): boolean {
-    return this.#inferredLanes.has(replica) && this.turns.of(replica).every(({ after }) => after.term === undefined);
+    return (
+      this.#inferredLanes.has(replica) && this.transitions.of(replica).every(({ after }) => after.term === undefined)
+    );
   }
 
   /** Roles and terms by the messages alone. */
@@ -192,12 +194,12 @@ export class Recording {
     const isOrphan = event.type === "deliver" && this.messages.rowOf(event.id) === undefined;
     if (this.#skipsRetries && (isRetry || isOrphan)) return;
     this.#events.push(event);
-    const replica = TURNING.has(event.type) && "replica" in event ? event.replica : undefined;
-    const before = replica === undefined ? undefined : standingOf(this.#state.replica(replica));
+    const replica = ROLE_EVENTS.has(event.type) && "replica" in event ? event.replica : undefined;
+    const before = replica === undefined ? undefined : roleStateOf(this.#state.replica(replica));
     this.#state.apply(event);
     if (replica !== undefined && before !== undefined) {
-      const after = standingOf(this.#state.replica(replica));
-      this.turns.look({ event: number, at: event.at, replica, before, after });
+      const after = roleStateOf(this.#state.replica(replica));
+      this.transitions.observe({ event: number, at: event.at, replica, before, after });
     }
     this.#note(event, number);
     if (number < this.#nextKept) return;
@@ -219,7 +221,7 @@ export class Recording {
     return from.state.view();
   }
 
-  #look(replica: TraceNodeId, event: number): void {
+  #observeRole(replica: TraceNodeId, event: number): void {
     const [role, term] = [this.#state.roleOf(replica), this.#state.termOf(replica)];
     this.#reportedLane(replica).set({ event, at: this.event(event).at, role, term });
   }
@@ -229,7 +231,7 @@ export class Recording {
       case "run":
         this.#run = event;
         for (const name of [...event.replicas, ...event.clients]) this.placeOf(name);
-        for (const replica of event.replicas) this.#look(replica, number);
+        for (const replica of event.replicas) this.#observeRole(replica, number);
         return;
       case "send":
         return this.messages.send(event, { number, from: this.placeOf(event.from), to: this.placeOf(event.to) });
@@ -247,20 +249,20 @@ export class Recording {
         this.#verdict = event;
         return;
       case "partition":
-        return this.cuts.cut(event, number, this.memberships.at(event.at));
+        return this.partitions.cut(event, number, this.memberships.at(event.at));
       case "heal":
-        return this.cuts.heal(event.at);
+        return this.partitions.heal(event.at);
       case "state":
-        this.memberships.look(this.#state, event);
-        this.entries.look(this.#state, { event, number });
-        return this.#look(event.replica, number);
+        this.memberships.observe(this.#state, event);
+        this.entries.observe(this.#state, { event, number });
+        return this.#observeRole(event.replica, number);
       case "kill":
       case "crash":
       case "restart":
       case "pause":
       case "resume":
         this.lifeEvents.push({ event: number, at: event.at, replica: event.replica, type: event.type });
-        return this.#look(event.replica, number);
+        return this.#observeRole(event.replica, number);
       default:
         return;
     }

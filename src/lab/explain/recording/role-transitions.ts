@@ -4,76 +4,80 @@ import { countWhile } from "../../../base/index.ts";
 import type { TraceNodeId, TraceRole, VisibleReplica } from "../../trace/index.ts";
 
 /** What a replica is, as far as the trace has told. "dead" and "paused" are roles here. */
-export interface Standing {
+export interface RoleState {
   readonly role: TraceRole | undefined;
   readonly term: number | undefined;
   /** Whom it follows. */
   readonly leader: TraceNodeId | undefined;
 }
 
-export interface Turn {
+export interface RoleTransition {
   readonly event: number;
   readonly at: number;
   readonly replica: TraceNodeId;
-  readonly before: Standing;
-  readonly after: Standing;
+  readonly before: RoleState;
+  readonly after: RoleState;
 }
 
-export function standingOf(replica: VisibleReplica | undefined): Standing {
+export function roleStateOf(replica: VisibleReplica | undefined): RoleState {
   return { role: replica?.role, term: replica?.term, leader: replica?.leader };
 }
 
-export class Turns {
-  readonly #byReplica = new Map<TraceNodeId, Turn[]>();
-  readonly #all: Turn[] = [];
+export class RoleTransitions {
+  readonly #byReplica = new Map<TraceNodeId, RoleTransition[]>();
+  readonly #all: RoleTransition[] = [];
 
   /** In order of time. */
-  get all(): readonly Turn[] {
+  get all(): readonly RoleTransition[] {
     return this.#all;
   }
 
   /** Those of one replica, in order of time. */
-  of(replica: TraceNodeId): readonly Turn[] {
+  of(replica: TraceNodeId): readonly RoleTransition[] {
     return this.#byReplica.get(replica) ?? [];
   }
 
   /** The last turn of a replica at or before an event, of those that pass. */
-  last(replica: TraceNodeId, event: number, passes: (turn: Turn) => boolean = () => true): Turn | undefined {
-    const turns = this.of(replica);
-    for (let place = placeOf(turns, event); place >= 0; place--) {
-      const turn = turns[place];
-      if (turn !== undefined && passes(turn)) return turn;
+  last(
+    replica: TraceNodeId,
+    event: number,
+    passes: (transition: RoleTransition) => boolean = () => true,
+  ): RoleTransition | undefined {
+    const transitions = this.of(replica);
+    for (let place = placeOf(transitions, event); place >= 0; place--) {
+      const transition = transitions[place];
+      if (transition !== undefined && passes(transition)) return transition;
     }
     return undefined;
   }
 
   /** The turn that an event is. */
-  at(event: number): Turn | undefined {
-    const turn = this.#all[placeOf(this.#all, event)];
-    return turn?.event === event ? turn : undefined;
+  at(event: number): RoleTransition | undefined {
+    const transition = this.#all[placeOf(this.#all, event)];
+    return transition?.event === event ? transition : undefined;
   }
 
   /** What a replica was right before an event. */
-  standingBefore(replica: TraceNodeId, event: number): Standing {
+  roleStateBefore(replica: TraceNodeId, event: number): RoleState {
     return this.last(replica, event - 1)?.after ?? { role: undefined, term: undefined, leader: undefined };
   }
 
-  standingAfter(replica: TraceNodeId, event: number): Standing {
-    return this.standingBefore(replica, event + 1);
+  roleStateAfter(replica: TraceNodeId, event: number): RoleState {
+    return this.roleStateBefore(replica, event + 1);
   }
 
   /** Takes what a replica was and is; keeps it if that differs. */
-  look(turn: Turn): void {
-    const { before, after, replica } = turn;
+  observe(transition: RoleTransition): void {
+    const { before, after, replica } = transition;
     if (before.role === after.role && before.term === after.term && before.leader === after.leader) return;
-    this.#all.push(turn);
+    this.#all.push(transition);
     const known = this.#byReplica.get(replica);
-    if (known === undefined) this.#byReplica.set(replica, [turn]);
-    else known.push(turn);
+    if (known === undefined) this.#byReplica.set(replica, [transition]);
+    else known.push(transition);
   }
 }
 
 /** The place of the last turn at or before an event; -1 without one. */
-function placeOf(turns: readonly Turn[], event: number): number {
-  return countWhile(turns, (turn) => turn.event <= event) - 1;
+function placeOf(transitions: readonly RoleTransition[], event: number): number {
+  return countWhile(transitions, (transition) => transition.event <= event) - 1;
 }

@@ -1,9 +1,9 @@
 // One event as a sentence: what a page shows under the pointer, and what steps of a chain say.
 import type { DeliverEvent, DropEvent, PersistEvent, StateEvent, TraceEvent } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
-import { heardAt } from "../why/election.ts";
-import { cutWords } from "./partition-words.ts";
-import { cargoOf } from "./message-words.ts";
+import { messageEndedBy } from "../why/election.ts";
+import { contentsOf } from "./message-words.ts";
+import { partitionWords } from "./partition-words.ts";
 import { code, type Phrase, say } from "./phrase.ts";
 import { entryNames, requestText, valueText } from "./words.ts";
 
@@ -15,12 +15,12 @@ export function eventText(recording: Recording, number: number): Phrase {
     case "send": {
       const row = recording.messages.rowOf(event.id);
       const isQuiet = row !== undefined && recording.messages.isQuiet.values[row] === 1;
-      return say`${event.from} sends ${event.to} ${cargoOf(recording, event, { isQuiet })}`;
+      return say`${event.from} sends ${event.to} ${contentsOf(recording, event, { isQuiet })}`;
     }
     case "deliver":
-      return say`${event.to} receives ${cargoOfEnd(recording, event, number)} from ${event.from}`;
+      return say`${event.to} receives ${endedContents(recording, event, number)} from ${event.from}`;
     case "drop":
-      return say`${cargoOfEnd(recording, event, number)} from ${event.from} to ${event.to} is lost${lossWords(event)}`;
+      return say`${endedContents(recording, event, number)} from ${event.from} to ${event.to} is lost${lossWords(event)}`;
     case "client-invoke":
       return say`${event.client} asks for ${code(requestText(event))}`;
     case "client-return": {
@@ -36,7 +36,7 @@ export function eventText(recording: Recording, number: number): Phrase {
     case "persist":
       return persistText(event);
     case "partition":
-      return cutWords(event, recording.replicas, recording.votersAt(event.at));
+      return partitionWords(event, recording.replicas, recording.votersAt(event.at));
     case "heal":
       return say`all links work again`;
     default:
@@ -58,10 +58,10 @@ function lossWords({ reason, to }: DropEvent): string {
   }
 }
 
-function cargoOfEnd(recording: Recording, event: DeliverEvent | DropEvent, number: number): Phrase {
-  const heard = heardAt(recording, number);
+function endedContents(recording: Recording, event: DeliverEvent | DropEvent, number: number): Phrase {
+  const heard = messageEndedBy(recording, number);
   if (heard === undefined) return say`${code(event.message)}`;
-  return cargoOf(recording, heard.sent, { isQuiet: recording.messages.isQuiet.values[heard.heard.row] === 1 });
+  return contentsOf(recording, heard.sent, { isQuiet: recording.messages.isQuiet.values[heard.heard.row] === 1 });
 }
 
 function stateText({

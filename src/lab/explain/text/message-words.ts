@@ -6,8 +6,8 @@ import { code, type Phrase, say } from "./phrase.ts";
 import { count, requestText } from "./words.ts";
 
 /** "a request for a vote", "a vote", "entries 5 to 7". `isQuiet`: a heartbeat or the answer to one. */
-export function cargoOf(recording: Recording, event: SendEvent, { isQuiet }: { readonly isQuiet: boolean }): Phrase {
-  const ofClient = clientCargo(recording, event);
+export function contentsOf(recording: Recording, event: SendEvent, { isQuiet }: { readonly isQuiet: boolean }): Phrase {
+  const ofClient = clientContents(recording, event);
   if (ofClient !== undefined) return ofClient;
   const { kind, isAnswer, isYes } = recording.meaningOf(event);
   switch (kind) {
@@ -22,7 +22,7 @@ export function cargoOf(recording: Recording, event: SendEvent, { isQuiet }: { r
     case "snapshot":
       return isAnswer ? say`word on the snapshot` : say`a piece of a snapshot`;
     case "append":
-      return isAnswer ? appendAnswer(event, isYes) : appendCargo(event, isQuiet);
+      return isAnswer ? appendAnswer(event, isYes) : appendContents(event, isQuiet);
     case "read":
       return isAnswer ? say`the confirmation of a read` : say`a read to confirm`;
     default:
@@ -30,7 +30,7 @@ export function cargoOf(recording: Recording, event: SendEvent, { isQuiet }: { r
   }
 }
 
-function appendCargo({ summary = "", body }: SendEvent, isQuiet: boolean): Phrase {
+function appendContents({ summary = "", body }: SendEvent, isQuiet: boolean): Phrase {
   const { from, to } = /entries (?<from>\d+)\.\.(?<to>\d+)/.exec(summary)?.groups ?? {};
   if (from !== undefined && to !== undefined) return from === to ? say`entry ${from}` : say`entries ${from} to ${to}`;
   const entries = fieldOf(body, "entries");
@@ -45,7 +45,7 @@ function appendAnswer({ summary = "" }: SendEvent, isYes: boolean | undefined): 
 }
 
 /** Between a client and a replica. */
-function clientCargo(recording: Recording, event: SendEvent): Phrase | undefined {
+function clientContents(recording: Recording, event: SendEvent): Phrase | undefined {
   const isClient = (id: TraceNodeId): boolean => recording.run?.clients.includes(id) ?? false;
   const operation = event.operation === undefined ? undefined : recording.operations.of(event.operation)?.invoked;
   if (isClient(event.from)) {

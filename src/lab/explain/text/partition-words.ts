@@ -2,10 +2,10 @@
 import type { PartitionView, TraceNodeId } from "../../trace/index.ts";
 import { isCut } from "../recording/reach.ts";
 import { type Phrase, say } from "./phrase.ts";
-import { list } from "./words.ts";
+import { listText } from "./words.ts";
 
 /** "n1 and n2 are cut off" names those without a majority; a cut of single links, the replica that all of them lead to. */
-export function cutWords(
+export function partitionWords(
   partition: PartitionView,
   replicas: readonly TraceNodeId[],
   voters: readonly TraceNodeId[],
@@ -14,7 +14,7 @@ export function cutWords(
   const small = groups.filter((group) => voters.filter((id) => group.includes(id)).length * 2 <= voters.length);
   if (groups.length > 1 && small.length < groups.length) {
     const off = small.flat();
-    return say`${list(off)} ${off.length === 1 ? "is" : "are"} cut off`;
+    return say`${listText(off)} ${off.length === 1 ? "is" : "are"} cut off`;
   }
   if (groups.length > 1) {
     return say`the network falls into ${groups.length} parts, none of them a majority`;
@@ -40,10 +40,10 @@ function linkWords(partition: PartitionView, replicas: readonly TraceNodeId[]): 
   const both = deafTo.filter((id) => muteTo.includes(id));
   const [deaf, mute] = [deafTo, muteTo].map((ids) => ids.filter((id) => !both.includes(id)));
   const parts = [
-    ...(both.length > 0 ? [`${centre} loses its ${both.length === 1 ? "link" : "links"} to ${list(both)}`] : []),
-    ...(deaf !== undefined && deaf.length > 0 ? [`${centre} no longer hears ${list(deaf)}`] : []),
+    ...(both.length > 0 ? [`${centre} loses its ${both.length === 1 ? "link" : "links"} to ${listText(both)}`] : []),
+    ...(deaf !== undefined && deaf.length > 0 ? [`${centre} no longer hears ${listText(deaf)}`] : []),
     ...(mute !== undefined && mute.length > 0
-      ? [`${list(mute)} no longer ${mute.length === 1 ? "hears" : "hear"} ${centre}`]
+      ? [`${listText(mute)} no longer ${mute.length === 1 ? "hears" : "hear"} ${centre}`]
       : []),
   ];
   return say`${parts.join("; ")}`;

@@ -6,7 +6,7 @@ export type Phrase = readonly PhrasePart[];
 export type PhrasePart = string | { readonly code: string } | { readonly strong: string };
 
 /** The phrase as plain text. */
-export function textOf(phrase: Phrase): string {
+export function plainText(phrase: Phrase): string {
   return phrase.map((part) => (typeof part === "string" ? part : "code" in part ? part.code : part.strong)).join("");
 }
 

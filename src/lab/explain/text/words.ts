@@ -12,13 +12,13 @@ export function seconds(ms: number): string {
 }
 
 /** "8 ms", "0.5 s". */
-export function duration(ms: number): string {
+export function durationText(ms: number): string {
   if (ms < 10) return `${Number(ms.toFixed(1))} ms`;
   return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
 }
 
 /** "n1", "n1 and n2", "n1, n2 and n3". */
-export function list(names: readonly string[]): string {
+export function listText(names: readonly string[]): string {
   return names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }
 

@@ -4,16 +4,16 @@ import type { Recording } from "../recording/recording.ts";
 import { code, say, strong } from "../text/phrase.ts";
 import { entryName, valueText } from "../text/words.ts";
 import { whyOperation } from "../why/why-operation.ts";
-import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./story-draft.ts";
+import { type BrokenRule, brokenStep, type DraftStep, inOrder, type StoryDraft } from "./story-draft.ts";
 
-export function answerStory(recording: Recording, { event }: Broken): Told | undefined {
+export function answerStory(recording: Recording, { event }: BrokenRule): StoryDraft | undefined {
   const misfit = legalOrder(recording)?.misfit;
   const operation = misfit && recording.operations.of(misfit.operation);
   const why = misfit && whyOperation(recording, misfit.operation);
   if (operation === undefined || why === undefined) return undefined;
   const { invoked, returned } = operation;
   const twice = twiceStep(recording, { key: invoked.key, before: operation.returnedEvent ?? event });
-  const answers = why.steps.map((step, place): ToldStep => {
+  const answers = why.steps.map((step, place): DraftStep => {
     const isBroken = place === 0 && twice === undefined;
     return { ...step, name: place === 0 ? "Answered" : "Before", ...(isBroken && { isBroken }) };
   });
@@ -28,11 +28,11 @@ export function answerStory(recording: Recording, { event }: Broken): Told | und
 }
 
 /** An operation whose second entry committed, too. */
-export function twiceStory(recording: Recording, broken: Broken): Told | undefined {
+export function twiceStory(recording: Recording, broken: BrokenRule): StoryDraft | undefined {
   const again = recording.entries.repeated.findLast(({ event }) => event < broken.event);
   const first = again?.entry.operation === undefined ? undefined : recording.entries.ofOperation(again.entry.operation);
   if (again === undefined || first === undefined) return undefined;
-  const steps = [first, again].map(({ event, replica, entry }, place): ToldStep => {
+  const steps = [first, again].map(({ event, replica, entry }, place): DraftStep => {
     const text = say`${replica} appended ${entryName(entry)} as entry ${entry.index}${place === 0 ? "" : ", a second time"}`;
     return { event, at: recording.event(event).at, name: place === 0 ? "First" : "Again", text };
   });
@@ -40,7 +40,7 @@ export function twiceStory(recording: Recording, broken: Broken): Told | undefin
 }
 
 /** A write that is in the log twice and committed both times: the client had sent it again. */
-function twiceStep(recording: Recording, { key, before }: { key: string; before: number }): ToldStep | undefined {
+function twiceStep(recording: Recording, { key, before }: { key: string; before: number }): DraftStep | undefined {
   const again = recording.entries.repeated.find(({ entry, event }) => {
     const commit = recording.entries.commitOf(entry.index);
     return event < before && entry.key === key && commit?.term === entry.term;

@@ -4,14 +4,14 @@ import { holdersOf } from "../recording/holders.ts";
 import { votersOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { type Phrase, say, strong } from "../text/phrase.ts";
-import { entryName, list } from "../text/words.ts";
+import { entryName, listText } from "../text/words.ts";
 import { electionOf } from "../why/election.ts";
-import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./story-draft.ts";
+import { type BrokenRule, brokenStep, type DraftStep, inOrder, type StoryDraft } from "./story-draft.ts";
 
 /** The rules that say that an entry committed without enough copies. */
 const TOO_EARLY = /^R(?:9|10)\b/;
 
-export function entryStory(recording: Recording, broken: Broken): Told | undefined {
+export function entryStory(recording: Recording, broken: BrokenRule): StoryDraft | undefined {
   const { violation, event, replicas } = broken;
   const [replica] = replicas;
   const { index, term } = /entry (?<index>\d+)(?:@(?<term>\d+))?/.exec(violation.detail)?.groups ?? {};
@@ -26,7 +26,7 @@ export function entryStory(recording: Recording, broken: Broken): Told | undefin
   if (origin === undefined) return undefined;
   const { entry } = origin;
   const what = entryName(entry);
-  const steps: ToldStep[] = [
+  const steps: DraftStep[] = [
     {
       event: origin.event,
       at: recording.event(origin.event).at,
@@ -35,7 +35,7 @@ export function entryStory(recording: Recording, broken: Broken): Told | undefin
     },
   ];
   if (!TOO_EARLY.test(violation.rule) && commit !== undefined && commit.event < event && commit.term === entry.term) {
-    const text = say`${what} committed on ${list(commit.holders)}`;
+    const text = say`${what} committed on ${listText(commit.holders)}`;
     steps.push({ event: commit.event, at: commit.at, name: "Committed", text });
   }
   steps.push(...electionSteps(recording, { replica, since: origin.event, until: event }));
@@ -47,27 +47,27 @@ export function entryStory(recording: Recording, broken: Broken): Told | undefin
 function electionSteps(
   recording: Recording,
   { replica, since, until }: { readonly replica: TraceNodeId; readonly since: number; readonly until: number },
-): readonly ToldStep[] {
-  const won = recording.turns.last(
+): readonly DraftStep[] {
+  const won = recording.transitions.last(
     replica,
     until,
     ({ before, after }) => after.role === "leader" && before.role !== "leader",
   );
   if (won === undefined || won.event <= since) return [];
   const { votes } = electionOf(recording, replica, won.event);
-  const who = votes.length === 0 ? say`` : say` with the votes of ${list(votes.map(({ from }) => from))}`;
+  const who = votes.length === 0 ? say`` : say` with the votes of ${listText(votes.map(({ from }) => from))}`;
   const text = say`${replica} won the election for term ${won.after.term ?? "?"}${who}`;
   return [{ event: won.event, at: won.at, name: "New leader", text, messages: votes.map(({ row }) => row) }];
 }
 
 function breachText(
   recording: Recording,
-  { event, violation }: Broken,
+  { event, violation }: BrokenRule,
   { replica, entry }: { readonly replica: TraceNodeId; readonly entry: TraceEntry },
 ): Phrase {
   const committed = strong(`${replica} committed it`);
   if (/^R9\b/.test(violation.rule)) {
-    const { term = "?" } = recording.turns.standingAfter(replica, event);
+    const { term = "?" } = recording.transitions.roleStateAfter(replica, event);
     return say`${committed} by counting its copies, though it led term ${term} and the entry is of term ${entry.term}`;
   }
   if (!/^R10\b/.test(violation.rule)) return say`${strong(violation.detail)}`;
@@ -80,5 +80,5 @@ function breachText(
     (voters) => `${voters.filter((id) => holders.includes(id)).length} of ${voters.length}`,
   );
   const share = outgoing.length === 0 ? `${now} members` : `${now} new members and ${before} old ones`;
-  return say`${committed} when it was on ${holders.length === 1 ? "the disk" : "the disks"} of ${list(holders)} only: ${share}`;
+  return say`${committed} when it was on ${holders.length === 1 ? "the disk" : "the disks"} of ${listText(holders)} only: ${share}`;
 }

@@ -1,15 +1,15 @@
 // A read that returned less than had committed when it was asked for.
 import type { TraceEntry, TraceNodeId } from "../../trace/index.ts";
 import type { EntryCommit } from "../recording/entries.ts";
-import type { Operation } from "../recording/operations.ts";
-import { majorityOf, reachesMajority } from "../recording/reach.ts";
+import type { RecordedOperation } from "../recording/operations.ts";
+import { majoritySize, reachesMajority } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
-import type { Turn } from "../recording/role-transitions.ts";
-import { cutWords } from "../text/partition-words.ts";
+import type { RoleTransition } from "../recording/role-transitions.ts";
+import { partitionWords } from "../text/partition-words.ts";
 import { code, type Phrase, say, strong } from "../text/phrase.ts";
-import { duration, entryName, list, seconds } from "../text/words.ts";
-import { electionOf, heardAt } from "../why/election.ts";
-import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./story-draft.ts";
+import { durationText, entryName, listText, seconds } from "../text/words.ts";
+import { electionOf, messageEndedBy } from "../why/election.ts";
+import { type BrokenRule, brokenStep, type DraftStep, inOrder, type StoryDraft } from "./story-draft.ts";
 
 /** How the simulator words it. */
 const DETAIL =
@@ -18,26 +18,33 @@ const DETAIL =
 interface StaleRead {
   readonly replica: TraceNodeId;
   readonly key: string;
-  readonly operation: Operation | undefined;
+  readonly operation: RecordedOperation | undefined;
   /** The last entry that it had applied, and the last one that had committed. */
   readonly had: number;
   readonly needed: number;
   /** Of those in between the one that matters most: the last write of the key, or of any. */
   readonly missed: { readonly commit: EntryCommit; readonly entry: TraceEntry };
   /** The leader of a later term than the one that the replica leads. */
-  readonly ruler: Turn | undefined;
+  readonly successor: RoleTransition | undefined;
 }
 
-export function readStory(recording: Recording, broken: Broken): Told | undefined {
+export function readStory(recording: Recording, broken: BrokenRule): StoryDraft | undefined {
   const read = readOf(recording, broken);
   if (read === undefined) return undefined;
-  const { replica, key, needed, missed, ruler, operation } = read;
+  const { replica, key, needed, missed, successor, operation } = read;
   const { commit, entry } = missed;
   const isOfKey = entry.key === key;
   const what = entry.index === needed || isOfKey ? entryName(entry) : say`entry ${needed}`;
-  const steps: ToldStep[] = [
-    { event: commit.event, at: commit.at, name: "Written", text: say`${what} committed on ${list(commit.holders)}` },
-    ...(ruler === undefined ? confirmationSteps(recording, broken, read) : overthrowSteps(recording, ruler, replica)),
+  const steps: DraftStep[] = [
+    {
+      event: commit.event,
+      at: commit.at,
+      name: "Written",
+      text: say`${what} committed on ${listText(commit.holders)}`,
+    },
+    ...(successor === undefined
+      ? confirmationSteps(recording, broken, read)
+      : successionSteps(recording, successor, replica)),
   ];
   const answered = {
     ...brokenStep(broken, answerText(recording, broken, read)),
@@ -51,21 +58,24 @@ export function readStory(recording: Recording, broken: Broken): Told | undefine
   };
 }
 
-function titleOf({ replica, key, missed: { commit, entry }, ruler }: StaleRead, { violation: { at } }: Broken): Phrase {
-  const late = duration(at - commit.at);
+function titleOf(
+  { replica, key, missed: { commit, entry }, successor }: StaleRead,
+  { violation: { at } }: BrokenRule,
+): Phrase {
+  const late = durationText(at - commit.at);
   if (entry.key === key) {
     return say`${replica} returned an old value of ${code(key)}, ${late} after ${entryName(entry)} had committed`;
   }
-  if (ruler !== undefined) {
-    return say`${replica} answered a read ${duration(at - ruler.at)} after ${ruler.replica} had replaced it as the leader`;
+  if (successor !== undefined) {
+    return say`${replica} answered a read ${durationText(at - successor.at)} after ${successor.replica} had replaced it as the leader`;
   }
   return say`${replica} answered a read from an old state, ${late} after ${entryName(entry)} had committed`;
 }
 
-function detailOf({ turns }: Recording, { event }: Broken, { replica, ruler, had }: StaleRead): Phrase {
-  const { role, term, leader } = turns.standingAfter(replica, event);
-  if (ruler !== undefined) {
-    const { replica: other, after, at } = ruler;
+function detailOf({ transitions }: Recording, { event }: BrokenRule, { replica, successor, had }: StaleRead): Phrase {
+  const { role, term, leader } = transitions.roleStateAfter(replica, event);
+  if (successor !== undefined) {
+    const { replica: other, after, at } = successor;
     return say`${replica} still acts as the leader of term ${term ?? "?"}. ${other} has led term ${after.term ?? "?"} since ${seconds(at)}, and ${replica} does not know.`;
   }
   if (role === "leader") return say`${replica} leads, but had applied only the entries up to ${had}.`;
@@ -73,7 +83,7 @@ function detailOf({ turns }: Recording, { event }: Broken, { replica, ruler, had
   return say`${replica} ${leader === undefined ? "knows of no leader" : standing}, and had applied only the entries up to ${had}.`;
 }
 
-function readOf(recording: Recording, { violation, event }: Broken): StaleRead | undefined {
+function readOf(recording: Recording, { violation, event }: BrokenRule): StaleRead | undefined {
   const { replica, key, client, had = 0, needed = 0 } = DETAIL.exec(violation.detail)?.groups ?? {};
   if (replica === undefined || key === undefined) return undefined;
   const operation = recording.operations.all.findLast(
@@ -88,33 +98,35 @@ function readOf(recording: Recording, { violation, event }: Broken): StaleRead |
   const main =
     missed.find(({ entry }) => entry.key === key) ?? missed.find(({ entry }) => entry.key !== undefined) ?? missed[0];
   if (main === undefined) return undefined;
-  const ruler = newerLeader(recording, event, replica);
-  return { replica, key, operation, had: Number(had), needed: Number(needed), missed: main, ruler };
+  const successor = newerLeader(recording, event, replica);
+  return { replica, key, operation, had: Number(had), needed: Number(needed), missed: main, successor };
 }
 
-function newerLeader({ turns }: Recording, event: number, replica: TraceNodeId): Turn | undefined {
-  const own = turns.standingAfter(replica, event);
+function newerLeader({ transitions }: Recording, event: number, replica: TraceNodeId): RoleTransition | undefined {
+  const own = transitions.roleStateAfter(replica, event);
   if (own.role !== "leader") return undefined;
-  return turns.all.find(
+  return transitions.all.find(
     ({ event: won, after, before }) =>
       won < event && after.role === "leader" && before.role !== "leader" && (after.term ?? 0) > (own.term ?? 0),
   );
 }
 
 /** How another one came to lead, and why the old leader didn't notice. */
-function overthrowSteps(recording: Recording, ruler: Turn, old: TraceNodeId): readonly ToldStep[] {
-  const { handover } = electionOf(recording, ruler.replica, ruler.event);
-  const { replicas, cuts } = recording;
-  const cut = cuts.all.findLast(
+function successionSteps(recording: Recording, successor: RoleTransition, old: TraceNodeId): readonly DraftStep[] {
+  const { handover } = electionOf(recording, successor.replica, successor.event);
+  const { replicas, partitions } = recording;
+  const cut = partitions.all.findLast(
     (each) =>
-      each.from <= ruler.at + 1000 && each.to > ruler.at && !reachesMajority(each, old, recording.votersAt(each.from)),
+      each.from <= successor.at + 1000 &&
+      each.to > successor.at &&
+      !reachesMajority(each, old, recording.votersAt(each.from)),
   );
-  const steps: ToldStep[] = [
+  const steps: DraftStep[] = [
     {
-      event: ruler.event,
-      at: ruler.at,
+      event: successor.event,
+      at: successor.at,
       name: "New leader",
-      text: say`${ruler.replica} won the election for term ${ruler.after.term ?? "?"}`,
+      text: say`${successor.replica} won the election for term ${successor.after.term ?? "?"}`,
     },
   ];
   if (cut !== undefined) {
@@ -122,11 +134,11 @@ function overthrowSteps(recording: Recording, ruler: Turn, old: TraceNodeId): re
       event: cut.event,
       at: cut.from,
       name: "Cut",
-      text: say`a partition: ${cutWords(cut, replicas, recording.votersAt(cut.from))}`,
+      text: say`a partition: ${partitionWords(cut, replicas, recording.votersAt(cut.from))}`,
     });
   }
   if (handover !== undefined) {
-    const text = say`${handover.from} handed leadership to ${ruler.replica}`;
+    const text = say`${handover.from} handed leadership to ${successor.replica}`;
     steps.push({ event: handover.event, at: handover.at, name: "Handover", text, messages: [handover.row] });
   }
   return steps;
@@ -135,11 +147,11 @@ function overthrowSteps(recording: Recording, ruler: Turn, old: TraceNodeId): re
 /** The leader's word that a read may be served, when the replica had asked for it. */
 function confirmationSteps(
   recording: Recording,
-  { event }: Broken,
+  { event }: BrokenRule,
   { replica, operation, needed }: StaleRead,
-): readonly ToldStep[] {
+): readonly DraftStep[] {
   for (let number = event; number > (operation?.event ?? event); number--) {
-    const heard = recording.event(number).type === "deliver" ? heardAt(recording, number) : undefined;
+    const heard = recording.event(number).type === "deliver" ? messageEndedBy(recording, number) : undefined;
     if (heard?.sent.to !== replica) continue;
     const { kind, isAnswer } = recording.meaningOf(heard.sent);
     const { index } = / at (?<index>\d+)$/.exec(heard.sent.summary ?? "")?.groups ?? {};
@@ -155,11 +167,15 @@ function confirmationSteps(
 }
 
 /** Whom a leader heard from between question and answer tells whether it asked. */
-function answerText(recording: Recording, { event }: Broken, { replica, operation, had, needed }: StaleRead): Phrase {
+function answerText(
+  recording: Recording,
+  { event }: BrokenRule,
+  { replica, operation, had, needed }: StaleRead,
+): Phrase {
   const answered = strong(`${replica} answered from its own store`);
-  const isLeader = recording.turns.standingAfter(replica, event).role === "leader";
+  const isLeader = recording.transitions.roleStateAfter(replica, event).role === "leader";
   const voters = recording.votersAt(recording.event(event).at);
-  if (isLeader && heardSince(recording, { replica, operation, event }) < majorityOf(voters.length)) {
+  if (isLeader && heardSince(recording, { replica, operation, event }) < majoritySize(voters.length)) {
     return say`${answered}, without asking a majority whether it still leads`;
   }
   return say`${answered} at entry ${had}, without waiting for entry ${needed}`;
@@ -172,7 +188,7 @@ function heardSince(
     replica,
     operation,
     event,
-  }: { readonly replica: TraceNodeId; readonly operation: Operation | undefined; readonly event: number },
+  }: { readonly replica: TraceNodeId; readonly operation: RecordedOperation | undefined; readonly event: number },
 ): number {
   const heard = new Set([replica]);
   let askedAt = Number.POSITIVE_INFINITY;
@@ -180,7 +196,7 @@ function heardSince(
     const each = recording.event(number);
     if (each.type !== "deliver" || each.to !== replica) continue;
     if (each.from === operation?.invoked.client) askedAt = Math.min(askedAt, each.at);
-    const sentAt = heardAt(recording, number)?.sent.at ?? 0;
+    const sentAt = messageEndedBy(recording, number)?.sent.at ?? 0;
     if (sentAt >= askedAt && recording.replicas.includes(each.from)) heard.add(each.from);
   }
   return heard.size;

@@ -3,16 +3,16 @@ import type { TraceNodeId } from "../../trace/index.ts";
 import { headline } from "../headline.ts";
 import type { Recording } from "../recording/recording.ts";
 import { say, strong } from "../text/phrase.ts";
-import { duration, entryName, list } from "../text/words.ts";
-import { heardAt } from "../why/election.ts";
-import { type Broken, brokenStep, inOrder, type Told, type ToldStep } from "./story-draft.ts";
+import { durationText, entryName, listText } from "../text/words.ts";
+import { messageEndedBy } from "../why/election.ts";
+import { type BrokenRule, brokenStep, type DraftStep, inOrder, type StoryDraft } from "./story-draft.ts";
 
-export function stallStory(recording: Recording, broken: Broken): Told {
+export function stallStory(recording: Recording, broken: BrokenRule): StoryDraft {
   const { event, violation } = broken;
   const lastCommit = recording.entries.last;
   const { title, detail } = headline(recording, event - 1);
   const since = lastCommit?.event ?? 1;
-  const steps: ToldStep[] = [];
+  const steps: DraftStep[] = [];
   if (lastCommit !== undefined) {
     const entry = recording.entries.origin(lastCommit)?.entry;
     const what = entry === undefined ? `entry ${lastCommit.index}` : entryName(entry);
@@ -23,7 +23,7 @@ export function stallStory(recording: Recording, broken: Broken): Told {
       text: say`${what} committed: the last entry that did`,
     });
   }
-  const healed = recording.cuts.all.findLast(({ to }) => to <= violation.at && to > (lastCommit?.at ?? 0));
+  const healed = recording.partitions.all.findLast(({ to }) => to <= violation.at && to > (lastCommit?.at ?? 0));
   if (healed !== undefined) {
     steps.push({
       event: recording.eventAt(healed.to),
@@ -33,7 +33,7 @@ export function stallStory(recording: Recording, broken: Broken): Told {
     });
   }
   steps.push(...campaignSteps(recording, { since, until: event }));
-  const text = say`${strong(`nothing had committed for ${duration(violation.at - (lastCommit?.at ?? 0))}`)}, though a majority could talk`;
+  const text = say`${strong(`nothing had committed for ${durationText(violation.at - (lastCommit?.at ?? 0))}`)}, though a majority could talk`;
   return {
     title: say`Nothing commits any more, though a majority can talk`,
     detail: detail === undefined ? title : say`${title} ${detail}`,
@@ -43,7 +43,7 @@ export function stallStory(recording: Recording, broken: Broken): Told {
 }
 
 /** For each member that asked for votes in vain: how often, and who refused at the end. */
-function campaignSteps(recording: Recording, { since, until }: { since: number; until: number }): readonly ToldStep[] {
+function campaignSteps(recording: Recording, { since, until }: { since: number; until: number }): readonly DraftStep[] {
   const asked = new Map<TraceNodeId, { times: number; event: number; refusedBy: Set<TraceNodeId> }>();
   for (let number = since; number < until; number++) {
     const event = recording.event(number);
@@ -52,7 +52,7 @@ function campaignSteps(recording: Recording, { since, until }: { since: number; 
       asked.set(event.replica, { times: (known?.times ?? 0) + 1, event: number, refusedBy: new Set() });
     }
     if (event.type !== "deliver") continue;
-    const sent = heardAt(recording, number)?.sent;
+    const sent = messageEndedBy(recording, number)?.sent;
     const meaning = sent && recording.meaningOf(sent);
     const isVote = meaning?.kind === "vote" || meaning?.kind === "pre-vote";
     if (isVote && meaning.isYes === false) asked.get(event.to)?.refusedBy.add(event.from);
@@ -61,7 +61,7 @@ function campaignSteps(recording: Recording, { since, until }: { since: number; 
     .toSorted(([, one], [, other]) => other.times - one.times)
     .slice(0, 2)
     .map(([replica, { times, event, refusedBy }]) => {
-      const refusal = refusedBy.size === 0 ? "" : `; at the end ${list([...refusedBy].toSorted())} refused`;
+      const refusal = refusedBy.size === 0 ? "" : `; at the end ${listText([...refusedBy].toSorted())} refused`;
       const text = say`${replica} asked for votes ${times === 1 ? "once" : `${times} times`} since${refusal}`;
       return { event, at: recording.event(event).at, name: "In vain", text };
     });

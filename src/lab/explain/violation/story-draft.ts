@@ -1,11 +1,11 @@
 // What the tellers of broken rules are given, and what they give.
 import type { TraceNodeId, ViolationEvent } from "../../trace/index.ts";
 import type { Phrase } from "../text/phrase.ts";
-import type { Step } from "../why/question.ts";
+import type { ExplanationStep } from "../why/question.ts";
 import type { RuleWords } from "./rules.ts";
 
 /** A broken rule with what is known about it. */
-export interface Broken {
+export interface BrokenRule {
   readonly event: number;
   readonly violation: ViolationEvent;
   /** The replicas that its detail names, the culprit first. */
@@ -14,26 +14,26 @@ export interface Broken {
 }
 
 /** What a teller adds to the words of the rule. */
-export interface Told {
+export interface StoryDraft {
   readonly title?: Phrase;
   readonly detail?: Phrase;
   readonly question?: Phrase;
   readonly toChange?: Phrase;
   /** In order of time; the last one is where the rule broke. */
-  readonly steps: readonly ToldStep[];
+  readonly steps: readonly DraftStep[];
 }
 
-export interface ToldStep extends Step {
+export interface DraftStep extends ExplanationStep {
   readonly name: string;
 }
 
 /** The moment itself. */
-export function brokenStep({ event, violation: { at }, words }: Broken, text: Phrase): ToldStep {
+export function brokenStep({ event, violation: { at }, words }: BrokenRule, text: Phrase): DraftStep {
   return { event, at, name: "Broken", text, isBroken: true, ...(words?.paper !== undefined && { rule: words.paper }) };
 }
 
 /** In order of time, each event once. */
-export function inOrder(steps: readonly ToldStep[]): readonly ToldStep[] {
+export function inOrder(steps: readonly DraftStep[]): readonly DraftStep[] {
   const unique = steps.filter(
     ({ event, name }, place) => steps.findIndex((step) => step.event === event && step.name === name) === place,
   );

@@ -6,13 +6,13 @@ import type { Story, StoryStep } from "../story-parts.ts";
 import { eventText } from "../text/event-text.ts";
 import { type Phrase, say, strong } from "../text/phrase.ts";
 import { chainOf } from "../why/causes.ts";
-import type { Step } from "../why/question.ts";
+import type { ExplanationStep } from "../why/question.ts";
 import { answerStory, twiceStory } from "./answer-story.ts";
 import { entryStory } from "./entry-story.ts";
 import { readStory } from "./read-story.ts";
 import { ruleWords } from "./rules.ts";
 import { stallStory } from "./stall-story.ts";
-import { type Broken, brokenStep, type Told, type ToldStep } from "./story-draft.ts";
+import { type BrokenRule, brokenStep, type DraftStep, type StoryDraft } from "./story-draft.ts";
 import { voteStory } from "./vote-story.ts";
 
 const STEPS_MAX = 5;
@@ -20,29 +20,29 @@ const STEPS_MAX = 5;
 /** `first`: the broken rule to tell of; by default the first one that the trace names. */
 export function violationStory(
   recording: Recording,
-  first: Pick<Broken, "event" | "violation"> | undefined = recording.violations[0],
+  first: Pick<BrokenRule, "event" | "violation"> | undefined = recording.violations[0],
 ): Story | undefined {
   if (first === undefined) return undefined;
   const { violation } = first;
   const words = ruleWords(violation.rule);
-  const broken: Broken = { ...first, replicas: replicasIn(recording, violation), words };
-  const told = tellerOf(violation)(recording, broken) ?? chainStory(recording, broken);
-  const toChange = told.toChange ?? (words && say`${words.toChange}`);
+  const broken: BrokenRule = { ...first, replicas: replicasIn(recording, violation), words };
+  const draft = drafterOf(violation)(recording, broken) ?? chainStory(recording, broken);
+  const toChange = draft.toChange ?? (words && say`${words.toChange}`);
   const order = isAboutAnswers(violation) ? legalOrder(recording) : undefined;
   const own = detailOf(violation) === violation.rule ? undefined : say`${detailOf(violation)}.`;
-  const detail = told.detail ?? (words === undefined ? own : say`${words.harm}`);
+  const detail = draft.detail ?? (words === undefined ? own : say`${words.harm}`);
   return {
     badge: violation.oracle === "assertion" ? "Program error" : `Rule broken: ${words?.name ?? violation.rule}`,
-    title: told.title ?? titleOf(broken),
+    title: draft.title ?? titleOf(broken),
     ...(detail && { detail }),
-    question: told.question ?? say`How did it come to this?`,
-    steps: shown(told.steps),
+    question: draft.question ?? say`How did it come to this?`,
+    steps: shown(draft.steps),
     ...(toChange && { toChange: { text: toChange, ...(words?.paper !== undefined && { rule: words.paper }) } }),
     ...(order && { order }),
   };
 }
 
-function tellerOf({ rule }: ViolationEvent): (recording: Recording, broken: Broken) => Told | undefined {
+function drafterOf({ rule }: ViolationEvent): (recording: Recording, broken: BrokenRule) => StoryDraft | undefined {
   if (/^L5\b/.test(rule)) return readStory;
   if (/^(?:L1\b|linearizable)/.test(rule)) return answerStory;
   if (/^L4\b/.test(rule)) return twiceStory;
@@ -56,7 +56,7 @@ function isAboutAnswers({ rule }: ViolationEvent): boolean {
   return /^L[1-5]\b|linearizable/.test(rule);
 }
 
-function titleOf({ violation, replicas: [replica], words }: Broken): Phrase {
+function titleOf({ violation, replicas: [replica], words }: BrokenRule): Phrase {
   if (violation.oracle === "assertion") return say`A member stopped with an error: ${violation.rule}`;
   if (words === undefined) return say`This no longer holds: ${violation.rule}`;
   return say`${replica ?? "A member"} ${words.did}`;
@@ -72,14 +72,14 @@ function detailOf({ detail }: ViolationEvent): string {
 }
 
 /** The last steps before the rule broke: what the replica received, and where that came from. */
-function chainStory(recording: Recording, broken: Broken): Told {
+function chainStory(recording: Recording, broken: BrokenRule): StoryDraft {
   const { event, violation, replicas } = broken;
   const { oracle } = violation;
   // Nothing that just happened explains a state that differs, or a rule that names no replica.
   const isSudden = oracle !== "state-hash" && (replicas.length > 0 || oracle === "assertion");
   const last = isSudden ? lastOf(recording, event, replicas) : undefined;
   const chain = last === undefined ? [] : chainOf(recording, last, { max: STEPS_MAX - 1 }).toReversed();
-  const steps = chain.map((number): ToldStep => {
+  const steps = chain.map((number): DraftStep => {
     const { at, type } = recording.event(number);
     return { event: number, at, name: NAMES[type] ?? "Before", text: eventText(recording, number) };
   });
@@ -88,8 +88,8 @@ function chainStory(recording: Recording, broken: Broken): Told {
 }
 
 /** Restarts, crashes and received snapshots: what sets one replica apart from the others. */
-function lifeSteps(recording: Recording, event: number, [replica]: readonly TraceNodeId[]): readonly ToldStep[] {
-  const steps: ToldStep[] = [];
+function lifeSteps(recording: Recording, event: number, [replica]: readonly TraceNodeId[]): readonly DraftStep[] {
+  const steps: DraftStep[] = [];
   for (let number = event - 1; number >= 1 && steps.length < 3; number--) {
     const each = recording.event(number);
     if (!("replica" in each) || (replica !== undefined && each.replica !== replica)) continue;
@@ -143,10 +143,10 @@ function ownerOf(recording: Recording, number: number): TraceNodeId | undefined 
 }
 
 /** At most so many steps: those nearest to the breach. Each is shown until the next one begins. */
-function shown(steps: readonly ToldStep[]): readonly StoryStep[] {
+function shown(steps: readonly DraftStep[]): readonly StoryStep[] {
   const last = steps.slice(-STEPS_MAX);
   return last.map((step, place) => {
-    const next: Step | undefined = last[place + 1];
+    const next: ExplanationStep | undefined = last[place + 1];
     return {
       ...step,
       from: Math.max(0, step.at - 20),

@@ -2,11 +2,11 @@
 import type { TraceNodeId } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { say, strong } from "../text/phrase.ts";
-import { list } from "../text/words.ts";
+import { listText } from "../text/words.ts";
 import { electionOf } from "../why/election.ts";
-import { type Broken, brokenStep, inOrder, type Told } from "./story-draft.ts";
+import { type BrokenRule, brokenStep, inOrder, type StoryDraft } from "./story-draft.ts";
 
-export function voteStory(recording: Recording, broken: Broken): Told | undefined {
+export function voteStory(recording: Recording, broken: BrokenRule): StoryDraft | undefined {
   const { violation, event, replicas } = broken;
   const [replica] = replicas;
   if (replica === undefined) return undefined;
@@ -16,8 +16,11 @@ export function voteStory(recording: Recording, broken: Broken): Told | undefine
 }
 
 /** The votes of one member in its last term, and its restarts since. */
-function voteSteps(recording: Recording, { replica, before }: { replica: TraceNodeId; before: number }): Told["steps"] {
-  const steps: Told["steps"][number][] = [];
+function voteSteps(
+  recording: Recording,
+  { replica, before }: { replica: TraceNodeId; before: number },
+): StoryDraft["steps"] {
+  const steps: StoryDraft["steps"][number][] = [];
   for (let number = before - 1; number >= 1 && steps.length < 3; number--) {
     const event = recording.event(number);
     if (!("replica" in event) || event.replica !== replica) continue;
@@ -28,7 +31,7 @@ function voteSteps(recording: Recording, { replica, before }: { replica: TraceNo
       steps.push({ event: number, at: event.at, name: "Restart", text });
     }
     if (event.type === "state" && event.votedFor != null) {
-      const { term } = recording.turns.standingAfter(replica, number);
+      const { term } = recording.transitions.roleStateAfter(replica, number);
       const text = say`${replica} voted for ${event.votedFor === replica ? "itself" : event.votedFor} in term ${term ?? "?"}`;
       steps.push({ event: number, at: event.at, name: "Vote", text });
       break;
@@ -40,19 +43,19 @@ function voteSteps(recording: Recording, { replica, before }: { replica: TraceNo
 function electionSteps(
   recording: Recording,
   { replica, before }: { replica: TraceNodeId; before: number },
-): Told["steps"] {
+): StoryDraft["steps"] {
   const { timer, asked, votes, preVotes } = electionOf(recording, replica, before - 1);
-  const steps: Told["steps"][number][] = [];
+  const steps: StoryDraft["steps"][number][] = [];
   if (timer !== undefined) steps.push({ ...timer, name: "Timer", text: say`the election timer of ${replica} fired` });
   if (asked !== undefined) steps.push({ ...asked, name: "Question", text: say`${replica} asked for votes` });
   const [pre] = preVotes;
   if (pre !== undefined && asked === undefined) {
-    const text = say`${list(preVotes.map(({ from }) => from))} agreed that a leader was missing: that is no vote yet`;
+    const text = say`${listText(preVotes.map(({ from }) => from))} agreed that a leader was missing: that is no vote yet`;
     steps.push({ event: pre.event, at: pre.at, name: "No vote", text, messages: preVotes.map(({ row }) => row) });
   }
   const [vote] = votes;
   if (vote !== undefined) {
-    const text = say`${list(votes.map(({ from }) => from))} voted for it`;
+    const text = say`${listText(votes.map(({ from }) => from))} voted for it`;
     steps.push({ event: vote.event, at: vote.at, name: "Votes", text, messages: votes.map(({ row }) => row) });
   }
   return steps;

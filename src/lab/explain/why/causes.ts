@@ -1,7 +1,7 @@
 // From an event back to the one that made it happen: what its replica had just received, or what a timer, a client or a fault began.
 import type { TraceEvent, TraceNodeId } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
-import { heardAt } from "./election.ts";
+import { messageEndedBy } from "./election.ts";
 
 /** A real replica answers within this time, so its answer belongs to the last question. */
 const ANSWER_MS_MAX = 1000;
@@ -25,7 +25,7 @@ function causeOf(recording: Recording, number: number): number | undefined {
   switch (event.type) {
     case "deliver":
     case "drop":
-      return heardAt(recording, number)?.sentEvent;
+      return messageEndedBy(recording, number)?.sentEvent;
     case "client-return":
       return lastBefore(recording, number, (each) => isFor(each, event.client));
     case "send":

@@ -7,7 +7,7 @@ import type { Recording } from "../recording/recording.ts";
 const ELECTION_MS_MAX = 10_000;
 
 /** A message that arrived, with the replica at its other end. */
-export interface Heard {
+export interface Arrival {
   readonly event: number;
   readonly at: number;
   readonly from: TraceNodeId;
@@ -17,33 +17,33 @@ export interface Heard {
 
 export interface Election {
   /** Yes to the request for votes, in time for the end. */
-  readonly votes: readonly Heard[];
-  readonly preVotes: readonly Heard[];
+  readonly votes: readonly Arrival[];
+  readonly preVotes: readonly Arrival[];
   /** The leader asked it to take over. */
-  readonly handover: Heard | undefined;
+  readonly handover: Arrival | undefined;
   /** Its election timer went off. */
   readonly timer: { readonly event: number; readonly at: number } | undefined;
   /** It was told that the leader had died. */
-  readonly news: { readonly event: number; readonly at: number; readonly dead: TraceNodeId } | undefined;
+  readonly deathNotice: { readonly event: number; readonly at: number; readonly dead: TraceNodeId } | undefined;
   /** Its first request for votes. */
   readonly asked: { readonly event: number; readonly at: number } | undefined;
 }
 
 /** What happened to a candidate in the election that was going on at an event. */
 export function electionOf(recording: Recording, candidate: TraceNodeId, event: number): Election {
-  const [votes, preVotes]: [Heard[], Heard[]] = [[], []];
+  const [votes, preVotes]: [Arrival[], Arrival[]] = [[], []];
   const { at: end } = recording.event(event);
   let asked: Election["asked"];
-  let handover: Heard | undefined;
+  let handover: Arrival | undefined;
   for (let number = event; number >= 1; number--) {
     const each = recording.event(number);
     if (each.at < end - ELECTION_MS_MAX) break;
     if (each.type === "timer" && each.replica === candidate && each.timer === "election" && each.action === "fire") {
-      return { votes, preVotes, handover, timer: { event: number, at: each.at }, news: undefined, asked };
+      return { votes, preVotes, handover, timer: { event: number, at: each.at }, deathNotice: undefined, asked };
     }
-    const dead = deathToldTo(candidate, each);
+    const dead = deathNoticeFor(candidate, each);
     if (dead !== undefined)
-      return { votes, preVotes, handover, timer: undefined, news: { event: number, at: each.at, dead }, asked };
+      return { votes, preVotes, handover, timer: undefined, deathNotice: { event: number, at: each.at, dead }, asked };
     if (each.type === "send" && each.from === candidate) {
       const { kind, isAnswer } = recording.meaningOf(each);
       if (kind === "vote" && !isAnswer) asked = { event: number, at: each.at };
@@ -51,7 +51,7 @@ export function electionOf(recording: Recording, candidate: TraceNodeId, event: 
       else if (asked !== undefined && asked.at !== each.at && kind !== "pre-vote") break;
     }
     if (each.type !== "deliver" || each.to !== candidate) continue;
-    const heard = heardAt(recording, number);
+    const heard = messageEndedBy(recording, number);
     if (heard === undefined) continue;
     const { kind, isYes, isAnswer } = recording.meaningOf(heard.sent);
     if (isVote("vote", { kind, isYes })) add(votes, heard.heard);
@@ -61,20 +61,20 @@ export function electionOf(recording: Recording, candidate: TraceNodeId, event: 
       break;
     }
   }
-  return { votes, preVotes, handover, timer: undefined, news: undefined, asked };
+  return { votes, preVotes, handover, timer: undefined, deathNotice: undefined, asked };
 }
 
 /** Who has died, according to what this replica was told. */
-function deathToldTo(replica: TraceNodeId, event: TraceEvent): TraceNodeId | undefined {
+function deathNoticeFor(replica: TraceNodeId, event: TraceEvent): TraceNodeId | undefined {
   if (event.type !== "annotation" || event.text !== "death-notice" || event.replica !== replica) return undefined;
   return /"dead":"(\w+)"/.exec(event.detail ?? "")?.[1];
 }
 
 /** The message that a `deliver` event ends; undefined when the trace began after its sending. */
-export function heardAt(
+export function messageEndedBy(
   recording: Recording,
   event: number,
-): { readonly heard: Heard; readonly sent: SendEvent; readonly sentEvent: number } | undefined {
+): { readonly heard: Arrival; readonly sent: SendEvent; readonly sentEvent: number } | undefined {
   const end = recording.event(event);
   if (end.type !== "deliver" && end.type !== "drop") return undefined;
   const row = recording.messages.rowOf(end.id);
@@ -90,7 +90,7 @@ function isVote(wanted: MessageKind, { kind, isYes }: { kind: MessageKind; isYes
 }
 
 /** Found from the last to the first: earlier ones go in front, and copies are left out. */
-function add(votes: Heard[], vote: Heard): void {
+function add(votes: Arrival[], vote: Arrival): void {
   const known = votes.findIndex(({ from }) => from === vote.from);
   if (known >= 0) votes.splice(known, 1);
   votes.unshift(vote);

@@ -2,11 +2,11 @@
 import type { TraceNodeId } from "../../trace/index.ts";
 import { reachesMajority } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
-import type { Turn } from "../recording/role-transitions.ts";
+import type { RoleTransition } from "../recording/role-transitions.ts";
 import { type Phrase, say } from "../text/phrase.ts";
 import { seconds } from "../text/words.ts";
 
-export interface Ending {
+export interface LeadershipEnd {
   readonly event: number;
   readonly at: number;
   /** "n5, the leader of term 5, was cut off at 7.589 s"; "You crashed n1, the leader of term 1, at 1.060 s". */
@@ -18,12 +18,12 @@ export interface Ending {
  * What ended the last leadership before an event: a crash, a pause, isolation, or that it stepped down. Undefined when the trace shows
  * none of them. `except`: a replica whose own leadership doesn't count.
  */
-export function endingOf(
+export function leadershipEndOf(
   recording: Recording,
   { event: until, at: untilAt, except }: { readonly event: number; readonly at: number; readonly except?: TraceNodeId },
-): Ending | undefined {
-  const { turns, cuts, isOfVisitor } = recording;
-  const won = turns.all.findLast(
+): LeadershipEnd | undefined {
+  const { transitions, partitions, isInteractive } = recording;
+  const won = transitions.all.findLast(
     ({ event, replica, before, after }) =>
       event < until && after.role === "leader" && before.role !== "leader" && replica !== except,
   );
@@ -31,17 +31,17 @@ export function endingOf(
   const { replica: leader } = won;
   const { term } = won.after;
   const name = `${leader}, ${term === undefined ? "which acted as the leader" : `the leader of term ${term}`},`;
-  const end = turns
+  const end = transitions
     .of(leader)
     .find(({ event, after }) => event > won.event && event < until && after.role !== "leader");
   if (end !== undefined && (end.after.role === "dead" || end.after.role === "paused")) {
     const [did, was] = end.after.role === "dead" ? ["crashed", "crashed"] : ["paused", "was paused"];
-    const text = isOfVisitor
+    const text = isInteractive
       ? say`You ${did} ${name} at ${seconds(end.at)}`
       : say`${name} ${was} at ${seconds(end.at)}`;
     return { event: end.event, at: end.at, leader, text };
   }
-  const cut = cuts.all.findLast(
+  const cut = partitions.all.findLast(
     (each) =>
       each.from <= (end?.at ?? untilAt) &&
       each.to > won.at &&
@@ -49,7 +49,7 @@ export function endingOf(
   );
   const stepped = end === undefined || term === undefined ? "" : ` and stepped down at ${seconds(end.at)}`;
   if (cut !== undefined) {
-    const text = isOfVisitor
+    const text = isInteractive
       ? say`You cut off ${name} at ${seconds(cut.from)}`
       : say`${name} was cut off at ${seconds(cut.from)}${stepped}`;
     return { event: cut.event, at: cut.from, leader, text };
@@ -63,6 +63,9 @@ export function endingOf(
 }
 
 /** Of a replica that comes to lead, or wants to: how the leadership before ended. */
-export function endingBefore(recording: Recording, { event, at, replica }: Turn): Ending | undefined {
-  return endingOf(recording, { event, at, except: replica });
+export function leadershipEndBefore(
+  recording: Recording,
+  { event, at, replica }: RoleTransition,
+): LeadershipEnd | undefined {
+  return leadershipEndOf(recording, { event, at, except: replica });
 }

@@ -16,10 +16,10 @@ export type Question =
 export interface Explanation {
   /** "Why does n4 lead?" */
   readonly question: Phrase;
-  readonly steps: readonly Step[];
+  readonly steps: readonly ExplanationStep[];
 }
 
-export interface Step {
+export interface ExplanationStep {
   readonly event: number;
   readonly at: number;
   readonly text: Phrase;

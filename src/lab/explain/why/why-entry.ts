@@ -2,11 +2,11 @@
 import type { RunView, TraceEntry, TraceNodeId } from "../../trace/index.ts";
 import type { EntryCommit } from "../recording/entries.ts";
 import { holdersOf } from "../recording/holders.ts";
-import { canDecide, majorityOf, sideOf, votersOf } from "../recording/reach.ts";
+import { canDecide, majoritySize, sideOf, votersOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { type Phrase, say } from "../text/phrase.ts";
-import { entryName, list } from "../text/words.ts";
-import type { Explanation, Step } from "./question.ts";
+import { entryName, listText } from "../text/words.ts";
+import type { Explanation, ExplanationStep } from "./question.ts";
 
 export function whyEntry(
   recording: Recording,
@@ -34,11 +34,11 @@ function questionOf(entry: TraceEntry, commit: EntryCommit | undefined): Phrase 
 function commitStep(
   recording: Recording,
   { commit, entry, voters }: { readonly commit: EntryCommit; readonly entry: TraceEntry; readonly voters: number },
-): Step {
+): ExplanationStep {
   const { event, at, holders, term, index } = commit;
   const base = { event, at, rule: "Raft §5.3" };
   if (term === entry.term)
-    return { ...base, text: say`${list(holders)} had it on disk: ${holders.length} of ${voters}` };
+    return { ...base, text: say`${listText(holders)} had it on disk: ${holders.length} of ${voters}` };
   const other = recording.entries.origin(commit)?.entry;
   return {
     ...base,
@@ -54,7 +54,7 @@ function waitingStep(
     event,
     replica,
   }: { readonly view: RunView; readonly entry: TraceEntry; readonly event: number; readonly replica: TraceNodeId },
-): Step {
+): ExplanationStep {
   const { at } = recording.event(event);
   const voters = votersOf(view, replica);
   const holders = holdersOf(view, entry).filter((id) => voters.includes(id));
@@ -62,7 +62,7 @@ function waitingStep(
   const leader = Object.entries(view.replicas).find(([, { role, status }]) => role === "leader" && status === "up");
   const term = leader?.[1].term ?? entry.term;
   if (!canDecide(view, holders, replica)) {
-    return { event, at, text: say`${copies}, and ${majorityOf(voters.length)} are needed`, rule: "Raft §5.3" };
+    return { event, at, text: say`${copies}, and ${majoritySize(voters.length)} are needed`, rule: "Raft §5.3" };
   }
   if (term > entry.term) {
     return {
@@ -76,7 +76,7 @@ function waitingStep(
 }
 
 /** Who wrote it, and for whom. */
-function beginningSteps(recording: Recording, entry: TraceEntry): readonly Step[] {
+function beginningSteps(recording: Recording, entry: TraceEntry): readonly ExplanationStep[] {
   const origin = recording.entries.origin(entry);
   if (origin === undefined) return [];
   const { event, replica } = origin;
@@ -85,7 +85,7 @@ function beginningSteps(recording: Recording, entry: TraceEntry): readonly Step[
   const side = sideOf(view.partition, replica, voters);
   const reach = side.length < voters.length ? `, while it reached ${side.length} of ${voters.length} members` : "";
   const text = say`${replica}, the leader of term ${entry.term}, appended it${reach}`;
-  const steps: Step[] = [{ event, at: recording.event(event).at, text }];
+  const steps: ExplanationStep[] = [{ event, at: recording.event(event).at, text }];
   const operation = entry.operation === undefined ? undefined : recording.operations.of(entry.operation);
   if (operation !== undefined) {
     const { client, at } = operation.invoked;

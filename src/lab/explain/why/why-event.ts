@@ -4,9 +4,9 @@ import type { Recording } from "../recording/recording.ts";
 import { eventText } from "../text/event-text.ts";
 import { say } from "../text/phrase.ts";
 import { chainOf } from "./causes.ts";
-import { heardAt } from "./election.ts";
-import { endingOf } from "./leadership-end.ts";
-import type { Explanation, Step } from "./question.ts";
+import { messageEndedBy } from "./election.ts";
+import { leadershipEndOf } from "./leadership-end.ts";
+import type { Explanation, ExplanationStep } from "./question.ts";
 import { whyOperation } from "./why-operation.ts";
 import { whyRole } from "./why-role.ts";
 
@@ -29,9 +29,13 @@ export function whyEvent(recording: Recording, number: number): Explanation | un
     case "drop":
       return whyLost(recording, event, number);
     default: {
-      const turn = recording.turns.at(number);
-      if (turn !== undefined && turn.before.role !== turn.after.role && turn.after.role !== "follower") {
-        return whyRole(recording, { replica: turn.replica, event: number });
+      const transition = recording.transitions.at(number);
+      if (
+        transition !== undefined &&
+        transition.before.role !== transition.after.role &&
+        transition.after.role !== "follower"
+      ) {
+        return whyRole(recording, { replica: transition.replica, event: number });
       }
       return { question: say`Why this: ${eventText(recording, number)}?`, steps: stepsOf(recording, number) };
     }
@@ -40,14 +44,15 @@ export function whyEvent(recording: Recording, number: number): Explanation | un
 
 /** A lost message: when it was sent, and what stood in its way. */
 function whyLost(recording: Recording, { at, to, from, reason, detail }: DropEvent, number: number): Explanation {
-  const steps: Step[] = [];
-  const cut = reason === "partition" ? recording.cuts.at(at) : undefined;
-  const death = reason === "dead" ? recording.turns.last(to, number, ({ after }) => after.role === "dead") : undefined;
+  const steps: ExplanationStep[] = [];
+  const cut = reason === "partition" ? recording.partitions.at(at) : undefined;
+  const death =
+    reason === "dead" ? recording.transitions.last(to, number, ({ after }) => after.role === "dead") : undefined;
   if (cut !== undefined) steps.push({ event: cut.event, at: cut.from, text: eventText(recording, cut.event) });
   else if (death !== undefined)
     steps.push({ event: death.event, at: death.at, text: eventText(recording, death.event) });
   else steps.push({ event: number, at, text: say`${detail ?? LOSSES[reason] ?? `it was lost: ${reason}`}` });
-  const sent = heardAt(recording, number);
+  const sent = messageEndedBy(recording, number);
   if (sent !== undefined) {
     const { sentEvent, heard } = sent;
     steps.push({ event: sentEvent, at: sent.sent.at, text: eventText(recording, sentEvent), messages: [heard.row] });
@@ -63,9 +68,9 @@ const LOSSES: Readonly<Record<string, string>> = {
   malformed: "it was not well-formed",
 };
 
-function stepsOf(recording: Recording, number: number): readonly Step[] {
+function stepsOf(recording: Recording, number: number): readonly ExplanationStep[] {
   const [, ...causes] = chainOf(recording, number, { max: STEPS_MAX });
-  const steps: Step[] = causes.map((event) => {
+  const steps: ExplanationStep[] = causes.map((event) => {
     const cause = recording.event(event);
     const row = cause.type === "deliver" || cause.type === "send" ? recording.messages.rowOf(cause.id) : undefined;
     return { event, at: cause.at, text: eventText(recording, event), ...(row !== undefined && { messages: [row] }) };
@@ -73,6 +78,6 @@ function stepsOf(recording: Recording, number: number): readonly Step[] {
   const first = causes.at(-1);
   const root = first === undefined ? undefined : recording.event(first);
   if (first === undefined || root?.type !== "timer") return steps;
-  const ending = endingOf(recording, { event: first, at: root.at, except: root.replica });
+  const ending = leadershipEndOf(recording, { event: first, at: root.at, except: root.replica });
   return ending === undefined ? steps : [...steps, { event: ending.event, at: ending.at, text: ending.text }];
 }

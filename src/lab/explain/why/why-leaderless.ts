@@ -1,17 +1,17 @@
 // Why a follower knows no leader: what it heard or did last, and what became of the leaders.
 import type { TraceNodeId } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
-import type { Turn } from "../recording/role-transitions.ts";
+import type { RoleTransition } from "../recording/role-transitions.ts";
 import { say } from "../text/phrase.ts";
-import { heardAt } from "./election.ts";
-import { endingOf } from "./leadership-end.ts";
-import type { Explanation, Step } from "./question.ts";
+import { messageEndedBy } from "./election.ts";
+import { leadershipEndOf } from "./leadership-end.ts";
+import type { Explanation, ExplanationStep } from "./question.ts";
 
 export function whyLeaderless(
   recording: Recording,
   { replica, event }: { readonly replica: TraceNodeId; readonly event: number },
 ): Explanation {
-  const last = recording.turns.last(replica, event, ({ before }) => before.role !== "paused");
+  const last = recording.transitions.last(replica, event, ({ before }) => before.role !== "paused");
   return {
     question: say`Why does ${replica} have no leader?`,
     steps: [...(last === undefined ? [] : [ownStep(recording, last)]), leaderStep(recording, { replica, event })],
@@ -19,11 +19,11 @@ export function whyLeaderless(
 }
 
 /** What made it a follower without a leader. */
-function ownStep(recording: Recording, { event, at, replica, before, after }: Turn): Step {
+function ownStep(recording: Recording, { event, at, replica, before, after }: RoleTransition): ExplanationStep {
   const isNew = before.role === undefined || before.role === "dead";
   if (isNew) return { event, at, text: say`it started, and members start as followers`, rule: "Raft §5.2" };
   if (after.term === before.term) return { event, at, text: say`it asked for votes, and did not get enough` };
-  const heard = event > 1 ? heardAt(recording, event - 1) : undefined;
+  const heard = event > 1 ? messageEndedBy(recording, event - 1) : undefined;
   const term = after.term ?? "?";
   if (heard?.sent.to !== replica) return { event, at, text: say`it entered term ${term}, and knows no leader of it` };
   const { kind, isAnswer } = recording.meaningOf(heard.sent);
@@ -38,17 +38,17 @@ function ownStep(recording: Recording, { event, at, replica, before, after }: Tu
 function leaderStep(
   recording: Recording,
   { replica, event }: { readonly replica: TraceNodeId; readonly event: number },
-): Step {
-  const { turns, replicas } = recording;
+): ExplanationStep {
+  const { transitions, replicas } = recording;
   const leading = replicas
-    .flatMap((id) => turns.last(id, event, ({ before, after }) => before.role !== after.role) ?? [])
+    .flatMap((id) => transitions.last(id, event, ({ before, after }) => before.role !== after.role) ?? [])
     .filter(({ after }) => after.role === "leader")
     .toSorted((one, other) => (other.after.term ?? 0) - (one.after.term ?? 0))[0];
   if (leading !== undefined) {
     const text = say`${leading.replica} leads term ${leading.after.term ?? "?"}, and ${replica} has not heard from it since`;
     return { event: leading.event, at: leading.at, text };
   }
-  const ending = endingOf(recording, { event: event + 1, at: recording.event(event).at });
+  const ending = leadershipEndOf(recording, { event: event + 1, at: recording.event(event).at });
   if (ending !== undefined) return { event: ending.event, at: ending.at, text: ending.text };
   return { event: 1, at: 0, text: say`no leader has been elected yet` };
 }

@@ -1,12 +1,12 @@
 // Why a client got its answer, or none.
 import type { DeliverEvent, DropEvent, SendEvent } from "../../trace/index.ts";
-import type { Operation } from "../recording/operations.ts";
-import { majorityOf, sideOf } from "../recording/reach.ts";
+import type { RecordedOperation } from "../recording/operations.ts";
+import { majoritySize, sideOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { code, type Phrase, say, strong } from "../text/phrase.ts";
-import { duration, entryName, list, requestText, valueText } from "../text/words.ts";
-import { heardAt } from "./election.ts";
-import type { Explanation, Step } from "./question.ts";
+import { durationText, entryName, listText, requestText, valueText } from "../text/words.ts";
+import { messageEndedBy } from "./election.ts";
+import type { Explanation, ExplanationStep } from "./question.ts";
 
 /** Of a request that was sent again and again, so many sendings are told. */
 const ATTEMPTS_MAX = 3;
@@ -46,12 +46,16 @@ export function whyOperation(recording: Recording, number: number): Explanation 
   return { question, steps: [...unknownSteps(recording, operation, attempts), first] };
 }
 
-function answerSteps(recording: Recording, operation: Operation, attempts: readonly Attempt[]): readonly Step[] {
+function answerSteps(
+  recording: Recording,
+  operation: RecordedOperation,
+  attempts: readonly Attempt[],
+): readonly ExplanationStep[] {
   const { invoked, returned, returnedEvent } = operation;
   if (returned === undefined || returnedEvent === undefined) return [];
-  const steps: Step[] = [];
+  const steps: ExplanationStep[] = [];
   const last = attempts.findLast(({ answer }) => answer !== undefined);
-  const took = duration(returned.at - invoked.at);
+  const took = durationText(returned.at - invoked.at);
   if (last?.answer === undefined) {
     steps.push({ event: returnedEvent, at: returned.at, text: say`${invoked.client} got its answer after ${took}` });
   } else {
@@ -64,7 +68,7 @@ function answerSteps(recording: Recording, operation: Operation, attempts: reado
     });
   }
   // An answer that takes long has often waited for a leader.
-  const won = recording.turns.all.findLast(
+  const won = recording.transitions.all.findLast(
     ({ at, before, after }) =>
       at > invoked.at && at < returned.at && after.role === "leader" && before.role !== "leader",
   );
@@ -72,7 +76,7 @@ function answerSteps(recording: Recording, operation: Operation, attempts: reado
   const origin = recording.entries.ofOperation(invoked.operation);
   const commit = origin === undefined ? undefined : recording.entries.commitOf(origin.entry.index);
   if (origin !== undefined && commit !== undefined && commit.term === origin.entry.term) {
-    const text = say`${entryName(origin.entry)} committed: ${list(commit.holders)} had it on disk`;
+    const text = say`${entryName(origin.entry)} committed: ${listText(commit.holders)} had it on disk`;
     steps.push({ event: commit.event, at: commit.at, text, rule: "Raft §5.3" });
     steps.push({
       event: origin.event,
@@ -86,7 +90,7 @@ function answerSteps(recording: Recording, operation: Operation, attempts: reado
 }
 
 /** Of a read: the last write of the key that had committed when it was answered. */
-function readSteps(recording: Recording, { invoked }: Operation, answered: number): readonly Step[] {
+function readSteps(recording: Recording, { invoked }: RecordedOperation, answered: number): readonly ExplanationStep[] {
   const { entries } = recording;
   const last = entries.last?.index ?? 0;
   for (let index = last; index > last - WRITES_MAX; index--) {
@@ -105,15 +109,19 @@ function readSteps(recording: Recording, { invoked }: Operation, answered: numbe
   return [];
 }
 
-function unknownSteps(recording: Recording, operation: Operation, attempts: readonly Attempt[]): readonly Step[] {
+function unknownSteps(
+  recording: Recording,
+  operation: RecordedOperation,
+  attempts: readonly Attempt[],
+): readonly ExplanationStep[] {
   const { invoked, returned, returnedEvent } = operation;
-  const steps: Step[] = [];
+  const steps: ExplanationStep[] = [];
   if (returned !== undefined && returnedEvent !== undefined) {
-    const text = say`${invoked.client} gave up after ${duration(returned.at - invoked.at)}`;
+    const text = say`${invoked.client} gave up after ${durationText(returned.at - invoked.at)}`;
     steps.push({ event: returnedEvent, at: returned.at, text });
   }
   const origin = recording.entries.ofOperation(invoked.operation);
-  if (origin !== undefined) steps.push(fateOfEntry(recording, origin));
+  if (origin !== undefined) steps.push(entryOutcomeStep(recording, origin));
   return [
     ...steps,
     ...attempts
@@ -123,7 +131,10 @@ function unknownSteps(recording: Recording, operation: Operation, attempts: read
   ];
 }
 
-function fateOfEntry(recording: Recording, origin: NonNullable<ReturnType<Recording["entries"]["ofOperation"]>>): Step {
+function entryOutcomeStep(
+  recording: Recording,
+  origin: NonNullable<ReturnType<Recording["entries"]["ofOperation"]>>,
+): ExplanationStep {
   const { entry, replica, event } = origin;
   const commit = recording.entries.commitOf(entry.index);
   const { at } = recording.event(event);
@@ -136,29 +147,32 @@ function fateOfEntry(recording: Recording, origin: NonNullable<ReturnType<Record
   return { event: commit.event, at: commit.at, text, rule: "Raft §5.3" };
 }
 
-function attemptStep(recording: Recording, { event, sent, row, end: arrival, answer }: Attempt): Step {
+function attemptStep(recording: Recording, { event, sent, row, end: arrival, answer }: Attempt): ExplanationStep {
   const base = { event, at: sent.at, messages: answer === undefined ? [row] : [row, answer.row] };
   const { to } = sent;
   if (arrival?.type === "drop") {
     const why = arrival.reason === "dead" ? `, which was down` : `, and the message was lost`;
     return { ...base, text: say`it went to ${to}${why}` };
   }
-  const end = recording.turns.of(to).find(({ at, after }) => at >= sent.at && after.role === "dead");
+  const end = recording.transitions.of(to).find(({ at, after }) => at >= sent.at && after.role === "dead");
   if (answer === undefined && end !== undefined && end.at - sent.at < CRASH_MS_MAX) {
-    const when = end.at - sent.at < 1 ? "at that very moment" : `${duration(end.at - sent.at)} later`;
+    const when = end.at - sent.at < 1 ? "at that very moment" : `${durationText(end.at - sent.at)} later`;
     return { ...base, text: say`it went to ${to}, which crashed ${when}` };
   }
   if (answer !== undefined) return { ...base, text: say`it went to ${to}, which did not lead and sent it away` };
-  const cut = recording.cuts.at(sent.at);
+  const cut = recording.partitions.at(sent.at);
   const voters = recording.votersAt(sent.at);
   const side = sideOf(cut, to, voters).length;
-  if (side < majorityOf(voters.length)) {
+  if (side < majoritySize(voters.length)) {
     return { ...base, text: say`it went to ${to}, which reached only ${side} of ${voters.length} members` };
   }
   return { ...base, text: say`it went to ${to}, which gave no answer in time` };
 }
 
-function attemptsOf(recording: Recording, { event: begin, invoked, returnedEvent }: Operation): readonly Attempt[] {
+function attemptsOf(
+  recording: Recording,
+  { event: begin, invoked, returnedEvent }: RecordedOperation,
+): readonly Attempt[] {
   const { client, operation } = invoked;
   const attempts: Attempt[] = [];
   for (let number = begin + 1; number <= (returnedEvent ?? recording.eventCount); number++) {
@@ -167,7 +181,7 @@ function attemptsOf(recording: Recording, { event: begin, invoked, returnedEvent
     if (event.type === "send" && event.from === client && (event.operation ?? operation) === operation) {
       attempts.push({ event: number, sent: event, row: recording.messages.rowOf(event.id) ?? 0 });
     } else if (event.type === "deliver" && event.to === client) {
-      const heard = heardAt(recording, number);
+      const heard = messageEndedBy(recording, number);
       // After a change of leader another one may answer.
       const attempt = attempts.findLast(({ sent }) => sent.to === event.from) ?? attempts.at(-1);
       if (heard === undefined || attempt === undefined || (heard.sent.operation ?? operation) !== operation) continue;

@@ -2,7 +2,7 @@
 
 import { escapeControls } from "../../../../course/log/index.ts";
 import type { Paint, Style } from "../../../../course/terminal/index.ts";
-import type { Entry, EntryCell, EntryRole } from "./entries.ts";
+import type { ColumnEntry, EntryCell, EntryRole } from "./entries.ts";
 
 /** How the columns look. */
 export interface ColumnsOptions {
@@ -25,7 +25,7 @@ const COLUMN_WIDTH_MIN = 10;
 const CELL_LINES_MAX = 6;
 
 /** The lines of the view: a heading, then each entry in one or more lines. */
-export function* drawColumns(entries: Iterable<Entry>, options: ColumnsOptions): Generator<string> {
+export function* drawColumns(entries: Iterable<ColumnEntry>, options: ColumnsOptions): Generator<string> {
   const layout = new ColumnLayout(options);
   yield layout.heading();
   for (const entry of entries) yield* layout.draw(entry);
@@ -58,7 +58,7 @@ export class ColumnLayout {
   }
 
   /** The lines of one entry. */
-  *draw(entry: Entry): Generator<string> {
+  *draw(entry: ColumnEntry): Generator<string> {
     const shownTime = this.#head(entry);
     if (entry.banner !== undefined) {
       const style = entry.type === "violation" ? "bad" : "remark";
@@ -76,7 +76,7 @@ export class ColumnLayout {
   }
 
   /** What stands before the columns: the number, what was left out, the time unless it is that of the entry before. */
-  #head({ at, number, folded = 0, marked = false }: Entry): string {
+  #head({ at, number, folded = 0, marked = false }: ColumnEntry): string {
     const time = (at / 1000).toFixed(3).padStart(TIME_WIDTH);
     const shownTime = this.#paint("faint", time === this.#lastTime ? " ".repeat(TIME_WIDTH) : time);
     this.#lastTime = time;

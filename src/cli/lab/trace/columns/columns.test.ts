@@ -6,7 +6,7 @@ import type { LogLine } from "../../../../course/log/index.ts";
 import { paintFor, wantsColors } from "../../../../course/terminal/index.ts";
 import type { TraceEvent } from "../../../../lab/trace/index.ts";
 import { drawColumns } from "./column-layout.ts";
-import { type Entry, entryOfLine } from "./entries.ts";
+import { type ColumnEntry, entryOfLine } from "./entries.ts";
 import { entriesOf } from "./recorded-run.ts";
 import { type LogSelection, select } from "./selection.ts";
 
@@ -16,12 +16,15 @@ function line(at: number, replica: string | undefined, text: string, rest: Parti
   return { at, replica, role: replica === undefined ? undefined : "follower", source: "out", text, ...rest };
 }
 
-function draw(entries: readonly Entry[], { width = 60, colors = false, replicas = REPLICAS } = {}): readonly string[] {
+function draw(
+  entries: readonly ColumnEntry[],
+  { width = 60, colors = false, replicas = REPLICAS } = {},
+): readonly string[] {
   return [...drawColumns(entries, { replicas, width, paint: paintFor({ colors }) })];
 }
 
 /** The entries of a trace beside a log that says nothing: messages only. */
-function messagesOf(trace: readonly TraceEvent[], replicas = REPLICAS): readonly Entry[] {
+function messagesOf(trace: readonly TraceEvent[], replicas = REPLICAS): readonly ColumnEntry[] {
   return entriesOf({ lines: [], trace }, replicas);
 }
 

@@ -16,7 +16,7 @@ export interface EntryCell {
 }
 
 /** One thing that happened. */
-export interface Entry {
+export interface ColumnEntry {
   /** In ms since the run began. */
   readonly at: number;
   /** What `--type` selects by: a message's type, "out", "err", or a kind of event such as "kill". */
@@ -33,7 +33,7 @@ export interface Entry {
 }
 
 /** The entry of one line of the merged log. */
-export function entryOfLine({ at, replica, role, source, text }: LogLine): Entry {
+export function entryOfLine({ at, replica, role, source, text }: LogLine): ColumnEntry {
   const type = source === "run" ? (text.split(" ", 1)[0] ?? "run") : source;
   if (replica === undefined) return { at, type, banner: text.replace(/^violation/, "VIOLATION"), cells: [] };
   if (source === "out") return { at, type, cells: [{ replica, role, text }] };

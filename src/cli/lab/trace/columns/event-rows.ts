@@ -1,7 +1,7 @@
 // Turns events into entries of the column view, for `keelson trace print` and `keelson course log`. Pure.
 import { lineOf, logEventOf } from "../../../../course/log/index.ts";
 import type { RunState, TraceEvent } from "../../../../lab/trace/index.ts";
-import { type Entry, type EntryCell, entryOfLine } from "./entries.ts";
+import { type ColumnEntry, type EntryCell, entryOfLine } from "./entries.ts";
 import { clockText, invokeText, persistText, returnText, stateText, timerText } from "./event-text.ts";
 import { type EventContext, MessageRows, named } from "./message-rows.ts";
 
@@ -21,7 +21,7 @@ export class EventRows {
   }
 
   /** Counts a heartbeat that is not shown. It takes its place among the rows, so that the right row tells of it. */
-  fold({ at }: TraceEvent): readonly Entry[] {
+  fold({ at }: TraceEvent): readonly ColumnEntry[] {
     return this.#numbered(this.#rows.add({ at, type: HEARTBEAT, cells: [] }));
   }
 
@@ -29,22 +29,22 @@ export class EventRows {
   add(
     event: TraceEvent,
     { number, marked = false, begun }: EventContext & { readonly begun?: Begun | undefined } = {},
-  ): readonly Entry[] {
+  ): readonly ColumnEntry[] {
     if (event.type === "send") return this.#numbered(this.#rows.send(event, { number, marked }));
     if (event.type === "deliver" || event.type === "drop") {
-      return this.#numbered(this.#rows.fate(event, { number, marked }));
+      return this.#numbered(this.#rows.outcome(event, { number, marked }));
     }
     const entry = entryOf(event, begun);
     return this.#numbered(this.#rows.add({ ...entry, ...named(number, marked) }));
   }
 
   /** The last rows. */
-  end(): readonly Entry[] {
+  end(): readonly ColumnEntry[] {
     return this.#numbered(this.#rows.end());
   }
 
   /** Tells the roles, and how many heartbeats were left out. */
-  #numbered(entries: readonly Entry[]): readonly Entry[] {
+  #numbered(entries: readonly ColumnEntry[]): readonly ColumnEntry[] {
     return entries.flatMap((entry) => {
       if (entry.type === HEARTBEAT && entry.cells.length === 0) {
         this.#heartbeats += 1;
@@ -64,9 +64,12 @@ const HEARTBEAT = "heartbeat";
 
 type Begun = { readonly name: string; readonly key: string; readonly invokedAt: number };
 
-function entryOf(event: Exclude<TraceEvent, { type: "send" | "deliver" | "drop" }>, begun: Begun | undefined): Entry {
+function entryOf(
+  event: Exclude<TraceEvent, { type: "send" | "deliver" | "drop" }>,
+  begun: Begun | undefined,
+): ColumnEntry {
   const { at, type } = event;
-  const cell = (replica: string, text: string, tone?: EntryCell["tone"]): Entry => ({
+  const cell = (replica: string, text: string, tone?: EntryCell["tone"]): ColumnEntry => ({
     at,
     type,
     cells: [tone === undefined ? { replica, text } : { replica, text, tone }],
@@ -101,7 +104,7 @@ function isBad(phase: string): boolean {
   return phase === "failed" || phase === "lost";
 }
 
-function remarkEntry({ at, text, detail, topic, replica }: Extract<TraceEvent, { type: "annotation" }>): Entry {
+function remarkEntry({ at, text, detail, topic, replica }: Extract<TraceEvent, { type: "annotation" }>): ColumnEntry {
   const words = [topic === undefined ? undefined : `${topic}:`, text, detail === undefined ? undefined : `(${detail})`];
   const remark = words.filter((word) => word !== undefined).join(" ");
   if (replica !== undefined) return { at, type: "remark", cells: [{ replica, text: remark, tone: "runner" }] };

@@ -1,11 +1,11 @@
 // Makes the entries of messages: a broadcast is one entry, and an arrival stands beside its sending when it follows at once. Pure; it
 // takes event by event and holds little back, so that traces of any length pass through.
-import { meaningOf } from "../../../../lab/explain/index.ts";
+import { classifyMessage } from "../../../../lab/explain/index.ts";
 import type { DropReason, JsonValue, TraceEvent } from "../../../../lab/trace/index.ts";
-import type { Entry, EntryCell } from "./entries.ts";
+import type { ColumnEntry, EntryCell } from "./entries.ts";
 
 type SendEvent = Extract<TraceEvent, { type: "send" }>;
-type FateEvent = Extract<TraceEvent, { type: "deliver" | "drop" }>;
+type EndEvent = Extract<TraceEvent, { type: "deliver" | "drop" }>;
 
 /** A receiver's cell is beside the sender's when the message arrived within this time. */
 const SAME_ROW_MS = 1;
@@ -16,9 +16,9 @@ interface Row {
   readonly number: number | undefined;
   readonly sends: SendEvent[];
   /** By receiver: what became of the message to it. */
-  readonly fates: Map<string, DropReason | "arrived">;
+  readonly outcomes: Map<string, DropReason | "arrived">;
   /** Finished entries that wait for this one, because they come after it. */
-  readonly behind: Entry[];
+  readonly behind: ColumnEntry[];
 }
 
 /** What this needs to know about one event beside it. */
@@ -32,7 +32,7 @@ export class MessageRows {
   readonly #known: ReadonlySet<string>;
   readonly #rows: Row[] = [];
   /** Messages whose fate is open, and the row that waits for it. */
-  readonly #underway = new Map<number, { readonly send: SendEvent; readonly row: Row }>();
+  readonly #inFlight = new Map<number, { readonly send: SendEvent; readonly row: Row }>();
   #marked: number | undefined;
 
   /** `replicas`: those that have columns. */
@@ -41,34 +41,34 @@ export class MessageRows {
   }
 
   /** Takes a sending. Returns the entries that are finished by now. */
-  send(send: SendEvent, { number, marked = false }: EventContext = {}): readonly Entry[] {
+  send(send: SendEvent, { number, marked = false }: EventContext = {}): readonly ColumnEntry[] {
     const finished = this.#finishBefore(send.at);
     if (marked) this.#marked = number;
     const last = this.#rows.at(-1);
     if (last !== undefined && continues(last, send)) {
       last.sends.push(send);
-      this.#underway.set(send.id, { send, row: last });
+      this.#inFlight.set(send.id, { send, row: last });
     } else {
-      const row: Row = { at: send.at, number, sends: [send], fates: new Map(), behind: [] };
+      const row: Row = { at: send.at, number, sends: [send], outcomes: new Map(), behind: [] };
       this.#rows.push(row);
-      this.#underway.set(send.id, { send, row });
+      this.#inFlight.set(send.id, { send, row });
     }
     return finished;
   }
 
   /** Takes an arrival or a loss; one that comes late, or is of a second copy, is an entry of its own. */
-  fate(event: FateEvent, { number, marked = false }: EventContext = {}): readonly Entry[] {
+  outcome(event: EndEvent, { number, marked = false }: EventContext = {}): readonly ColumnEntry[] {
     const finished = this.#finishBefore(event.at);
     const { id, from, to, message } = event;
-    const sent = this.#underway.get(id);
-    this.#underway.delete(id);
+    const sent = this.#inFlight.get(id);
+    this.#inFlight.delete(id);
     const inTime = sent !== undefined && this.#rows.includes(sent.row) && event.at - sent.send.at <= SAME_ROW_MS;
-    if (inTime && !marked && !sent.row.fates.has(to)) {
-      sent.row.fates.set(to, event.type === "deliver" ? "arrived" : event.reason);
+    if (inTime && !marked && !sent.row.outcomes.has(to)) {
+      sent.row.outcomes.set(to, event.type === "deliver" ? "arrived" : event.reason);
       return finished;
     }
     const cell = this.#known.has(to) ? lateCell(event, sent?.send) : undefined;
-    const entry: Entry = {
+    const entry: ColumnEntry = {
       at: event.at,
       type: message,
       cells: cell === undefined ? [] : [cell],
@@ -82,7 +82,7 @@ export class MessageRows {
   }
 
   /** Puts an entry of another kind in its place. */
-  add(entry: Entry): readonly Entry[] {
+  add(entry: ColumnEntry): readonly ColumnEntry[] {
     const finished = this.#finishBefore(entry.at);
     const last = this.#rows.at(-1);
     if (last === undefined) return [...finished, entry];
@@ -91,13 +91,13 @@ export class MessageRows {
   }
 
   /** The entries that were still waiting. */
-  end(): readonly Entry[] {
+  end(): readonly ColumnEntry[] {
     return this.#finishBefore(Number.POSITIVE_INFINITY);
   }
 
   /** Rows to which nothing can be added any more at this time. */
-  #finishBefore(now: number): readonly Entry[] {
-    const entries: Entry[] = [];
+  #finishBefore(now: number): readonly ColumnEntry[] {
+    const entries: ColumnEntry[] = [];
     while (this.#rows[0] !== undefined && now - this.#rows[0].at > 2 * SAME_ROW_MS) {
       const row = this.#rows.shift();
       if (row !== undefined) entries.push(this.#entryOf(row), ...row.behind);
@@ -105,7 +105,7 @@ export class MessageRows {
     return entries;
   }
 
-  #entryOf({ at, number, sends, fates }: Row): Entry {
+  #entryOf({ at, number, sends, outcomes }: Row): ColumnEntry {
     const { from = "", message = "", body, summary } = sends[0] ?? {};
     const note = noteOf(body, summary);
     const cells: EntryCell[] = [];
@@ -114,12 +114,12 @@ export class MessageRows {
     }
     const sender = this.#known.has(from) ? "" : ` ${from}`;
     for (const { to } of sends) {
-      const fate = fates.get(to);
-      if (!this.#known.has(to) || fate === undefined) continue;
-      if (fate === "arrived") {
+      const outcome = outcomes.get(to);
+      if (!this.#known.has(to) || outcome === undefined) continue;
+      if (outcome === "arrived") {
         cells.push({ replica: to, text: `← ${message}${sender}${this.#known.has(from) ? requestMark(body) : note}` });
       } else {
-        cells.push({ replica: to, text: `✗ ${message} (${fate})`, tone: "lost" });
+        cells.push({ replica: to, text: `✗ ${message} (${outcome})`, tone: "lost" });
       }
     }
     return { at, type: message, cells, ...named(number, number !== undefined && number === this.#marked) };
@@ -132,7 +132,7 @@ export function named(number: number | undefined, marked: boolean): { number?: n
 }
 
 /** Whether a send belongs to the broadcast of the last row. */
-function continues({ sends, fates, behind }: Row, next: SendEvent): boolean {
+function continues({ sends, outcomes, behind }: Row, next: SendEvent): boolean {
   const [first] = sends;
   return (
     first !== undefined &&
@@ -140,12 +140,12 @@ function continues({ sends, fates, behind }: Row, next: SendEvent): boolean {
     first.from === next.from &&
     first.message === next.message &&
     next.at - first.at < SAME_ROW_MS &&
-    !fates.has(next.to) &&
+    !outcomes.has(next.to) &&
     sends.every(({ to }) => to !== next.to)
   );
 }
 
-function lateCell(event: FateEvent, sent: SendEvent | undefined): EntryCell {
+function lateCell(event: EndEvent, sent: SendEvent | undefined): EntryCell {
   const { from, to: replica, message } = event;
   if (event.type === "drop") return { replica, text: `✗ ${message} ${from} (${event.reason})`, tone: "lost" };
   return { replica, text: `← ${message} ${from}${sent === undefined ? "" : noteOf(sent.body, sent.summary)}` };
@@ -158,7 +158,7 @@ function noteOf(body: JsonValue | undefined, summary: string | undefined): strin
 
 /** The term of a message between replicas, and whether it refuses a vote or entries: " t5 refused". */
 function electionMark(body: JsonValue | undefined): string {
-  const { term, isYes } = meaningOf({ message: "", body });
+  const { term, isYes } = classifyMessage({ message: "", body });
   return `${term === undefined ? "" : ` t${term}`}${isYes === false ? " refused" : ""}`;
 }
 

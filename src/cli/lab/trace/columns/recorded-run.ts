@@ -14,7 +14,7 @@ import { RunState, type TraceEvent } from "../../../../lab/trace/index.ts";
 import { InputError, readTextFile } from "../../../../platform/input/index.ts";
 import { ConfigError } from "../../../flags.ts";
 import { readTrace } from "../open-trace.ts";
-import { type Entry, entryOfLine } from "./entries.ts";
+import { type ColumnEntry, entryOfLine } from "./entries.ts";
 import { EventRows } from "./event-rows.ts";
 
 /** The contents of a run's files. */
@@ -46,10 +46,10 @@ export async function readRun(
 export function entriesOf(
   { lines, trace }: Omit<RecordedRun, "replicas">,
   columns: readonly string[],
-): readonly Entry[] {
+): readonly ColumnEntry[] {
   const state = new RunState();
   const rows = new EventRows({ columns, state });
-  const entries: Entry[] = [];
+  const entries: ColumnEntry[] = [];
   for (const event of trace) {
     state.apply(event);
     if (isMessage(event) || (lines === undefined && isLogged(event))) entries.push(...rows.add(event));

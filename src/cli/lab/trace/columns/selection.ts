@@ -1,6 +1,6 @@
 // Which entries the column view shows. Pure.
 
-import type { Entry } from "./entries.ts";
+import type { ColumnEntry } from "./entries.ts";
 
 /** What to show; undefined fields let everything pass. */
 export interface LogSelection {
@@ -12,7 +12,7 @@ export interface LogSelection {
 }
 
 /** The entries that are wanted, without the cells that are not. Banners are about every replica, so they always pass that filter. */
-export function select(entries: readonly Entry[], selection: LogSelection): readonly Entry[] {
+export function select(entries: readonly ColumnEntry[], selection: LogSelection): readonly ColumnEntry[] {
   const { replicas, types, fromSeconds = -Infinity, toSeconds = Infinity } = selection;
   return entries.flatMap((entry) => {
     const seconds = entry.at / 1000;
