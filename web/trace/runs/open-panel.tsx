@@ -1,0 +1,40 @@
+// What the page shows before a trace is open: how to open one.
+import type { JSX } from "preact";
+import { useRef } from "preact/hooks";
+// The first seconds of `keelson simulate --seed 5 --replicas 3`: two elections, and a cut between them.
+import example from "../example.jsonl.gz";
+
+export interface OpenPanelProps {
+  readonly problem: string | undefined;
+  readonly onFiles: (files: Iterable<File>) => void;
+}
+
+export function OpenPanel({ problem, onFiles }: OpenPanelProps): JSX.Element {
+  const input = useRef<HTMLInputElement>(null);
+  return (
+    <main class="open">
+      <section class="panel">
+        <h1>Open a trace</h1>
+        {problem !== undefined && <p role="alert">{problem}</p>}
+        <p class="second">Drop a file anywhere on this page. It stays on your machine.</p>
+        <pre>{"keelson simulate --seed 7 --trace run.jsonl\nkeelson trace view run.jsonl"}</pre>
+        <p class="choices">
+          <button type="button" class="button main" onClick={() => input.current?.click()}>
+            Choose a file
+          </button>
+          <button type="button" class="button" onClick={() => onFiles([new File([example], "example.jsonl.gz")])}>
+            Show an example
+          </button>
+        </p>
+        <input
+          ref={input}
+          type="file"
+          multiple
+          hidden
+          aria-label="Trace files"
+          onChange={(event) => onFiles(event.currentTarget.files ?? [])}
+        />
+      </section>
+    </main>
+  );
+}

@@ -1,0 +1,135 @@
+// Several runs: a table of their verdicts and first causes, and the controls that lead from one run to the others.
+import type { JSX } from "preact";
+import type { Source } from "../read/source.ts";
+import { sentence } from "../sentence.ts";
+import { besideBadge, VerdictBadge } from "../verdict-badge.tsx";
+import type { Summary } from "./use-summaries.ts";
+
+export interface Runs {
+  readonly sources: readonly Source[];
+  readonly summaries: readonly Summary[];
+  /** Undefined leads to the table. */
+  readonly onChoose: (place: number | undefined) => void;
+}
+
+export function RunList(runs: Runs): JSX.Element {
+  const { sources, summaries, onChoose } = runs;
+  const names = namesOf(runs);
+  return (
+    <main class="run-list">
+      <div class="headline">
+        <div>
+          <h1>{titleOf(runs)}</h1>
+          <p class="second">Choose a run to see its messages and the steps that led to its verdict.</p>
+        </div>
+      </div>
+      <table>
+        <thead>
+          <tr>
+            <th scope="col">Run</th>
+            <th scope="col">Verdict</th>
+            <th scope="col">What failed</th>
+            <th scope="col">First cause</th>
+          </tr>
+        </thead>
+        <tbody>
+          {sources.map(({ name }, place) => (
+            <tr key={place}>
+              <th scope="row">
+                <button type="button" class="link" title={name} onClick={() => onChoose(place)}>
+                  {names[place]}
+                </button>
+              </th>
+              <Findings summary={summaries[place]} />
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </main>
+  );
+}
+
+function Findings({ summary }: { readonly summary: Summary | undefined }): JSX.Element {
+  if (summary === undefined) {
+    return (
+      <td class="quiet" colSpan={3}>
+        not read yet
+      </td>
+    );
+  }
+  const { verdict, failures, cause, problem } = summary;
+  return (
+    <>
+      <td>
+        <VerdictBadge verdict={verdict} />
+      </td>
+      <td>
+        {[...failures.map(besideBadge), ...(problem === undefined ? [] : [problem])].map((text) => (
+          <p key={text}>{text}</p>
+        ))}
+      </td>
+      <td>
+        {cause !== undefined && <p>{cause.title}</p>}
+        {cause?.guess !== undefined && (
+          <p>
+            <span class="guess-mark">Guess</span> {sentence(cause.guess.mistake)}
+          </p>
+        )}
+      </td>
+    </>
+  );
+}
+
+/** Above one of the runs. */
+export function RunControls(
+  props: Runs & { readonly chosen: number; readonly onCompare: (place: number) => void },
+): JSX.Element {
+  const { sources, chosen, onChoose, onCompare } = props;
+  return (
+    <div class="run-controls">
+      <button type="button" class="button" onClick={() => onChoose(undefined)}>
+        All {sources.length} runs
+      </button>
+      <select
+        aria-label="Compare with"
+        class="button"
+        value=""
+        onChange={(event) => onCompare(Number(event.currentTarget.value))}
+      >
+        <option value="">Compare with …</option>
+        {namesOf(props).map(
+          (name, place) =>
+            place !== chosen && (
+              <option key={place} value={place}>
+                {name}
+              </option>
+            ),
+        )}
+      </select>
+    </div>
+  );
+}
+
+/** Runs of the same name also get their files' names, or else their numbers. */
+export function namesOf({ sources, summaries }: Pick<Runs, "sources" | "summaries">): readonly string[] {
+  const runs = sources.map(({ name: file }, place) => ({ file, name: summaries[place]?.name ?? file }));
+  const byName = Map.groupBy(runs, ({ name }) => name);
+  return runs.map(({ name, file }, place) => {
+    const namesakes = byName.get(name) ?? [];
+    if (namesakes.length === 1) return name;
+    return `${name} (${namesakes.filter((other) => other.file === file).length === 1 ? file : place + 1})`;
+  });
+}
+
+/** "17 runs: 3 failed, 13 passed, 1 without a verdict". */
+function titleOf({ sources, summaries }: Runs): string {
+  const count = (wanted: Summary["verdict"]): number => summaries.filter(({ verdict }) => verdict === wanted).length;
+  const parts = [
+    [count("failed"), "failed"],
+    [count("passed"), "passed"],
+    [count("not recorded"), "without a verdict"],
+    [sources.length - summaries.length, "not read yet"],
+  ] as const;
+  const told = parts.filter(([number]) => number > 0).map((part) => part.join(" "));
+  return `${sources.length} runs: ${told.join(", ")}`;
+}

@@ -1,0 +1,52 @@
+// Summaries of several runs. The traces are read one at a time in the background, and only their summaries stay in memory.
+import { useEffect, useState } from "preact/hooks";
+import { type Cause, type Diagnosis, plainText, type Recording, story } from "../../../src/lab/explain/index.ts";
+import { diagnosisOf, nameOf } from "../outcome.ts";
+import { type Progress, readTrace } from "../read/read-trace.ts";
+import type { Source } from "../read/source.ts";
+
+export interface Summary extends Pick<Diagnosis, "verdict" | "failures"> {
+  readonly name: string;
+  /** The first cause, as the run's own page has it. */
+  readonly cause: Pick<Cause, "title" | "guess"> | undefined;
+  /** Why the file could not be read to its end. */
+  readonly problem: string | undefined;
+}
+
+/** In the order of `sources`, as far as they have been read. A single source needs no summary. */
+export function useSummaries(sources: readonly Source[]): readonly Summary[] {
+  const [summaries, setSummaries] = useState<readonly Summary[]>([]);
+  useEffect(() => {
+    const control = new AbortController();
+    const readAll = async (): Promise<void> => {
+      for (const source of sources) {
+        const { recording, progress } = await read(source, control.signal);
+        if (control.signal.aborted) return;
+        const summary = summaryOf(recording, progress, source);
+        setSummaries((before) => [...before, summary]);
+      }
+    };
+    setSummaries([]);
+    if (sources.length > 1) void readAll();
+    return () => control.abort();
+  }, [sources]);
+  return summaries;
+}
+
+function read(source: Source, signal: AbortSignal): Promise<{ recording: Recording; progress: Progress }> {
+  return new Promise((resolve) => {
+    const recording = readTrace(source, {
+      signal,
+      onProgress: (progress) => progress.state !== "reading" && resolve({ recording, progress }),
+    });
+  });
+}
+
+function summaryOf(recording: Recording, progress: Progress, source: Source): Summary {
+  const { verdict = "not recorded", failures = [], causes = [] } = diagnosisOf(recording, progress) ?? {};
+  const told = verdict !== "passed" && causes.length === 0 ? story(recording) : undefined;
+  const { damage, problem = damage && `Damaged at line ${damage.line.toLocaleString("en")}: ${damage.reason}.` } =
+    progress;
+  const cause = causes[0] ?? (told && { title: plainText(told.title) });
+  return { name: nameOf(recording, source), verdict, failures, cause, problem };
+}
