@@ -11,5 +11,5 @@ export type { Member, MemberStatus } from "./member.ts";
 export { METHODS, type Method } from "./methods.ts";
 export { type ApiOptions, apiOptions } from "./options.ts";
 export { withPoolShare } from "./pool-share.ts";
-export { inTurns } from "./time-slice.ts";
+export { inTurns } from "./scheduler.ts";
 export { CLUSTER_VERSION, ETCD_VERSION } from "./versions.ts";

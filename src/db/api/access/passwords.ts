@@ -8,7 +8,7 @@ import { createHmac, randomBytes } from "node:crypto";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { User } from "../../auth/index.ts";
 import type { Call } from "../service.ts";
-import { hasTime } from "../time-slice.ts";
+import { hasTime } from "../scheduler.ts";
 import { BCRYPT_THREADS, BcryptThreads } from "./bcrypt-threads.ts";
 import { type Pending, SignInQueue } from "./sign-in-queue.ts";
 

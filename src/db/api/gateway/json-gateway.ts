@@ -6,7 +6,7 @@ import type { ConnectionObserver } from "../connection-observer.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
 import { Semaphore } from "../semaphore.ts";
 import { type BoundMethod, Encoded } from "../service.ts";
-import { hasTime } from "../time-slice.ts";
+import { hasTime } from "../scheduler.ts";
 import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
 import { GATEWAY_PATHS, gatewayPathOf } from "./gateway-paths.ts";
 import { bodyObjects, JsonCall, readBody } from "./json-call.ts";

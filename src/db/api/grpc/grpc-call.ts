@@ -21,7 +21,7 @@ import {
   WHOLE_BYTES_MAX,
 } from "../service.ts";
 import { drainInTime } from "../services/drain-timeout.ts";
-import { hasTime } from "../time-slice.ts";
+import { hasTime } from "../scheduler.ts";
 import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
 import { decodeRequest, hasMoreFields } from "./decode-request.ts";
 import { OK_TRAILERS, RESPONSE_HEADERS, statusTrailers } from "./header-blocks.ts";

@@ -9,7 +9,7 @@ import type { Caller } from "../access/caller.ts";
 import type { Member } from "../member.ts";
 import type { ApiOptions } from "../options.ts";
 import { type BoundMethod, bind, Encoded } from "../service.ts";
-import { inTurns } from "../time-slice.ts";
+import { inTurns } from "../scheduler.ts";
 import { execute, type ResultOf, tryExecute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { refusalError, throwIfRefused } from "./refusals.ts";

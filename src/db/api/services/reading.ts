@@ -4,7 +4,7 @@ import type { Steps } from "../../../base/index.ts";
 import type { Refused, Store } from "../../mvcc/index.ts";
 import type { Member } from "../member.ts";
 import type { Call } from "../service.ts";
-import { inTurns } from "../time-slice.ts";
+import { inTurns } from "../scheduler.ts";
 
 /**
  * Reads the member's store in steps, and starts again if a snapshot from the leader has replaced the store. A small read is answered

@@ -18,7 +18,7 @@ import { requirePermission } from "../../access/authorization.ts";
 import type { Member } from "../../member.ts";
 import type { ApiOptions } from "../../options.ts";
 import { type BoundMethod, bind, type Call, Encoded, type Handlers } from "../../service.ts";
-import { inTurns } from "../../time-slice.ts";
+import { inTurns } from "../../scheduler.ts";
 import { execute } from "../execute.ts";
 import { headerNumbers, headerOf } from "../headers.ts";
 import { reading } from "../reading.ts";

@@ -7,7 +7,7 @@ import { checkRange, StepBudget } from "../../../mvcc/index.ts";
 import { requirePermission } from "../../access/authorization.ts";
 import type { Member } from "../../member.ts";
 import type { Call, Responses } from "../../service.ts";
-import { inTurns } from "../../time-slice.ts";
+import { inTurns } from "../../scheduler.ts";
 import { headerOf } from "../headers.ts";
 import { wholeStore } from "../reading.ts";
 import { accepted, throwIfRefused } from "../refusals.ts";

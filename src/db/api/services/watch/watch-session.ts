@@ -19,7 +19,7 @@ import { currentPrincipal } from "../../access/caller.ts";
 import type { Member } from "../../member.ts";
 import { type ApiOptions, OVERHEAD_BYTES } from "../../options.ts";
 import { type Call, PreparedSeries, type Responses } from "../../service.ts";
-import { inTurns } from "../../time-slice.ts";
+import { inTurns } from "../../scheduler.ts";
 import { headerNumbers, headerOf } from "../headers.ts";
 import { batched, inSeries } from "./watch-batches.ts";
 import {

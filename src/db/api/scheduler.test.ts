@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { Steps } from "../../base/index.ts";
-import { inTurns } from "./time-slice.ts";
+import { inTurns } from "./scheduler.ts";
 
 /** Work of one step that takes longer than all small work of a turn may. */
 // biome-ignore lint/correctness/useYield: it is done in one step
