@@ -23,6 +23,7 @@ import type { MemberMetrics } from "./metrics/member-metrics.ts";
 import { countRpcs } from "./metrics/rpc-metrics.ts";
 import type { Listeners, RefusalReport } from "./ports/listeners.ts";
 import { memoryBudget } from "./process/memory-limit.ts";
+import { processHost } from "./process-host.ts";
 import { certificateUser } from "./tls/index.ts";
 import type { Activity } from "./ui/activity.ts";
 import type { ClusterView } from "./ui/cluster-view.ts";
@@ -86,6 +87,7 @@ export class ClientApi {
     const closed = reportClosed(log);
     const sharedBytes = Math.max(memoryBudget().bufferBytes, 2 * config.requestBytesMax);
     this.#server = new ApiServer({
+      host: processHost,
       clientMemory: { sharedBytes, bytesMax: 2 * sharedBytes },
       limits: {
         requestBytesMax: config.requestBytesMax,
@@ -156,7 +158,8 @@ export class ClientApi {
   async #servePage(url: URL, request: HttpRequest, response: HttpResponse): Promise<void> {
     if (this.#served === undefined) return sendNotYet(response, this.#starting);
     const { member, view } = this.#served;
-    const requireSignIn = ({ headers }: HttpRequest) => requireUser(headers, { member, ...this.#tokens });
+    const requireSignIn = ({ headers }: HttpRequest) =>
+      requireUser(headers, { member, host: processHost, ...this.#tokens });
     await serveUi({ view, requireUser: requireSignIn, accessed: this.#parts.accessed }, url, { request, response });
   }
 }

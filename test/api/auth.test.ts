@@ -1,11 +1,13 @@
 // Users, roles and permissions over gRPC.
+
 import assert from "node:assert/strict";
 import { createPublicKey, generateKeyPairSync } from "node:crypto";
 import { test } from "node:test";
 import type { DescService } from "@bufbuild/protobuf";
 import { hash } from "@node-rs/bcrypt";
 import { decodeJwt, SignJWT } from "jose";
-import { type AccessEvent, jwtKeys, requireUser } from "../../src/db/api/index.ts";
+import { systemClock } from "../../src/db/adapters/index.ts";
+import { type AccessEvent, createApiHost, jwtKeys, requireUser } from "../../src/db/api/index.ts";
 import { Auth, Cluster, Election, KV, Lease, Lock, Maintenance, Watch } from "../../src/protocol/etcd/proto/index.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
 import { serveMember } from "./memory-member.ts";
@@ -34,8 +36,10 @@ test("without a leader the cluster page hears at once whether it is signed in", 
   await using users = await serveUsers();
   const { member, ann } = users;
   member.setLeader(0n);
-  await requireUser({ authorization: ann.metadata.token }, { member, jwt: undefined });
-  await assert.rejects(requireUser({}, { member, jwt: undefined }), { message: "etcdserver: user name is empty" });
+  await requireUser({ authorization: ann.metadata.token }, { member, host: createApiHost(systemClock) });
+  await assert.rejects(requireUser({}, { member, host: createApiHost(systemClock) }), {
+    message: "etcdserver: user name is empty",
+  });
 });
 
 test("what a user may not read or write is refused, however it is wrapped", async () => {

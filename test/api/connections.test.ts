@@ -1,9 +1,11 @@
 // Connections to the client port, whatever they do.
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
 import { test } from "node:test";
-import { ApiServer } from "../../src/db/api/index.ts";
+import { systemClock } from "../../src/db/adapters/index.ts";
+import { ApiServer, createApiHost } from "../../src/db/api/index.ts";
 import { MemoryMember, serveMember } from "./memory-member.ts";
 
 test("a connection that was gone before it was accepted does not keep the server from ending", async () => {
@@ -19,7 +21,7 @@ test("a connection that was gone before it was accepted does not keep the server
   socket.resume();
   await once(socket, "close");
 
-  const server = new ApiServer({ member: new MemoryMember() });
+  const server = new ApiServer({ host: createApiHost(systemClock), member: new MemoryMember() });
   server.accept(socket);
   await server.close({ graceMs: 10 });
   port.close();

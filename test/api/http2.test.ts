@@ -1,4 +1,5 @@
 // JSON and the HTTP endpoints over HTTP/2: the same answers as over HTTP/1.1, on the same port.
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";
@@ -6,7 +7,8 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import tls from "node:tls";
-import { ApiServer, type HttpRequest, type HttpResponse } from "../../src/db/api/index.ts";
+import { systemClock } from "../../src/db/adapters/index.ts";
+import { ApiServer, createApiHost, type HttpRequest, type HttpResponse } from "../../src/db/api/index.ts";
 import { selfSigned } from "../../src/server/certificates/index.ts";
 import { framesIn } from "../support/http2-frames.ts";
 import { MemoryMember, type ServedMember, serveMember } from "./memory-member.ts";
@@ -252,7 +254,7 @@ test("bodies that are never finished do not fill the memory, though they are JSO
 
 test("over TLS the client chooses the protocol, and must keep to it", async () => {
   const credentials = await selfSigned({ name: "member", hosts: ["127.0.0.1"], days: 1 });
-  const server = new ApiServer({ member: new MemoryMember() });
+  const server = new ApiServer({ host: createApiHost(systemClock), member: new MemoryMember() });
   const listener = tls.createServer({ ...credentials, ALPNProtocols: ["h2"] }, (socket) => server.accept(socket));
   listener.listen(0, "127.0.0.1");
   await once(listener, "listening");

@@ -1,7 +1,7 @@
 // Watchers of a revision with very many changes: each receives it whole, and no turn of the member handles all its events.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { encodeChunks } from "../../src/db/api/services/watch/watch-encoding.ts";
+import { WatchEncoder } from "../../src/db/api/services/watch/watch-encoding.ts";
 import { MemoryEngine, Store, WatchableStore, type WatcherEvent } from "../../src/db/mvcc/index.ts";
 import { Lease, Watch, type WatchResponse } from "../../src/protocol/etcd/proto/index.ts";
 import { TestClient } from "./grpc-client.ts";
@@ -30,9 +30,10 @@ test("no step reads or encodes more than a portion, and watchers of the same key
   const watchable = new WatchableStore(new Store(new MemoryEngine()));
   fill(watchable);
   const encoded = new Set<readonly WatcherEvent[]>();
+  const encoder = new WatchEncoder();
   const encode = (events: readonly WatcherEvent[]) => {
     encoded.add(events);
-    return encodeChunks(events);
+    return encoder.encodeChunks(events);
   };
   const streams = Array.from({ length: 20 }, () => watchable.openStream({ encode }));
   for (const stream of streams) stream.watch({ ...range, prevKv: true });
@@ -73,7 +74,7 @@ test("a step doesn't compare every event with every watcher of a single key", ()
 test("many watchers of small ranges: the revision is read once, and few events stay objects", (t) => {
   const watchable = new WatchableStore(new Store(new MemoryEngine()), { streamBytesMax: 10_000 });
   fill(watchable);
-  const stream = watchable.openStream({ encode: encodeChunks });
+  const stream = watchable.openStream({ encode: (events) => new WatchEncoder().encodeChunks(events) });
   const prefixes = [...new Set(KEYS.map((key) => key.slice(0, -1)))];
   for (const prefix of prefixes) stream.watch({ key: bytes(prefix), rangeEnd: bytes(`${prefix}~`) });
   watchable.apply({ type: "delete-range", request: range });

@@ -1,11 +1,13 @@
 // A cluster of one member in memory, for the tests of the API: what is proposed is applied at once.
 
 import type { Alarm, ClusterMember } from "../../src/base/index.ts";
+import { systemClock } from "../../src/db/adapters/index.ts";
 import {
   type ApiOptions,
   ApiServer,
   type ApiServerOptions,
   authError,
+  createApiHost,
   type Member,
   type MemberStatus,
 } from "../../src/db/api/index.ts";
@@ -217,7 +219,12 @@ export async function serveMember({
 }: { readonly member?: MemoryMember; readonly limits?: Partial<ApiOptions> } & Partial<
   Omit<ApiServerOptions, "member">
 > = {}): Promise<ServedMember> {
-  const server = new ApiServer({ member, ...options, ...(limits !== undefined && { limits }) });
+  const server = new ApiServer({
+    host: createApiHost(systemClock),
+    member,
+    ...options,
+    ...(limits !== undefined && { limits }),
+  });
   const { port } = await server.listen({ host: "127.0.0.1", port: 0 });
   return {
     member,

@@ -1,9 +1,11 @@
 // No call is answered by users and permissions that the member has since replaced.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create, type DescMessage, type MessageInitShape } from "@bufbuild/protobuf";
+import { systemClock } from "../../src/db/adapters/index.ts";
 import { createApi } from "../../src/db/api/api.ts";
-import { apiOptions, METHODS, requireUser } from "../../src/db/api/index.ts";
+import { apiOptions, createApiHost, METHODS, requireUser } from "../../src/db/api/index.ts";
 import type { Call, Responses } from "../../src/db/api/service.ts";
 import type { AuthChange } from "../../src/db/auth/index.ts";
 import { Auth, KV, Lease, Lock } from "../../src/protocol/etcd/proto/index.ts";
@@ -32,7 +34,7 @@ interface Calling {
 
 /** Calls handlers without a transport, so that a test decides when a stream may go on. */
 function callerOf(member: MemoryMember): (name: string, calling?: Calling) => Promise<unknown> {
-  const methods = [...createApi(member, apiOptions()).values()];
+  const methods = [...createApi(member, { ...apiOptions(), host: createApiHost(systemClock) }).methods.values()];
   return async (name, { request = {}, headers = {}, drain = async () => {} } = {}) => {
     const method = methods.find(({ path }) => path.endsWith(name)) ?? assert.fail(name);
     const message = create(method.input, request as MessageInitShape<DescMessage>);
@@ -53,7 +55,7 @@ test("a member that has never caught up refuses every call but the probe, and th
     await assert.rejects(call(path, { request: { serializable: true } }), refusal, path);
   await call("Health/Check");
   member.setLeader(0n);
-  await assert.rejects(requireUser({}, { member }), refusal);
+  await assert.rejects(requireUser({}, { member, host: createApiHost(systemClock) }), refusal);
   await assert.rejects(call("/Put", { headers: { hasleader: "true" } }), refusal);
   const fromKeelson = { hasleader: "true", "user-agent": "keelson" };
   await assert.rejects(call("/Put", { headers: fromKeelson }), { message: "etcdserver: no leader" });

@@ -1,10 +1,12 @@
 // The API of a member that is still starting.
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";
 import { type TestContext, test } from "node:test";
 import { Client } from "../../src/client/index.ts";
-import { ApiServer } from "../../src/db/api/index.ts";
+import { systemClock } from "../../src/db/adapters/index.ts";
+import { ApiServer, createApiHost } from "../../src/db/api/index.ts";
 import { Health, KV, Watch } from "../../src/protocol/etcd/proto/index.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
 import { MemoryMember, serveMember } from "./memory-member.ts";
@@ -14,7 +16,7 @@ const REASON = "the member is starting: it waits";
 const key = bytes("a");
 
 async function serveStarting(t: TestContext) {
-  const server = new ApiServer({});
+  const server = new ApiServer({ host: createApiHost(systemClock) });
   const { port } = await server.listen({ host: "127.0.0.1", port: 0 });
   t.after(() => server.close({ graceMs: 0 }));
   return { server, address: `127.0.0.1:${port}` };

@@ -1,8 +1,10 @@
 // When tokens end: by a new key, and by expiry.
+
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { systemClock } from "../../src/db/adapters/index.ts";
 import { tokenFor } from "../../src/db/api/access/tokens.ts";
-import { type ApiOptions, jwtKeys, TokenExpiry } from "../../src/db/api/index.ts";
+import { type ApiOptions, createApiHost, jwtKeys, TokenExpiry } from "../../src/db/api/index.ts";
 import { AuthState } from "../../src/db/auth/index.ts";
 import { Auth, KV, Lease, Tokens, Watch } from "../../src/protocol/etcd/proto/index.ts";
 import { failureOf } from "./grpc-client.ts";
@@ -74,7 +76,9 @@ test("the key on an old disk signs nothing after the replacement, not even throu
   const { client, member, root } = users;
   const oldDisk = { auth: new AuthState(member.watchable.store), clusterVersion: member.clusterVersion };
   const rootOf = ({ auth }: typeof oldDisk) => auth.user("root") ?? assert.fail();
-  const forged = (user: ReturnType<typeof rootOf>) => ({ metadata: { token: tokenFor(user, oldDisk) } });
+  const forged = (user: ReturnType<typeof rootOf>) => ({
+    metadata: { token: tokenFor(user, oldDisk, createApiHost(systemClock)) },
+  });
   await read(users, forged(rootOf(oldDisk)));
   await client.call(Tokens, "rotateKey", {}, root);
   for (const user of [rootOf(oldDisk), rootOf(member)])

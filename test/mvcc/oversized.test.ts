@@ -1,7 +1,10 @@
 // Stores whose keys don't fit into the memory that they may use, and stores that have freed their keys for another one.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { systemClock } from "../../src/db/adapters/index.ts";
+import { Scheduler } from "../../src/db/api/index.ts";
 import "../support/seeded-properties.ts";
 import { finish } from "../../src/base/index.ts";
 import { reading } from "../../src/db/api/services/reading.ts";
@@ -69,7 +72,12 @@ test("reads that are under way when the keys are freed are refused, not answered
 test("a client's read waits for the next store", async () => {
   const member = new MemoryMember();
   member.watchable.store.replaced();
-  const answer = reading(member, (store) => store.ranging({ ...everything, countOnly: true }), { onCancel() {} });
+  const answer = reading(
+    member,
+    new Scheduler(systemClock),
+    (store) => store.ranging({ ...everything, countOnly: true }),
+    { onCancel() {} },
+  );
   member.watchable.replaceStore(filled(3));
   assert.partialDeepStrictEqual(await answer, { count: 3 });
 });

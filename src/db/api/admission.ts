@@ -1,8 +1,9 @@
 // The checks before every handler, like etcd's interceptors.
 
+import type { Clock, Timer } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Member } from "./member.ts";
-import type { ApiOptions } from "./options.ts";
+import type { ApiContext } from "./options.ts";
 import type { BoundMethod, Call } from "./service.ts";
 
 const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
@@ -56,9 +57,9 @@ export function startupRefusal(
 /** Adds etcd's checks to the methods: whether a learner serves them, and whether there is a leader if the client demands one. */
 export function admitted(
   methods: readonly BoundMethod[],
-  { member, ...options }: { readonly member: Member } & ApiOptions,
+  member: Member,
+  demand: LeaderDemand,
 ): readonly BoundMethod[] {
-  const demand = new LeaderDemand(member, options);
   const check = (call: Call, { isServedByLearner }: { readonly isServedByLearner: boolean }): void => {
     if (!isServedByLearner && member.isLearner) throw new RpcError(...LEARNER);
     if (wantsLeader(call) && member.leader === 0n) throw demand.refusal(call);
@@ -136,7 +137,9 @@ function isFromGoClient(call: Call): boolean {
  * for a member's first leader, since etcd answers no call until then. For the same reason, the Go client's watches outlast a restart of all of
  * etcd's members, however long it takes. So a member that has had no leader yet refuses them with a text that makes the client retry.
  */
-class LeaderDemand {
+export class LeaderDemand {
+  private readonly clock: Clock;
+  private readonly stopListening: () => void;
   private readonly waitMs: number;
   /** Each function ends an open stream. */
   private readonly open = new Set<() => void>();
@@ -144,15 +147,22 @@ class LeaderDemand {
   private election: Election | undefined;
   private hasHadLeader: boolean;
 
-  constructor(member: Member, { streamsWithoutLeaderMs }: Pick<ApiOptions, "streamsWithoutLeaderMs">) {
+  constructor(member: Member, { host, streamsWithoutLeaderMs }: ApiContext) {
+    this.clock = host.clock;
     this.waitMs = streamsWithoutLeaderMs;
     this.hasHadLeader = member.leader !== 0n;
     if (member.leader === 0n) this.beginWait();
-    member.onLeaderChange((leader) => {
+    this.stopListening = member.onLeaderChange((leader) => {
       this.endWait();
       if (leader === 0n) this.beginWait();
       else this.hasHadLeader = true;
     });
+  }
+
+  /** Leaves no timer behind. */
+  close(): void {
+    this.stopListening();
+    this.endWait();
   }
 
   /** Resolves when the call may be checked. Undefined: it needn't wait. */
@@ -204,11 +214,11 @@ class LeaderDemand {
       this.endWait();
       for (const end of [...this.open]) end();
     };
-    this.election = { over: Promise.withResolvers(), timer: setTimeout(giveUp, this.waitMs).unref() };
+    this.election = { over: Promise.withResolvers(), timer: this.clock.after(this.waitMs, giveUp) };
   }
 
   private endWait(): void {
-    clearTimeout(this.election?.timer);
+    this.election?.timer.cancel();
     this.election?.over.resolve();
     this.election = undefined;
   }
@@ -216,5 +226,5 @@ class LeaderDemand {
 
 interface Election {
   readonly over: PromiseWithResolvers<void>;
-  readonly timer: NodeJS.Timeout;
+  readonly timer: Timer;
 }

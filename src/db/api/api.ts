@@ -1,9 +1,9 @@
 // The API of a member: all services, independent of the transport.
 import { type AccessEvent, recorded } from "./access/access-log.ts";
 import { authorized } from "./access/authorization.ts";
-import { admitted } from "./admission.ts";
+import { admitted, LeaderDemand } from "./admission.ts";
 import type { Member } from "./member.ts";
-import type { ApiOptions } from "./options.ts";
+import type { ApiContext } from "./options.ts";
 import type { BoundMethod } from "./service.ts";
 import { authService } from "./services/auth-service.ts";
 import { clusterService } from "./services/cluster-service.ts";
@@ -15,23 +15,29 @@ import { lockService } from "./services/lock-service.ts";
 import { maintenanceService } from "./services/maintenance-service.ts";
 import { watchService } from "./services/watch/watch-service.ts";
 
-/** The methods of all services by their paths ("/package.Service/Method"). `accessed` is told of each call. */
-export function createApi(
-  member: Member,
-  options: ApiOptions,
-  accessed?: (event: AccessEvent) => void,
-): ReadonlyMap<string, BoundMethod> {
+export interface Api {
+  /** The methods of all services, by their paths: "/package.Service/Method". */
+  readonly methods: ReadonlyMap<string, BoundMethod>;
+  /** Cancels the timer that doesn't belong to a call. */
+  close(): void;
+}
+
+/** `accessed` receives an event for each call. */
+export function createApi(member: Member, context: ApiContext, accessed?: (event: AccessEvent) => void): Api {
   const methods = [
-    ...kvService(member, options),
-    ...watchService(member, options),
-    ...leaseService(member, options),
+    ...kvService(member, context),
+    ...watchService(member, context),
+    ...leaseService(member, context),
     ...clusterService(member),
-    ...maintenanceService(member),
-    ...authService(member, options),
-    ...lockService(member),
-    ...electionService(member),
+    ...maintenanceService(member, context.host),
+    ...authService(member, context),
+    ...lockService(member, context.host),
+    ...electionService(member, context.host),
     ...healthService(),
   ];
-  const served = admitted(methods, { member, ...options }).map((method) => authorized(method, { member, ...options }));
-  return new Map(served.map((method) => [method.path, accessed === undefined ? method : recorded(method, accessed)]));
+  const demand = new LeaderDemand(member, context);
+  const served = admitted(methods, member, demand)
+    .map((method) => authorized(method, { member, ...context }))
+    .map((method) => (accessed === undefined ? method : recorded(method, context.host.clock, accessed)));
+  return { methods: new Map(served.map((method) => [method.path, method])), close: () => demand.close() };
 }

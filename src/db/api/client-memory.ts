@@ -5,8 +5,7 @@
 //
 // Idea: reads wait while their connection uses more than its share, and the share shrinks as the memory fills. With 128 MiB in all, one connection
 // may leave 64 MiB unread; 20 such connections get 6 MiB each. A connection that has read everything never waits.
-import type { Socket } from "node:net";
-import { clientOf } from "./connection-failure.ts";
+import { type ClientSocket, clientOf } from "./connection-failure.ts";
 
 const SHARED_BYTES = 134_217_728;
 const BYTES_MAX = 268_435_456;
@@ -24,7 +23,7 @@ export type MemoryReport = (client: string, bytes: number) => void;
 /** The memory of one connection. */
 export interface MemoryAccount {
   bytes: number;
-  readonly socket: Socket;
+  readonly socket: ClientSocket;
 }
 
 /** One kind of memory, for all clients of a process. */
@@ -42,7 +41,7 @@ export class ClientMemory {
   }
 
   /** The account exists until the socket is closed. */
-  open(socket: Socket): MemoryAccount {
+  open(socket: ClientSocket): MemoryAccount {
     const account = { bytes: 0, socket };
     this.accounts.add(account);
     socket.on("close", () => this.close(account));

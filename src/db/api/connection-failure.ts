@@ -1,6 +1,13 @@
 // An error while one client is served closes that client's connection only.
-import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import { AssertionError } from "../../base/index.ts";
+
+/** A client's connection: a socket, or any other byte stream. It must close, or end, when the client's side does. */
+export interface ClientSocket extends Duplex {
+  /** The client's name in logs, and in the queue of sign-ins. */
+  readonly remoteAddress?: string | undefined;
+  readonly remotePort?: number | undefined;
+}
 
 /** An internal error closed the connection to `client` (its address and port). */
 export type FailureReport = (error: unknown, client: string) => void;
@@ -9,7 +16,7 @@ export type FailureReport = (error: unknown, client: string) => void;
  * Closes a connection because of an error while it was served. `src/protocol/http2` and `src/db/api` assert nothing about clients, so an AssertionError
  * comes from the replica or its store: an invariant is broken, and the process must stop. It is thrown again.
  */
-export function failConnection(socket: Socket, error: unknown, report: FailureReport | undefined): void {
+export function failConnection(socket: ClientSocket, error: unknown, report: FailureReport | undefined): void {
   if (error instanceof AssertionError) throw error;
   const client = clientOf(socket);
   socket.destroy();
@@ -17,6 +24,6 @@ export function failConnection(socket: Socket, error: unknown, report: FailureRe
 }
 
 /** The client's address and port, for the log. */
-export function clientOf({ remoteAddress = "unknown", remotePort = 0 }: Socket): string {
+export function clientOf({ remoteAddress = "unknown", remotePort = 0 }: ClientSocket): string {
   return `${remoteAddress}:${remotePort}`;
 }

@@ -1,6 +1,8 @@
 // The settings of a member's API.
+
 import type { JwtOptions } from "./access/jwt.ts";
 import type { TokenExpiry } from "./access/token-expiry.ts";
+import type { ApiHost } from "./host.ts";
 
 /** Limits and intervals; etcd's values by default. Durations in ms. */
 export interface ApiOptions {
@@ -20,6 +22,11 @@ export interface ApiOptions {
   readonly jwt?: JwtOptions | undefined;
   /** Undefined: those tokens don't expire. */
   readonly tokenExpiry?: TokenExpiry | undefined;
+}
+
+/** The options, and the host, as the services receive them. */
+export interface ApiContext extends ApiOptions {
+  readonly host: ApiHost;
 }
 
 /** Bytes around a request in its message. Longer messages aren't read. */

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { Steps } from "../../base/index.ts";
-import { inTurns } from "./scheduler.ts";
+import { systemClock } from "../adapters/index.ts";
+import { Scheduler } from "./scheduler.ts";
 
 /** Work of one step that takes longer than all small work of a turn may. */
 // biome-ignore lint/correctness/useYield: it is done in one step
@@ -11,12 +12,13 @@ function* longStep(name: string): Steps<string> {
 }
 
 test("requests that came together are spread over turns of the event loop", async () => {
-  const answers = ["a", "b", "c"].map((name) => inTurns(longStep(name)));
+  const scheduler = new Scheduler(systemClock);
+  const answers = ["a", "b", "c"].map((name) => scheduler.timeSliced(longStep(name)));
   assert.deepEqual(
     answers.map((answer) => answer instanceof Promise),
     [false, true, true],
   );
   assert.deepEqual(await Promise.all(answers), ["a", "b", "c"]);
   await new Promise(setImmediate);
-  assert.equal(inTurns(longStep("d")), "d", "the next turn has time again");
+  assert.equal(scheduler.timeSliced(longStep("d")), "d", "the next turn has time again");
 });

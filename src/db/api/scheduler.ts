@@ -1,72 +1,85 @@
-// Runs long work in steps, so that the event loop can handle other events in between.
-
-import type { Steps } from "../../base/index.ts";
+// A cooperative scheduler: runs long work in time slices, so that the event loop handles heartbeats and other requests in between.
+//
+// Work is a generator that yields after each short step. A get of one key has one step, and runs immediately, without a promise. A range of a
+// million keys runs its first step immediately, and the rest in later turns, round-robin with all other pending work.
+import type { Clock, Steps } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Call } from "./service.ts";
 
-/** All long work together may use this much of a turn. */
-const TURN_MS = 5;
-
-/** Small work is done immediately, until a turn of the event loop has lasted this long: many requests may have arrived together. */
+/** The time that all pending work together may use in one turn of the event loop. */
+const SLICE_MS = 5;
+/** The time for first steps in one turn. Each is short, but thousands of requests may arrive together. */
 const FIRST_STEPS_MS = 10;
 
-/** The end of that time; undefined: nothing has been done in this turn. */
-let firstStepsUntil: number | undefined;
+export class Scheduler {
+  private readonly clock: Clock;
+  /** The end of this turn's time for first steps; undefined: none has run in this turn. */
+  private firstStepsUntil: number | undefined;
+  /** Each function runs one step of its work, and returns whether that was the last. */
+  private readonly pending: (() => boolean)[] = [];
 
-/** Each call does one step. True: it was the last one. */
-const underway: (() => boolean)[] = [];
-
-/**
- * Does the first step immediately if there is time, so that small work doesn't wait. The other steps follow in later turns, in which all
- * pending work takes its steps in rotation. Rejects when the call is cancelled.
- */
-export function inTurns<Result>(steps: Steps<Result>, call?: Pick<Call, "onCancel">): Promise<Result> | Result {
-  if (hasTime()) {
-    const first = steps.next();
-    if (first.done === true) return first.value;
+  constructor(clock: Clock) {
+    this.clock = clock;
   }
-  return new Promise((resolve, reject) => {
-    let cancelled = false;
-    call?.onCancel(() => {
-      cancelled = true;
-    });
-    const step = (): boolean => {
-      try {
-        if (cancelled) {
-          steps.return(undefined as Result); // nobody sees it
-          reject(new RpcError("cancelled", "the client cancelled the request"));
+
+  /** Runs `steps`, the first one immediately if this turn has time. Rejects with RpcError when `call` is cancelled. */
+  timeSliced<Result>(steps: Steps<Result>, call?: Pick<Call, "onCancel">): Promise<Result> | Result {
+    if (this.hasTime()) {
+      const first = steps.next();
+      if (first.done === true) return first.value;
+    }
+    return this.enqueue(steps, call);
+  }
+
+  /** Whether this turn of the event loop has time for more short work. */
+  hasTime(): boolean {
+    const now = this.clock.now();
+    if (this.firstStepsUntil === undefined) {
+      this.firstStepsUntil = now + FIRST_STEPS_MS;
+      this.clock.nextTurn(() => {
+        this.firstStepsUntil = undefined;
+      });
+    }
+    return now < this.firstStepsUntil;
+  }
+
+  /** Resolves in the next turn of the event loop. */
+  nextTurn(): Promise<void> {
+    return new Promise((resolve) => this.clock.nextTurn(resolve));
+  }
+
+  private enqueue<Result>(steps: Steps<Result>, call: Pick<Call, "onCancel"> | undefined): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      let isCancelled = false;
+      call?.onCancel(() => {
+        isCancelled = true;
+      });
+      const step = (): boolean => {
+        try {
+          if (isCancelled) {
+            steps.return(undefined as Result); // runs its `finally` blocks; the value is unused
+            reject(new RpcError("cancelled", "the client cancelled the request"));
+            return true;
+          }
+          const next = steps.next();
+          if (next.done === true) resolve(next.value);
+          return next.done === true;
+        } catch (error) {
+          reject(error);
           return true;
         }
-        const next = steps.next();
-        if (next.done === true) resolve(next.value);
-        return next.done === true;
-      } catch (error) {
-        reject(error);
-        return true;
-      }
-    };
-    underway.push(step);
-    if (underway.length === 1) setImmediate(turn);
-  });
-}
-
-/** Whether this turn of the event loop has time for more small work. */
-export function hasTime(): boolean {
-  const now = performance.now();
-  if (firstStepsUntil === undefined) {
-    firstStepsUntil = now + FIRST_STEPS_MS;
-    setImmediate(() => {
-      firstStepsUntil = undefined;
+      };
+      if (this.pending.push(step) === 1) this.clock.nextTurn(() => this.runSlice());
     });
   }
-  return now < firstStepsUntil;
-}
 
-function turn(): void {
-  const until = performance.now() + TURN_MS;
-  while (underway.length > 0 && performance.now() < until) {
-    const next = underway.shift();
-    if (next?.() === false) underway.push(next);
+  private runSlice(): void {
+    const { clock, pending } = this;
+    const until = clock.now() + SLICE_MS;
+    while (pending.length > 0 && clock.now() < until) {
+      const step = pending.shift();
+      if (step?.() === false) pending.push(step);
+    }
+    if (pending.length > 0) clock.nextTurn(() => this.runSlice());
   }
-  if (underway.length > 0) setImmediate(turn);
 }

@@ -1,13 +1,14 @@
 // Opens a member's files: the log, the engines, and the replica on top of them.
+
 import { randomBytes } from "node:crypto";
 import { EngineDirectory, monotonicMs, NodeDisk } from "../../db/adapters/index.ts";
-import { inTurns } from "../../db/api/index.ts";
 import { asSoleMember, nodeIdOf, Replica, recoveringStore, StoreTooLargeError } from "../../db/replica/index.ts";
 import { type Recovered, type StorageError, Wal } from "../../db/wal/index.ts";
 import { type DataLayout, type MemberIdentity, noteStart } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { explainTooLarge, memoryBudget } from "../process/memory-limit.ts";
+import { processHost } from "../process-host.ts";
 import { requireRoom } from "./disk-full.ts";
 
 export interface DataFiles {
@@ -40,7 +41,9 @@ export async function openDataFiles(
   await using untilOpened = new AsyncDisposableStack();
   const disk = untilOpened.adopt(new NodeDisk(layout.wal), (opened) => opened.close());
   const nonce = randomBytes(4).readUInt32LE();
-  const { wal, recovered, repairs } = await inTurns(Wal.opening(disk, { identity: { clusterId, memberId }, nonce }));
+  const { wal, recovered, repairs } = await processHost.scheduler.timeSliced(
+    Wal.opening(disk, { identity: { clusterId, memberId }, nonce }),
+  );
   if (recovered.created && identity.logCreated)
     throw new ServerConfigError(
       `the log of this member is missing from ${layout.wal}; without it, acknowledged writes can be lost. Restore the directory, or remove the member from the cluster and add it again`,
@@ -59,7 +62,7 @@ export async function openDataFiles(
   untilOpened.defer(() => engines.close());
   try {
     const past = { wal, recovered: log, firstMembers, engines, capacityBytes: memoryBudget().capacityBytes };
-    const opened = await inTurns(recoveringStore(past));
+    const opened = await processHost.scheduler.timeSliced(recoveringStore(past));
     const replica = new Replica(replicaOptions(config, memberId), past, monotonicMs(), opened);
     untilOpened.move();
     return { disk, engines, replica, recovered, isForced };

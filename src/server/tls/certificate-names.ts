@@ -1,6 +1,6 @@
 // The names in the certificate that the other end of a connection has proved to own.
 import type { X509Certificate } from "node:crypto";
-import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
 import { parseCertificate, textNamesIn } from "../../platform/pki/index.ts";
 
@@ -20,7 +20,7 @@ const namesBySocket = new WeakMap<TLSSocket, Readonly<Record<UserName, string | 
  * The user that a client's certificate stands for. Undefined if the client has shown none that --trusted-ca-file vouches for, or if it has no such
  * name. `socket` is the one that ApiServer.accept received, or `request.socket`.
  */
-export function certificateUser(socket: Socket, name: UserName): string | undefined {
+export function certificateUser(socket: Duplex, name: UserName): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
   const x509 = namesBySocket.has(socket) ? undefined : socket.getPeerX509Certificate();
   if (x509 !== undefined) {

@@ -1,15 +1,16 @@
 // The whole cluster, as one member sees it: its own figures, and those that the others answer on their peer ports. There members recognize each
 // other, by certificates or their secret, whatever their clients need.
+
 import { randomUUID } from "node:crypto";
 import * as z from "zod";
 import { monotonicMs, peerAddressOf } from "../../db/adapters/index.ts";
-import { inTurns } from "../../db/api/index.ts";
 import type { Principal } from "../../db/auth/index.ts";
 import type { Replica } from "../../db/replica/index.ts";
 import { ask, type PeerAccess } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { idText } from "../ids.ts";
 import type { ReplicatedMember } from "../member/replicated-member.ts";
+import { processHost } from "../process-host.ts";
 import type { Activity } from "./activity.ts";
 import { type Recorded, traceOf } from "./cluster-trace.ts";
 import { lastOf, secondsMissing, withEarlier } from "./known-seconds.ts";
@@ -153,7 +154,7 @@ export class ClusterView {
     // An entry that isn't applied yet may follow one that turns authentication on.
     const keysUpTo = !member.auth.isEnabled && member.auth.users.length === 0 ? replica.appliedIndex : 0;
     const log = { entryAt: (index: number) => replica.entryAt(index), keysUpTo };
-    return inTurns(traceOf(inOrder, { now: monotonicMs(), date: Date.now(), version, log }));
+    return processHost.scheduler.timeSliced(traceOf(inOrder, { now: monotonicMs(), date: Date.now(), version, log }));
   }
 
   async #recordingAt(peerUrls: readonly string[]): Promise<MemberRecording | undefined> {

@@ -2,12 +2,14 @@
 //
 // Keys and holders come from this member's store, so they are available without a majority. Only the leader measures time: it is asked on its
 // peer port which leases expire next, and through the replica how long the listed ones have left.
+
 import * as z from "zod";
-import { authError, inTurns, type Member } from "../../db/api/index.ts";
+import { authError, type Member } from "../../db/api/index.ts";
 import type { Principal } from "../../db/auth/index.ts";
 import { keyInterval, type LeaseId } from "../../db/mvcc/index.ts";
 import type { Replica } from "../../db/replica/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
+import { processHost } from "../process-host.ts";
 import { describeLease, LEASES_LISTED_MAX, type MayRead, rankLeases, surveyContests } from "./lease-survey.ts";
 import type { LeaseOverview } from "./status.ts";
 
@@ -68,7 +70,7 @@ export class LeaseView {
     const principal = user === undefined ? "cluster" : { name: user, since: member.auth.user(user)?.since ?? 0 };
     // A lease without an expiry is being revoked.
     const ranking = { isShown: this.#sightOf(principal).isShown, rankOf: (id: LeaseId) => expiries.expiryOf(id) ?? 0 };
-    const { ids } = await inTurns(rankLeases(member.watchable.store, ranking));
+    const { ids } = await processHost.scheduler.timeSliced(rankLeases(member.watchable.store, ranking));
     return ids.map((id) => id.toString(16));
   }
 
@@ -77,9 +79,9 @@ export class LeaseView {
     const { mayRead, isShown, isRestricted } = this.#sightOf(principal);
     const user = isRestricted && typeof principal === "object" ? principal.name : undefined;
     const expiring = isCurrent ? await this.#expiringAtLeader(user) : undefined;
-    const contests = await inTurns(surveyContests(store, mayRead));
+    const contests = await processHost.scheduler.timeSliced(surveyContests(store, mayRead));
     const rankOf = (id: LeaseId): number => store.lease(id)?.ttlSeconds ?? 0;
-    const shortest = await inTurns(rankLeases(store, { isShown, rankOf }));
+    const shortest = await processHost.scheduler.timeSliced(rankLeases(store, { isShown, rankOf }));
     const ids = (expiring ?? shortest.ids).filter((id) => store.lease(id) !== undefined && isShown(id));
     return {
       isCurrent,

@@ -54,7 +54,7 @@ export async function serveUi(
     json(response, STATUS_BY_CODE[error.code] ?? 401, { error: error.message });
   } finally {
     if (url.pathname === LEASES_PATH)
-      accessed?.(routeEvent(LEASES_PATH, request, { principal, startedAt, error: failure }));
+      accessed?.(routeEvent(LEASES_PATH, request, { principal, ms: performance.now() - startedAt, error: failure }));
   }
 }
 

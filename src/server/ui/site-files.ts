@@ -1,8 +1,9 @@
 // The built pages of web/: files of dist/site, without subdirectories. The package ships them. In a clone `npm start` builds them in the background.
+
 import { readFile } from "node:fs/promises";
 import path from "node:path";
 import { getSystemErrorMessage } from "node:util";
-import { withPoolShare } from "../../db/api/index.ts";
+import { processHost } from "../process-host.ts";
 import { SITE } from "../site-directory.ts";
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -21,7 +22,7 @@ export async function readSiteFile(name: string, site = SITE): Promise<SiteFile 
   const type = TYPES[path.extname(name)];
   if (type === undefined || !/^[\w-]+\.\w+$/.test(name)) return undefined;
   try {
-    return { type, body: await withPoolShare(() => readFile(path.join(site, name))) };
+    return { type, body: await processHost.poolShare.take(() => readFile(path.join(site, name))) };
   } catch (error) {
     const { code, errno } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return undefined;

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { create, type DescService } from "@bufbuild/protobuf";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { Auth, KV, Lease, Lock } from "../../../protocol/etcd/proto/index.ts";
+import { systemClock } from "../../adapters/index.ts";
 import { bind } from "../service.ts";
 import { type AccessEvent, recorded } from "./access-log.ts";
 
@@ -12,7 +13,7 @@ async function eventOf(service: DescService, name: string, request: object, erro
   const handle = async () => (error === undefined ? {} : Promise.reject(error));
   const events: AccessEvent[] = [];
   const method = bind(service, { [name]: handle } as never).find((one) => one.name === service.method[name]?.name);
-  const logged = method && recorded(method, (event) => events.push(event));
+  const logged = method && recorded(method, systemClock, (event) => events.push(event));
   assert.ok(logged?.kind === "unary");
   const call = { requestBytes: 0, metadata: () => undefined, onCancel: () => undefined };
   await Promise.allSettled([logged.handle(create(logged.input, { ...request }), call)]);

@@ -1,5 +1,6 @@
 // The events of the access log: one for each call and each watcher, with its user, its keys and its outcome.
 
+import type { Clock } from "../../../base/index.ts";
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import type { Principal } from "../../auth/index.ts";
 import { clientOf } from "../connection-failure.ts";
@@ -47,7 +48,7 @@ const WATCHER_REFUSALS: readonly (readonly [text: string, code: RpcCode])[] = [
 ];
 
 /** The method, with an event for each call. Renewals of leases are left out. */
-export function recorded(method: BoundMethod, record: (event: AccessEvent) => void): BoundMethod {
+export function recorded(method: BoundMethod, clock: Clock, record: (event: AccessEvent) => void): BoundMethod {
   const name = `${method.service.replace(/^.*\./, "")}/${method.name}`;
   const note: Note = (call, { request, startedAt, error }) => {
     const canWrite = request !== undefined && (name === "KV/Txn" ? hasWrite(request) : !READS.has(name));
@@ -58,23 +59,19 @@ export function recorded(method: BoundMethod, record: (event: AccessEvent) => vo
       user: nameOf(call.principal),
       client: call.client,
       outcome,
-      ms: msSince(startedAt),
+      ms: rounded(clock.now() - startedAt),
       request: request && summaryOf(request, { isComplete: isWrite }),
       isWrite,
     });
   };
-  return withRefusedCallers(withCalls(method, note), note);
+  return withRefusedCallers(withCalls(method, clock, note), clock, note);
 }
 
-/** The event of a GET beside the API that reads keys. `startedAt` is by `performance.now()`. */
+/** The event of a GET beside the API that reads keys. */
 export function routeEvent(
   path: string,
   { socket }: HttpRequest,
-  {
-    principal,
-    startedAt,
-    error,
-  }: { readonly principal: Principal | undefined; readonly startedAt: number; readonly error: unknown },
+  { principal, ms, error }: { readonly principal: Principal | undefined; readonly ms: number; readonly error: unknown },
 ): AccessEvent {
   const outcome = outcomeOf(error, { canWrite: false });
   const client = socket && clientOf(socket);
@@ -83,22 +80,22 @@ export function routeEvent(
     user: nameOf(principal),
     client,
     outcome,
-    ms: msSince(startedAt),
+    ms: rounded(ms),
     request: undefined,
     isWrite: false,
   };
 }
 
-function msSince(startedAt: number): number {
-  return Math.round(1000 * (performance.now() - startedAt)) / 1000;
+function rounded(ms: number): number {
+  return Math.round(1000 * ms) / 1000;
 }
 
 type Note = (call: Call, event: { request?: object; startedAt: number; error?: unknown }) => void;
 
 /** A call that fails `checkCaller` never reaches the handler. */
-function withRefusedCallers(method: BoundMethod, note: Note): BoundMethod {
+function withRefusedCallers(method: BoundMethod, clock: Clock, note: Note): BoundMethod {
   const checkCaller = async (call: Call): Promise<void> => {
-    const startedAt = performance.now();
+    const startedAt = clock.now();
     try {
       await method.checkCaller?.(call);
     } catch (error) {
@@ -109,10 +106,10 @@ function withRefusedCallers(method: BoundMethod, note: Note): BoundMethod {
   return { ...method, checkCaller };
 }
 
-function withCalls(method: BoundMethod, note: Note): BoundMethod {
-  if (method.kind === "bidi_stream") return method.name === "Watch" ? withWatchers(method, note) : method;
+function withCalls(method: BoundMethod, clock: Clock, note: Note): BoundMethod {
+  if (method.kind === "bidi_stream") return method.name === "Watch" ? withWatchers(method, clock, note) : method;
   const around = async <Answer>(request: object, call: Call, answer: () => Promise<Answer> | Answer) => {
-    const startedAt = performance.now();
+    const startedAt = clock.now();
     try {
       const answered = await answer();
       note(call, { request, startedAt });
@@ -132,7 +129,7 @@ function withCalls(method: BoundMethod, note: Note): BoundMethod {
 }
 
 /** Watchers are answered in the order of their requests. Those that a failing stream leaves unanswered fail with it. */
-function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, note: Note): BoundMethod {
+function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, clock: Clock, note: Note): BoundMethod {
   const handle: typeof method.handle = async (requests, responses, call) => {
     const unanswered: Parameters<Note>[1][] = [];
     const noted = async function* () {
@@ -141,7 +138,7 @@ function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, no
           readonly requestUnion?: { readonly case?: string; readonly value?: object };
         };
         if (requestUnion?.case === "createRequest")
-          unanswered.push({ request: requestUnion.value ?? {}, startedAt: performance.now() });
+          unanswered.push({ request: requestUnion.value ?? {}, startedAt: clock.now() });
         yield request;
       }
     };

@@ -1,14 +1,16 @@
 // Runs bcrypt on worker threads. A hash takes about 60 ms of processor time: on the event loop it would delay heartbeats. The library's
 // asynchronous functions are no help, because they use libuv's pool, where the log's writes would queue behind them.
+
 import { once } from "node:events";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
 import type * as bcrypt from "@node-rs/bcrypt";
 import { Semaphore } from "../semaphore.ts";
+import type { PasswordHasher } from "./passwords.ts";
 
 /** One core is left for the event loop. */
-export const BCRYPT_THREADS = Math.min(4, Math.max(1, availableParallelism() - 1));
+const THREADS = Math.min(4, Math.max(1, availableParallelism() - 1));
 /** A thread needs about 10 MB, so an idle one exits. */
 const IDLE_MS_MAX = 30_000;
 /** V8 would reserve 512 MiB for the code of each thread. Under `ulimit -d` or `-v`, that aborts the process. */
@@ -29,8 +31,9 @@ interface IdleThread {
 }
 
 /** Threads start when they are needed. Idle ones don't keep the process alive. */
-export class BcryptThreads {
-  private readonly turns = new Semaphore({ permits: BCRYPT_THREADS });
+export class BcryptThreads implements PasswordHasher {
+  readonly concurrency = THREADS;
+  private readonly threads = new Semaphore({ permits: THREADS });
   private readonly idle: IdleThread[] = [];
 
   hash(password: string, cost: number): Promise<string> {
@@ -46,7 +49,7 @@ export class BcryptThreads {
     name: Name,
     ...args: Parameters<Functions[Name]>
   ): Promise<ReturnType<Functions[Name]>> {
-    return this.turns.take(async () => {
+    return this.threads.take(async () => {
       const worker = this.acquire();
       worker.postMessage({ name, args });
       const [result] = await once(worker, "message");

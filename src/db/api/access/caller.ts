@@ -1,5 +1,7 @@
 // The user of a call: the holder of its token or, without a token, of its certificate.
+
 import { type AuthState, NO_SUCH_USER, type Principal } from "../../auth/index.ts";
+import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import type { ApiOptions } from "../options.ts";
 import type { Call } from "../service.ts";
@@ -11,6 +13,7 @@ export type Caller = Pick<Call, "principal" | "metadata" | "certificateUser">;
 
 export interface CallerOptions extends Pick<ApiOptions, "jwt" | "tokenExpiry"> {
   readonly member: Member;
+  readonly host: ApiHost;
 }
 
 /** The principal for a token that is forged or has expired. No user has an empty name. */
@@ -18,10 +21,13 @@ export const INVALID_TOKEN: Principal = { name: "", since: 1 };
 
 /** Verifies the caller's token or looks up its certificate; undefined: it has neither. Whether the user is current is checked with the permission. */
 export async function identify(caller: Caller, options: CallerOptions): Promise<Principal | undefined> {
-  const { member, jwt, tokenExpiry } = options;
+  const { member, host, jwt, tokenExpiry } = options;
   const token = tokenOf(caller);
   if (token === undefined) return holderOfCertificate(caller, member.auth);
-  const holder = jwt === undefined ? holderOf(token, member, tokenExpiry) : await holderOfJwt(token, member.auth, jwt);
+  const holder =
+    jwt === undefined
+      ? holderOf(token, member, { expiry: tokenExpiry, nowMs: host.clock.wallMs() })
+      : await holderOfJwt(token, member.auth, jwt, host);
   return holder ?? INVALID_TOKEN;
 }
 

@@ -2,10 +2,11 @@
 //
 // Keys outlive a cluster that is restored from a backup, and the revision of its users begins again at the backup's. So a token also names the
 // cluster that has issued it. Other issuers leave that out.
+
 import { createHmac, createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { AuthState, Principal, User } from "../../auth/index.ts";
-import { withPoolShare } from "../pool-share.ts";
+import type { ApiHost } from "../host.ts";
 
 export const JWT_ALGORITHMS = [
   ...["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"],
@@ -79,6 +80,7 @@ export async function issueJwt(
   { name }: Pick<User, "name">,
   { revision, tokenKey }: Pick<AuthState, "revision" | "tokenKey">,
   { algorithm, ttlSeconds, signingKey }: JwtOptions,
+  { clock, poolShare }: ApiHost,
 ): Promise<string> {
   if (signingKey === undefined) {
     throw new RpcError("failed-precondition", "this member has no private key for tokens; sign in at another one");
@@ -86,8 +88,8 @@ export async function issueJwt(
   const { SignJWT } = await import("jose");
   const token = new SignJWT({ username: name, revision, cluster: nameOfCluster(tokenKey) })
     .setProtectedHeader({ alg: algorithm, typ: "JWT" })
-    .setExpirationTime(Math.floor(Date.now() / 1000) + ttlSeconds);
-  return withPoolShare(() => token.sign(signingKey));
+    .setExpirationTime(Math.floor(clock.wallMs() / 1000) + ttlSeconds);
+  return poolShare.take(() => token.sign(signingKey));
 }
 
 /** The user of a token; undefined if it is not valid, of another cluster, or older than the user's password. */
@@ -95,11 +97,12 @@ export async function holderOfJwt(
   token: string,
   auth: Pick<AuthState, "user" | "tokenKey">,
   { algorithm, verifyingKey }: JwtOptions,
+  { clock, poolShare }: ApiHost,
 ): Promise<Principal | undefined> {
   const { errors, jwtVerify } = await import("jose");
   try {
-    const rules = { algorithms: [algorithm], requiredClaims: ["exp"] };
-    const { payload } = await withPoolShare(() => jwtVerify(token, verifyingKey, rules));
+    const rules = () => ({ algorithms: [algorithm], requiredClaims: ["exp"], currentDate: new Date(clock.wallMs()) });
+    const { payload } = await poolShare.take(() => jwtVerify(token, verifyingKey, rules()));
     const { username, revision, cluster } = payload;
     if (cluster !== undefined && cluster !== nameOfCluster(auth.tokenKey)) return undefined;
     const user = typeof username === "string" ? auth.user(username) : undefined;

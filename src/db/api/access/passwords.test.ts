@@ -1,12 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BCRYPT_THREADS } from "./bcrypt-threads.ts";
+import { systemClock } from "../../adapters/index.ts";
+import { createApiHost } from "../host.ts";
 import { Passwords } from "./passwords.ts";
 
+const CONCURRENCY = 2;
+
 /** Passwords whose bcrypt lists what it was asked to verify. Each user's password is "right". */
-function countedPasswords() {
+function countedPasswords(clock = systemClock) {
   const verified: string[] = [];
-  const bcrypt = {
+  const hasher = {
+    concurrency: CONCURRENCY,
     hash: async (password: string) => `hash of ${password}`,
     async verify(password: string, passwordHash: string) {
       verified.push(password);
@@ -14,7 +18,7 @@ function countedPasswords() {
       return passwordHash.startsWith(`hash of ${password} `);
     },
   };
-  const passwords = new Passwords({ cost: 4, bcrypt });
+  const passwords = new Passwords(createApiHost(clock, { hasher }), { cost: 4 });
   const signIn = (
     name: string,
     password: string,
@@ -38,10 +42,9 @@ test("500 clients of one user cost one hash", async () => {
   assert.deepEqual([results.every(Boolean), verified.length], [true, 1]);
 });
 
-test("a full queue of remembered passwords is answered over several turns of the event loop", async (t) => {
-  const { verified, signIn } = countedPasswords();
-  let nowMs = performance.now();
-  t.mock.method(performance, "now", () => nowMs++);
+test("a full queue of remembered passwords is answered over several turns of the event loop", async () => {
+  let nowMs = 0;
+  const { verified, signIn } = countedPasswords({ ...systemClock, now: () => nowMs++ });
   let answered = 0;
   const answers = times(2000, (at) => signIn("ann", "right", { client: `10.0.0.1:${at}` }).then(() => answered++));
   await answers[0];
@@ -87,7 +90,7 @@ for (const [title, flood] of Object.entries(FLOODS)) {
     const guesses = [...before, ...times(100, (at) => guess(2100 + at))];
     const outcomes = Promise.allSettled(guesses);
     assert.equal(await root, true);
-    assert.ok(verified.indexOf("right") < 4 + BCRYPT_THREADS, `after ${verified.indexOf("right")} hashes`);
+    assert.ok(verified.indexOf("right") < 4 + CONCURRENCY, `after ${verified.indexOf("right")} hashes`);
     for (const pending of guesses) pending.cancel();
     const refused = (await outcomes).filter(
       (one) => one.status === "rejected" && one.reason.code === "resource-exhausted",
@@ -121,8 +124,11 @@ test("only a few large requests may be pending, and they leave room for small on
 });
 
 test("an unknown user takes as long as one whose hash has another cost than this member's", async () => {
-  const passwords = new Passwords({ cost: 4 });
-  const users = [{ passwordHash: await new Passwords({ cost: 11 }).hash("right") }, { passwordHash: undefined }];
+  const passwords = new Passwords(createApiHost(systemClock), { cost: 4 });
+  const users = [
+    { passwordHash: await new Passwords(createApiHost(systemClock), { cost: 11 }).hash("right") },
+    { passwordHash: undefined },
+  ];
   const begin = performance.now();
   assert.equal(await passwords.isRight("nobody", { passwordHash: undefined, users }, ""), false);
   assert.ok(performance.now() - begin > 40, "a hash of cost 4 takes 1 ms, one of cost 11 more than 100 ms");

@@ -4,12 +4,13 @@
 // with it need no hash. This must not make guessing cheaper. If it were looked up on arrival, a guess without an immediate answer would be known
 // to be wrong, and could be cancelled at no cost. So an attempt is looked up only in its turn. A miss always costs a whole hash, during which no
 // other attempt for that name is looked at.
-import { createHmac, randomBytes } from "node:crypto";
+
+import { createHmac } from "node:crypto";
+import type { Clock, Timer } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { User } from "../../auth/index.ts";
+import type { Scheduler } from "../scheduler.ts";
 import type { Call } from "../service.ts";
-import { hasTime } from "../scheduler.ts";
-import { BCRYPT_THREADS, BcryptThreads } from "./bcrypt-threads.ts";
 import { type Pending, SignInQueue } from "./sign-in-queue.ts";
 
 /** bcrypt ignores what is longer. */
@@ -31,26 +32,38 @@ interface Attempt extends Pending {
   readonly result: PromiseWithResolvers<boolean>;
 }
 
-export interface PasswordsOptions {
-  readonly cost: number;
-  readonly bcrypt?: Pick<BcryptThreads, "hash" | "verify">;
+/** bcrypt, off the event loop. */
+export interface PasswordHasher {
+  /** The number of hashes that can run at once. */
+  readonly concurrency: number;
+  hash(password: string, cost: number): Promise<string>;
+  verify(password: string, passwordHash: string): Promise<boolean>;
+}
+
+/** The part of ApiHost that passwords need. */
+interface PasswordsHost {
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly hasher: PasswordHasher;
+  readonly randomBytes: (length: number) => Uint8Array;
 }
 
 export class Passwords {
-  readonly #cost: number;
-  readonly #bcrypt: Pick<BcryptThreads, "hash" | "verify">;
-  readonly #queue = new SignInQueue<Attempt>();
+  private readonly cost: number;
+  private readonly host: PasswordsHost;
+  private readonly queue = new SignInQueue<Attempt>();
   /** The names whose passwords are being hashed: one attempt per name at a time. */
-  readonly #checking = new Set<string>();
+  private readonly checking = new Set<string>();
   /** Digests of passwords that were recently found right, each with its hash: a new password has a new hash. */
-  readonly #remembered = new Set<string>();
-  readonly #digestKey = randomBytes(DIGEST_KEY_BYTES);
+  private readonly remembered = new Map<string, Timer>();
+  private readonly digestKey: Uint8Array;
   /** The hash for unknown users, and the users that it was made for: each change of users gives a new list. */
-  #decoy: { readonly users: Users; readonly passwordHash: string } | undefined;
+  private decoy: { readonly users: Users; readonly passwordHash: string } | undefined;
 
-  constructor({ cost, bcrypt = new BcryptThreads() }: PasswordsOptions) {
-    this.#cost = cost;
-    this.#bcrypt = bcrypt;
+  constructor(host: PasswordsHost, { cost }: { readonly cost: number }) {
+    this.cost = cost;
+    this.host = host;
+    this.digestKey = host.randomBytes(DIGEST_KEY_BYTES);
   }
 
   /** Waits for the hashes in progress, but not for pending sign-ins. */
@@ -58,7 +71,7 @@ export class Passwords {
     if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) {
       throw new RpcError("invalid-argument", `bcrypt: password length exceeds ${PASSWORD_BYTES_MAX} bytes`);
     }
-    return this.#bcrypt.hash(password, this.#cost);
+    return this.host.hasher.hash(password, this.cost);
   }
 
   /**
@@ -72,7 +85,7 @@ export class Passwords {
     call?: Pick<Call, "client" | "requestBytes" | "onCancel">,
   ): Promise<boolean> {
     const { client = "", requestBytes = 0 } = call ?? {};
-    const decoy = this.#decoyFor(users);
+    const decoy = this.decoyFor(users);
     const attempt: Attempt = {
       name,
       address: client.replace(/:\d+$/, ""),
@@ -82,51 +95,57 @@ export class Passwords {
       passwordHash: passwordHash || decoy,
       result: Promise.withResolvers(),
     };
-    this.#queue.add(attempt)?.result.reject(new RpcError("resource-exhausted", "etcdserver: too many requests"));
+    this.queue.add(attempt)?.result.reject(new RpcError("resource-exhausted", "etcdserver: too many requests"));
     call?.onCancel(() => {
-      if (this.#queue.remove(attempt)) attempt.result.reject(new RpcError("cancelled", "context canceled"));
+      if (this.queue.remove(attempt)) attempt.result.reject(new RpcError("cancelled", "context canceled"));
     });
-    this.#serveQueue();
+    this.serveQueue();
     return (await attempt.result.promise) && passwordHash !== "";
   }
 
-  #serveQueue(): void {
-    while (this.#checking.size < BCRYPT_THREADS) {
-      const attempt = this.#queue.take(({ name }) => !this.#checking.has(name));
+  private serveQueue(): void {
+    const { clock, scheduler, hasher } = this.host;
+    while (this.checking.size < hasher.concurrency) {
+      const attempt = this.queue.take(({ name }) => !this.checking.has(name));
       if (attempt === undefined) break;
-      const digest = createHmac("sha256", this.#digestKey)
+      const digest = createHmac("sha256", this.digestKey)
         .update(attempt.passwordHash)
         .update(attempt.password)
         .digest("base64");
-      if (this.#remembered.has(digest)) attempt.result.resolve(true);
-      else this.#check(attempt, digest).then(attempt.result.resolve, attempt.result.reject);
+      if (this.remembered.has(digest)) attempt.result.resolve(true);
+      else this.check(attempt, digest).then(attempt.result.resolve, attempt.result.reject);
       // Each selection reads the whole queue, so a full one would stall the event loop for 0.3 s.
-      if (!hasTime()) return void setImmediate(() => this.#serveQueue());
+      if (!scheduler.hasTime()) return clock.nextTurn(() => this.serveQueue());
     }
-    if (this.#checking.size === 0) this.#remembered.clear();
+    if (this.checking.size > 0) return;
+    for (const expiry of this.remembered.values()) expiry.cancel();
+    this.remembered.clear();
   }
 
-  async #check({ name, password, passwordHash }: Attempt, digest: string): Promise<boolean> {
-    this.#queue.endTurn();
-    this.#checking.add(name);
+  private async check({ name, password, passwordHash }: Attempt, digest: string): Promise<boolean> {
+    this.queue.endTurn();
+    this.checking.add(name);
     try {
-      if (!(await this.#bcrypt.verify(password, passwordHash))) return false;
-      this.#remembered.add(digest);
-      setTimeout(() => this.#remembered.delete(digest), REMEMBERED_MS_MAX).unref();
+      if (!(await this.host.hasher.verify(password, passwordHash))) return false;
+      this.remembered.get(digest)?.cancel(); // two users may have the same hash
+      this.remembered.set(
+        digest,
+        this.host.clock.after(REMEMBERED_MS_MAX, () => this.remembered.delete(digest)),
+      );
       return true;
     } finally {
-      this.#checking.delete(name);
-      this.#serveQueue();
+      this.checking.delete(name);
+      this.serveQueue();
     }
   }
 
   /** A hash of no known password. */
-  #decoyFor(users: Users): string {
-    if (this.#decoy?.users !== users) {
-      const cost = users.reduce((most, { passwordHash }) => Math.max(most, costOf(passwordHash)), 0) || this.#cost;
-      this.#decoy = { users, passwordHash: `$2a$${String(cost).padStart(2, "0")}$${".".repeat(SALT_AND_HASH_LENGTH)}` };
+  private decoyFor(users: Users): string {
+    if (this.decoy?.users !== users) {
+      const cost = users.reduce((most, { passwordHash }) => Math.max(most, costOf(passwordHash)), 0) || this.cost;
+      this.decoy = { users, passwordHash: `$2a$${String(cost).padStart(2, "0")}$${".".repeat(SALT_AND_HASH_LENGTH)}` };
     }
-    return this.#decoy.passwordHash;
+    return this.decoy.passwordHash;
   }
 }
 

@@ -4,8 +4,10 @@
 //   <since>.<name>.<issuedMs>.<nonce>.<signature>       from version 4
 //
 // `since` is User.since, so a token is void once its user or the password changes. A new key voids all tokens.
-import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
+
+import { createHmac, timingSafeEqual } from "node:crypto";
 import type { Principal, User } from "../../auth/index.ts";
+import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import type { TokenExpiry } from "./token-expiry.ts";
 
@@ -18,19 +20,29 @@ const NONCE_BYTES = 9;
 const TOKEN = /^((\d{1,15})\.([\w-]+)(?:\.(\d{1,15})\.[\w-]+)?)\.([\w-]+)$/;
 
 /** A token for a user who has shown the password. */
-export function tokenFor({ name, since }: Pick<User, "name" | "since">, { auth, clusterVersion }: Issuer): string {
-  const date = clusterVersion >= DATED_VERSION ? [Date.now(), randomBytes(NONCE_BYTES).toString("base64url")] : [];
+export function tokenFor(
+  { name, since }: Pick<User, "name" | "since">,
+  { auth, clusterVersion }: Issuer,
+  { clock, randomBytes }: ApiHost,
+): string {
+  const date =
+    clusterVersion >= DATED_VERSION
+      ? [clock.wallMs(), Buffer.from(randomBytes(NONCE_BYTES)).toString("base64url")]
+      : [];
   const claim = [since, Buffer.from(name).toString("base64url"), ...date].join(".");
   return `${claim}.${signature(claim, auth.tokenKey)}`;
 }
 
 /** The user of a token; undefined if this cluster has not signed it, or if it has expired. The call counts as a use of the token. */
-export function holderOf(token: string, issuer: Issuer, expiry: TokenExpiry | undefined): SignedIn | undefined {
+export function holderOf(
+  token: string,
+  issuer: Issuer,
+  { expiry, nowMs }: { readonly expiry: TokenExpiry | undefined; readonly nowMs: number },
+): SignedIn | undefined {
   const { tokenKey } = issuer.auth;
   const [, claim = "", since = "", name = "", issued, given = ""] = TOKEN.exec(token) ?? [];
   if (tokenKey.length === 0 || !isEqual(given, signature(claim, tokenKey))) return undefined;
   if (expiry !== undefined) {
-    const nowMs = Date.now();
     // A token without a time counts as new while the cluster issues such tokens. Afterwards it lasts as long as it stays in use.
     const undatedMs = issuer.clusterVersion >= DATED_VERSION ? Number.NEGATIVE_INFINITY : nowMs;
     if (!expiry.use(token, { issuedMs: issued === undefined ? undatedMs : Number(issued), nowMs })) return undefined;

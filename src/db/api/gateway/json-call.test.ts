@@ -4,6 +4,8 @@ import { Socket, type SocketConstructorOpts } from "node:net";
 import test from "node:test";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { RangeRequestSchema, RangeResponseSchema } from "../../../protocol/etcd/proto/index.ts";
+import { systemClock } from "../../adapters/index.ts";
+import { createApiHost } from "../host.ts";
 import { Encoded } from "../service.ts";
 import { JsonCall } from "./json-call.ts";
 
@@ -33,7 +35,7 @@ function eagerCall(): { readonly call: JsonCall; readonly response: http.ServerR
     kind: "unary",
     handle: () => ({}),
   } as const;
-  return { call: new JsonCall(request, response, method), response };
+  return { call: new JsonCall(request, response, method, createApiHost(systemClock)), response };
 }
 
 test("the pieces of a large answer leave in turns of their own, however fast the client reads", async () => {

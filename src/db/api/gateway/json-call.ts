@@ -1,11 +1,12 @@
 // One call over HTTP: the request body as text, the answers as lines of JSON.
+
 import { StringDecoder } from "node:string_decoder";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { AssertionError } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { clientOf } from "../connection-failure.ts";
 import { readTimeout } from "../grpc/index.ts";
+import type { ApiHost } from "../host.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
 import {
   type Answer,
@@ -35,6 +36,7 @@ export class JsonCall implements Call, Responses<Init> {
   private readonly request: HttpRequest;
   private readonly response: HttpResponse;
   private readonly method: BoundMethod;
+  private readonly host: ApiHost;
   private cancelListeners: (() => void)[] = [];
   /** The last of the lines that are being written piece by piece. Further lines are queued behind it. */
   private writing: Promise<void> | undefined;
@@ -43,7 +45,8 @@ export class JsonCall implements Call, Responses<Init> {
   isCancelled = false;
   requestBytes = 0;
 
-  constructor(request: HttpRequest, response: HttpResponse, method: BoundMethod) {
+  constructor(request: HttpRequest, response: HttpResponse, method: BoundMethod, host: ApiHost) {
+    this.host = host;
     this.request = request;
     this.response = response;
     this.method = method;
@@ -59,15 +62,15 @@ export class JsonCall implements Call, Responses<Init> {
     const answering = answer();
     if (timeoutMs === undefined) return answering;
     const late = Promise.withResolvers<never>();
-    const timer = setTimeout(() => {
+    const timer = this.host.clock.after(timeoutMs, () => {
       this.cancel();
       late.reject(new RpcError("deadline-exceeded", "context deadline exceeded"));
       answering.catch(rethrowBug); // nothing else waits for it any more
-    }, timeoutMs);
+    });
     try {
       await Promise.race([answering, late.promise]);
     } finally {
-      clearTimeout(timer);
+      timer.cancel();
     }
   }
 
@@ -138,7 +141,7 @@ export class JsonCall implements Call, Responses<Init> {
     for (const piece of asLine(pieces)) {
       if (this.isCancelled) return;
       this.response.write(piece);
-      await nextTurn();
+      await this.host.scheduler.nextTurn();
       await this.drained();
     }
   }
@@ -150,8 +153,8 @@ export class JsonCall implements Call, Responses<Init> {
   async write(pieces: Iterable<string>): Promise<void> {
     for (const piece of pieces) {
       this.response.write(piece);
-      await nextTurn();
-      await drainInTime(this);
+      await this.host.scheduler.nextTurn();
+      await drainInTime(this, this.host.clock);
       if (this.isCancelled) return;
     }
   }

@@ -1,12 +1,12 @@
 // The same methods over HTTP and JSON, as in etcd's gateway: POST /v3/..., bytes in base64, 64-bit numbers as text.
-import { setImmediate as nextTurn } from "node:timers/promises";
+
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { AssertionError } from "../../../base/index.ts";
 import type { ConnectionObserver } from "../connection-observer.ts";
+import type { ApiHost } from "../host.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
 import { Semaphore } from "../semaphore.ts";
 import { type BoundMethod, Encoded } from "../service.ts";
-import { hasTime } from "../scheduler.ts";
 import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
 import { GATEWAY_PATHS, gatewayPathOf } from "./gateway-paths.ts";
 import { bodyObjects, JsonCall, readBody } from "./json-call.ts";
@@ -18,6 +18,7 @@ import { fromJsonText, toJsonText } from "./json-text.ts";
 type Request = MessageShape<DescMessage>;
 
 export interface JsonGatewayOptions {
+  readonly host: ApiHost;
   readonly messageBytesMax: number;
   /** Open calls of all clients together; further ones wait. Default: no limit. */
   readonly callsMax?: number | undefined;
@@ -55,10 +56,10 @@ export class JsonGateway {
   }
 
   private async answer(method: BoundMethod, request: HttpRequest, response: HttpResponse): Promise<void> {
-    const { observer } = this.options;
-    const startedAt = performance.now();
+    const { host, observer } = this.options;
+    const startedAt = host.clock.now();
     observer?.started?.(method);
-    const call = new JsonCall(request, response, method);
+    const call = new JsonCall(request, response, method, host);
     let status = 0;
     try {
       await call.inTime(() =>
@@ -83,7 +84,7 @@ export class JsonGateway {
       json(response, httpStatus, body);
     }
     request.resume(); // the client can use the connection again when the rest of its request has been read
-    observer?.handled?.(method, status, performance.now() - startedAt);
+    observer?.handled?.(method, status, host.clock.now() - startedAt);
   }
 
   private async answerUnary(
@@ -124,8 +125,9 @@ export class JsonGateway {
 
   /** A client may send several requests, with pauses between them. */
   private async *messages(method: BoundMethod, request: HttpRequest, call: JsonCall): AsyncGenerator<Request> {
+    const { scheduler } = this.options.host;
     for await (const text of bodyObjects(request, this.options.messageBytesMax)) {
-      if (!hasTime()) await nextTurn();
+      if (!scheduler.hasTime()) await scheduler.nextTurn();
       if (call.isCancelled) return;
       yield this.decode(method, text, call);
     }

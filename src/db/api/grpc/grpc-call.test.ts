@@ -3,6 +3,8 @@ import test from "node:test";
 import { AssertionError } from "../../../base/index.ts";
 import { RangeRequestSchema, RangeResponseSchema } from "../../../protocol/etcd/proto/index.ts";
 import { ServerStream } from "../../../protocol/http2/index.ts";
+import { systemClock } from "../../adapters/index.ts";
+import { createApiHost } from "../host.ts";
 import { GrpcCall } from "./grpc-call.ts";
 
 test("a broken invariant of the store is no answer: it is passed on, so that it ends the process", () => {
@@ -35,6 +37,7 @@ test("a broken invariant of the store is no answer: it is passed on, so that it 
     messageBytesMax: 100,
     ended: nothing,
     connection: {
+      host: createApiHost(systemClock),
       held: nothing,
       answered: nothing,
       client: "",

@@ -1,7 +1,7 @@
 // One gRPC call on one stream: decodes its messages, calls the handler, and sends the answers and the status.
-import { setImmediate as nextTurn } from "node:timers/promises";
+
 import { create, toBinary } from "@bufbuild/protobuf";
-import { AssertionError, messageOf } from "../../../base/index.ts";
+import { AssertionError, messageOf, type Timer } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import {
   type HeaderField,
@@ -10,6 +10,7 @@ import {
   type ServerStream,
   type StreamListener,
 } from "../../../protocol/http2/index.ts";
+import type { ApiHost } from "../host.ts";
 import {
   type Answer,
   type BoundMethod,
@@ -21,7 +22,6 @@ import {
   WHOLE_BYTES_MAX,
 } from "../service.ts";
 import { drainInTime } from "../services/drain-timeout.ts";
-import { hasTime } from "../scheduler.ts";
 import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
 import { decodeRequest, hasMoreFields } from "./decode-request.ts";
 import { OK_TRAILERS, RESPONSE_HEADERS, statusTrailers } from "./header-blocks.ts";
@@ -44,6 +44,7 @@ export interface GrpcCallOptions {
 
 /** The connection, as its calls see it. */
 export interface CallConnection {
+  readonly host: ApiHost;
   /** The call's bytes of an unfinished request have changed by this much. */
   held(change: number): void;
   /** A stream has received data to send. */
@@ -69,7 +70,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   private readonly reader: MessageReader;
   private readonly report: (status: number) => void;
   private readonly connection: CallConnection;
-  private readonly deadline: NodeJS.Timeout | undefined;
+  private readonly deadline: Timer | undefined;
   private readonly requests: RequestQueue | undefined;
   private single: Uint8Array | undefined;
   private heldBytes = 0;
@@ -89,8 +90,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     this.connection = connection;
     // Node has no timer for a longer deadline.
     if (timeoutMs !== undefined && timeoutMs < 2 ** 31) {
-      this.deadline = setTimeout(() => this.passDeadline(), timeoutMs);
-      this.deadline.unref();
+      this.deadline = connection.host.clock.after(timeoutMs, () => this.passDeadline());
     }
     if (method.kind === "bidi_stream") {
       this.requests = new RequestQueue();
@@ -209,8 +209,9 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
 
   /** Decodes each message when the handler asks for it, so none is decoded for a caller that is refused. */
   private async *decodedRequests(messages: RequestQueue): AsyncGenerator<Init, void, undefined> {
+    const { scheduler } = this.connection.host;
     for await (const message of messages) {
-      if (!hasTime()) await nextTurn();
+      if (!scheduler.hasTime()) await scheduler.nextTurn();
       if (this.isWide(message)) await this.method.checkCaller?.(this);
       this.countHeld();
       const request = this.isOver ? undefined : this.decoded(message);
@@ -307,7 +308,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
         if (this.isOver) return;
         this.stream.sendData(chunk);
         this.connection.answered();
-        await drainInTime(this);
+        await drainInTime(this, this.connection.host.clock);
       }
     } finally {
       answer.release();
@@ -341,7 +342,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     if (this.state === "over") return;
     this.state = "over";
     this.hold(0);
-    clearTimeout(this.deadline);
+    this.deadline?.cancel();
     this.requests?.end();
     if (status !== 0) for (const listener of this.cancelListeners) listener();
     this.cancelListeners = [];

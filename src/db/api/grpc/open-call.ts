@@ -3,12 +3,14 @@
 import { RPC_CODES } from "../../../protocol/etcd/index.ts";
 import { ERROR, type HeaderField, type ServerStream, type StreamListener } from "../../../protocol/http2/index.ts";
 import type { ConnectionObserver } from "../connection-observer.ts";
+import type { ApiHost } from "../host.ts";
 import type { BoundMethod } from "../service.ts";
 import { type CallConnection, GrpcCall } from "./grpc-call.ts";
 import { statusTrailers } from "./header-blocks.ts";
 import { readRequestHeaders } from "./request-headers.ts";
 
 export interface GrpcOptions {
+  readonly host: ApiHost;
   /** By "/package.Service/Method". */
   readonly methods: ReadonlyMap<string, BoundMethod>;
   readonly messageBytesMax: number;
@@ -19,7 +21,7 @@ export interface GrpcOptions {
 export function openCall(
   stream: ServerStream,
   { fields, connection }: { readonly fields: readonly HeaderField[]; readonly connection: CallConnection },
-  { methods, messageBytesMax, observer }: GrpcOptions,
+  { host, methods, messageBytesMax, observer }: GrpcOptions,
 ): StreamListener | undefined {
   const headers = readRequestHeaders(fields);
   if (headers === undefined) return undefined;
@@ -29,9 +31,9 @@ export function openCall(
   if (encoding !== "identity") {
     return refused(stream, `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`);
   }
-  const startedAt = performance.now();
+  const startedAt = host.clock.now();
   observer?.started?.(method);
-  const ended = (status: number): void => observer?.handled?.(method, status, performance.now() - startedAt);
+  const ended = (status: number): void => observer?.handled?.(method, status, host.clock.now() - startedAt);
   return new GrpcCall(stream, { method, fields, timeoutMs, messageBytesMax, ended, connection });
 }
 

@@ -1,7 +1,8 @@
 // An HTTP request and its response, as handlers see them. Over HTTP/1.1 they are Node's objects, so the names are Node's, too.
+
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
-import type { Socket } from "node:net";
 import type { Readable, Writable } from "node:stream";
+import type { ClientSocket } from "../connection-failure.ts";
 
 /** Its body is the stream. */
 export interface HttpRequest extends Readable {
@@ -10,7 +11,7 @@ export interface HttpRequest extends Readable {
   readonly url?: string | undefined;
   readonly headers: IncomingHttpHeaders;
   /** The client's connection. */
-  readonly socket?: Socket | undefined;
+  readonly socket?: ClientSocket | undefined;
   /** The handler keeps this many bytes of an incomplete body. Those of all clients together are limited. */
   readonly keeps?: (bytes: number) => void;
 }

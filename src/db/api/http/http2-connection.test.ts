@@ -15,7 +15,9 @@ import {
   WatchRequestSchema,
   WatchResponseSchema,
 } from "../../../protocol/etcd/proto/index.ts";
+import { systemClock } from "../../adapters/index.ts";
 import { ClientMemory, type MemoryLimits } from "../client-memory.ts";
+import { createApiHost } from "../host.ts";
 import type { BoundMethod } from "../service.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 import { Http2Connection, type Http2Options } from "./http2-connection.ts";
@@ -121,6 +123,7 @@ async function serve(options: Partial<Http2Options> = {}): Promise<Served> {
   const server = net.createServer((socket) => {
     const observer = { handled: (_: BoundMethod, status: number) => statuses.push(status) };
     const common = {
+      host: createApiHost(systemClock),
       methods,
       messageBytesMax: MESSAGE_BYTES_MAX,
       observer,

@@ -1,5 +1,7 @@
 // HTTP/2 on one socket: gRPC calls, and other requests for the handlers of HTTP/1.1. Reads and writes once per turn of the event loop.
-import type { Socket } from "node:net";
+
+import { Socket } from "node:net";
+import type { Timer } from "../../../base/index.ts";
 import {
   type HeaderField,
   ServerConnection,
@@ -7,7 +9,7 @@ import {
   type StreamListener,
 } from "../../../protocol/http2/index.ts";
 import type { ClientMemory, MemoryAccount } from "../client-memory.ts";
-import { clientOf, failConnection } from "../connection-failure.ts";
+import { type ClientSocket, clientOf, failConnection } from "../connection-failure.ts";
 import { type CallConnection, type GrpcOptions, openCall } from "../grpc/index.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 import { Http2Exchange } from "./http2-exchange.ts";
@@ -28,7 +30,7 @@ export interface Http2Options extends GrpcOptions {
   readonly headersMsMax: number;
   readonly memory: ApiMemory;
   /** The user that the certificate of a client stands for. */
-  readonly certificateUser?: ((socket: Socket) => string | undefined) | undefined;
+  readonly certificateUser?: ((socket: ClientSocket) => string | undefined) | undefined;
 }
 
 /** The memory limits of all connections together. */
@@ -41,7 +43,7 @@ export interface ApiMemory {
 
 /** Serves one client. */
 export class Http2Connection {
-  private readonly socket: Socket;
+  private readonly socket: ClientSocket;
   private readonly options: Http2Options;
   private readonly connection: ServerConnection;
   private readonly unread: MemoryAccount;
@@ -53,7 +55,7 @@ export class Http2Connection {
   private readonly forCalls: CallConnection;
   /** The stream whose headers have begun, and the time at which they must be complete. */
   private unfinishedHeaders: number | undefined;
-  private headersDeadline: NodeJS.Timeout | undefined;
+  private headersDeadline: Timer | undefined;
   private writePlanned = false;
   /** The socket's buffer is full. */
   private jammed = false;
@@ -62,10 +64,11 @@ export class Http2Connection {
   private isSilent: boolean;
 
   /** `isSilent`: sends nothing, not even its settings, before the first request or `greet`. */
-  constructor(socket: Socket, options: Http2Options, { isSilent = false } = {}) {
+  constructor(socket: ClientSocket, options: Http2Options, { isSilent = false } = {}) {
     this.isSilent = isSilent;
     this.socket = socket;
     this.forCalls = {
+      host: options.host,
       client: clientOf(socket),
       held: (change) => {
         this.unfinishedBytes += change;
@@ -85,11 +88,11 @@ export class Http2Connection {
       outputReady: () => this.planWrite(),
       ...(streamsMax !== undefined && { streamsMax }),
     });
-    socket.setNoDelay(true);
+    if (socket instanceof Socket) socket.setNoDelay(true);
     socket.on("data", (bytes) => this.receive(bytes));
     socket.on("drain", () => this.drained());
     socket.on("close", () => {
-      clearTimeout(this.headersDeadline);
+      this.headersDeadline?.cancel();
       this.guard(() => this.connection.lost());
     });
     socket.on("error", () => socket.destroy());
@@ -132,15 +135,15 @@ export class Http2Connection {
     });
     this.options.memory.unfinished.update(this.unfinished, this.unfinishedBytes);
     if (this.connection.unfinishedHeaders !== this.unfinishedHeaders) this.limitHeaders();
-    if (this.hasUnhandled || hasMore) setImmediate(() => this.handle());
+    if (this.hasUnhandled || hasMore) this.options.host.clock.nextTurn(() => this.handle());
     this.readOrWait();
   }
 
   private limitHeaders(): void {
-    clearTimeout(this.headersDeadline);
+    this.headersDeadline?.cancel();
     this.unfinishedHeaders = this.connection.unfinishedHeaders;
-    if (this.unfinishedHeaders === undefined) return;
-    this.headersDeadline = setTimeout(() => this.socket.destroy(), this.options.headersMsMax);
+    if (this.unfinishedHeaders === undefined || this.socket.destroyed) return;
+    this.headersDeadline = this.options.host.clock.after(this.options.headersMsMax, () => this.socket.destroy());
   }
 
   private readOrWait(): void {
@@ -189,7 +192,7 @@ export class Http2Connection {
   private planWrite(): void {
     if (this.writePlanned || this.jammed || this.isSilent) return;
     this.writePlanned = true;
-    setImmediate(() => {
+    this.options.host.clock.nextTurn(() => {
       this.writePlanned = false;
       this.guard(() => this.write());
     });
@@ -206,7 +209,8 @@ export class Http2Connection {
       bytes += chunk.length;
     }
     if (chunks.length > 1) socket.uncork();
-    if (socket.writableLength === 0) this.connection.outputWritten();
+    // The kernel has copied what a socket has written. Another kind of stream may have passed on the buffers themselves.
+    if (socket.writableLength === 0 && socket instanceof Socket) this.connection.outputWritten();
     this.options.observer?.sentBytes?.(bytes);
     this.countUnread();
     if (this.connection.isClosed) socket.end();

@@ -1,6 +1,6 @@
 // An HTTP request over HTTP/2 and its response, for the handlers that serve HTTP/1.1, too.
+
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
-import type { Socket } from "node:net";
 import { Readable, Writable } from "node:stream";
 import {
   ERROR,
@@ -9,6 +9,7 @@ import {
   type ServerStream,
   type StreamListener,
 } from "../../../protocol/http2/index.ts";
+import type { ClientSocket } from "../connection-failure.ts";
 import type { CallConnection } from "../grpc/index.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 
@@ -20,8 +21,8 @@ const CONTINUE = encodeHeaders([{ name: ":status", value: "100" }]);
 /** Fields about an HTTP/1.1 connection, which HTTP/2 forbids (RFC 9113, §8.2.2). */
 const OF_CONNECTIONS: ReadonlySet<string> = new Set(["connection", "keep-alive", "transfer-encoding", "upgrade"]);
 
-interface ExchangeConnection extends Pick<CallConnection, "held" | "answered" | "broken"> {
-  readonly socket: Socket;
+interface ExchangeConnection extends Pick<CallConnection, "host" | "held" | "answered" | "broken"> {
+  readonly socket: ClientSocket;
 }
 
 /** Passes the events of a stream to a request and its response. */
@@ -59,7 +60,7 @@ class Http2Request extends Readable implements HttpRequest {
   readonly method: string;
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
-  readonly socket: Socket;
+  readonly socket: ClientSocket;
   private readonly stream: ServerStream;
   private readonly connection: ExchangeConnection;
   private keptBytes = 0;
@@ -200,7 +201,8 @@ class Http2Response extends Writable implements HttpResponse {
 
   private headerBlock(): Uint8Array {
     const fields: HeaderField[] = [{ name: ":status", value: String(this.status) }];
-    if (!this.headers.has("date")) fields.push({ name: "date", value: new Date().toUTCString() });
+    if (!this.headers.has("date"))
+      fields.push({ name: "date", value: new Date(this.connection.host.clock.wallMs()).toUTCString() });
     for (const [name, value] of this.headers) {
       if (OF_CONNECTIONS.has(name)) continue;
       for (const one of Array.isArray(value) ? value : [value]) fields.push({ name, value: String(one) });

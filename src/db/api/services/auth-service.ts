@@ -1,5 +1,4 @@
 // etcdserverpb.Auth: users, roles, permissions, and signing in.
-import { randomBytes } from "node:crypto";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import {
@@ -17,7 +16,7 @@ import { issueJwt } from "../access/jwt.ts";
 import { givenHash, Passwords } from "../access/passwords.ts";
 import { tokenFor } from "../access/tokens.ts";
 import type { Member } from "../member.ts";
-import type { ApiOptions } from "../options.ts";
+import type { ApiContext } from "../options.ts";
 import { type BoundMethod, bind, type Call } from "../service.ts";
 import { type Header, headerOf } from "./headers.ts";
 
@@ -30,8 +29,8 @@ interface NewPassword {
   readonly hashedPassword: string;
 }
 
-export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): readonly BoundMethod[] {
-  const passwords = new Passwords({ cost: bcryptCost });
+export function authService(member: Member, { host, bcryptCost, jwt }: ApiContext): readonly BoundMethod[] {
+  const passwords = new Passwords(host, { cost: bcryptCost });
   const answer = (): { readonly header: Header } => ({ header: headerOf(member) });
   const change = async (changed: AuthChange, call: Call) => {
     await member.changeUsers({ type: "auth", change: changed, by: currentPrincipal(call, member.auth) });
@@ -45,17 +44,18 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
   const hashOf = async ({ password, hashedPassword }: NewPassword): Promise<string> =>
     password === "" && hashedPassword !== "" ? givenHash(hashedPassword) : passwords.hash(password);
   const ownMethods = bind(Tokens, {
-    rotateKey: (_request, call) => change({ type: "rotate-token-key", tokenKey: randomBytes(TOKEN_KEY_BYTES) }, call),
+    rotateKey: (_request, call) =>
+      change({ type: "rotate-token-key", tokenKey: host.randomBytes(TOKEN_KEY_BYTES) }, call),
   });
   const etcdMethods = bind(Auth, {
-    authEnable: (_request, call) => change({ type: "enable", tokenKey: randomBytes(TOKEN_KEY_BYTES) }, call),
+    authEnable: (_request, call) => change({ type: "enable", tokenKey: host.randomBytes(TOKEN_KEY_BYTES) }, call),
     authDisable: (_request, call) => change({ type: "disable" }, call),
     async authStatus() {
       await member.linearize();
       return { ...answer(), enabled: member.auth.isEnabled, authRevision: BigInt(member.auth.revision) };
     },
     async authenticate({ name, password }, call) {
-      const token = await signIn(member, { name, password, call }, { passwords, jwt });
+      const token = await signIn(member, { name, password, call }, { passwords, jwt, host });
       return { ...answer(), token };
     },
     async userAdd({ name, options, ...given }, call) {
@@ -108,7 +108,7 @@ export function authService(member: Member, { bcryptCost, jwt }: ApiOptions): re
 async function signIn(
   member: Member,
   { name, password, call }: { readonly name: string; readonly password: string; readonly call: Call },
-  { passwords, jwt }: { readonly passwords: Passwords; readonly jwt: ApiOptions["jwt"] },
+  { passwords, jwt, host }: Pick<ApiContext, "jwt" | "host"> & { readonly passwords: Passwords },
 ): Promise<string> {
   await member.linearize();
   for (;;) {
@@ -120,13 +120,13 @@ async function signIn(
     }
     // A cluster that was restored from a backup has no key yet.
     if (member.auth.tokenKey.length === 0) {
-      const change = { type: "token-key", tokenKey: randomBytes(TOKEN_KEY_BYTES) } as const;
+      const change = { type: "token-key", tokenKey: host.randomBytes(TOKEN_KEY_BYTES) } as const;
       await member.changeUsers({ type: "auth", change, by: "cluster" });
     }
     const { auth } = member;
     // A JWT has the revision of this moment, so the password must not have changed while it was compared.
     if (auth.tokenKey.length === 0 || auth.user(name)?.since !== user.since) continue;
-    return jwt === undefined ? tokenFor(user, member) : issueJwt(user, auth, jwt);
+    return jwt === undefined ? tokenFor(user, member, host) : issueJwt(user, auth, jwt, host);
   }
 }
 

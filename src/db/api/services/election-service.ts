@@ -3,6 +3,7 @@
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { Election, type LeaderKey } from "../../../protocol/etcd/proto/index.ts";
 import type { Caller } from "../access/caller.ts";
+import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import { type BoundMethod, bind, type Call } from "../service.ts";
 import type { ResultOf } from "./execute.ts";
@@ -21,17 +22,17 @@ import {
   waitForOlder,
 } from "./recipe.ts";
 
-export function electionService(member: Member): readonly BoundMethod[] {
+export function electionService(member: Member, host: ApiHost): readonly BoundMethod[] {
   return bind(Election, {
     async campaign({ name, lease: given, value }, call) {
-      const lease = await uncoded(leaseOr(member, given, call));
+      const lease = await uncoded(leaseOr(member, host, given, call));
       const place = await uncoded(win(member, { prefix: prefixOf(name), lease, value }, call));
       const leader = { name, key: place.key, rev: BigInt(place.createRevision), lease };
       return { header: headerOf(member, place.revision), leader };
     },
     async proclaim({ leader, value }, call) {
       const { key, rev, lease: held } = given(leader);
-      const lease = await uncoded(leaseOr(member, held, call));
+      const lease = await uncoded(leaseOr(member, host, held, call));
       const { revision } = await uncoded(proclaim(member, { leader: { key, rev, lease }, value }, call));
       return { header: headerOf(member, revision) };
     },

@@ -1,5 +1,7 @@
 // The header of every response.
+
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { MessageWriter } from "../../../base/index.ts";
 import type { ResponseHeaderSchema } from "../../../protocol/etcd/proto/index.ts";
 import type { Member } from "../member.ts";
 
@@ -7,6 +9,8 @@ import type { Member } from "../member.ts";
 export interface HeaderNumbers {
   readonly clusterId: bigint;
   readonly memberId: bigint;
+  /** Both ids as protobuf fields: see encodeIds. */
+  readonly idFields: Uint8Array;
   readonly revision: number;
   readonly raftTerm: number;
 }
@@ -15,14 +19,29 @@ export type Header = MessageInitShape<typeof ResponseHeaderSchema>;
 
 /** The member, its term and a revision; by default the store's. */
 export function headerOf(member: Member, revision: number = member.watchable.store.revision): Header {
-  return headerMessage(headerNumbers(member, revision));
+  const { clusterId, memberId, raftTerm } = member;
+  return headerMessage({ clusterId, memberId, revision, raftTerm });
 }
 
-export function headerMessage({ clusterId, memberId, revision, raftTerm }: HeaderNumbers): Header {
+export function headerMessage({ clusterId, memberId, revision, raftTerm }: Omit<HeaderNumbers, "idFields">): Header {
   return { clusterId, memberId, revision: BigInt(revision), raftTerm: BigInt(raftTerm) };
 }
 
-export function headerNumbers(member: Member, revision: number): HeaderNumbers {
+/** Returns the header at a revision, with the member's current term. */
+export type HeaderAt = (revision: number) => HeaderNumbers;
+
+/** The headers of a member, for the responses that are encoded directly. */
+export function headersOf(member: Member): HeaderAt {
   const { clusterId, memberId } = member;
-  return { clusterId, memberId, revision, raftTerm: member.raftTerm };
+  const idFields = encodeIds(member);
+  return (revision) => ({ clusterId, memberId, idFields, revision, raftTerm: member.raftTerm });
+}
+
+/** The first two fields of a header. They are encoded once per member, because bigints are slow to encode. */
+export function encodeIds({ clusterId, memberId }: Pick<Member, "clusterId" | "memberId">): Uint8Array {
+  const { int64Length } = MessageWriter;
+  const writer = new MessageWriter(new Uint8Array(int64Length(clusterId) + int64Length(memberId)));
+  writer.int64(1, clusterId);
+  writer.int64(2, memberId);
+  return writer.finish();
 }

@@ -1,15 +1,15 @@
 // etcdserverpb.Lease.
-import { randomBytes } from "node:crypto";
+
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
-import { MessageWriter, type Steps } from "../../../base/index.ts";
+import { MessageWriter, type Steps, viewOf } from "../../../base/index.ts";
 import { Lease, LeaseTimeToLiveResponseSchema } from "../../../protocol/etcd/proto/index.ts";
 import { checkLeaseGrant, isRefused } from "../../mvcc/index.ts";
 import { authError, refusalOnStream, requireAuth, requirePermission } from "../access/authorization.ts";
 import type { Caller } from "../access/caller.ts";
+import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
-import type { ApiOptions } from "../options.ts";
+import type { ApiContext } from "../options.ts";
 import { type BoundMethod, bind, Encoded } from "../service.ts";
-import { inTurns } from "../scheduler.ts";
 import { execute, type ResultOf, tryExecute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { refusalError, throwIfRefused } from "./refusals.ts";
@@ -18,13 +18,13 @@ import { refusalError, throwIfRefused } from "./refusals.ts";
 const KEYS_FIELD = 5;
 const KEYS_PER_STEP = 1000;
 
-export function leaseService(member: Member, options: ApiOptions): readonly BoundMethod[] {
-  const { leaseTtlSecondsMin } = options;
+export function leaseService(member: Member, options: ApiContext): readonly BoundMethod[] {
+  const { host, leaseTtlSecondsMin } = options;
   const callers = { ...options, member };
   return bind(Lease, {
     async leaseGrant({ TTL, ID }, call) {
       const ttlSeconds = Math.max(Number(TTL), leaseTtlSecondsMin);
-      const granted = await grantLease(member, { id: ID, ttlSeconds }, call);
+      const granted = await grantLease(member, host, { id: ID, ttlSeconds }, call);
       return { header: headerOf(member, granted.revision), ID: granted.id, TTL: BigInt(granted.ttlSeconds) };
     },
     async leaseRevoke({ ID }, call) {
@@ -56,7 +56,9 @@ export function leaseService(member: Member, options: ApiOptions): readonly Boun
         TTL: BigInt(time.remainingSeconds),
         grantedTTL: BigInt(time.grantedSeconds),
       };
-      return keys ? inTurns(encodeWithKeys(answer, member.watchable.store.iterateLeaseKeys(ID)), call) : answer;
+      return keys
+        ? host.scheduler.timeSliced(encodeWithKeys(answer, member.watchable.store.iterateLeaseKeys(ID)), call)
+        : answer;
     },
     async leaseLeases(_request, call) {
       await member.linearize();
@@ -74,13 +76,14 @@ export function leaseService(member: Member, options: ApiOptions): readonly Boun
 /** Grants a lease. If `id` is 0, the server chooses one. Throws RpcError if it is refused. */
 export async function grantLease(
   member: Member,
+  host: ApiHost,
   { id, ttlSeconds }: { readonly id: bigint; readonly ttlSeconds: number },
   caller: Caller,
 ): Promise<ResultOf<"lease-grant">> {
   throwIfRefused(checkLeaseGrant({ ttlSeconds }));
   if (id !== 0n) return execute(member, { type: "lease-grant", id, ttlSeconds }, caller);
   for (;;) {
-    const result = await tryExecute(member, { type: "lease-grant", id: newLeaseId(), ttlSeconds }, caller);
+    const result = await tryExecute(member, { type: "lease-grant", id: newLeaseId(host), ttlSeconds }, caller);
     if (!isRefused(result)) return result;
     if (result.refused !== "lease-exists") throw refusalError(result);
   }
@@ -111,6 +114,6 @@ function encodeKeys(keys: readonly Uint8Array[]): Uint8Array {
 }
 
 /** Positive, 63 bits. */
-function newLeaseId(): bigint {
-  return BigInt.asUintN(63, randomBytes(8).readBigUInt64BE()) || 1n;
+function newLeaseId({ randomBytes }: ApiHost): bigint {
+  return BigInt.asUintN(63, viewOf(randomBytes(8)).getBigUint64(0)) || 1n;
 }

@@ -3,6 +3,7 @@
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { Lock } from "../../../protocol/etcd/proto/index.ts";
 import { checkDeleteRange } from "../../mvcc/index.ts";
+import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import { type BoundMethod, bind, type Call } from "../service.ts";
 import { execute } from "./execute.ts";
@@ -10,10 +11,10 @@ import { headerOf } from "./headers.ts";
 import { findKey, leaseOr, leavePlace, prefixOf, takePlace, uncoded, waitForOlder } from "./recipe.ts";
 import { refusalError } from "./refusals.ts";
 
-export function lockService(member: Member): readonly BoundMethod[] {
+export function lockService(member: Member, host: ApiHost): readonly BoundMethod[] {
   return bind(Lock, {
     async lock({ name, lease }, call) {
-      const { key, revision } = await uncoded(acquire(member, { name, lease }, call));
+      const { key, revision } = await uncoded(acquire(member, host, { name, lease }, call));
       return { header: headerOf(member, revision), key };
     },
     async unlock({ key }, call) {
@@ -28,11 +29,12 @@ export function lockService(member: Member): readonly BoundMethod[] {
 /** Resolves with the key that holds the lock, and the revision at which it acquired it. */
 async function acquire(
   member: Member,
+  host: ApiHost,
   { name, lease: given }: { readonly name: Uint8Array; readonly lease: bigint },
   call: Call,
 ): Promise<{ readonly key: Uint8Array; readonly revision: number }> {
   const prefix = prefixOf(name);
-  const lease = await leaseOr(member, given, call);
+  const lease = await leaseOr(member, host, given, call);
   const place = await takePlace(member, { prefix, lease, value: new Uint8Array(0) }, call);
   const { key, createRevision, valueBefore } = place;
   try {

@@ -1,4 +1,5 @@
 // etcdserverpb.Maintenance: status, alarms, hashes, snapshots, and transferring leadership.
+
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { Alarm, AlarmType } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
@@ -10,6 +11,7 @@ import {
   Maintenance,
 } from "../../../protocol/etcd/proto/index.ts";
 import { requireAuth } from "../access/authorization.ts";
+import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import { Semaphore } from "../semaphore.ts";
 import { type BoundMethod, bind, type Call } from "../service.ts";
@@ -27,7 +29,7 @@ const SNAPSHOTS_AT_ONCE = 4;
 /** With this header, a member that doesn't lead asks the leader to hand over. */
 const FORWARD = "keelson-forward";
 
-export function maintenanceService(member: Member): readonly BoundMethod[] {
+export function maintenanceService(member: Member, host: ApiHost): readonly BoundMethod[] {
   const snapshots = new Semaphore({ permits: SNAPSHOTS_AT_ONCE });
   return bind(Maintenance, {
     async alarm(request, call) {
@@ -41,12 +43,12 @@ export function maintenanceService(member: Member): readonly BoundMethod[] {
     },
     async hash(_request, call) {
       await member.compacted(); // it would be finished in one turn otherwise
-      const hashed = await reading(member, (store) => store.hashing(), call);
+      const hashed = await reading(member, host.scheduler, (store) => store.hashing(), call);
       requireAuth(member, call, "root of this member");
       return { header: headerOf(member), hash: accepted(hashed).hash };
     },
     async hashKV({ revision }, call) {
-      const hashed = await reading(member, (store) => store.hashKv(Number(revision)), call);
+      const hashed = await reading(member, host.scheduler, (store) => store.hashKv(Number(revision)), call);
       requireAuth(member, call, "root of this member");
       const { hash, compactRevision, hashRevision } = accepted(hashed);
       return {
@@ -56,7 +58,8 @@ export function maintenanceService(member: Member): readonly BoundMethod[] {
         hashRevision: BigInt(hashRevision),
       };
     },
-    snapshot: (_request, responses, call) => snapshots.run(call, () => streamSnapshot(member, { responses, call })),
+    snapshot: (_request, responses, call) =>
+      snapshots.run(call, () => streamSnapshot(member, host, { responses, call })),
     async moveLeader({ targetID }, call) {
       // etcd's clients look for the leader themselves. The cluster page can call only the member that serves it.
       if (member.leader !== member.memberId && call.metadata(FORWARD) === undefined) {

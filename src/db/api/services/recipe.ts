@@ -6,6 +6,7 @@ import { readOf } from "../../auth/index.ts";
 import type { Compare, RequestOp, StoredKeyValue, TxnRequest } from "../../mvcc/index.ts";
 import { requirePermission } from "../access/authorization.ts";
 import type { Caller } from "../access/caller.ts";
+import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import type { Call } from "../service.ts";
 import { execute, type ResultOf } from "./execute.ts";
@@ -18,8 +19,10 @@ const OWN_LEASE_TTL_SECONDS = 60;
 const UNCODED: readonly RpcCode[] = ["not-found", "invalid-argument", "out-of-range", "resource-exhausted"];
 
 /** The client's lease, or a new one. */
-export async function leaseOr(member: Member, given: bigint, caller: Caller): Promise<bigint> {
-  return given !== 0n ? given : (await grantLease(member, { id: 0n, ttlSeconds: OWN_LEASE_TTL_SECONDS }, caller)).id;
+export async function leaseOr(member: Member, host: ApiHost, given: bigint, caller: Caller): Promise<bigint> {
+  return given !== 0n
+    ? given
+    : (await grantLease(member, host, { id: 0n, ttlSeconds: OWN_LEASE_TTL_SECONDS }, caller)).id;
 }
 
 /** Clients receive refusals within a recipe as from etcd: with their text, but without their code. */

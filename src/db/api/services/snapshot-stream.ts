@@ -1,8 +1,10 @@
 // The store as a stream of pieces, followed by its checksum.
+
 import { createHash } from "node:crypto";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { SnapshotResponseSchema } from "../../../protocol/etcd/proto/index.ts";
 import { requireAuth } from "../access/authorization.ts";
+import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import type { Call, Responses } from "../service.ts";
 import { STORAGE_VERSION } from "../versions.ts";
@@ -14,6 +16,7 @@ const BLOB_BYTES = 32_768;
 /** Pieces of 32 KiB, the last one shorter, then the SHA-256 of all of them. Each says how many bytes follow before the checksum. */
 export async function streamSnapshot(
   member: Member,
+  { clock, scheduler }: ApiHost,
   {
     responses,
     call,
@@ -23,7 +26,7 @@ export async function streamSnapshot(
   call.onCancel(() => {
     cancelled = true;
   });
-  await wholeStore(member);
+  await wholeStore(member, scheduler);
   requireAuth(member, call, "root of this member");
   const { totalBytes, chunks } = member.maintenance.snapshot();
   const hash = createHash("sha256");
@@ -32,7 +35,7 @@ export async function streamSnapshot(
     remaining -= blob.length;
     hash.update(blob);
     responses.send({ remainingBytes: BigInt(remaining), blob, version: STORAGE_VERSION });
-    if (!responses.writable) await drainInTime(responses);
+    if (!responses.writable) await drainInTime(responses, clock);
     if (cancelled) return;
     requireAuth(member, call, "root of this member");
   }

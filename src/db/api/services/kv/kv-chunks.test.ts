@@ -1,8 +1,10 @@
 // Large answers: whatever chunks they are made in, they are the messages of etcd's contract.
+
 import assert from "node:assert/strict";
 import test from "node:test";
 import { create, type DescMessage, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";
+import { encodeIds } from "../headers.ts";
 import "../../../../../test/support/seeded-properties.ts";
 import { header, keyValue, number } from "../../../../../test/api/arbitraries.ts";
 import { finish } from "../../../../base/index.ts";
@@ -26,6 +28,8 @@ import { Encoded } from "../../service.ts";
 import { type HeaderNumbers, headerMessage } from "../headers.ts";
 import { encodeDeletion, encodeTxn, readRange } from "./kv-chunks.ts";
 import { keyValueMessage } from "./kv-messages.ts";
+
+const IDS = { clusterId: 1n, memberId: 2n };
 
 /** Mostly short lists, sometimes one that takes several chunks. */
 const records = fc
@@ -68,7 +72,13 @@ function txnMessage({ succeeded, responses }: StoreTxnResult, numbers: HeaderNum
 }
 
 function opMessage({ type, response }: ResponseOp): Of<typeof ResponseOpSchema> {
-  const numbers = { clusterId: 0n, memberId: 0n, raftTerm: 0, revision: response.revision };
+  const numbers = {
+    clusterId: 0n,
+    memberId: 0n,
+    idFields: new Uint8Array(0),
+    raftTerm: 0,
+    revision: response.revision,
+  };
   const own = { header: headerMessage(numbers) };
   if (type === "txn") return { response: { case: "responseTxn", value: txnMessage(response, numbers) } };
   if (type === "put") {
@@ -123,7 +133,7 @@ test("a large range is read and encoded in steps of few records", () => {
   const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
   const whole = store.range(everything);
   assert.ok(!isRefused(whole));
-  const numbers = { clusterId: 1n, memberId: 2n, revision: whole.revision, raftTerm: 3 };
+  const numbers = { ...IDS, idFields: encodeIds(IDS), revision: whole.revision, raftTerm: 3 };
   engine.reads = 0;
   const steps = readRange(store, everything, () => numbers);
   let [longest, before] = [0, 0];
@@ -148,7 +158,7 @@ test("a range that is too large for the memory is made while it is sent, all of 
   const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
   const before = store.range(everything);
   assert.ok(!isRefused(before));
-  const numbers = { clusterId: 1n, memberId: 2n, revision: before.revision, raftTerm: 3 };
+  const numbers = { ...IDS, idFields: encodeIds(IDS), revision: before.revision, raftTerm: 3 };
   const answer = finish(readRange(store, everything, () => numbers));
   assert.ok(answer instanceof Encoded);
   for (let at = 0; at < count; at++) store.apply({ type: "delete-range", request: { key: key(at) } });

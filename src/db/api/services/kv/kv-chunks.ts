@@ -15,7 +15,7 @@ import {
   type StoreTxnResult,
 } from "../../../mvcc/index.ts";
 import { Encoded, WHOLE_BYTES_MAX } from "../../service.ts";
-import type { HeaderNumbers } from "../headers.ts";
+import type { HeaderAt, HeaderNumbers } from "../headers.ts";
 import { accepted } from "../refusals.ts";
 import {
   encodeDeleteRangeResponse,
@@ -31,16 +31,13 @@ const CHUNK: ChunkLimits = { keysMax: 500, bytesMax: 131_072 };
 const RECORD_COST = 10;
 /** Smaller chunks are joined. */
 const JOINED_BYTES_MAX = 16_384;
+const NO_IDS = new Uint8Array(0);
 
 /**
  * Reads a range from the store as etcdserverpb.RangeResponse. gRPC sends the length first, so a large answer is read twice: to count its bytes,
  * and again while it is sent. Until then, compaction keeps its records.
  */
-export function* readRange(
-  store: Store,
-  request: RangeRequest,
-  headerAt: (revision: number) => HeaderNumbers,
-): Steps<Encoded | Refused> {
+export function* readRange(store: Store, request: RangeRequest, headerAt: HeaderAt): Steps<Encoded | Refused> {
   const reading = store.openRange(request);
   if (isRefused(reading)) return reading;
   const budget = new StepBudget();
@@ -139,7 +136,7 @@ function* txnChunks(
 
 /** Within a transaction, a header has only the revision, so that no answer is empty. */
 function headerOfOp({ response }: ResponseOp): HeaderNumbers {
-  return { clusterId: 0n, memberId: 0n, revision: response.revision, raftTerm: 0 };
+  return { clusterId: 0n, memberId: 0n, idFields: NO_IDS, revision: response.revision, raftTerm: 0 };
 }
 
 /** The answers that may be large. */

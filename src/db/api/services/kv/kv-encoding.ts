@@ -79,34 +79,13 @@ export function nestedLength(length: number): number {
   return 1 + MessageWriter.varintLength(length) + length;
 }
 
-/** The ids of a header. They are the same in all answers of a member, and bigints are slow to encode. */
-let idFields: { readonly clusterId: bigint; readonly memberId: bigint; readonly bytes: Uint8Array } = {
-  clusterId: 0n,
-  memberId: 0n,
-  bytes: new Uint8Array(0),
-};
-
-const NO_IDS = new Uint8Array(0);
-
-function encodedIds({ clusterId, memberId }: HeaderNumbers): Uint8Array {
-  // The headers within a transaction must not push the member's ids out.
-  if (clusterId === 0n && memberId === 0n) return NO_IDS;
-  if (idFields.clusterId !== clusterId || idFields.memberId !== memberId) {
-    const writer = new MessageWriter(new Uint8Array(int64Length(clusterId) + int64Length(memberId)));
-    writer.int64(1, clusterId);
-    writer.int64(2, memberId);
-    idFields = { clusterId, memberId, bytes: writer.finish() };
-  }
-  return idFields.bytes;
-}
-
 export function lengthOfHeader(header: HeaderNumbers): number {
-  return encodedIds(header).length + numberLength(header.revision) + numberLength(header.raftTerm);
+  return header.idFields.length + numberLength(header.revision) + numberLength(header.raftTerm);
 }
 
 export function writeHeader(writer: MessageWriter, header: HeaderNumbers): void {
   const { revision, raftTerm } = header;
-  writer.fields(encodedIds(header));
+  writer.fields(header.idFields);
   writer.number(3, revision);
   writer.number(4, raftTerm);
 }

@@ -3,8 +3,10 @@ import { test } from "node:test";
 import { create } from "@bufbuild/protobuf";
 import { MemoryMember } from "../../../../../test/api/memory-member.ts";
 import { RangeRequestSchema, TxnRequestSchema } from "../../../../protocol/etcd/proto/index.ts";
+import { systemClock } from "../../../adapters/index.ts";
 import { type AuthChange, AuthState } from "../../../auth/index.ts";
 import { MemoryEngine, Store } from "../../../mvcc/index.ts";
+import { createApiHost } from "../../host.ts";
 import { apiOptions } from "../../options.ts";
 import type { Call } from "../../service.ts";
 import { kvService } from "./kv-service.ts";
@@ -38,7 +40,9 @@ test("a read that a snapshot interrupts needs the permission that the snapshot h
     const member = new MemoryMember();
     member.watchable.replaceStore(before.store);
     Object.assign(member, { auth: before.auth });
-    const method = kvService(member, apiOptions()).find((one) => one.name === name);
+    const method = kvService(member, { ...apiOptions(), host: createApiHost(systemClock) }).find(
+      (one) => one.name === name,
+    );
     assert.ok(method?.kind === "unary");
     const principal = { name: "ann", since: before.auth.user("ann")?.since ?? 0 };
     const call: Call = { requestBytes: 0, principal, metadata: () => undefined, onCancel: () => undefined };

@@ -12,15 +12,16 @@ import {
   isReadOnly,
   type Store,
   type StorePutResult,
+  type StoreTxnResult,
   type TxnRequest,
 } from "../../../mvcc/index.ts";
 import { requirePermission } from "../../access/authorization.ts";
 import type { Member } from "../../member.ts";
-import type { ApiOptions } from "../../options.ts";
+import type { ApiContext } from "../../options.ts";
+import type { Scheduler } from "../../scheduler.ts";
 import { type BoundMethod, bind, type Call, Encoded, type Handlers } from "../../service.ts";
-import { inTurns } from "../../scheduler.ts";
 import { execute } from "../execute.ts";
-import { headerNumbers, headerOf } from "../headers.ts";
+import { headerOf, headersOf } from "../headers.ts";
 import { reading } from "../reading.ts";
 import { accepted, throwIfRefused } from "../refusals.ts";
 import { encodeDeletion, encodeTxn, readRange } from "./kv-chunks.ts";
@@ -32,25 +33,29 @@ import { firstMistake } from "./txn-mistakes.ts";
 /** Id and type of the request in an entry of etcd's log. */
 const ENTRY_OVERHEAD_BYTES = 18;
 
-export function kvService(member: Member, { requestBytesMax, txnOperationsMax }: ApiOptions): readonly BoundMethod[] {
+export function kvService(
+  member: Member,
+  { host, requestBytesMax, txnOperationsMax }: ApiContext,
+): readonly BoundMethod[] {
+  const { scheduler } = host;
+  const headerAt = headersOf(member);
   const checkSize = ({ requestBytes }: Call): void => {
     if (requestBytes + ENTRY_OVERHEAD_BYTES <= requestBytesMax) return;
     throw new RpcError("invalid-argument", "etcdserver: request is too large");
   };
   const putResponse = (result: StorePutResult): Encoded =>
-    Encoded.whole([encodePutResponse(result, headerNumbers(member, result.revision))]);
+    Encoded.whole([encodePutResponse(result, headerAt(result.revision))]);
   const handlers: Handlers<typeof KV> = {
     async range(message, call) {
       throwIfRefused(checkRange({ key: message.key }));
       const request = rangeRequest(message);
       if (!message.serializable) await member.linearize();
-      const headerAt = (revision: number) => headerNumbers(member, revision);
       const read = (store: Store) =>
         permitted(readRange(store, request, headerAt), { member, call, accesses: readOf(request) });
-      const answer = reading(member, read, call);
+      const answer = reading(member, scheduler, read, call);
       return accepted(answer instanceof Promise ? await answer : answer);
     },
-    rangeStream: (message, responses, call) => streamRange(member, { message, responses, call }),
+    rangeStream: (message, responses, call) => streamRange(member, scheduler, { message, responses, call }),
     put(message, call) {
       const request = putRequest(message);
       throwIfRefused(checkPut(request));
@@ -62,15 +67,17 @@ export function kvService(member: Member, { requestBytesMax, txnOperationsMax }:
       throwIfRefused(checkDeleteRange(request));
       checkSize(call);
       const result = await execute(member, { type: "delete-range", request }, call);
-      return inTurns(encodeDeletion(result, headerNumbers(member, result.revision)), call);
+      return scheduler.timeSliced(encodeDeletion(result, headerAt(result.revision)), call);
     },
     async txn(message, call) {
       const request = readableTxn(message, txnOperationsMax);
       throwIfRefused(checkTxn(request, { operationsMax: txnOperationsMax }));
-      if (isReadOnly(request)) return readTxn(member, { request, serializable: isSerializable(message), call });
-      checkSize(call);
-      const result = await execute(member, { type: "txn", request }, call);
-      return inTurns(encodeTxn(result, headerNumbers(member, result.revision)), call);
+      const isRead = isReadOnly(request);
+      if (!isRead) checkSize(call);
+      const result = await (isRead
+        ? readTxn(member, scheduler, { request, serializable: isSerializable(message), call })
+        : execute(member, { type: "txn", request }, call));
+      return scheduler.timeSliced(encodeTxn(result, headerAt(result.revision)), call);
     },
     async compact({ revision, physical }, call) {
       const result = await execute(member, { type: "compact", revision: Number(revision) }, call);
@@ -93,17 +100,17 @@ function readableTxn(message: TxnMessage, operationsMax: number): TxnRequest {
 
 async function readTxn(
   member: Member,
+  scheduler: Scheduler,
   {
     request,
     serializable,
     call,
   }: { readonly request: TxnRequest; readonly serializable: boolean; readonly call: Call },
-): Promise<Encoded> {
+): Promise<StoreTxnResult> {
   if (!serializable) await member.linearize();
   const read = (store: Store) =>
     permitted(store.readTxn(request), { member, call, accesses: accessesOf({ type: "txn", request }) });
-  const result = accepted(await reading(member, read, call));
-  return inTurns(encodeTxn(result, headerNumbers(member, result.revision)), call);
+  return accepted(await reading(member, scheduler, read, call));
 }
 
 /**

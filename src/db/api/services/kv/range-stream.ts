@@ -6,8 +6,8 @@ import { readOf } from "../../../auth/index.ts";
 import { checkRange, StepBudget } from "../../../mvcc/index.ts";
 import { requirePermission } from "../../access/authorization.ts";
 import type { Member } from "../../member.ts";
+import type { Scheduler } from "../../scheduler.ts";
 import type { Call, Responses } from "../../service.ts";
-import { inTurns } from "../../scheduler.ts";
 import { headerOf } from "../headers.ts";
 import { wholeStore } from "../reading.ts";
 import { accepted, throwIfRefused } from "../refusals.ts";
@@ -26,7 +26,11 @@ export interface RangeStreaming {
  * etcd 3.7's RangeStream: keys in order. The last chunk has the header, the number of keys, and whether the limit cut some off. Ends with
  * "compacted" if the revision is compacted meanwhile.
  */
-export async function streamRange(member: Member, { message, responses, call }: RangeStreaming): Promise<void> {
+export async function streamRange(
+  member: Member,
+  scheduler: Scheduler,
+  { message, responses, call }: RangeStreaming,
+): Promise<void> {
   throwIfRefused(checkRange({ key: message.key }));
   const request = rangeRequest(message);
   if (isReordered(message)) throw new RpcError("unimplemented", "sorting and filters are not supported in RangeStream");
@@ -35,11 +39,11 @@ export async function streamRange(member: Member, { message, responses, call }: 
     cancelled = true;
   });
   if (!message.serializable) await member.linearize();
-  if (member.watchable.store.isReplaced) await wholeStore(member); // as Range does. After its first chunk a stream can only fail
+  if (member.watchable.store.isReplaced) await wholeStore(member, scheduler); // as Range does. After its first chunk a stream can only fail
   requirePermission(member, call, readOf(request));
   const reading = accepted(member.watchable.store.openRange(request));
   try {
-    await inTurns(reading.prepare(new StepBudget()), call);
+    await scheduler.timeSliced(reading.prepare(new StepBudget()), call);
   } finally {
     reading.release(); // the client may take its time, and compaction does not wait for that
   }

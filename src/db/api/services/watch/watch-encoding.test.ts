@@ -7,7 +7,7 @@ import { header, id, keyValue } from "../../../../../test/api/arbitraries.ts";
 import { WatchResponseSchema } from "../../../../protocol/etcd/proto/index.ts";
 import { prefixOf } from "../../../../protocol/http2/index.ts";
 import type { WatcherEvent } from "../../../mvcc/index.ts";
-import { encodeAhead, encodeEvents, watchIdOf } from "./watch-encoding.ts";
+import { WatchEncoder, watchIdOf } from "./watch-encoding.ts";
 import { eventsMessage } from "./watch-messages.ts";
 
 test("events have the bytes that protobuf gives them", () => {
@@ -29,7 +29,7 @@ test("events have the bytes that protobuf gives them", () => {
         const bytes = toBinary(WatchResponseSchema, create(WatchResponseSchema, eventsMessage(told)));
         return [prefixOf(bytes), bytes];
       });
-      assert.deepEqual(Uint8Array.from(encodeEvents(all)), Uint8Array.from(Buffer.concat(expected)));
+      assert.deepEqual(Uint8Array.from(new WatchEncoder().encodeEvents(all)), Uint8Array.from(Buffer.concat(expected)));
     }),
   );
 });
@@ -40,6 +40,6 @@ test("many events are encoded in steps of 2,000 at most", () => {
     { length: 20_000 },
     (_, at): WatcherEvent => ({ type: "put", kv: { ...kv, modRevision: at } }),
   );
-  const steps = [...encodeAhead([{ events }])].length;
+  const steps = [...new WatchEncoder().encodeAhead([{ events }])].length;
   assert.ok(steps >= 9, `${steps} steps`);
 });

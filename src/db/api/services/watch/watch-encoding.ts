@@ -35,76 +35,97 @@ interface Shared {
   readonly after: Uint8Array;
 }
 
-const sharedByEvents = new WeakMap<readonly WatcherEvent[], Shared>();
-const encodedEvents = new WeakMap<WatcherEvent, Uint8Array>();
-const chunksByEvents = new WeakMap<readonly WatcherEvent[], readonly EncodedEvents[]>();
-
 export function watchIdOf(value: bigint): WatchId {
   const writer = new MessageWriter(new Uint8Array(MessageWriter.int64Length(value)));
   writer.int64(2, value);
   return { value, field: [...writer.finish()] };
 }
 
-/** etcdserverpb.WatchResponse messages with events, each with gRPC's prefix. */
-export function encodeEvents(messages: readonly EventsMessage[]): Uint8Array {
-  const parts = messages.map(sharedOf);
-  let length = 0;
-  for (const { before, after } of parts) length += before.length + after.length;
-  for (const { watchId } of messages) length += watchId.field.length;
-  const bytes = Buffer.allocUnsafe(length);
-  let end = 0;
-  for (let at = 0; at < messages.length; at++) {
-    const { before, after } = parts[at] as Shared;
-    const begin = end;
-    bytes.set(before, begin);
-    end += before.length;
-    for (const byte of (messages[at] as EventsMessage).watchId.field) bytes[end++] = byte;
-    bytes.set(after, end);
-    end += after.length;
-    writePrefix(bytes, begin, end - begin - PREFIX_BYTES);
+/** One per member. Its caches are keyed by the store's events, and are collected with them. */
+export class WatchEncoder {
+  private readonly sharedByEvents = new WeakMap<readonly WatcherEvent[], Shared>();
+  private readonly encodedEvents = new WeakMap<WatcherEvent, Uint8Array>();
+  private readonly chunksByEvents = new WeakMap<readonly WatcherEvent[], readonly EncodedEvents[]>();
+
+  /** etcdserverpb.WatchResponse messages with events, each with gRPC's prefix. */
+  encodeEvents(messages: readonly EventsMessage[]): Uint8Array {
+    const parts = messages.map(this.sharedOf, this);
+    let length = 0;
+    for (const { before, after } of parts) length += before.length + after.length;
+    for (const { watchId } of messages) length += watchId.field.length;
+    const bytes = Buffer.allocUnsafe(length);
+    let end = 0;
+    for (let at = 0; at < messages.length; at++) {
+      const { before, after } = parts[at] as Shared;
+      const begin = end;
+      bytes.set(before, begin);
+      end += before.length;
+      for (const byte of (messages[at] as EventsMessage).watchId.field) bytes[end++] = byte;
+      bytes.set(after, end);
+      end += after.length;
+      writePrefix(bytes, begin, end - begin - PREFIX_BYTES);
+    }
+    return bytes;
   }
-  return bytes;
-}
 
-/** The EventsEncoder of a stream: each chunk is a part of an etcdserverpb.WatchResponse. */
-export function encodeChunks(events: readonly WatcherEvent[]): readonly EncodedEvents[] {
-  const known = chunksByEvents.get(events);
-  if (known !== undefined) return known;
-  const chunks: EncodedEvents[] = [];
-  let [from, length] = [0, 0];
-  for (const [at, event] of events.entries()) {
-    length += nestedLength(lengthOfEvent(event));
-    if (length < CHUNK_BYTES && at < events.length - 1) continue;
-    chunks.push(chunkOf(events.slice(from, at + 1), length));
-    [from, length] = [at + 1, 0];
+  /** The EventsEncoder of a stream: each chunk is a part of an etcdserverpb.WatchResponse. */
+  encodeChunks(events: readonly WatcherEvent[]): readonly EncodedEvents[] {
+    const known = this.chunksByEvents.get(events);
+    if (known !== undefined) return known;
+    const chunks: EncodedEvents[] = [];
+    let [from, length] = [0, 0];
+    for (const [at, event] of events.entries()) {
+      length += nestedLength(lengthOfEvent(event));
+      if (length < CHUNK_BYTES && at < events.length - 1) continue;
+      chunks.push(chunkOf(events.slice(from, at + 1), length));
+      [from, length] = [at + 1, 0];
+    }
+    this.chunksByEvents.set(events, chunks);
+    return chunks;
   }
-  chunksByEvents.set(events, chunks);
-  return chunks;
-}
 
-/** One etcdserverpb.WatchResponse whose events continue in chunks of `encodeChunks`. They aren't copied. */
-export function encodeWithChunks(message: EventsMessage, chunks: readonly EncodedEvents[]): Encoded {
-  return Encoded.whole([encodeEvents([message]).subarray(PREFIX_BYTES), ...chunks.map(({ bytes }) => bytes)]);
-}
+  /** One etcdserverpb.WatchResponse whose events continue in chunks of `encodeChunks`. They aren't copied. */
+  encodeWithChunks(message: EventsMessage, chunks: readonly EncodedEvents[]): Encoded {
+    return Encoded.whole([this.encodeEvents([message]).subarray(PREFIX_BYTES), ...chunks.map(({ bytes }) => bytes)]);
+  }
 
-/** Encodes events in steps, so that `encodeEvents` only has to join them. */
-export function* encodeAhead(told: Iterable<{ readonly events: readonly WatcherEvent[] }>): Steps<void> {
-  const budget = new StepBudget();
-  for (const { events } of told) {
-    for (const event of events) {
-      const { length } = encodedEvent(event);
-      if (budget.spend(EVENT_COST + length / 1000)) yield;
+  /** Encodes events in steps, so that `encodeEvents` only has to join them. */
+  *encodeAhead(told: Iterable<{ readonly events: readonly WatcherEvent[] }>): Steps<void> {
+    const budget = new StepBudget();
+    for (const { events } of told) {
+      for (const event of events) {
+        const { length } = this.encodedEvent(event);
+        if (budget.spend(EVENT_COST + length / 1000)) yield;
+      }
     }
   }
-}
 
-function sharedOf(message: EventsMessage): Shared {
-  const { header, fragment, events } = message;
-  const known = sharedByEvents.get(events);
-  if (known !== undefined && known.fragment === fragment && isSameHeader(known.header, header)) return known;
-  const shared = { header, fragment, before: encodedHeader(header), after: encodedRest(message) };
-  sharedByEvents.set(events, shared);
-  return shared;
+  private sharedOf(message: EventsMessage): Shared {
+    const { header, fragment, events } = message;
+    const known = this.sharedByEvents.get(events);
+    if (known !== undefined && known.fragment === fragment && isSameHeader(known.header, header)) return known;
+    const shared = { header, fragment, before: encodedHeader(header), after: this.encodedRest(message) };
+    this.sharedByEvents.set(events, shared);
+    return shared;
+  }
+
+  private encodedRest({ fragment, events }: EventsMessage): Uint8Array {
+    const eventBytes = events.reduce((sum, event) => sum + nestedLength(this.encodedEvent(event).length), 0);
+    const writer = new MessageWriter(Buffer.allocUnsafe((fragment ? 2 : 0) + eventBytes));
+    if (fragment) writer.number(7, 1);
+    for (const event of events) writer.bytes(EVENTS_FIELD, this.encodedEvent(event));
+    return writer.finish();
+  }
+
+  private encodedEvent(event: WatcherEvent): Uint8Array {
+    const known = this.encodedEvents.get(event);
+    if (known !== undefined) return known;
+    const writer = new MessageWriter(Buffer.allocUnsafe(lengthOfEvent(event)));
+    writeEvent(writer, event);
+    const encoded = writer.finish();
+    this.encodedEvents.set(event, encoded);
+    return encoded;
+  }
 }
 
 function isSameHeader(a: HeaderNumbers, b: HeaderNumbers): boolean {
@@ -121,14 +142,6 @@ function encodedHeader(header: HeaderNumbers): Uint8Array {
   return writer.finish();
 }
 
-function encodedRest({ fragment, events }: EventsMessage): Uint8Array {
-  const eventBytes = events.reduce((sum, event) => sum + nestedLength(encodedEvent(event).length), 0);
-  const writer = new MessageWriter(Buffer.allocUnsafe((fragment ? 2 : 0) + eventBytes));
-  if (fragment) writer.number(7, 1);
-  for (const event of events) writer.bytes(EVENTS_FIELD, encodedEvent(event));
-  return writer.finish();
-}
-
 function chunkOf(events: readonly WatcherEvent[], length: number): EncodedEvents {
   const writer = new MessageWriter(Buffer.allocUnsafe(length));
   for (const event of events) {
@@ -136,16 +149,6 @@ function chunkOf(events: readonly WatcherEvent[], length: number): EncodedEvents
     writeEvent(writer, event);
   }
   return { count: events.length, bytes: writer.finish() };
-}
-
-function encodedEvent(event: WatcherEvent): Uint8Array {
-  const known = encodedEvents.get(event);
-  if (known !== undefined) return known;
-  const writer = new MessageWriter(Buffer.allocUnsafe(lengthOfEvent(event)));
-  writeEvent(writer, event);
-  const encoded = writer.finish();
-  encodedEvents.set(event, encoded);
-  return encoded;
 }
 
 function lengthOfEvent({ type, kv, prevKv }: WatcherEvent): number {

@@ -4,15 +4,18 @@ import { Watch, type WatchCreateRequest } from "../../../../protocol/etcd/proto/
 import { readOf } from "../../../auth/index.ts";
 import { refusalOnStream, watchRefusalText } from "../../access/authorization.ts";
 import type { Member } from "../../member.ts";
-import type { ApiOptions } from "../../options.ts";
+import type { ApiContext } from "../../options.ts";
 import { type BoundMethod, bind } from "../../service.ts";
+import { headersOf } from "../headers.ts";
+import { WatchEncoder } from "./watch-encoding.ts";
 import { WatchSession } from "./watch-session.ts";
 
-export function watchService(member: Member, options: ApiOptions): readonly BoundMethod[] {
+export function watchService(member: Member, options: ApiContext): readonly BoundMethod[] {
   const callers = { ...options, member };
+  const shared = { ...options, encoder: new WatchEncoder(), headerAt: headersOf(member) };
   return bind(Watch, {
     async watch(requests, responses, call) {
-      const session = new WatchSession(member, { ...options, responses, call });
+      const session = new WatchSession(member, { ...shared, responses, call });
       const cancelled = session.endWith(call);
       for await (const { requestUnion: request } of requests) {
         if (request.case === "createRequest") {

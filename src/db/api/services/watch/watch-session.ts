@@ -1,5 +1,7 @@
 // One watch stream of a client: its watchers, and how their events are sent.
+
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { type Timer, viewOf } from "../../../../base/index.ts";
 import {
   type WatchCreateRequest,
   WatchCreateRequest_FilterType,
@@ -17,20 +19,11 @@ import {
 import { watchRefusalText } from "../../access/authorization.ts";
 import { currentPrincipal } from "../../access/caller.ts";
 import type { Member } from "../../member.ts";
-import { type ApiOptions, OVERHEAD_BYTES } from "../../options.ts";
+import { type ApiContext, OVERHEAD_BYTES } from "../../options.ts";
 import { type Call, PreparedSeries, type Responses } from "../../service.ts";
-import { inTurns } from "../../scheduler.ts";
-import { headerNumbers, headerOf } from "../headers.ts";
+import { type HeaderAt, headerOf } from "../headers.ts";
 import { batched, inSeries } from "./watch-batches.ts";
-import {
-  type EventsMessage,
-  encodeAhead,
-  encodeChunks,
-  encodeEvents,
-  encodeWithChunks,
-  type WatchId,
-  watchIdOf,
-} from "./watch-encoding.ts";
+import { type EventsMessage, type WatchEncoder, type WatchId, watchIdOf } from "./watch-encoding.ts";
 import { eventsMessage } from "./watch-messages.ts";
 
 type Message = MessageInitShape<typeof WatchResponseSchema>;
@@ -59,7 +52,9 @@ interface Watched {
   isQuiet: boolean;
 }
 
-export interface WatchSessionOptions extends Pick<ApiOptions, "requestBytesMax" | "progressNotifyMs"> {
+export interface WatchSessionOptions extends Pick<ApiContext, "host" | "requestBytesMax" | "progressNotifyMs"> {
+  readonly encoder: WatchEncoder;
+  readonly headerAt: HeaderAt;
   readonly responses: Responses<Message>;
   readonly call: Call;
 }
@@ -74,7 +69,7 @@ export class WatchSession {
   private nextId = 0n;
   private flushing = false;
   private closed = false;
-  private progressTimer: NodeJS.Timeout | undefined;
+  private progressTimer: Timer | undefined;
   private readonly stopListening: () => void;
 
   constructor(member: Member, options: WatchSessionOptions) {
@@ -82,7 +77,7 @@ export class WatchSession {
     this.options = options;
     this.stream = member.watchable.openStream({
       onResponses: () => void this.flush(),
-      encode: encodeChunks,
+      encode: (events) => options.encoder.encodeChunks(events),
     });
     this.stopListening = member.onUsersChange(() => this.endForbidden());
   }
@@ -93,7 +88,7 @@ export class WatchSession {
       call.onCancel(() => {
         this.closed = true;
         this.stream.close();
-        clearInterval(this.progressTimer);
+        this.progressTimer?.cancel();
         this.stopListening();
         resolve();
       });
@@ -183,12 +178,10 @@ export class WatchSession {
     return this.nextId++;
   }
 
-  private startProgress(): NodeJS.Timeout {
-    const { progressNotifyMs } = this.options;
-    const everyMs = Math.min(progressNotifyMs * (1 + Math.random() / 10), TIMER_MS_MAX);
-    const timer = setInterval(() => this.notifyProgress(), everyMs);
-    timer.unref();
-    return timer;
+  private startProgress(): Timer {
+    const { host, progressNotifyMs } = this.options;
+    const jitter = viewOf(host.randomBytes(4)).getUint32(0) / 2 ** 32 / 10; // up to a tenth, as in etcd
+    return host.clock.every(Math.min(progressNotifyMs * (1 + jitter), TIMER_MS_MAX), () => this.notifyProgress());
   }
 
   private notifyProgress(): void {
@@ -204,7 +197,7 @@ export class WatchSession {
     if (this.flushing) return;
     this.flushing = true;
     await undefined; // everything that one turn brings goes together
-    const { responses } = this.options;
+    const { responses, encoder, host } = this.options;
     while (!this.closed && this.stream.hasResponses) {
       if (!responses.writable) await responses.drain();
       if (this.closed) break;
@@ -212,10 +205,11 @@ export class WatchSession {
         // What was taken waits here: at most one stream's worth of bytes.
         if (!responses.writable) await responses.drain();
         if (!("type" in next)) {
-          if (next.some(({ events }) => events.length > EVENTS_AT_ONCE)) await inTurns(encodeAhead(next));
+          if (next.some(({ events }) => events.length > EVENTS_AT_ONCE))
+            await host.scheduler.timeSliced(encoder.encodeAhead(next));
           this.tellEvents(next);
         } else if (next.type === "events") {
-          await inTurns(encodeAhead([next]));
+          await host.scheduler.timeSliced(encoder.encodeAhead([next]));
           this.tellLong(next);
         } else this.tell(next);
       }
@@ -244,10 +238,12 @@ export class WatchSession {
     const watched = this.byStoreId.get(response.watchId);
     if (watched === undefined) return; // cancelled while its response waited
     watched.isQuiet = false;
-    const header = headerNumbers(this.member, response.storeRevision);
+    const header = this.options.headerAt(response.storeRevision);
     const parts = watched.fragment ? fragmentResponse(response, this.fragmentBytesMax) : [response];
     for (const { fragment, events, rest = [] } of parts)
-      this.options.responses.send(encodeWithChunks({ header, watchId: watched.id, fragment, events }, rest));
+      this.options.responses.send(
+        this.options.encoder.encodeWithChunks({ header, watchId: watched.id, fragment, events }, rest),
+      );
   }
 
   private get fragmentBytesMax(): number {
@@ -256,7 +252,7 @@ export class WatchSession {
 
   private tellEvents(series: readonly EventsResponse[]): void {
     const told: EventsMessage[] = [];
-    let header = headerNumbers(this.member, 0);
+    let header = this.options.headerAt(0);
     for (const response of series) {
       const watched = this.byStoreId.get(response.watchId);
       if (watched === undefined) continue; // cancelled while its response waited
@@ -273,7 +269,7 @@ export class WatchSession {
     this.options.responses.sendSeries(
       new PreparedSeries<Message>({
         messages: () => told.map(eventsMessage),
-        delimited: () => encodeEvents(told),
+        delimited: () => this.options.encoder.encodeEvents(told),
       }),
     );
   }

@@ -1,0 +1,151 @@
+// A member's gRPC server, on byte streams that were accepted elsewhere. It opens no port, and all its timers are the host's.
+import type { AccessEvent } from "./access/access-log.ts";
+import { type Api, createApi } from "./api.ts";
+import { ClientMemory, type MemoryLimits, type MemoryReport } from "./client-memory.ts";
+import type { ClientSocket } from "./connection-failure.ts";
+import type { ConnectionObserver } from "./connection-observer.ts";
+import type { ApiHost } from "./host.ts";
+import type { HttpRequest, HttpResponse } from "./http/http-exchange.ts";
+import { Http2Connection, type Http2Options } from "./http/http2-connection.ts";
+import type { Member } from "./member.ts";
+import { type ApiOptions, apiOptions, OVERHEAD_BYTES } from "./options.ts";
+import { Startup } from "./startup.ts";
+
+/** Events about clients, for the metrics and the log. */
+export interface ClientObserver extends ConnectionObserver {
+  /** A connection was closed because of its unread answers. */
+  readonly closedUnread?: MemoryReport;
+  /** A connection was closed because of its unfinished requests. */
+  readonly closedUnfinished?: MemoryReport;
+}
+
+export interface GrpcServerOptions {
+  readonly host: ApiHost;
+  /** Undefined: the member is still starting, and calls wait for `serve` or `refuse`. */
+  readonly member?: Member;
+  readonly limits?: Partial<ApiOptions>;
+  readonly observer?: ClientObserver;
+  /** The access log: receives an event for each call. */
+  readonly accessed?: ((event: AccessEvent) => void) | undefined;
+  /** Returns the user that the client's certificate names. */
+  readonly certificateUser?: (socket: ClientSocket) => string | undefined;
+  /** Applies to unread responses, and separately to unfinished requests. */
+  readonly clientMemory?: MemoryLimits;
+  /** Open calls per connection. Default: 10,000. */
+  readonly streamsMax?: number;
+  /** Connections that don't send their HTTP/2 settings, or finish the headers of a request, within this time are closed. */
+  readonly greetingMsMax?: number;
+}
+
+/** The owner of a connection's bytes. */
+export interface ServedConnection {
+  /** Whether the client has finished its handshake. After that it may be idle. */
+  readonly isGreeted: boolean;
+}
+
+const GREETING_MS_MAX = 10_000;
+
+export class GrpcServer {
+  protected readonly http2: Http2Options;
+  private readonly sockets = new Set<ClientSocket>();
+  private readonly connections = new Set<Http2Connection>();
+  private readonly startup = new Startup();
+  private readonly apiOf: (member: Member) => Api;
+  private api: Api | undefined;
+  private isSilent = false;
+
+  constructor(options: GrpcServerOptions) {
+    const { host, member, observer, accessed, certificateUser, clientMemory, streamsMax } = options;
+    const context = { ...apiOptions(options.limits), host };
+    this.apiOf = (started) => createApi(started, context, accessed);
+    this.http2 = {
+      host,
+      methods: this.startup.methods,
+      messageBytesMax: context.requestBytesMax + OVERHEAD_BYTES,
+      serveHttp: (request, response) => this.serveHttp(request, response),
+      ...(streamsMax !== undefined && { streamsMax }),
+      headersMsMax: options.greetingMsMax ?? GREETING_MS_MAX,
+      memory: {
+        unread: new ClientMemory(clientMemory, observer?.closedUnread),
+        unfinished: new ClientMemory(clientMemory, observer?.closedUnfinished),
+      },
+      observer,
+      certificateUser,
+    };
+    if (member !== undefined) this.serve(member);
+  }
+
+  /** Serves the calls from a member that has finished starting, also on connections that are open already. */
+  serve(member: Member): void {
+    this.api = this.apiOf(member);
+    this.startup.finish(this.api.methods);
+    this.isSilent = false;
+    for (const connection of this.connections) connection.greet();
+  }
+
+  /**
+   * Until `serve`, completes an HTTP/2 handshake only when a request arrives. A gRPC client waits for the handshake, and uses other members
+   * meanwhile, so none of its calls fails or waits here. An HTTP probe sends its request without waiting, and is answered.
+   */
+  delayHandshakes(): void {
+    this.isSilent = true;
+  }
+
+  /** Refuses calls with this reason until `serve`, so that clients go to another member during a long start. */
+  refuse(reason: string): void {
+    this.startup.refuse(reason);
+  }
+
+  /** Serves a connection until either side closes it. */
+  accept(socket: ClientSocket): void {
+    if (socket.destroyed) return; // it may have emitted "close" already, and `close` would wait forever
+    socket.allowHalfOpen = false;
+    this.sockets.add(socket);
+    let served: ServedConnection | undefined;
+    const deadline = this.http2.host.clock.after(this.http2.headersMsMax, () => {
+      if (served?.isGreeted !== true) socket.destroy();
+    });
+    socket.on("close", () => {
+      this.sockets.delete(socket);
+      deadline.cancel();
+    });
+    socket.on("error", () => socket.destroy());
+    let first: Uint8Array = new Uint8Array(0);
+    const read = (bytes: Uint8Array): void => {
+      first = first.length === 0 ? bytes : Buffer.concat([first, bytes]);
+      socket.off("data", read);
+      served = this.serveConnection(socket, first);
+      if (served === undefined) socket.on("data", read);
+    };
+    socket.on("data", read);
+  }
+
+  /** Accepts no new calls, and closes the connections that are still open after `graceMs`. Leaves no timer behind. */
+  async close({ graceMs = 1000 }: { readonly graceMs?: number } = {}): Promise<void> {
+    for (const connection of this.connections) connection.close();
+    const deadline = this.http2.host.clock.after(graceMs, () => {
+      for (const socket of this.sockets) socket.destroy();
+    });
+    await Promise.all([...this.sockets].map((socket) => new Promise((resolve) => socket.once("close", resolve))));
+    deadline.cancel();
+    this.api?.close();
+  }
+
+  /** Takes over a connection whose `first` bytes have been read. Undefined: more bytes are needed to choose the protocol. */
+  protected serveConnection(socket: ClientSocket, first: Uint8Array): ServedConnection | undefined {
+    const connection = new Http2Connection(socket, this.http2, { isSilent: this.isSilent });
+    this.connections.add(connection);
+    socket.on("close", () => this.connections.delete(connection));
+    connection.receive(first);
+    return connection;
+  }
+
+  /** Serves an HTTP/2 request that isn't gRPC. */
+  protected serveHttp(request: HttpRequest, response: HttpResponse): unknown {
+    return notFound(request, response);
+  }
+}
+
+export function notFound(_request: HttpRequest, response: HttpResponse): void {
+  response.writeHead(404, { "content-type": "text/plain; charset=utf-8" }).end("404 page not found\n");
+}
