@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import path from "node:path";
 import { cruise, type IConfiguration, type ICruiseResult } from "dependency-cruiser";
 
-const PLATFORM = ["platform/input", "platform/dns", "platform/pki"];
+const PLATFORM = ["platform/input", "platform/dns", "platform/pki", "platform/terminal"];
 const STORAGE = ["db/mvcc", "db/wal", "db/auth"];
 const TRACES = ["lab/checker", "lab/trace"];
 
@@ -15,6 +15,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "platform/input": ["base"],
   "platform/dns": ["base"],
   "platform/pki": ["base"],
+  "platform/terminal": [],
 
   "protocol/etcd": ["base"],
   "protocol/http2": ["base"],
@@ -32,10 +33,11 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "lab/checker": ["base"],
   "lab/trace": ["base"],
   "lab/explain": ["base", ...TRACES],
+  "lab/analysis": ["base", "lab/trace", "lab/explain"],
   "lab/simulator": ["base", "raft", ...STORAGE, "db/replica", ...TRACES],
   "lab/campaign": ["base", "platform/input", "lab/trace", "lab/simulator", "course"],
 
-  course: ["base", "platform/input", "raft", ...TRACES, "lab/explain"],
+  course: ["base", "platform/input", "platform/terminal", "raft", ...TRACES, "lab/explain", "lab/analysis"],
 
   cli: [
     "base",
@@ -46,6 +48,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "client",
     ...TRACES,
     "lab/explain",
+    "lab/analysis",
     "lab/simulator",
     "lab/campaign",
     "course",

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { SHIVIZ_EXPRESSION } from "../../src/cli/lab/trace/export/shiviz.ts";
+import { SHIVIZ_EXPRESSION } from "../../src/lab/analysis/index.ts";
 import { FIELD_RULES } from "../../src/lab/trace/field-checks.ts";
 import { parseReplicaLine, RunState, TRACE_VERSION, TraceReader, TraceWriter } from "../../src/lab/trace/index.ts";
 

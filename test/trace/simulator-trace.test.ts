@@ -1,7 +1,7 @@
 // What the simulator emits is a trace: every line is understood, and what it shows holds together.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StatisticsCounter } from "../../src/cli/lab/trace/statistics.ts";
+import { StatisticsCounter } from "../../src/lab/analysis/index.ts";
 import { simulateSeed } from "../../src/lab/simulator/index.ts";
 import { RunState, TraceReader, TraceWriter } from "../../src/lab/trace/index.ts";
 

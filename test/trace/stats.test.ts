@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";
-import { StatisticsCounter, type TraceStatistics } from "../../src/cli/lab/trace/statistics.ts";
+import { StatisticsCounter, type TraceStatistics } from "../../src/lab/analysis/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { courseRun, keelsonTrace, SMALL, writeTrace } from "./traces.ts";

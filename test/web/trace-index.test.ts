@@ -4,10 +4,9 @@ import { test } from "node:test";
 import { Recording } from "../../src/lab/explain/index.ts";
 import { simulateSeed } from "../../src/lab/simulator/index.ts";
 import { electionsOf, roleStateAfter } from "../../web/trace/moment.ts";
-import { MessageIndex } from "../../web/trace/search/message-index.ts";
+import { countBefore, MessageIndex } from "../../web/trace/search/message-index.ts";
 import { nextEvent } from "../../web/trace/search/navigation.ts";
 import { OperationIndex } from "../../web/trace/search/operation-index.ts";
-import { countBefore } from "../../web/trace/search/sorted-times.ts";
 import { REPLICAS, Run } from "../course/explain/events.ts";
 import { recordingOf } from "../explain/recordings.ts";
 

@@ -1,4 +1,5 @@
 // The standing and the text of an entry in a member's log.
+import { commandText } from "../../src/lab/explain/index.ts";
 import type { ReplicaView, TraceEntry } from "../../src/lab/trace/index.ts";
 
 /** How an entry stands in one member's log. */
@@ -25,8 +26,5 @@ export function entryStatusOf({ index, term }: TraceEntry, view: ReplicaView, le
 export function textOfEntry({ kind, term, text }: TraceEntry): string {
   if (kind === "noop") return `term ${term}`;
   if (kind === "membership") return "members";
-  return (text ?? kind ?? "")
-    .replace(/^(?:txn )?put (?=\S+=)/, "")
-    .replace(/^append (\S+?)=/, "$1=…")
-    .replace(/^member-|-grant(?= )/, "");
+  return commandText(text ?? kind ?? "").replace(/^member-|-grant(?= )/, "");
 }

@@ -1,5 +1,12 @@
 // Events and messages in one line: for hints, steps, labels and screen readers.
-import { type Messages, narrate, type Phrase, plainText, type Recording } from "../../src/lab/explain/index.ts";
+import {
+  isRoutine,
+  type Messages,
+  narrate,
+  type Phrase,
+  plainText,
+  type Recording,
+} from "../../src/lab/explain/index.ts";
 import type { DropEvent, ProbeEvent, SendEvent, StateEvent, TraceEvent } from "../../src/lab/trace/index.ts";
 
 const LOST: Readonly<Record<string, string>> = {
@@ -25,7 +32,7 @@ export function lineOf(recording: Recording, number: number): Phrase {
         `${event.to} receives `,
         { strong: event.message },
         ` from ${event.from}`,
-        summaryOf(sendOf(recording, recording.messages.rowOf(event.id))),
+        summaryOf(recording.sendOf(recording.messages.rowOf(event.id))),
       ];
     case "drop":
       return [`${event.from} → ${event.to}: `, { strong: event.message }, ` ${lossOf(event)}`];
@@ -50,12 +57,6 @@ export function lineOf(recording: Recording, number: number): Phrase {
     default:
       return narrate(recording, { from: number, to: number })[0]?.text ?? [event.type];
   }
-}
-
-/** The sending of a row of `recording.messages`. */
-export function sendOf(recording: Recording, row: number | undefined): SendEvent | undefined {
-  const event = row === undefined ? undefined : recording.event(recording.messages.sent.values[row] ?? 1);
-  return event?.type === "send" ? event : undefined;
 }
 
 /** The row of the message that an event sends, delivers or drops. */
@@ -102,21 +103,12 @@ export function isStep(recording: Recording, number: number): boolean {
       const row = recording.messages.rowOf(event.id);
       return row === undefined || recording.messages.isQuiet.values[row] === 0;
     }
-    case "timer":
-      return event.action === "fire" && event.timer !== "heartbeat";
-    case "persist":
-      return event.phase !== "start";
     case "state":
       // The runner notes whom it takes for the leader. That is no act of a replica, and may contradict the lanes.
-      return !isOnlyProgress(event) && (event.role === undefined || !recording.isInferred(event.replica));
+      return !isRoutine(event) && (event.role === undefined || !recording.isInferred(event.replica));
     default:
-      return true;
+      return !isRoutine(event);
   }
-}
-
-function isOnlyProgress(event: StateEvent): boolean {
-  const told = Object.keys(event).filter((name) => !["type", "at", "replica", "progress"].includes(name));
-  return told.length === 0 && event.progress !== undefined;
 }
 
 /** Whether an event concerns a member or client. */
@@ -130,17 +122,12 @@ const LABEL_MAX = 24;
 
 /** A message's own type, and the yes or no of an answer: "RequestVoteResponse: yes". */
 export function labelOf(recording: Recording, row: number): string {
-  const send = sendOf(recording, row);
+  const send = recording.sendOf(row);
   if (send === undefined) return "";
   const { isYes } = recording.meaningOf(send);
   const type = send.message.length <= LABEL_MAX ? send.message : `${send.message.slice(0, LABEL_MAX - 1)}…`;
   const isBetweenReplicas = [send.from, send.to].every((name) => recording.replicas.includes(name));
   return isYes === undefined || !isBetweenReplicas ? type : `${type}: ${isYes ? "yes" : "no"}`;
-}
-
-/** "8.158 s". */
-export function secondsOf(ms: number): string {
-  return `${(ms / 1000).toFixed(3)} s`;
 }
 
 /** "K: 0003 returned v2, the last acknowledged value." */

@@ -6,7 +6,6 @@ import type { Palette } from "../shared/term-colour.ts";
 import { useCanvas } from "../shared/timeline/canvas.ts";
 import { msAt, type TimeRange } from "../shared/timeline/time-scale.ts";
 import { useGestures } from "./gestures.ts";
-import { type Hint, HintBox } from "./hint.tsx";
 import { Detail } from "./paint/detail.ts";
 import { OperationRows } from "./paint/operations.ts";
 import { type PaintedPanel, paintTimeline, type TimelinePicture, thingAt } from "./paint/timeline.ts";
@@ -100,4 +99,21 @@ export function Timeline({
 
 function panelAt(panels: readonly PaintedPanel[], x: number): PaintedPanel | undefined {
   return panels.find(({ scale }) => x >= scale.left && x <= scale.left + scale.width);
+}
+
+interface Hint {
+  /** The pointer's place, in px. */
+  readonly x: number;
+  readonly y: number;
+  readonly text: string;
+}
+
+/** Beside the pointer, on the side where there is more room in `width`. */
+function HintBox({ x, y, text, width }: Hint & { readonly width: number }): JSX.Element {
+  const side = x > width / 2 ? { right: `${width - x + 12}px` } : { left: `${x + 12}px` };
+  return (
+    <div class="hint" style={{ ...side, top: `${y + 14}px` }}>
+      {text}
+    </div>
+  );
 }

@@ -1,10 +1,10 @@
 // One run: its headline, its lanes, the logs at the cursor, and why things are as they are.
 import type { CSSProperties, JSX } from "preact";
 import { useMemo, useRef } from "preact/hooks";
-import { type Explanation, plainText, type Recording, story, why } from "../../src/lab/explain/index.ts";
+import { type Explanation, plainText, type Recording, seconds, story, why } from "../../src/lab/explain/index.ts";
 import type { Palette } from "../shared/term-colour.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
-import { lineOf, plainLine, rowAt, secondsOf } from "./event-line.ts";
+import { lineOf, plainLine, rowAt } from "./event-line.ts";
 import { lanesOf, Members } from "./members.tsx";
 import { defaultQuestion, momentEnd } from "./moment.ts";
 import { diagnosisOf } from "./outcome.ts";
@@ -161,7 +161,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
               <DiagnosisPanel {...{ recording, told }} causes={diagnosis?.causes ?? []} goTo={actions.goTo} />
               {logs && (
                 <section class="named-logs">
-                  <h2>Logs at {secondsOf(recording.event(settled).at)}</h2>
+                  <h2>Logs at {seconds(recording.event(settled).at)}</h2>
                   {logs}
                 </section>
               )}

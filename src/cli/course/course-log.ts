@@ -1,7 +1,7 @@
 // `keelson course log`: shows what the replicas of a run printed and sent, in columns.
 import { Command, InvalidArgumentError } from "commander";
 import { LOG_FILE, TRACE_FILE } from "../../course/log/index.ts";
-import { paintFor, wantsColors } from "../../course/terminal/index.ts";
+import { paintFor, wantsColors } from "../../platform/terminal/index.ts";
 import { ConfigError, existingFile, integer, listOf, type ValueParser } from "../flags.ts";
 import { drawColumns } from "../lab/trace/columns/column-layout.ts";
 import type { ColumnEntry } from "../lab/trace/columns/entries.ts";

@@ -8,7 +8,7 @@ import {
   formatOriginalRun,
 } from "../../course/report/index.ts";
 import type { CourseDisplay, RunResult } from "../../course/runner/index.ts";
-import { wantsColors } from "../../course/terminal/index.ts";
+import { wantsColors } from "../../platform/terminal/index.ts";
 import { conclude, endReplicasOnSignals, findReplica, makeRuns } from "./course.ts";
 import { COURSE_CONFIGS, loadConfigs } from "./course-configs.ts";
 

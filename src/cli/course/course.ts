@@ -18,7 +18,7 @@ import {
   runCampaign,
   seedsFrom,
 } from "../../course/runner/index.ts";
-import { wantsColors } from "../../course/terminal/index.ts";
+import { wantsColors } from "../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../flags.ts";
 import { manualPage, PACKAGE_ROOT, packageVersion, programName } from "../package.ts";
 import { shellWords } from "../shell-words.ts";

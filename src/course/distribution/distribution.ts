@@ -1,4 +1,5 @@
 // Many runs of a config as a distribution: what a student may expect of the next run, where one run is one draw. Pure.
+import { quantile } from "../../base/index.ts";
 import { type Interval, wilsonInterval } from "../report/summary.ts";
 import type { Tier } from "../runner/result/result.ts";
 import { MEASURES, type Measure, type RunSample } from "./sample.ts";
@@ -63,19 +64,19 @@ function measureDistribution(measure: Measure, runs: readonly RunSample[]): read
     const value = values[measure];
     return value === undefined ? [] : { seed, value };
   });
-  const sorted = measured.toSorted((one, other) => one.value - other.value).map(({ value }) => value);
-  const max = sorted.at(-1);
+  const values = measured.map(({ value }) => value);
+  const max = quantile(values, 1);
   if (max === undefined) return [];
-  const quantile = (share: number) => sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? max;
+  const at = (share: number) => quantile(values, share) ?? max;
   const tiers = tierCounts(measure, runs);
   return [
     {
       measure,
-      count: sorted.length,
-      min: quantile(0),
-      p10: quantile(0.1),
-      median: quantile(0.5),
-      p90: quantile(0.9),
+      count: values.length,
+      min: at(0),
+      p10: at(0.1),
+      median: at(0.5),
+      p90: at(0.9),
       max,
       worstSeed: measured.find(({ value }) => value === max)?.seed ?? "",
       ...(tiers && { tiers }),

@@ -1,7 +1,7 @@
 // Distributions for people. Pure: distributions in, text out.
 import Table from "cli-table3";
+import { type Paint, paintFor, type Style } from "../../platform/terminal/index.ts";
 import { formatCount, formatMs, formatShare } from "../report/number-format.ts";
-import { type Paint, paintFor, type Style } from "../terminal/index.ts";
 import type { ConfigDistribution, MeasureDistribution } from "./distribution.ts";
 
 /** More failed runs than this are only counted. */

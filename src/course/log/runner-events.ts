@@ -1,6 +1,7 @@
 // What the runner does to the replicas, as entries of the merged log. Pure.
 
-import type { ProbeEvent, TraceEvent, VerdictEvent } from "../../lab/trace/index.ts";
+import { probeText, sidesText, verdictText } from "../../lab/analysis/index.ts";
+import type { PartitionEvent, TraceEvent } from "../../lab/trace/index.ts";
 import type { LogLine, LogRole } from "./log-line.ts";
 
 /** Something that the runner did or saw. */
@@ -70,25 +71,13 @@ export function lineOf({ at, type, text, about }: LogEvent): LogLine {
   };
 }
 
-function partitionText({ groups, oneWay = [] }: Extract<TraceEvent, { type: "partition" }>): string {
-  const sides = groups.map((group) => group.join(" ")).join(" | ");
-  const links = oneWay.map(({ from, to }) => `${from} cannot reach ${to}`);
-  return [sides, ...links].join(", ");
+function partitionText(event: PartitionEvent): string {
+  const links = (event.oneWay ?? []).map(({ from, to }) => `${from} cannot reach ${to}`);
+  return [sidesText(event), ...links].join(", ");
 }
 
 function violationText({ oracle, replica, rule, detail }: Extract<TraceEvent, { type: "violation" }>): string {
   return `${oracle === undefined ? "" : `(${oracle}) `}${withReplica(`${rule}: ${detail}`, replica)}`;
-}
-
-/** The key of a probe, and its answer. */
-export function probeText({ key, outcome, value, replica }: ProbeEvent): string {
-  if (outcome === "unanswered") return `get ${key}: no answer`;
-  return `get ${key}: ${replica} returned ${value === undefined ? "no value" : JSON.stringify(value)}`;
-}
-
-/** "passed", or "failed" with the names of the failed checks. */
-export function verdictText({ passed, failed }: VerdictEvent): string {
-  return passed ? "passed" : `failed: ${failed.map(({ name }) => name).join(", ")}`;
 }
 
 function withReplica(text: string, replica: string | undefined): string {

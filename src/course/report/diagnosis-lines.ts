@@ -1,7 +1,7 @@
 // A run's diagnosis as lines of text, in the one order that every report uses: what failed the run, then why. Pure.
+import type { Paint } from "../../platform/terminal/index.ts";
 import { escapeControls } from "../log/index.ts";
 import type { RunResult } from "../runner/result/result.ts";
-import type { Paint } from "../terminal/index.ts";
 
 /** The parts of a result that the diagnosis gave. */
 export type Diagnosed = Pick<RunResult, "passed" | "failures" | "causes">;

@@ -1,7 +1,7 @@
 // How figures are written in tables. Pure.
 
+import type { Paint, Style } from "../../platform/terminal/index.ts";
 import type { Metric, Tier } from "../runner/result/result.ts";
-import type { Paint, Style } from "../terminal/index.ts";
 
 /** Stands for a figure that does not exist. */
 export const NO_VALUE = "-";

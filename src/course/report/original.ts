@@ -1,10 +1,10 @@
 // What the course's own simulator prints, under the same names and in the same order, so that scripts and eyes find it. Pure.
 
 import type { TraceEvent } from "../../lab/trace/index.ts";
+import { type Paint, paintFor } from "../../platform/terminal/index.ts";
 import { escapeControls, logEventOf } from "../log/index.ts";
 import type { CourseConfig } from "../runner/config/config.ts";
 import type { Metric, RunResult, Score, Tier } from "../runner/result/result.ts";
-import { type Paint, paintFor } from "../terminal/index.ts";
 import { diagnosisLines } from "./diagnosis-lines.ts";
 import type { TableOptions } from "./tables.ts";
 

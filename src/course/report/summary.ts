@@ -1,5 +1,6 @@
 // Many runs of the same configs in a few numbers. Pure.
 
+import { median } from "../../base/index.ts";
 import type { Metric, RunResult, Tier } from "../runner/result/result.ts";
 
 /** A share in 0 .. 1 with the bounds that hold it with 95 % confidence. */
@@ -56,8 +57,7 @@ export interface ConfigSummary {
 
 /** Sums up runs by config, in order of first appearance. */
 export function summarize(results: readonly RunResult[]): readonly ConfigSummary[] {
-  const configs = new Map<string, RunResult[]>();
-  for (const result of results) configs.set(result.config, [...(configs.get(result.config) ?? []), result]);
+  const configs = Map.groupBy(results, ({ config }) => config);
   return [...configs].map(([config, runs]) => summarizeConfig(config, runs));
 }
 
@@ -70,7 +70,7 @@ function summarizeConfig(config: string, runs: readonly RunResult[]): ConfigSumm
     passes,
     passRate: wilsonInterval({ successes: passes, trials: runs.length }),
     metrics: [...metrics].map((metric) => summarizeMetric(metric, runs)),
-    endToEndMedianMs: median(runs.map(({ statistics }) => statistics.endToEndLatency.median)),
+    endToEndMedianMs: median(runs.flatMap(({ statistics }) => statistics.endToEndLatency.median ?? [])),
     failed: runs.filter(({ passed }) => !passed).map(failedRun),
     warnings: summarizeWarnings(runs),
   };
@@ -78,7 +78,7 @@ function summarizeConfig(config: string, runs: readonly RunResult[]): ConfigSumm
 
 function summarizeMetric(metric: Metric, runs: readonly RunResult[]): MetricSummary {
   const scores = runs.flatMap((run) => run.scores.filter((score) => score.metric === metric));
-  const values = scores.map(({ value }) => value);
+  const values = scores.flatMap(({ value }) => value ?? []);
   return {
     metric,
     value: metric === "median_latency" ? median(values) : mean(values),
@@ -134,15 +134,6 @@ function worstOf(tiers: readonly Tier[]): Tier {
   return TIERS_FROM_WORST.find((tier) => tiers.includes(tier)) ?? "none";
 }
 
-function mean(values: readonly (number | undefined)[]): number | undefined {
-  const known = values.filter((value) => value !== undefined);
-  return known.length === 0 ? undefined : known.reduce((sum, value) => sum + value, 0) / known.length;
-}
-
-function median(values: readonly (number | undefined)[]): number | undefined {
-  const known = values.filter((value) => value !== undefined).sort((left, right) => left - right);
-  const middle = known.length / 2;
-  const upper = known[Math.floor(middle)];
-  if (upper === undefined || !Number.isInteger(middle)) return upper;
-  return ((known[middle - 1] ?? upper) + upper) / 2;
+function mean(values: readonly number[]): number | undefined {
+  return values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0) / values.length;
 }

@@ -1,8 +1,8 @@
 // The report for people: one run in full, many runs as one row for each config. Pure: results in, text out.
 
 import Table from "cli-table3";
+import { type Paint, paintFor } from "../../platform/terminal/index.ts";
 import { METRICS, type Metric, type RunResult, type Score, type Statistics } from "../runner/result/result.ts";
-import { type Paint, paintFor } from "../terminal/index.ts";
 import { diagnosisLines, hanging } from "./diagnosis-lines.ts";
 import {
   formatCount,

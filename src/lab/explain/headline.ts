@@ -1,10 +1,11 @@
 // What a page says above its drawing: one sentence on what is going on, and one on why.
 import type { ReplicaView, RunView, TraceEntry, TraceNodeId } from "../trace/index.ts";
 import { actingLeader } from "./recording/acting-leader.ts";
-import { holdersOf } from "./recording/holders.ts";
+import { holdersOf } from "./recording/entries.ts";
 import type { LaneSpan } from "./recording/lanes.ts";
 import { canDecide, majoritySize, sideOf, votersOf } from "./recording/reach.ts";
 import type { Recording } from "./recording/recording.ts";
+import { changesRole } from "./recording/role-transitions.ts";
 import { code, type Phrase, say } from "./text/phrase.ts";
 import { count, durationText, entryName, listText, seconds } from "./text/words.ts";
 import { leadershipEndBefore, leadershipEndOf } from "./why/leadership-end.ts";
@@ -72,11 +73,7 @@ class Moment {
   }
 
   hasJustWon(leader: TraceNodeId): boolean {
-    const transition = this.recording.transitions.last(
-      leader,
-      this.event,
-      ({ before, after }) => before.role !== after.role,
-    );
+    const transition = this.recording.transitions.last(leader, this.event, changesRole);
     return transition !== undefined && transition.at === this.at && transition.after.term !== undefined;
   }
 }

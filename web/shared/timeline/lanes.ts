@@ -52,7 +52,7 @@ export function paintLanes(
 }
 
 /** Whether a role is drawn as a bar. */
-function isBar({ role }: LaneSpan): boolean {
+export function isBar({ role }: Pick<LaneSpan, "role">): boolean {
   return role === "leader" || role === "candidate" || role === "pre-candidate";
 }
 

@@ -1,7 +1,7 @@
 // Paints messages as arrows from sending to arrival. Those that answer "why?" have the colour of their term, all others are grey.
 import { OUTCOME, type Recording } from "../../../src/lab/explain/index.ts";
 import { type Palette, termColour } from "../../shared/term-colour.ts";
-import { type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";
+import { isBar, type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";
 import { cross } from "../../shared/timeline/shapes.ts";
 import { xAt } from "../../shared/timeline/time-scale.ts";
 
@@ -46,8 +46,8 @@ function termOf(recording: Recording, row: number): number | undefined {
   const { messages, replicas } = recording;
   const event = recording.event(messages.sent.values[row] ?? 1);
   const sender = replicas[messages.from.values[row] ?? -1];
-  const told = event.type === "send" ? (event.term ?? recording.meaningOf(event).term) : undefined;
-  return told ?? (sender === undefined ? undefined : recording.lane(sender).at(event.at)?.term);
+  const carried = event.type === "send" ? recording.meaningOf(event).term : undefined;
+  return carried ?? (sender === undefined ? undefined : recording.lane(sender).at(event.at)?.term);
 }
 
 export interface Way {
@@ -75,8 +75,7 @@ export function wayOf({ recording, layout, clientY }: Omit<ArrowsPicture, "rows"
     if (replica === undefined) return { y: clientY(row), half: 0 };
     if (!members.includes(replica)) return { y: undefined, half: 0 };
     const role = recording.lane(replica).at(at)?.role;
-    const isBar = role === "leader" || role === "candidate" || role === "pre-candidate";
-    return { y: laneY(layout, members.indexOf(replica)), half: isBar ? barHeight / 2 : 2 };
+    return { y: laneY(layout, members.indexOf(replica)), half: isBar({ role }) ? barHeight / 2 : 2 };
   });
   const [
     { y: fromY, half: fromHalf } = { y: undefined, half: 0 },

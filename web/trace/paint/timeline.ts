@@ -1,12 +1,11 @@
 // Paints the timeline: lanes with their messages, and below them the clients' operations. One panel, or several with the time between cut out.
-import type { RecordedOperation, Recording } from "../../../src/lab/explain/index.ts";
+import { type RecordedOperation, type Recording, seconds } from "../../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../../src/lab/trace/index.ts";
 import type { Palette } from "../../shared/term-colour.ts";
 import { paintAxis, paintCursor } from "../../shared/timeline/axis.ts";
 import { type LanesLayout, paintLanes } from "../../shared/timeline/lanes.ts";
 import { font } from "../../shared/timeline/shapes.ts";
 import { type TimeRange, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
-import { secondsOf } from "../event-line.ts";
 import type { MessageIndex } from "../search/message-index.ts";
 import type { OperationIndex } from "../search/operation-index.ts";
 import { type ArrowsPicture, type Highlight, paintArrows, wayOf } from "./arrows.ts";
@@ -169,9 +168,7 @@ function paintPanel(
     .toSorted((one, other) => Number(isBroken(other)) - Number(isBroken(one)));
   const operationRows = areRows ? (memory?.rows ?? new OperationRows()).place(operations, scale, unit) : new Map();
   const clientY = (row: number): number | undefined => {
-    const event = recording.event(recording.messages.sent.values[row] ?? 1);
-    const told = event.type === "send" ? event.operation : undefined;
-    const place = operationRows.get(highlights.get(row)?.operation ?? told ?? -1);
+    const place = operationRows.get(highlights.get(row)?.operation ?? recording.sendOf(row)?.operation ?? -1);
     return place === undefined ? undefined : rowY({ top: lanesEnd, unit }, place);
   };
   const arrows = { recording, layout, rows, highlights, isDense: level !== "arrows", clientY };
@@ -193,7 +190,7 @@ function paintPanel(
   paintViolations(context, palette, { recording, scale, to: lanesEnd, from: heights.axis });
   if (cursorMs !== undefined && cursorMs >= scale.from && cursorMs <= scale.to) {
     const from = panel?.heading === undefined ? heights.axis / 2 - 10 * unit : heights.axis;
-    const label = panel?.heading === undefined ? secondsOf(cursorMs) : undefined;
+    const label = panel?.heading === undefined ? seconds(cursorMs) : undefined;
     const cursor = { scale, ms: cursorMs, from, to: bottom, size: 12 * unit };
     paintCursor(context, palette, { ...cursor, ...(label !== undefined && { label }) });
   }
@@ -219,7 +216,7 @@ function paintHeading(
   context.fillText(fits ? heading : numbers, scale.left + 8, 20 * unit);
   context.font = font({ size: 12 * unit });
   context.fillStyle = palette.ink3;
-  context.fillText(secondsOf(panel.at ?? scale.from), scale.left + 8, 38 * unit);
+  context.fillText(seconds(panel.at ?? scale.from), scale.left + 8, 38 * unit);
 }
 
 function paintViolations(

@@ -2,8 +2,7 @@
 import type { Palette } from "../../shared/term-colour.ts";
 import { type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";
 import { type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
-import type { MessageTimes } from "../search/message-index.ts";
-import { countBefore } from "../search/sorted-times.ts";
+import { countBefore, type MessageTimes } from "../search/message-index.ts";
 
 /** In px. */
 const COLUMN = 2;

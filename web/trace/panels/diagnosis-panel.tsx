@@ -1,8 +1,16 @@
 // The diagnosis beside the drawing. Each level has its own section: proven steps, probes, and a guess in a dashed frame.
 import type { JSX } from "preact";
-import type { Cause, OrderSummary, Phrase, Recording, Story, StoryStep } from "../../../src/lab/explain/index.ts";
+import {
+  type Cause,
+  type OrderSummary,
+  type Phrase,
+  type Recording,
+  type Story,
+  type StoryStep,
+  seconds,
+} from "../../../src/lab/explain/index.ts";
 import { Words } from "../../shared/words.tsx";
-import { probeLine, secondsOf } from "../event-line.ts";
+import { probeLine } from "../event-line.ts";
 import { probingOf } from "../probes.ts";
 import { sentence } from "../sentence.ts";
 
@@ -82,7 +90,7 @@ function Steps({
     <ol class="steps">
       {steps.map(({ event, at, text, isBroken, rule }, place) => (
         <li key={place} data-broken={isBroken || undefined}>
-          <button type="button" title={`Show ${secondsOf(at)}`} onClick={() => goTo(event)}>
+          <button type="button" title={`Show ${seconds(at)}`} onClick={() => goTo(event)}>
             <Words phrase={text} />
             {rule !== undefined && <span class="quiet"> {rule}</span>}
           </button>

@@ -1,8 +1,8 @@
 // One message in full: its route, its fate, and every field that the trace has of it.
 import type { JSX } from "preact";
-import { OUTCOME, type Recording } from "../../../src/lab/explain/index.ts";
+import { OUTCOME, type Recording, seconds } from "../../../src/lab/explain/index.ts";
 import type { JsonValue, SendEvent } from "../../../src/lab/trace/index.ts";
-import { lossOf, secondsOf, sendOf } from "../event-line.ts";
+import { lossOf } from "../event-line.ts";
 
 export interface MessagePanelProps {
   readonly recording: Recording;
@@ -11,7 +11,7 @@ export interface MessagePanelProps {
 }
 
 export function MessagePanel({ recording, row }: MessagePanelProps): JSX.Element | null {
-  const send = sendOf(recording, row);
+  const send = recording.sendOf(row);
   if (send === undefined) return null;
   return (
     <section class="message">
@@ -19,7 +19,7 @@ export function MessagePanel({ recording, row }: MessagePanelProps): JSX.Element
         <code>{send.message}</code> from {send.from} to {send.to}
       </h2>
       <p class="quiet">
-        Sent at {secondsOf(send.at)}; {outcomeText(recording, row)}.
+        Sent at {seconds(send.at)}; {outcomeText(recording, row)}.
       </p>
       <dl>
         {fieldsOf(send).map(([name, value]) => (
@@ -62,5 +62,5 @@ function outcomeText(recording: Recording, row: number): string {
   const { outcome, ended } = recording.messages;
   if (outcome.values[row] === OUTCOME.inFlight) return "still in flight at the end of the trace";
   const end = recording.event(ended.values[row] ?? 1);
-  return end.type === "drop" ? lossOf(end) : `delivered at ${secondsOf(end.at)}`;
+  return end.type === "drop" ? lossOf(end) : `delivered at ${seconds(end.at)}`;
 }

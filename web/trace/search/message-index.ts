@@ -1,7 +1,7 @@
 // Finds and counts the messages of a part of a run quickly: they are almost in order of time, and there may be a million.
+import { countWhile } from "../../../src/base/index.ts";
 import { OUTCOME, type Recording } from "../../../src/lab/explain/index.ts";
 import type { TimeRange } from "../../shared/timeline/time-scale.ts";
-import { countBefore } from "./sorted-times.ts";
 
 const ROWS_PER_GROUP = 256;
 
@@ -105,4 +105,9 @@ export class MessageIndex {
       this.#latest[group] = Math.max(this.#latest[group] ?? 0, this.#endOf(row));
     }
   }
+}
+
+/** The number of sorted times before `ms`. A run has up to a million messages, and each frame needs thousands of counts. */
+export function countBefore(times: Float64Array, ms: number): number {
+  return countWhile(times, (time) => time < ms);
 }

@@ -1,7 +1,7 @@
 // The times of all operations as columns: a long run has many thousands, and every frame asks which of them can be seen.
 import type { RecordedOperation, Recording } from "../../../src/lab/explain/index.ts";
 import type { TimeRange } from "../../shared/timeline/time-scale.ts";
-import { countBefore } from "./sorted-times.ts";
+import { countBefore } from "./message-index.ts";
 
 /** A place in each column for each of `recording.operations.all`, in the order in which they began. */
 export interface OperationTimes {

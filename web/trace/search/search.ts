@@ -53,8 +53,7 @@ function testsOf(recording: Recording, query: string): readonly Test[] {
 /** A message's arrival or loss is found by what was sent. */
 function sentWith(recording: Recording, end: TraceEvent): TraceEvent | undefined {
   if (end.type !== "deliver" && end.type !== "drop") return undefined;
-  const row = recording.messages.rowOf(end.id);
-  return row === undefined ? undefined : recording.event(recording.messages.sent.values[row] ?? 1);
+  return recording.sendOf(recording.messages.rowOf(end.id));
 }
 
 function termOf(recording: Recording, event: TraceEvent): number | undefined {

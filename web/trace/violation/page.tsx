@@ -6,6 +6,7 @@ import { Causes } from "../../shared/causes.tsx";
 import { type KeyList, KeysDialog } from "../../shared/keys-dialog.tsx";
 import { TopBar } from "../../shared/top-bar.tsx";
 import { hasOtherUse, usePageKeys } from "../keys.ts";
+import { countOf } from "../panels/headline-bar.tsx";
 import type { Source } from "../read/source.ts";
 import { sentence } from "../sentence.ts";
 import { History } from "./history.tsx";
@@ -28,7 +29,7 @@ export function ViolationPage({ source }: { readonly source: Source }): JSX.Elem
     };
     void read().then(setPicture);
   }, [source]);
-  const facts = picture === undefined ? [] : [`model ${picture.model}`, count(picture.historyLength)];
+  const facts = picture === undefined ? [] : [`model ${picture.model}`, countOf(picture.historyLength)];
   return (
     <div class="page">
       <TopBar page="trace" places={{}} facts={[source.name, ...facts]} />
@@ -78,7 +79,7 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
             {remark !== undefined && <strong>{sentence(remark)}</strong>}
           </p>
         </div>
-        {hidden > 0 && <p class="verdict">{count(hidden)} further away are not shown</p>}
+        {hidden > 0 && <p class="verdict">{countOf(hidden)} further away are not shown</p>}
       </div>
       <div class="run violation">
         <div class="members">
@@ -140,7 +141,7 @@ function LegalOrder({
       <Causes steps={[last, ...steps]} goTo={goTo} />
       {left > 0 ? (
         <p>
-          {count(left)} before{" "}
+          {countOf(left)} before{" "}
           {!isLong && (
             <button type="button" class="button" onClick={() => setLong(true)}>
               Show more
@@ -174,8 +175,4 @@ function factsOf({ from, to, lines, place, isBlocked }: PicturedOperation, pictu
 /** Histories often number their processes. */
 function nameOf(process: string): string {
   return /^\d+$/.test(process) ? `process ${process}` : process;
-}
-
-function count(operations: number): string {
-  return `${operations.toLocaleString("en")} ${operations === 1 ? "operation" : "operations"}`;
 }

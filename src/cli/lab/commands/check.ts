@@ -2,7 +2,6 @@
 import path from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { printable, printableLines } from "../../../base/index.ts";
-import { StatusLines } from "../../../course/terminal/index.ts";
 import {
   type CellValue,
   checkRecorded,
@@ -20,6 +19,7 @@ import {
   type ViolationPicture,
 } from "../../../lab/checker/index.ts";
 import { InputError, readText } from "../../../platform/input/index.ts";
+import { StatusLines } from "../../../platform/terminal/index.ts";
 import { ConfigError, integer, type ValueParser } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { writePage } from "../../site/index.ts";

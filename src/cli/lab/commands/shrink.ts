@@ -3,7 +3,6 @@ import { writeFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Command } from "commander";
 import { messageOf } from "../../../base/index.ts";
-import { StatusLines } from "../../../course/terminal/index.ts";
 import { SEED_MAX } from "../../../lab/campaign/index.ts";
 import {
   drawSettings,
@@ -17,6 +16,7 @@ import {
   simulateSeed,
 } from "../../../lab/simulator/index.ts";
 import { formatScenarioFile, parseScenarioFile } from "../../../lab/simulator/scenario-file/index.ts";
+import { StatusLines } from "../../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import { packageVersion, programName } from "../../package.ts";
 import { systemOption } from "../simulate/options.ts";

@@ -5,7 +5,6 @@ import os from "node:os";
 import path from "node:path";
 import { Command, InvalidArgumentError } from "commander";
 import { messageOf } from "../../../base/index.ts";
-import { StatusLines, wantsColors } from "../../../course/terminal/index.ts";
 import {
   Campaign,
   type CampaignReport,
@@ -22,6 +21,7 @@ import {
   writeReport,
 } from "../../../lab/campaign/index.ts";
 import type { SearchBounds, SystemName } from "../../../lab/simulator/index.ts";
+import { StatusLines, wantsColors } from "../../../platform/terminal/index.ts";
 import { loadConfigs } from "../../course/course-configs.ts";
 import { ConfigError, integer, type ValueParser } from "../../flags.ts";
 import { manualPage, PACKAGE_ROOT, packageVersion, programName } from "../../package.ts";

@@ -3,11 +3,15 @@ import { once } from "node:events";
 import { createWriteStream } from "node:fs";
 import { Command } from "commander";
 import { messageOf } from "../../../base/index.ts";
+import {
+  type Exporter,
+  ExportLimitError,
+  MermaidExporter,
+  PerfettoExporter,
+  SHIVIZ_EXPRESSION,
+  ShivizExporter,
+} from "../../../lab/analysis/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
-import type { Exporter } from "../trace/export/exporter.ts";
-import { MermaidExporter } from "../trace/export/mermaid.ts";
-import { PerfettoExporter } from "../trace/export/perfetto.ts";
-import { SHIVIZ_EXPRESSION, ShivizExporter } from "../trace/export/shiviz.ts";
 import { addFilterOptions, type FilterOptions, filterOf } from "../trace/flags.ts";
 import { selectedEvents } from "../trace/selected-events.ts";
 
@@ -83,7 +87,11 @@ async function* exportPieces(
 ): AsyncGenerator<string, void, undefined> {
   let pending = "";
   for await (const selected of events) {
-    pending += exporter.add(selected);
+    try {
+      pending += exporter.add(selected);
+    } catch (error) {
+      throw error instanceof ExportLimitError ? new ConfigError(error.message) : error;
+    }
     if (pending.length < charactersMax) continue;
     yield pending;
     pending = "";

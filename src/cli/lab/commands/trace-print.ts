@@ -1,6 +1,6 @@
 // `keelson trace print`: shows a trace in columns, one for each node.
 import { Command } from "commander";
-import { wantsColors } from "../../../course/terminal/index.ts";
+import { wantsColors } from "../../../platform/terminal/index.ts";
 import { integer } from "../../flags.ts";
 import { addFilterOptions, type FilterOptions, filterOf } from "../trace/flags.ts";
 import { printTrace } from "../trace/print.ts";

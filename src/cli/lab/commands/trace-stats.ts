@@ -1,7 +1,7 @@
 // `keelson trace stats`: counts what happened in a run.
 import { Command } from "commander";
+import { StatisticsCounter } from "../../../lab/analysis/index.ts";
 import { readTrace } from "../trace/open-trace.ts";
-import { StatisticsCounter } from "../trace/statistics.ts";
 import { formatStatistics } from "../trace/statistics-text.ts";
 
 /** The command `keelson trace stats`. */

@@ -1,13 +1,13 @@
 // `keelson simulate --exhaustive`: shows the search, and ends it when its time is up or the user has seen enough.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { InvalidArgumentError } from "commander";
-import { StatusLines } from "../../../course/terminal/index.ts";
 import {
   type ExhaustiveProgress,
   type ExhaustiveResult,
   type SearchBounds,
   searchExhaustively,
 } from "../../../lab/simulator/index.ts";
+import { StatusLines } from "../../../platform/terminal/index.ts";
 import type { ValueParser } from "../../flags.ts";
 import { formatElapsed } from "./progress.ts";
 

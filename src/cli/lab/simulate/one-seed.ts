@@ -2,8 +2,8 @@
 import { runOwnReplica } from "../../../course/distribution/index.ts";
 import { formatRun } from "../../../course/report/index.ts";
 import { type LoadedCourseConfig, type RunResult, runEventOf } from "../../../course/runner/index.ts";
-import { paintFor } from "../../../course/terminal/index.ts";
 import { type ClusterJob, runClusterTask, type TaskReport } from "../../../lab/campaign/index.ts";
+import { paintFor } from "../../../platform/terminal/index.ts";
 import { packageVersion } from "../../package.ts";
 import { traced } from "../../traced-run.ts";
 import { storyOfRun } from "../trace/explained.ts";

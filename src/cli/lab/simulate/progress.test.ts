@@ -1,8 +1,8 @@
 // The display of a campaign, on a terminal of every width, and on none.
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
-import { StatusLines } from "../../../course/terminal/index.ts";
 import type { CampaignProgress } from "../../../lab/campaign/index.ts";
+import { StatusLines } from "../../../platform/terminal/index.ts";
 import { formatElapsed, formatProgress } from "./progress.ts";
 
 const HALF_WAY: CampaignProgress = {

@@ -1,6 +1,6 @@
 // The progress line of a campaign.
-import { progressBar } from "../../../course/terminal/index.ts";
 import type { CampaignProgress } from "../../../lab/campaign/index.ts";
+import { progressBar } from "../../../platform/terminal/index.ts";
 
 const BAR_CELLS_MAX = 24;
 const BAR_CELLS_MIN = 6;

@@ -1,7 +1,7 @@
 // Tells what happens in a scenario: its decisions in the order of time, and what changed around the violation. Pure.
+import { invokeText, returnText, stateText } from "../../../lab/analysis/index.ts";
 import type { Decision, Scenario, SeedReport } from "../../../lab/simulator/index.ts";
 import type { SendEvent, TraceEvent } from "../../../lab/trace/index.ts";
-import { invokeText, returnText, stateText } from "../trace/columns/event-text.ts";
 
 /** Beside decisions, roles and the ends of processes only the last rows are shown. */
 const LAST_ROWS = 40;

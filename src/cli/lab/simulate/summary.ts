@@ -1,7 +1,6 @@
 // A campaign's result for people. Pure: a report in, text out.
 
 import { formatDistributions } from "../../../course/distribution/index.ts";
-import { type Paint, paintFor } from "../../../course/terminal/index.ts";
 import {
   type CampaignReport,
   type FailedSeed,
@@ -11,6 +10,7 @@ import {
   timeAtShare,
 } from "../../../lab/campaign/index.ts";
 import { unwanted } from "../../../lab/simulator/index.ts";
+import { type Paint, paintFor } from "../../../platform/terminal/index.ts";
 import { shellWords } from "../../shell-words.ts";
 import { formatElapsed } from "./progress.ts";
 

@@ -1,6 +1,5 @@
 // Explanations of src/lab/explain as text for terminals and logs.
 import { diagnosisLines } from "../../../course/report/index.ts";
-import { paintFor } from "../../../course/terminal/index.ts";
 import {
   diagnose,
   type Explanation,
@@ -17,6 +16,7 @@ import {
   why,
 } from "../../../lab/explain/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
+import { paintFor } from "../../../platform/terminal/index.ts";
 
 /** Around a moment, so much is told. */
 const BEFORE_MS = 1000;

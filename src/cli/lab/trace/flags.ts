@@ -1,7 +1,7 @@
 // The flags that the commands on traces share.
 import { type Command, InvalidArgumentError } from "commander";
+import type { EventFilter } from "../../../lab/analysis/index.ts";
 import { ConfigError, listOf, type ValueParser } from "../../flags.ts";
-import type { PrintFilter } from "./print-filter.ts";
 
 /** Accepts a time: seconds, or a number with its unit, s or ms. Gives ms. */
 export const time: ValueParser<number> = (text) => {
@@ -53,7 +53,7 @@ export function addFilterOptions(command: Command): Command {
 }
 
 /** The filter that the flags describe. Throws ConfigError when they contradict each other. */
-export function filterOf({ node, type, message, term, key, from, to, all }: FilterOptions): PrintFilter {
+export function filterOf({ node, type, message, term, key, from, to, all }: FilterOptions): EventFilter {
   if (from !== undefined && to !== undefined && from > to) {
     throw new ConfigError(`--from ${from} ms is after --to ${to} ms`);
   }

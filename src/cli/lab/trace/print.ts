@@ -1,17 +1,17 @@
 // Prints a trace in columns. Shell: writes to standard output, reading on only as fast as that takes it.
-import { paintFor } from "../../../course/terminal/index.ts";
+import { type EventFilter, EventSelector } from "../../../lab/analysis/index.ts";
 import { type RunEvent, RunState, type TraceEvent } from "../../../lab/trace/index.ts";
+import { paintFor } from "../../../platform/terminal/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { ColumnLayout } from "./columns/column-layout.ts";
 import type { ColumnEntry } from "./columns/entries.ts";
 import { CLIENTS_COLUMN, EventRows } from "./columns/event-rows.ts";
 import { readTrace } from "./open-trace.ts";
-import { type PrintFilter, PrintSelector } from "./print-filter.ts";
 import { requireNodes } from "./selected-events.ts";
 
 /** How to print. */
 export interface PrintOptions {
-  readonly filter: PrintFilter;
+  readonly filter: EventFilter;
   /** Only what is near the event of this number: `context` events before and after, of those that pass the filter. */
   readonly around?: { readonly number: number; readonly context: number } | undefined;
   readonly width: number;
@@ -70,7 +70,7 @@ interface Shown {
 
 class TracePrinter {
   readonly #options: PrintOptions;
-  readonly #selector: PrintSelector;
+  readonly #selector: EventSelector;
   #state = new RunState();
   #run: RunEvent | undefined;
   #rows: EventRows | undefined;
@@ -85,7 +85,7 @@ class TracePrinter {
 
   constructor(options: PrintOptions) {
     this.#options = options;
-    this.#selector = new PrintSelector(options.filter);
+    this.#selector = new EventSelector(options.filter);
   }
 
   get result(): PrintResult {

@@ -1,21 +1,12 @@
 // Reads the events of a trace that a filter lets pass, with what viewers need beside each.
-import { RunState, type TraceEvent } from "../../../lab/trace/index.ts";
+import { type EventFilter, EventSelector, type SelectedEvent } from "../../../lab/analysis/index.ts";
+import { RunState } from "../../../lab/trace/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { readTrace } from "./open-trace.ts";
-import { type PrintFilter, PrintSelector } from "./print-filter.ts";
-
-/** An event and what is known at it. */
-export interface SelectedEvent {
-  readonly event: TraceEvent;
-  /** The run after the event. It goes on changing: look at it at once. */
-  readonly state: RunState;
-  /** Of a client-return: the operation that it ends. */
-  readonly begun: ReturnType<RunState["openOperation"]>;
-}
 
 /** Yields the run event, then all that pass the filter. Throws ConfigError as readTrace does, and for an unknown node. */
-export async function* selectedEvents(file: string, filter: PrintFilter): AsyncGenerator<SelectedEvent> {
-  const selector = new PrintSelector(filter);
+export async function* selectedEvents(file: string, filter: EventFilter): AsyncGenerator<SelectedEvent> {
+  const selector = new EventSelector(filter);
   const state = new RunState();
   const { toMs = Number.POSITIVE_INFINITY } = filter;
   for await (const items of readTrace(file)) {

@@ -1,5 +1,5 @@
 // The statistics of a trace as text for people. Pure.
-import type { MessageCounts, TraceStatistics } from "./statistics.ts";
+import type { MessageCounts, TraceStatistics } from "../../../lab/analysis/index.ts";
 
 /** Rows of a table; --json has them all. */
 const ROWS_MAX = 40;

@@ -1,6 +1,7 @@
 // Writes what happens in a run to its directory: the merged log and the trace. Process shell: owns files.
 import { rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
+import { verdictText } from "../../../lab/analysis/index.ts";
 import { type JsonValue, parseReplicaLine, type TraceEvent, type VerdictEvent } from "../../../lab/trace/index.ts";
 import {
   GZIPPED_TRACE_FILE,
@@ -10,7 +11,6 @@ import {
   RunLogWriter,
   TRACE_FILE,
   TraceFile,
-  verdictText,
 } from "../../log/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { TracedErrors } from "./traced-errors.ts";

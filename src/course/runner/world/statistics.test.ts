@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type CourseConfig, parseConfig } from "../config/config.ts";
-import { summarizeLatencies } from "../result/latency.ts";
 import { scoreRun } from "../result/scoring.ts";
-import { Counts } from "./statistics.ts";
+import { Counts, summarizeLatencies } from "./statistics.ts";
 import { TimedQueue } from "./timed-queue.ts";
 
 test("the median of an even number of times is the mean of the middle two", () => {

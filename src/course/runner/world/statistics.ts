@@ -1,7 +1,7 @@
 // The counts of a run while it goes on, and their summary in the end.
+import { median, quantile } from "../../../base/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { summarizeLatencies } from "../result/latency.ts";
-import type { Statistics } from "../result/result.ts";
+import type { Latency, Statistics } from "../result/result.ts";
 
 /** Counters that the parts of the world raise; each has the meaning of its namesake in Statistics. */
 export class Counts {
@@ -71,4 +71,17 @@ export class Counts {
       restarted: this.restarted,
     };
   }
+}
+
+/** Count, mean, median, 99th percentile and maximum of times in ms. */
+export function summarizeLatencies(timesMs: readonly number[]): Latency {
+  const sorted = timesMs.toSorted((one, other) => one - other);
+  const sum = sorted.reduce((total, time) => total + time, 0);
+  return {
+    count: sorted.length,
+    mean: sorted.length === 0 ? undefined : sum / sorted.length,
+    median: median(sorted),
+    p99: quantile(sorted, 0.99),
+    max: sorted.at(-1),
+  };
 }

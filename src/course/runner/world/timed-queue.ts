@@ -1,34 +1,29 @@
-// Things that become due: taken out by time, and by order of adding where times are equal.
+// A queue of items by due time. Items with equal times leave in the order in which they were added, which keeps runs reproducible.
+import { Heap } from "../../../base/index.ts";
 
-/** Something that is due at a time in ms. */
+/** An item and its due time in ms. */
 export interface Timed<Item> {
   readonly due: number;
   readonly item: Item;
 }
 
-/** A queue sorted by due time; short in practice (what is under way in the network at one moment). */
 export class TimedQueue<Item> {
-  /** Latest first, so that the next one is taken from the end. */
-  readonly #entries: Timed<Item>[] = [];
+  readonly #heap = new Heap<Timed<Item> & { readonly sequence: number }>(
+    (one, other) => one.due < other.due || (one.due === other.due && one.sequence < other.sequence),
+  );
+  #added = 0;
 
-  add(entry: Timed<Item>): void {
-    let low = 0;
-    let high = this.#entries.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#entries[middle]?.due ?? 0) > entry.due) low = middle + 1;
-      else high = middle;
-    }
-    this.#entries.splice(low, 0, entry);
+  add({ due, item }: Timed<Item>): void {
+    this.#heap.push({ due, item, sequence: this.#added++ });
   }
 
-  /** When the first entry is due, or Infinity. */
+  /** The due time of the first item, or Infinity. */
   nextDue(): number {
-    return this.#entries.at(-1)?.due ?? Number.POSITIVE_INFINITY;
+    return this.#heap.first?.due ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Takes out the first entry if it is due by `now`. */
+  /** Removes and returns the first item, if it is due by `now`. */
   takeDue(now: number): Timed<Item> | undefined {
-    return this.nextDue() <= now ? this.#entries.pop() : undefined;
+    return this.nextDue() <= now ? this.#heap.pop() : undefined;
   }
 }

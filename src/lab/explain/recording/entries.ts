@@ -1,5 +1,5 @@
 // What became of each entry of the replicated log: who wrote it first, and when it committed.
-import type { RunState, StateEvent, TraceEntry, TraceNodeId } from "../../trace/index.ts";
+import type { RunState, RunView, StateEvent, TraceEntry, TraceNodeId } from "../../trace/index.ts";
 
 /** An entry's first appearance in any log: its leader's. */
 export interface EntryOrigin {
@@ -99,4 +99,17 @@ export class EntryHistory {
     }
     if (commits.length > 0) this.#committedBy.set(number, commits);
   }
+}
+
+/** The replicas whose logs have the entry, on disk as far as the trace tells of disks. */
+export function holdersOf(
+  { replicas }: RunView,
+  { index, term }: { readonly index: number; readonly term: number },
+): readonly TraceNodeId[] {
+  return Object.entries(replicas)
+    .filter(([, { log, durable }]) => {
+      const entry = log?.entries[index - log.snapshotIndex - 1];
+      return entry?.term === term && (durable?.lastIndex ?? index) >= index;
+    })
+    .map(([id]) => id);
 }

@@ -108,6 +108,12 @@ export class Recording {
     return event;
   }
 
+  /** The send event of a row of `messages`. */
+  sendOf(row: number | undefined): SendEvent | undefined {
+    const event = this.#events[(this.messages.sent.values[row ?? -1] ?? 0) - 1];
+    return event?.type === "send" ? event : undefined;
+  }
+
   /** The last event at or before a time; 1 before all others. */
   eventAt(ms: number): number {
     return Math.max(

@@ -23,6 +23,14 @@ export function roleStateOf(replica: VisibleReplica | undefined): RoleState {
   return { role: replica?.role, term: replica?.term, leader: replica?.leader };
 }
 
+export function changesRole({ before, after }: RoleTransition): boolean {
+  return before.role !== after.role;
+}
+
+export function becomesLeader({ before, after }: RoleTransition): boolean {
+  return after.role === "leader" && before.role !== "leader";
+}
+
 export class RoleTransitions {
   readonly #byReplica = new Map<TraceNodeId, RoleTransition[]>();
   readonly #all: RoleTransition[] = [];

@@ -60,9 +60,12 @@ export function entryName({ index, term, kind, text }: TraceEntry): Phrase {
   if (kind === "noop") return say`the first entry of term ${term}`;
   if (kind === "membership") return say`the new list of members`;
   if (text === undefined || text === "") return say`entry ${index}`;
-  // "append k=,5" adds to what is there: k=…,5.
-  const short = text.replace(/^(?:txn )?put (?=\S+=)/, "").replace(/^append (\S+?)=/, "$1=…");
-  return [code(shortened(short.trim()))];
+  return [code(shortened(commandText(text).trim()))];
+}
+
+/** An entry's command in short: "put k=1" becomes "k=1", and "append k=,5" becomes "k=…,5". */
+export function commandText(text: string): string {
+  return text.replace(/^(?:txn )?put (?=\S+=)/, "").replace(/^append (\S+?)=/, "$1=…");
 }
 
 /** Several entries by the first one's name. */

@@ -1,8 +1,9 @@
 // An entry that was called committed without a majority, lost although it had committed, or replaced.
 import type { TraceEntry, TraceNodeId } from "../../trace/index.ts";
-import { holdersOf } from "../recording/holders.ts";
+import { holdersOf } from "../recording/entries.ts";
 import { votersOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
+import { becomesLeader } from "../recording/role-transitions.ts";
 import { type Phrase, say, strong } from "../text/phrase.ts";
 import { entryName, listText } from "../text/words.ts";
 import { electionOf } from "../why/election.ts";
@@ -48,11 +49,7 @@ function electionSteps(
   recording: Recording,
   { replica, since, until }: { readonly replica: TraceNodeId; readonly since: number; readonly until: number },
 ): readonly DraftStep[] {
-  const won = recording.transitions.last(
-    replica,
-    until,
-    ({ before, after }) => after.role === "leader" && before.role !== "leader",
-  );
+  const won = recording.transitions.last(replica, until, becomesLeader);
   if (won === undefined || won.event <= since) return [];
   const { votes } = electionOf(recording, replica, won.event);
   const who = votes.length === 0 ? say`` : say` with the votes of ${listText(votes.map(({ from }) => from))}`;

@@ -4,7 +4,7 @@ import type { EntryCommit } from "../recording/entries.ts";
 import type { RecordedOperation } from "../recording/operations.ts";
 import { majoritySize, reachesMajority } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
-import type { RoleTransition } from "../recording/role-transitions.ts";
+import { becomesLeader, type RoleTransition } from "../recording/role-transitions.ts";
 import { partitionWords } from "../text/partition-words.ts";
 import { code, type Phrase, say, strong } from "../text/phrase.ts";
 import { durationText, entryName, listText, seconds } from "../text/words.ts";
@@ -106,8 +106,7 @@ function newerLeader({ transitions }: Recording, event: number, replica: TraceNo
   const own = transitions.roleStateAfter(replica, event);
   if (own.role !== "leader") return undefined;
   return transitions.all.find(
-    ({ event: won, after, before }) =>
-      won < event && after.role === "leader" && before.role !== "leader" && (after.term ?? 0) > (own.term ?? 0),
+    (each) => each.event < event && becomesLeader(each) && (each.after.term ?? 0) > (own.term ?? 0),
   );
 }
 

@@ -2,7 +2,7 @@
 import type { TraceNodeId } from "../../trace/index.ts";
 import { reachesMajority } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
-import type { RoleTransition } from "../recording/role-transitions.ts";
+import { becomesLeader, type RoleTransition } from "../recording/role-transitions.ts";
 import { type Phrase, say } from "../text/phrase.ts";
 import { seconds } from "../text/words.ts";
 
@@ -23,10 +23,7 @@ export function leadershipEndOf(
   { event: until, at: untilAt, except }: { readonly event: number; readonly at: number; readonly except?: TraceNodeId },
 ): LeadershipEnd | undefined {
   const { transitions, partitions, isInteractive } = recording;
-  const won = transitions.all.findLast(
-    ({ event, replica, before, after }) =>
-      event < until && after.role === "leader" && before.role !== "leader" && replica !== except,
-  );
+  const won = transitions.all.findLast((each) => each.event < until && becomesLeader(each) && each.replica !== except);
   if (won === undefined) return undefined;
   const { replica: leader } = won;
   const { term } = won.after;

@@ -1,7 +1,6 @@
 // Why an entry is committed, not committed yet, or replaced.
 import type { RunView, TraceEntry, TraceNodeId } from "../../trace/index.ts";
-import type { EntryCommit } from "../recording/entries.ts";
-import { holdersOf } from "../recording/holders.ts";
+import { type EntryCommit, holdersOf } from "../recording/entries.ts";
 import { canDecide, majoritySize, sideOf, votersOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { type Phrase, say } from "../text/phrase.ts";

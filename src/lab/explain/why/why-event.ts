@@ -1,6 +1,7 @@
 // Why an event happened: back from it to a timer, a client or a fault.
 import type { DropEvent } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
+import { changesRole } from "../recording/role-transitions.ts";
 import { eventText } from "../text/event-text.ts";
 import { say } from "../text/phrase.ts";
 import { chainOf } from "./causes.ts";
@@ -30,11 +31,7 @@ export function whyEvent(recording: Recording, number: number): Explanation | un
       return whyLost(recording, event, number);
     default: {
       const transition = recording.transitions.at(number);
-      if (
-        transition !== undefined &&
-        transition.before.role !== transition.after.role &&
-        transition.after.role !== "follower"
-      ) {
+      if (transition !== undefined && changesRole(transition) && transition.after.role !== "follower") {
         return whyRole(recording, { replica: transition.replica, event: number });
       }
       return { question: say`Why this: ${eventText(recording, number)}?`, steps: stepsOf(recording, number) };

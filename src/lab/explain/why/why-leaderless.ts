@@ -1,7 +1,7 @@
 // Why a follower knows no leader: what it heard or did last, and what became of the leaders.
 import type { TraceNodeId } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
-import type { RoleTransition } from "../recording/role-transitions.ts";
+import { changesRole, type RoleTransition } from "../recording/role-transitions.ts";
 import { say } from "../text/phrase.ts";
 import { messageEndedBy } from "./election.ts";
 import { leadershipEndOf } from "./leadership-end.ts";
@@ -41,7 +41,7 @@ function leaderStep(
 ): ExplanationStep {
   const { transitions, replicas } = recording;
   const leading = replicas
-    .flatMap((id) => transitions.last(id, event, ({ before, after }) => before.role !== after.role) ?? [])
+    .flatMap((id) => transitions.last(id, event, changesRole) ?? [])
     .filter(({ after }) => after.role === "leader")
     .toSorted((one, other) => (other.after.term ?? 0) - (one.after.term ?? 0))[0];
   if (leading !== undefined) {

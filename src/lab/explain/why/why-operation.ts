@@ -3,6 +3,7 @@ import type { DeliverEvent, DropEvent, SendEvent } from "../../trace/index.ts";
 import type { RecordedOperation } from "../recording/operations.ts";
 import { majoritySize, sideOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
+import { becomesLeader } from "../recording/role-transitions.ts";
 import { code, type Phrase, say, strong } from "../text/phrase.ts";
 import { durationText, entryName, listText, requestText, valueText } from "../text/words.ts";
 import { messageEndedBy } from "./election.ts";
@@ -69,8 +70,7 @@ function answerSteps(
   }
   // An answer that takes long has often waited for a leader.
   const won = recording.transitions.all.findLast(
-    ({ at, before, after }) =>
-      at > invoked.at && at < returned.at && after.role === "leader" && before.role !== "leader",
+    (each) => each.at > invoked.at && each.at < returned.at && becomesLeader(each),
   );
   if (won !== undefined) steps.push({ event: won.event, at: won.at, text: say`${won.replica} came to lead` });
   const origin = recording.entries.ofOperation(invoked.operation);

@@ -3,7 +3,7 @@ import type { TraceNodeId } from "../../trace/index.ts";
 import { actingLeader, lastVoteFor } from "../recording/acting-leader.ts";
 import { votersOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
-import type { RoleTransition } from "../recording/role-transitions.ts";
+import { becomesLeader, changesRole, type RoleTransition } from "../recording/role-transitions.ts";
 import { type Phrase, say, strong } from "../text/phrase.ts";
 import { durationText, listText } from "../text/words.ts";
 import { type Arrival, type Election, electionOf } from "./election.ts";
@@ -47,7 +47,7 @@ function lastChange(
   { replica, event }: { readonly replica: TraceNodeId; readonly event: number },
 ): RoleTransition | undefined {
   const { transitions } = recording;
-  const last = transitions.last(replica, event, ({ before, after }) => before.role !== after.role);
+  const last = transitions.last(replica, event, changesRole);
   if (last?.before.role !== "paused") return last;
   const paused = transitions.last(replica, last.event - 1, ({ after }) => after.role === "paused");
   if (paused === undefined || paused.before.role !== last.after.role) return last;
@@ -186,11 +186,7 @@ function whyFollower(
   }
   if (leader === undefined) return whyLeaderless(recording, { replica, event });
   const followed = recording.transitions.last(replica, event, ({ before, after }) => before.leader !== after.leader);
-  const won = recording.transitions.last(
-    leader,
-    event,
-    ({ before, after }) => after.role === "leader" && before.role !== "leader",
-  );
+  const won = recording.transitions.last(leader, event, becomesLeader);
   if (followed === undefined || won === undefined) return undefined;
   const step = {
     event: followed.event,

@@ -1,7 +1,7 @@
 // Draws entries in columns, one for each replica, with the time on the left. Pure: entries in, lines of text out.
 
 import { escapeControls } from "../../../../course/log/index.ts";
-import type { Paint, Style } from "../../../../course/terminal/index.ts";
+import type { Paint, Style } from "../../../../platform/terminal/index.ts";
 import type { ColumnEntry, EntryCell, EntryRole } from "./entries.ts";
 
 /** How the columns look. */

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogLine } from "../../../../course/log/index.ts";
-import { paintFor, wantsColors } from "../../../../course/terminal/index.ts";
 import type { TraceEvent } from "../../../../lab/trace/index.ts";
+import { paintFor, wantsColors } from "../../../../platform/terminal/index.ts";
 import { drawColumns } from "./column-layout.ts";
 import { type ColumnEntry, entryOfLine } from "./entries.ts";
 import { entriesOf } from "./recorded-run.ts";

@@ -1,8 +1,15 @@
 // Turns events into entries of the column view, for `keelson trace print` and `keelson course log`. Pure.
 import { lineOf, logEventOf } from "../../../../course/log/index.ts";
+import {
+  clockText,
+  invokeText,
+  persistText,
+  returnText,
+  stateText,
+  timerText,
+} from "../../../../lab/analysis/index.ts";
 import type { RunState, TraceEvent } from "../../../../lab/trace/index.ts";
 import { type ColumnEntry, type EntryCell, entryOfLine } from "./entries.ts";
-import { clockText, invokeText, persistText, returnText, stateText, timerText } from "./event-text.ts";
 import { type EventContext, MessageRows, named } from "./message-rows.ts";
 
 /** The column in which the clients' operations stand. */

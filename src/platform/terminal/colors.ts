@@ -1,5 +1,4 @@
 // Colours for terminals. Pure: whether there are colours is an input; `wantsColors` is how the command line decides it.
-export { type DisplayStream, progressBar, StatusLines } from "./status-lines.ts";
 
 /** What a text stands for; each has one look everywhere. */
 export type Style = "good" | "fair" | "bad" | "faint" | "strong" | "remark";

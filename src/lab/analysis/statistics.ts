@@ -1,5 +1,6 @@
 // Counts what happens in a trace. Pure.
-import { Heartbeats, type RunEvent, RunState, type SendEvent, type TraceEvent } from "../../../lab/trace/index.ts";
+import { quantile } from "../../base/index.ts";
+import { Heartbeats, type RunEvent, RunState, type SendEvent, type TraceEvent } from "../trace/index.ts";
 
 /** Sent, arrived and lost messages; a duplicated one arrives more often than it is sent. */
 export interface MessageCounts {
@@ -186,9 +187,8 @@ export class StatisticsCounter {
 }
 
 function summaryOf({ ok, fail, unknown, begun, latencies }: Operations): OperationStatistics {
-  const ascending = Float64Array.from(latencies).sort();
-  const at = (part: number): number => round(ascending[Math.ceil(part * ascending.length) - 1] ?? 0);
-  const latencyMs = ascending.length === 0 ? undefined : { median: at(0.5), p95: at(0.95), p99: at(0.99), max: at(1) };
+  const at = (share: number): number => round(quantile(latencies, share) ?? 0);
+  const latencyMs = latencies.length === 0 ? undefined : { median: at(0.5), p95: at(0.95), p99: at(0.99), max: at(1) };
   return { ok, fail, unknown, open: Math.max(0, begun - ok - fail - unknown), latencyMs };
 }
 

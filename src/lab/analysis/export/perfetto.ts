@@ -1,9 +1,7 @@
 // A trace in the Trace Event Format (JSON), which Perfetto and Chrome's tracing page show. Pure. Times are in µs there.
-import { probeText, verdictText } from "../../../../course/log/index.ts";
-import type { RunState, SendEvent, TraceEvent } from "../../../../lab/trace/index.ts";
-import { operationText, persistText, stateText, timerText } from "../columns/event-text.ts";
-import type { SelectedEvent } from "../selected-events.ts";
-import type { Exporter } from "./exporter.ts";
+import type { RunState, SendEvent, TraceEvent } from "../../trace/index.ts";
+import { operationText, persistText, runWideText, stateText, timerText } from "../short-text.ts";
+import type { Exporter, SelectedEvent } from "./exporter.ts";
 import { RecentMessages } from "./recent-messages.ts";
 
 /** The tracks of a replica's process. */
@@ -90,15 +88,11 @@ export class PerfettoExporter implements Exporter {
       case "persist":
         return this.#instant(event.replica, persistText(event));
       case "partition":
-        return [this.#global(`partition ${event.groups.map((group) => group.join(" ")).join(" | ")}`)];
       case "heal":
-        return [this.#global("heal")];
       case "violation":
-        return [this.#global(`VIOLATION ${event.rule}: ${event.detail}`)];
       case "probe":
-        return [this.#global(`probe ${probeText(event)}`)];
       case "verdict":
-        return [this.#global(verdictText(event))];
+        return [this.#global(runWideText(event))];
       case "annotation":
       case "replica-output":
         return event.replica === undefined ? [this.#global(event.text)] : this.#instant(event.replica, event.text);

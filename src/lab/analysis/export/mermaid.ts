@@ -1,9 +1,6 @@
 // A trace as a Mermaid sequence diagram. Pure.
-import { probeText, verdictText } from "../../../../course/log/index.ts";
-import { ConfigError } from "../../../flags.ts";
-import { invokeText, returnText, stateText } from "../columns/event-text.ts";
-import type { SelectedEvent } from "../selected-events.ts";
-import type { Exporter } from "./exporter.ts";
+import { invokeText, returnText, runWideText, stateText } from "../short-text.ts";
+import { type Exporter, ExportLimitError, type SelectedEvent } from "./exporter.ts";
 
 /** Draws an arrow for each message when it arrives or is lost, and notes for what happens to replicas. */
 export class MermaidExporter implements Exporter {
@@ -54,21 +51,17 @@ export class MermaidExporter implements Exporter {
       case "resume":
         return this.#note(event.replica, "detail" in event ? `${event.type}: ${event.detail}` : event.type);
       case "partition":
-        return this.#noteOverAll(`partition ${event.groups.map((group) => group.join(" ")).join(" | ")}`);
       case "heal":
-        return this.#noteOverAll("heal");
+      case "violation":
+      case "probe":
+      case "verdict":
+        return this.#noteOverAll(runWideText(event));
       case "client-invoke":
         return this.#note(event.client, invokeText(event));
       case "client-return":
         return this.#note(event.client, returnText(event, begun));
       case "annotation":
         return event.replica === undefined ? this.#noteOverAll(event.text) : this.#note(event.replica, event.text);
-      case "violation":
-        return this.#noteOverAll(`VIOLATION ${event.rule}: ${event.detail}`);
-      case "probe":
-        return this.#noteOverAll(`probe ${probeText(event)}`);
-      case "verdict":
-        return this.#noteOverAll(verdictText(event));
       default:
         return "";
     }
@@ -77,7 +70,7 @@ export class MermaidExporter implements Exporter {
   #arrow({ from, to, message }: { from: string; to: string; message: string }, arrow: string): string {
     this.#messages += 1;
     if (this.#messages > this.#messagesMax) {
-      throw new ConfigError(
+      throw new ExportLimitError(
         `more than ${this.#messagesMax} messages: a diagram of so many cannot be read; ` +
           "narrow it by --from and --to, --node, --message or --term, or raise --max",
       );

@@ -3,12 +3,17 @@ import type {
   ClientInvokeEvent,
   ClientReturnEvent,
   ClockEvent,
+  HealEvent,
   JsonValue,
   LogChange,
+  PartitionEvent,
   PersistEvent,
+  ProbeEvent,
   StateEvent,
   TimerEvent,
-} from "../../../../lab/trace/index.ts";
+  VerdictEvent,
+  ViolationEvent,
+} from "../trace/index.ts";
 
 /** A change of state: "leader t5, voted n1, log +7..9, commit 6". */
 export function stateText(event: StateEvent): string {
@@ -118,4 +123,36 @@ const CHARACTERS_MAX = 16;
 function valueText(value: JsonValue): string {
   const text = typeof value === "string" ? value : JSON.stringify(value);
   return text.length <= CHARACTERS_MAX ? text : `${text.slice(0, CHARACTERS_MAX - 4)}…`;
+}
+
+/** The key of a probe, and its answer. */
+export function probeText({ key, outcome, value, replica }: ProbeEvent): string {
+  if (outcome === "unanswered") return `get ${key}: no answer`;
+  return `get ${key}: ${replica} returned ${value === undefined ? "no value" : JSON.stringify(value)}`;
+}
+
+/** "passed", or "failed" with the names of the failed checks. */
+export function verdictText({ passed, failed }: VerdictEvent): string {
+  return passed ? "passed" : `failed: ${failed.map(({ name }) => name).join(", ")}`;
+}
+
+/** The sides of a partition: "n1 n2 | n3". */
+export function sidesText({ groups }: PartitionEvent): string {
+  return groups.map((group) => group.join(" ")).join(" | ");
+}
+
+/** The label in an export of an event that concerns the whole run. */
+export function runWideText(event: PartitionEvent | HealEvent | ViolationEvent | ProbeEvent | VerdictEvent): string {
+  switch (event.type) {
+    case "partition":
+      return `partition ${sidesText(event)}`;
+    case "heal":
+      return "heal";
+    case "violation":
+      return `VIOLATION ${event.rule}: ${event.detail}`;
+    case "probe":
+      return `probe ${probeText(event)}`;
+    case "verdict":
+      return verdictText(event);
+  }
 }

@@ -1,8 +1,9 @@
 // Which events of a trace are printed. Pure.
-import { Heartbeats, type RunState, type SendEvent, type TraceEvent } from "../../../lab/trace/index.ts";
+import { classifyMessage, isRoutine } from "../explain/index.ts";
+import { Heartbeats, type RunState, type SendEvent, type TraceEvent } from "../trace/index.ts";
 
 /** What to print; undefined fields let everything pass. */
-export interface PrintFilter {
+export interface EventFilter {
   readonly nodes?: readonly string[] | undefined;
   /** Kinds of events, or types of messages. */
   readonly types?: readonly string[] | undefined;
@@ -27,8 +28,8 @@ interface Sent {
 }
 
 /** Decides event by event; it remembers which messages and operations belong to what was asked for. */
-export class PrintSelector {
-  readonly #filter: PrintFilter;
+export class EventSelector {
+  readonly #filter: EventFilter;
   /** Messages under way, for what their later fates do not say themselves. */
   readonly #sends = new Map<number, Sent>();
   readonly #heartbeats = new Heartbeats();
@@ -37,7 +38,7 @@ export class PrintSelector {
   /** Requests about them, by the id that their messages carry. */
   readonly #requests = new Set<string>();
 
-  constructor(filter: PrintFilter) {
+  constructor(filter: EventFilter) {
     this.#filter = filter;
   }
 
@@ -124,17 +125,8 @@ export class PrintSelector {
     const { all, types = [], messages = [] } = this.#filter;
     if (all || event.type === "run") return "print";
     if (sent?.isQuiet === true) return messages.includes(sent.send.message) ? "print" : "heartbeat";
-    if (types.includes(event.type)) return "print";
-    if (event.type === "timer") return event.action === "fire" && event.timer !== "heartbeat" ? "print" : "hide";
-    if (event.type === "persist") return event.phase === "start" ? "hide" : "print";
-    return event.type === "state" && isOnlyProgress(event) ? "hide" : "print";
+    return isRoutine(event) && !types.includes(event.type) ? "hide" : "print";
   }
-}
-
-/** A leader's knowledge of its followers changes with every answer: that alone is not worth a row. */
-function isOnlyProgress(event: Extract<TraceEvent, { type: "state" }>): boolean {
-  const told = Object.keys(event).filter((name) => !["type", "at", "replica", "progress"].includes(name));
-  return told.length === 0 && event.progress !== undefined;
 }
 
 function isAbout(event: TraceEvent, nodes: readonly string[]): boolean {
@@ -149,14 +141,9 @@ function termOf(
   event: TraceEvent,
   { sent, state }: { readonly sent: Sent | undefined; readonly state: RunState },
 ): number | undefined {
-  if (sent !== undefined) return sent.send.term ?? termInBody(sent.send) ?? state.termOf(sent.send.from);
+  if (sent !== undefined) return classifyMessage(sent.send).term ?? state.termOf(sent.send.from);
   if ("replica" in event && event.replica !== undefined && event.type !== "client-return") {
     return state.termOf(event.replica);
   }
   return undefined;
-}
-
-function termInBody({ body }: SendEvent): number | undefined {
-  if (typeof body !== "object" || body === null || !("term" in body)) return undefined;
-  return typeof body.term === "number" ? body.term : undefined;
 }

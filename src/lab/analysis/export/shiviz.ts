@@ -1,10 +1,7 @@
 // A trace as a log for ShiViz: events with vector clocks. Pure.
-import { probeText } from "../../../../course/log/index.ts";
-import type { TraceEvent } from "../../../../lab/trace/index.ts";
-import { ConfigError } from "../../../flags.ts";
-import { invokeText, persistText, returnText, stateText, timerText } from "../columns/event-text.ts";
-import type { SelectedEvent } from "../selected-events.ts";
-import type { Exporter } from "./exporter.ts";
+import type { TraceEvent } from "../../trace/index.ts";
+import { invokeText, persistText, returnText, runWideText, stateText, timerText } from "../short-text.ts";
+import { type Exporter, ExportLimitError, type SelectedEvent } from "./exporter.ts";
 import { RecentMessages } from "./recent-messages.ts";
 
 /** What ShiViz is told about the log, in its first line. */
@@ -39,7 +36,7 @@ export class ShivizExporter implements Exporter {
     if (event.type === "send") this.#sent.set(event.id, clock);
     this.#events += 1;
     if (this.#events > this.#eventsMax) {
-      throw new ConfigError(
+      throw new ExportLimitError(
         `more than ${this.#eventsMax} events: ShiViz cannot show so many; ` +
           "narrow it by --from and --to, --node, --type or --term, or raise --max",
       );
@@ -115,9 +112,8 @@ function textOf(event: TraceEvent, begun: SelectedEvent["begun"]): string {
     case "replica-output":
       return event.text;
     case "violation":
-      return `VIOLATION ${event.rule}: ${event.detail}`;
     case "probe":
-      return `probe ${probeText(event)}`;
+      return runWideText(event);
     default:
       return event.type;
   }

@@ -1,0 +1,24 @@
+// The interface of all exporters: events in, chunks of text out.
+import type { RunState, TraceEvent } from "../../trace/index.ts";
+
+/** An event that passed the filter, with its context. */
+export interface SelectedEvent {
+  readonly event: TraceEvent;
+  /** The run's state after the event. The next event mutates it, so don't keep it. */
+  readonly state: RunState;
+  /** For a client-return: the operation that it ends. */
+  readonly begun: ReturnType<RunState["openOperation"]>;
+}
+
+/** Converts a trace to another format, event by event. */
+export interface Exporter {
+  /** Takes the next event, the run event first, and returns the text that is complete. Throws ExportLimitError. */
+  add(selected: SelectedEvent): string;
+  /** Returns the remaining text. */
+  end(): string;
+}
+
+/** The trace has more events than the target format can usefully show. */
+export class ExportLimitError extends Error {
+  override readonly name = "ExportLimitError";
+}
