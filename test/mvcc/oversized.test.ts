@@ -7,7 +7,7 @@ import { systemClock } from "../../src/db/adapters/index.ts";
 import { Scheduler } from "../../src/db/api/index.ts";
 import "../support/seeded-properties.ts";
 import { finish } from "../../src/base/index.ts";
-import { reading } from "../../src/db/api/services/reading.ts";
+import { reading } from "../../src/db/api/services/read-store.ts";
 import { MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
 import { MemoryMember } from "../api/memory-member.ts";
 import { command } from "./arbitraries.ts";

@@ -5,7 +5,7 @@ import net from "node:net";
 import { TLSSocket } from "node:tls";
 import { PREFACE } from "../../protocol/http2/index.ts";
 import type { ClientMemory, MemoryAccount } from "./client-memory.ts";
-import type { ClientSocket } from "./connection-failure.ts";
+import type { ClientSocket } from "./client-socket.ts";
 import { JsonGateway } from "./gateway/json-gateway.ts";
 import { isForWebSocket, WebSocketGateway } from "./gateway/web-socket.ts";
 import { GrpcServer, type GrpcServerOptions, notFound, type ServedConnection } from "./grpc-server.ts";

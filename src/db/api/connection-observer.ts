@@ -1,5 +1,5 @@
 // What the metrics and the log learn about connections.
-import type { FailureReport } from "./connection-failure.ts";
+import type { FailureReport } from "./client-socket.ts";
 import type { BoundMethod } from "./service.ts";
 
 /** Events of a connection. */

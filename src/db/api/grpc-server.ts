@@ -2,7 +2,7 @@
 import type { AccessEvent } from "./access/access-log.ts";
 import { type Api, createApi } from "./api.ts";
 import { ClientMemory, type MemoryLimits, type MemoryReport } from "./client-memory.ts";
-import type { ClientSocket } from "./connection-failure.ts";
+import type { ClientSocket } from "./client-socket.ts";
 import type { ConnectionObserver } from "./connection-observer.ts";
 import type { ApiHost } from "./host.ts";
 import type { HttpRequest, HttpResponse } from "./http/http-exchange.ts";

@@ -4,7 +4,7 @@ export { authError, isAuthRefusal, requireUser } from "./access/authorization.ts
 export { JWT_ALGORITHMS, type JwtOptions, jwtKeys, tryJwtKeys } from "./access/jwt.ts";
 export { TokenExpiry } from "./access/token-expiry.ts";
 export { ApiServer, type ApiServerOptions } from "./api-server.ts";
-export type { ClientSocket } from "./connection-failure.ts";
+export type { ClientSocket } from "./client-socket.ts";
 export { gatewayPathOf } from "./gateway/gateway-paths.ts";
 export { type ClientObserver, GrpcServer, type GrpcServerOptions } from "./grpc-server.ts";
 export { type ApiHost, createApiHost } from "./host.ts";

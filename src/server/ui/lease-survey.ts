@@ -81,7 +81,7 @@ function prefixOfEntrant(key: string, lease: LeaseId): string | undefined {
   return key.endsWith(`/${id}`) ? key.slice(0, -id.length) : undefined;
 }
 
-/** As in db/api/services/recipe.ts, the oldest key under the prefix is ahead of all others, whatever its name. Empty: the queue is gone. */
+/** As in db/api/services/wait-queue.ts, the oldest key under the prefix is ahead of all others, whatever its name. Empty: the queue is gone. */
 function* contestOf(store: Store, { prefix, length }: Queue): Steps<readonly Contest[]> {
   yield;
   const range = { key: Buffer.from(prefix, "latin1"), rangeEnd: Buffer.from(endOf(prefix), "latin1") };

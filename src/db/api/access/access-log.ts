@@ -3,7 +3,7 @@
 import type { Clock } from "../../../base/index.ts";
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import type { Principal } from "../../auth/index.ts";
-import { clientOf } from "../connection-failure.ts";
+import { clientOf } from "../client-socket.ts";
 import type { HttpRequest } from "../http/http-exchange.ts";
 import type { BoundMethod, Call } from "../service.ts";
 import { hasWrite, summaryOf } from "./request-summary.ts";

@@ -4,7 +4,8 @@ import { StringDecoder } from "node:string_decoder";
 import { type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { AssertionError } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
-import { clientOf } from "../connection-failure.ts";
+import { clientOf } from "../client-socket.ts";
+import { drainInTime } from "../drain-timeout.ts";
 import { readTimeout } from "../grpc/index.ts";
 import type { ApiHost } from "../host.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
@@ -17,8 +18,7 @@ import {
   type PreparedSeries,
   type Responses,
 } from "../service.ts";
-import { drainInTime } from "../services/drain-timeout.ts";
-import { jsonPieces } from "./json-pieces.ts";
+import { jsonPieces } from "./json-chunks.ts";
 import { ObjectCutter } from "./json-scanner.ts";
 import { toJsonText } from "./json-text.ts";
 

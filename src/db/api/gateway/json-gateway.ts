@@ -10,8 +10,8 @@ import { type BoundMethod, Encoded } from "../service.ts";
 import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
 import { GATEWAY_PATHS, gatewayPathOf } from "./gateway-paths.ts";
 import { bodyObjects, JsonCall, readBody } from "./json-call.ts";
+import { jsonPieces } from "./json-chunks.ts";
 import { httpErrorOf } from "./json-errors.ts";
-import { jsonPieces } from "./json-pieces.ts";
 import { hasMoreValues } from "./json-scanner.ts";
 import { fromJsonText, toJsonText } from "./json-text.ts";
 

@@ -10,6 +10,7 @@ import {
   type ServerStream,
   type StreamListener,
 } from "../../../protocol/http2/index.ts";
+import { drainInTime } from "../drain-timeout.ts";
 import type { ApiHost } from "../host.ts";
 import {
   type Answer,
@@ -21,7 +22,6 @@ import {
   type Responses,
   WHOLE_BYTES_MAX,
 } from "../service.ts";
-import { drainInTime } from "../services/drain-timeout.ts";
 import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
 import { decodeRequest, hasMoreFields } from "./decode-request.ts";
 import { OK_TRAILERS, RESPONSE_HEADERS, statusTrailers } from "./header-blocks.ts";

@@ -2,7 +2,7 @@
 
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import type { Readable, Writable } from "node:stream";
-import type { ClientSocket } from "../connection-failure.ts";
+import type { ClientSocket } from "../client-socket.ts";
 
 /** Its body is the stream. */
 export interface HttpRequest extends Readable {

@@ -1,7 +1,7 @@
 // HTTP/1.1 on sockets that were accepted elsewhere.
 import http from "node:http";
 import type { Socket } from "node:net";
-import { type FailureReport, failConnection } from "../connection-failure.ts";
+import { type FailureReport, failConnection } from "../client-socket.ts";
 
 /** Connections that don't finish their request headers within this time are closed. */
 const HEADERS_MS_MAX = 20_000;

@@ -9,7 +9,7 @@ import {
   type ServerStream,
   type StreamListener,
 } from "../../../protocol/http2/index.ts";
-import type { ClientSocket } from "../connection-failure.ts";
+import type { ClientSocket } from "../client-socket.ts";
 import type { CallConnection } from "../grpc/index.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 

@@ -9,7 +9,7 @@ import { type BoundMethod, bind, type Call } from "../service.ts";
 import type { ResultOf } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { keyValueMessage } from "./kv/kv-messages.ts";
-import { observe } from "./observe.ts";
+import { observe } from "./observe-election.ts";
 import {
   findOldest,
   ifCreatedAt,
@@ -20,7 +20,7 @@ import {
   takePlace,
   uncoded,
   waitForOlder,
-} from "./recipe.ts";
+} from "./wait-queue.ts";
 
 export function electionService(member: Member, host: ApiHost): readonly BoundMethod[] {
   return bind(Election, {

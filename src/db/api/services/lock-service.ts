@@ -8,8 +8,8 @@ import type { Member } from "../member.ts";
 import { type BoundMethod, bind, type Call } from "../service.ts";
 import { execute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
-import { findKey, leaseOr, leavePlace, prefixOf, takePlace, uncoded, waitForOlder } from "./recipe.ts";
 import { refusalError } from "./refusals.ts";
+import { findKey, leaseOr, leavePlace, prefixOf, takePlace, uncoded, waitForOlder } from "./wait-queue.ts";
 
 export function lockService(member: Member, host: ApiHost): readonly BoundMethod[] {
   return bind(Lock, {

@@ -17,7 +17,7 @@ import { Semaphore } from "../semaphore.ts";
 import { type BoundMethod, bind, type Call } from "../service.ts";
 import { ETCD_VERSION, STORAGE_VERSION } from "../versions.ts";
 import { headerOf } from "./headers.ts";
-import { reading } from "./reading.ts";
+import { reading } from "./read-store.ts";
 import { accepted } from "./refusals.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 

@@ -4,12 +4,12 @@ import { createHash } from "node:crypto";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { SnapshotResponseSchema } from "../../../protocol/etcd/proto/index.ts";
 import { requireAuth } from "../access/authorization.ts";
+import { drainInTime } from "../drain-timeout.ts";
 import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import type { Call, Responses } from "../service.ts";
 import { STORAGE_VERSION } from "../versions.ts";
-import { drainInTime } from "./drain-timeout.ts";
-import { wholeStore } from "./reading.ts";
+import { wholeStore } from "./read-store.ts";
 
 const BLOB_BYTES = 32_768;
 

@@ -22,7 +22,7 @@ import {
   type StoredKeyValue,
   type StoreTxnResult,
 } from "../../../mvcc/index.ts";
-import { jsonPieces } from "../../gateway/json-pieces.ts";
+import { jsonPieces } from "../../gateway/json-chunks.ts";
 import { toJsonText } from "../../gateway/json-text.ts";
 import { Encoded } from "../../service.ts";
 import { type HeaderNumbers, headerMessage } from "../headers.ts";

@@ -22,7 +22,7 @@ import type { Scheduler } from "../../scheduler.ts";
 import { type BoundMethod, bind, type Call, Encoded, type Handlers } from "../../service.ts";
 import { execute } from "../execute.ts";
 import { headerOf, headersOf } from "../headers.ts";
-import { reading } from "../reading.ts";
+import { reading } from "../read-store.ts";
 import { accepted, throwIfRefused } from "../refusals.ts";
 import { encodeDeletion, encodeTxn, readRange } from "./kv-chunks.ts";
 import { encodePutResponse } from "./kv-encoding.ts";

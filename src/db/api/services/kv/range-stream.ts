@@ -9,7 +9,7 @@ import type { Member } from "../../member.ts";
 import type { Scheduler } from "../../scheduler.ts";
 import type { Call, Responses } from "../../service.ts";
 import { headerOf } from "../headers.ts";
-import { wholeStore } from "../reading.ts";
+import { wholeStore } from "../read-store.ts";
 import { accepted, throwIfRefused } from "../refusals.ts";
 import { keyValueMessage, rangeRequest } from "./kv-messages.ts";
 

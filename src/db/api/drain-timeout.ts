@@ -1,7 +1,7 @@
 // For answers that hold something in the store until they are sent: records that compaction must keep, pages of the engine.
-import type { Clock } from "../../../base/index.ts";
-import { RpcError } from "../../../protocol/etcd/index.ts";
-import type { Responses } from "../service.ts";
+import type { Clock } from "../../base/index.ts";
+import { RpcError } from "../../protocol/etcd/index.ts";
+import type { Responses } from "./service.ts";
 
 const STALLED_MS_MAX = 60_000;
 

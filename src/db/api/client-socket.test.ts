@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import net from "node:net";
 import test from "node:test";
 import { AssertionError } from "../../base/index.ts";
-import { failConnection } from "./connection-failure.ts";
+import { failConnection } from "./client-socket.ts";
 
 test("a broken invariant of the replica or its store is passed on, so that it ends the process", () => {
   const reported: unknown[] = [];

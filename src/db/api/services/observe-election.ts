@@ -9,7 +9,7 @@ import type { Member } from "../member.ts";
 import type { Call, Responses } from "../service.ts";
 import { headerOf } from "./headers.ts";
 import { keyValueMessage } from "./kv/kv-messages.ts";
-import { endOf, findKey } from "./recipe.ts";
+import { endOf, findKey } from "./wait-queue.ts";
 
 /** Sends the current leader's value, then every later one, until the call is cancelled. */
 export async function observe(
