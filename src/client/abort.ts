@@ -1,4 +1,4 @@
-// Listening to abort signals that thousands of waiters share.
+// Abort listeners that scale to thousands of waiters on one signal.
 //
 // Node keeps the listeners of a signal in a list, and walks it to add or remove one: 10,000 waiters cost 100 million steps. `AbortSignal.any`
 // walks all dependent signals whenever one of them is collected. So a signal gets a single listener here, and its waiters are kept in a set.

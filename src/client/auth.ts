@@ -1,6 +1,6 @@
 // Users, roles and permissions.
 import { Auth, type Permission_Type, Tokens } from "../protocol/etcd/proto/index.ts";
-import type { CallOptions, Connection } from "./connection/connection.ts";
+import type { Cancellable, Connection } from "./connection/connection.ts";
 import { type Bytes, type KeySelection, keyRange } from "./kv/key-value.ts";
 
 export type PermissionType = "read" | "write" | "readwrite";
@@ -14,13 +14,11 @@ export interface Permission {
 
 const TYPES: readonly PermissionType[] = ["read", "write", "readwrite"];
 
-/** Gives the call up. */
-type Cancellable = Pick<CallOptions, "signal">;
-
 /** `client.auth`. With authentication on, all but `user` and `role` need the role root. */
 export class AuthCalls {
   readonly #connection: Connection;
 
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
   }
@@ -48,7 +46,7 @@ export class AuthCalls {
     return { isEnabled: enabled, revision: Number(authRevision) };
   }
 
-  /** Without a password the user signs in by certificate. */
+  /** A user without a password signs in by certificate. */
   async addUser(
     user: string,
     { password, signal }: { readonly password?: string | undefined } & Cancellable = {},
@@ -61,7 +59,7 @@ export class AuthCalls {
     await this.#connection.unary(Auth.method.userDelete, { name: user }, { kind: "write", signal });
   }
 
-  /** The user has to sign in again, everywhere. */
+  /** Invalidates all tokens of the user. */
   async changePassword(user: string, password: string, { signal }: Cancellable = {}): Promise<void> {
     await this.#connection.unary(Auth.method.userChangePassword, { name: user, password }, { kind: "write", signal });
   }
@@ -100,7 +98,7 @@ export class AuthCalls {
     return perm.map(({ permType, key, rangeEnd }) => ({ type: TYPES[permType] ?? "read", key, rangeEnd }));
   }
 
-  /** `client.auth.grant("app", "readwrite", "app/", { prefix: true })`. Replaces what the role could do with just these keys. */
+  /** `client.auth.grant("app", "readwrite", "app/", { prefix: true })`. Replaces the role's permission for exactly this range. */
   async grant(
     role: string,
     type: PermissionType,
@@ -111,7 +109,7 @@ export class AuthCalls {
     await this.#connection.unary(Auth.method.roleGrantPermission, { name: role, perm }, { kind: "write", signal });
   }
 
-  /** The keys must be those of a `grant`. */
+  /** The range must be exactly that of a `grant`. */
   async revoke(role: string, key: Bytes, { signal, ...range }: KeySelection & Cancellable = {}): Promise<void> {
     const request = { role, ...keyRange(key, range) };
     await this.#connection.unary(Auth.method.roleRevokePermission, request, { kind: "write", signal });

@@ -1,8 +1,8 @@
-// The client of a cluster, for programs.
+// The Client class: the methods that programs call.
 import { KV, Lease } from "../protocol/etcd/proto/index.ts";
 import { AuthCalls } from "./auth.ts";
 import { ClusterCalls } from "./cluster.ts";
-import { Connection, type ConnectionOptions } from "./connection/connection.ts";
+import { type Cancellable, Connection, type ConnectionOptions } from "./connection/connection.ts";
 import { deleteRange, put, range } from "./kv/index.ts";
 import { type Bytes, type Header, type KeyValue, toHeader } from "./kv/key-value.ts";
 import {
@@ -19,28 +19,24 @@ import { KeptLease, type LeaseTime, requestLease } from "./lease.ts";
 import { MaintenanceCalls } from "./maintenance.ts";
 import { requireNode } from "./node-version.ts";
 import { KeyedMutex } from "./recipes/conflict.ts";
-import { Leadership, leaderOf, observeLeader } from "./recipes/election.ts";
+import { Leadership, observeLeader } from "./recipes/election.ts";
 import { Lock, type LockHolder, type LockOptions, lockHolder } from "./recipes/lock.ts";
 import { type Transaction, transaction } from "./recipes/transaction.ts";
 import { type Change, update } from "./recipes/update.ts";
+import { firstInQueue } from "./recipes/wait-queue.ts";
 import { type HistoryOptions, history } from "./watch/history.ts";
 import { type WatchedChange, Watcher, type WatchOptions } from "./watch/watch.ts";
 
 const LOCK_TTL_SECONDS = 60;
 
-/** Lets a program give up a call: reads reject with "cancelled", writes may have happened and reject with IndeterminateError. */
-export interface Cancellable {
-  readonly signal?: AbortSignal | undefined;
-}
-
 /**
- * A client of a Keelson or etcd cluster. `await using client = new Client({ endpoints: ["127.0.0.1:2379"] })`.
+ * A client of a Keelson or etcd cluster: `await using client = new Client({ endpoints: ["127.0.0.1:2379"] })`.
  *
- * Calls reject with RpcError, which has a code and etcd's text. A write whose fate is unknown rejects with IndeterminateError: it was
- * sent, and may have happened or happen yet; nothing is sent twice by the client itself. Reads are repeated at other endpoints.
+ * Calls reject with RpcError, which has a code and etcd's text. Reads are retried at other members. A write that may have been applied is
+ * never sent again: it rejects with IndeterminateError.
  */
 export class Client implements AsyncDisposable {
-  /** Calls by etcd's own messages, for what has no method here. */
+  /** For calls that have no method here, with etcd's own messages. */
   readonly connection: Connection;
   readonly cluster: ClusterCalls;
   readonly auth: AuthCalls;
@@ -56,7 +52,7 @@ export class Client implements AsyncDisposable {
     this.maintenance = new MaintenanceCalls(this.connection);
   }
 
-  /** Ends all calls, watches and renewals; leases end when their time is over. */
+  /** Ends all calls, watches and renewals. Leases and locks that are still held expire after their TTL. */
   close(): void {
     this.connection.close();
   }
@@ -69,12 +65,12 @@ export class Client implements AsyncDisposable {
     return await put(this.connection, toPutRequest(key, value, options), { signal: options.signal });
   }
 
-  /** The key, or the keys that the options select. */
+  /** Reads the key, or the keys that the options select. */
   async get(key: Bytes, options: GetOptions & Cancellable = {}): Promise<GetResult> {
     return await range(this.connection, toRangeRequest(key, options), { signal: options.signal });
   }
 
-  /** One key; undefined: it does not exist. */
+  /** Reads one key. Undefined if it doesn't exist. */
   async getKey(key: Bytes, options: Cancellable = {}): Promise<KeyValue | undefined> {
     return (await this.get(key, options)).kvs[0];
   }
@@ -84,26 +80,27 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Sets a key to what `change` makes of its present state: `client.update("n", (kv) => String(Number(kv?.text ?? 0) + 1))`. Runs `change` again when
-   * somebody was faster; undefined leaves the key as it is. Resolves with the key as it is then, with the same lease.
+   * Computes a key's new value from its current one: `client.update("n", (kv) => String(Number(kv?.text ?? 0) + 1))`. Runs `change` again
+   * if the key changed concurrently. If `change` returns undefined, nothing is written. The key keeps its lease. Resolves with its
+   * resulting state.
    */
   async update(key: Bytes, change: Change, { signal }: Cancellable = {}): Promise<KeyValue | undefined> {
-    return await update(this.connection, { key, change, mutex: this.#updates, signal });
+    return await update(this, { key, change, mutex: this.#updates, signal });
   }
 
   /**
-   * Reads and writes several keys as one: `client.transaction(async (tx) => tx.put("b", (await tx.get("a")) ?? ""))`. Runs the function again when
-   * something that it read has changed before the commit.
+   * Reads and writes several keys atomically: `client.transaction(async (tx) => tx.put("b", (await tx.get("a")) ?? ""))`. Runs the function
+   * again if a key that it read changes before the commit.
    */
   async transaction<T>(action: (tx: Transaction) => Promise<T> | T, options: Cancellable = {}): Promise<T> {
-    return await transaction(this.connection, action, options);
+    return await transaction(this, action, options);
   }
 
   txn(): Txn {
     return new Txn(this.connection);
   }
 
-  /** Forgets what is older than `revision`; `physical`: resolves when it is off the member's disk. */
+  /** Discards the history before `revision`. With `physical`, resolves when it is removed from the member's disk. */
   async compact(
     revision: number,
     { physical = false, signal }: { readonly physical?: boolean | undefined } & Cancellable = {},
@@ -112,7 +109,7 @@ export class Client implements AsyncDisposable {
     return toHeader((await this.connection.unary(KV.method.compact, request, { kind: "write", signal })).header);
   }
 
-  /** What has happened to a key, or to a range, oldest first, as far as it was not compacted away. Ends with the present. */
+  /** The changes of a key or a range, oldest first, from the last compaction until now. */
   history(key: Bytes, options: HistoryOptions = {}): AsyncGenerator<WatchedChange, void, undefined> {
     return history(this.connection, key, options);
   }
@@ -121,7 +118,7 @@ export class Client implements AsyncDisposable {
     return new Watcher(this.connection, key, options);
   }
 
-  /** A lease that is kept alive until it is revoked, closed, or lost. */
+  /** Grants a lease, and renews it until it is revoked, closed or lost. */
   async lease(
     ttlSeconds: number,
     { id, signal }: { readonly id?: bigint | undefined } & Cancellable = {},
@@ -129,7 +126,7 @@ export class Client implements AsyncDisposable {
     return KeptLease.grant(this.connection, { ttlSeconds, id, signal });
   }
 
-  /** A lease that ends when its time is over. The time granted may be longer than what was asked for. */
+  /** Grants a lease that isn't renewed. The granted TTL may be longer than the requested one. */
   async grantLease(
     ttlSeconds: number,
     { id, signal }: { readonly id?: bigint | undefined } & Cancellable = {},
@@ -162,18 +159,18 @@ export class Client implements AsyncDisposable {
     return Lock.acquire(this.connection, { name, lease: await this.#session(ttlSeconds, signal), signal });
   }
 
-  /** The lock `name` if it is free, else undefined at once: `lockHolder` says who has it. */
+  /** Takes the lock `name` if it is free. Otherwise resolves with undefined, without waiting; `lockHolder` names the holder. */
   async tryLock(name: Bytes, { ttlSeconds = LOCK_TTL_SECONDS, signal }: LockOptions = {}): Promise<Lock | undefined> {
-    if ((await this.lockHolder(name, { signal })) !== undefined) return undefined; // without a lease for nothing
+    if ((await this.lockHolder(name, { signal })) !== undefined) return undefined; // saves granting a lease
     return await Lock.tryAcquire(this.connection, { name, lease: await this.#session(ttlSeconds, signal), signal });
   }
 
-  /** Who holds the lock `name`, and since when; undefined: it is free. */
+  /** The holder of the lock `name`. Undefined if it is free. */
   async lockHolder(name: Bytes, options: Cancellable = {}): Promise<LockHolder | undefined> {
     return await lockHolder(this.connection, name, options);
   }
 
-  /** Waits to become leader of the election `name`; all who look see `value`. */
+  /** Waits to become leader of the election `name`. Observers see `value`. */
   async campaign(
     name: Bytes,
     value: Bytes,
@@ -183,17 +180,17 @@ export class Client implements AsyncDisposable {
     return Leadership.campaign(this.connection, { name, value, lease, signal });
   }
 
-  /** Who leads the election `name`; undefined: nobody. */
+  /** The key and value of the leader of the election `name`. Undefined if there is none. */
   async leader(name: Bytes, options: Cancellable = {}): Promise<KeyValue | undefined> {
-    return leaderOf(this.connection, name, options);
+    return (await firstInQueue(this.connection, name, options)).kv;
   }
 
-  /** Who leads the election `name`, now and after every change. */
+  /** Yields the leader of the election `name`, now and after every change. */
   observe(name: Bytes, { signal }: { readonly signal: AbortSignal }): AsyncGenerator<KeyValue, void, undefined> {
     return observeLeader(this.connection, { name, signal });
   }
 
-  /** The lease of a lock or a leadership; a program that gives up is told so with its own reason. */
+  /** Grants the lease of a lock or a leadership. If the signal is aborted, rejects with its reason, as the wait that follows does. */
   async #session(ttlSeconds: number, signal: AbortSignal | undefined): Promise<KeptLease> {
     try {
       return await this.lease(ttlSeconds, signal && { signal });

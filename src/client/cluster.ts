@@ -1,8 +1,8 @@
-// The members of the cluster, and changes of them.
+// Cluster membership: listing, adding, removing, updating and promoting members.
 import { Cluster, type Member } from "../protocol/etcd/proto/index.ts";
-import type { CallOptions, Connection } from "./connection/connection.ts";
+import type { Cancellable, Connection } from "./connection/connection.ts";
 
-/** One member. One that has been added and never started has an empty name and no client URLs. */
+/** A member that was added but never started has an empty name and no client URLs. */
 export interface ClusterMember {
   readonly id: bigint;
   readonly name: string;
@@ -11,12 +11,11 @@ export interface ClusterMember {
   readonly isLearner: boolean;
 }
 
-/** Gives the call up. */
-type Cancellable = Pick<CallOptions, "signal">;
-
+/** `client.cluster`. */
 export class ClusterCalls {
   readonly #connection: Connection;
 
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
   }
@@ -27,7 +26,7 @@ export class ClusterCalls {
     return (await this.#connection.unary(Cluster.method.memberList, request, call)).members.map(memberOf);
   }
 
-  /** Adds a member, which is then to be started; as a learner it has no vote until it is promoted. */
+  /** Adds a member; start it afterwards. A learner has no vote until it is promoted. */
   async add(
     peerUrls: readonly string[],
     { isLearner = false, signal }: { readonly isLearner?: boolean | undefined } & Cancellable = {},
@@ -60,7 +59,7 @@ export class ClusterCalls {
     return members.map(memberOf);
   }
 
-  /** Gives a learner its vote. */
+  /** Makes a learner a voter. */
   async promote(id: bigint, { signal }: Cancellable = {}): Promise<readonly ClusterMember[]> {
     const { members } = await this.#connection.unary(
       Cluster.method.memberPromote,

@@ -1,13 +1,13 @@
-// The text of an endpoint.
+// Parsing of endpoints.
 
-/** A mistake in an endpoint's text; the message says what is allowed. */
+/** An invalid endpoint. The message lists the allowed forms. */
 export class EndpointError extends Error {
   override readonly name = "EndpointError";
 }
 
-/** Where members can be found. */
+/** An address of one or more members. */
 export interface Endpoint {
-  /** As the program wrote it. */
+  /** As the program gave it. */
   readonly text: string;
   /** Whether to speak TLS. */
   readonly isSecure: boolean;
@@ -19,8 +19,8 @@ export interface Endpoint {
 }
 
 /**
- * Reads `host:port`, `http://host:port` or `https://host:port`. Without a scheme, the client speaks TLS if `hasTls`: if it has options for it, as in
- * etcd's clients. Throws EndpointError.
+ * Parses `host:port`, `http://host:port` or `https://host:port`. As in etcd's clients, an endpoint without a scheme is secure if the client
+ * has TLS options (`hasTls`). Throws EndpointError.
  */
 export function endpointOf(text: string, { hasTls = false }: { readonly hasTls?: boolean } = {}): Endpoint {
   const [, scheme, rest = ""] = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/i.exec(text.trim()) ?? [];
@@ -36,7 +36,7 @@ export function endpointOf(text: string, { hasTls = false }: { readonly hasTls?:
   return { text, isSecure, host: host.replaceAll(/[[\]]/g, ""), port, authority: `${host}:${port}` };
 }
 
-/** "host:port" from an endpoint's text. Throws EndpointError. */
+/** @internal The "host:port" of an endpoint. Throws EndpointError. */
 export function addressOf(text: string): string {
   return endpointOf(text).authority;
 }

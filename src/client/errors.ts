@@ -1,11 +1,11 @@
-// What can become of a call: an answer, a refusal, or no knowledge at all.
+// The client's errors, and the classification of failed calls that decides about retries.
 import { RPC_CODES, type RpcCode, RpcError } from "../protocol/etcd/index.ts";
 import { etcdCodeOf } from "./etcd-codes.ts";
 import type { CallFailure } from "./grpc/outcome.ts";
 
 /**
- * A write of unknown outcome: it was sent, and no answer says whether it was applied. It may have been, or may be yet.
- * Send it again only if twice is as good as once. `message` and `code` say why there is no answer.
+ * A write whose outcome is unknown: it was sent, and may have been applied or may still be. Send it again only if it is idempotent.
+ * `message` and `code` give the reason why there is no answer.
  */
 export class IndeterminateError extends RpcError {
   override readonly name = "IndeterminateError";
@@ -24,8 +24,8 @@ export class CompactedError extends RpcError {
 }
 
 /**
- * A watcher cannot go on: the cluster was restored from a backup, so its revisions no longer mean what the watcher has seen. Read the keys again.
- * `compactRevision` is the first revision after now.
+ * A watcher cannot continue: the cluster was restored from a backup, so its revisions aren't those that the watcher has seen. Read the keys
+ * again. `compactRevision` is the cluster's next revision.
  */
 export class RestoredError extends CompactedError {
   override readonly name = "RestoredError";
@@ -38,30 +38,30 @@ export class RestoredError extends CompactedError {
 
 /** No endpoint could be reached in time: nothing was sent. */
 export class UnreachableError extends RpcError {
-  /** `reasons`: by endpoint, as the program wrote it. */
+  /** `reasons`: one per endpoint, which is named as the program gave it. */
   constructor(reasons: readonly (readonly [endpoint: string, reason: string])[]) {
     super("unavailable", `no endpoint can be reached; ${reasons.map((pair) => pair.join(": ")).join("; ")}`);
   }
 }
 
-/** What a failed call means: whether the member certainly did nothing, and whether another one would do better. */
+/** The classes of failed calls: whether the member certainly did nothing, and whether a retry could succeed. */
 export type FailureMeaning =
-  /** The request was not looked at. */
+  /** The server didn't process the request. */
   | "unsent"
-  /** The member answered that it did nothing; another one, or the same one later, may. */
+  /** The member did nothing. A retry may succeed, at another member or later. */
   | "not-now"
-  /** An answer, and no other member would give another. */
+  /** A final refusal: every member would give it. */
   | "refused"
-  /** No answer, or one that says nothing about what was done. */
+  /** The request may or may not have been applied. */
   | "unknown";
 
 const { cancelled, unknown, internal, unavailable, "deadline-exceeded": deadlineExceeded } = RPC_CODES;
 const ABORTED = 10;
-/** Said before anything is proposed; "leader changed" and "request timed out" are said after. */
+/** Members send these before they propose anything. "leader changed" and "request timed out" come after. */
 const LEARNER = "etcdserver: rpc not supported for learner";
 const NOT_NOW = ["etcdserver: no leader", "etcdserver: not capable", LEARNER];
-/** Said by members that have lost touch with the others, or are about to exit; etcd may add ", possibly due to connection lost". */
-const LOST_TOUCH = ["etcdserver: request timed out", "etcdserver: server stopped"];
+/** Sent by members that are cut off or about to exit. etcd may append ", possibly due to connection lost". */
+const DISCONNECTED = ["etcdserver: request timed out", "etcdserver: server stopped"];
 /** etcd sends these with the code UNKNOWN, also after it has proposed the request. */
 const UNDECIDED = ["etcdserver: request timed out", "etcdserver: request cancelled"];
 
@@ -69,13 +69,16 @@ const CODE_BY_STATUS = new Map<number, RpcCode>(
   Object.entries(RPC_CODES).map(([code, number]) => [number, code as RpcCode]),
 );
 
-/** Whether a read rejected because no member answered it in its time: who can wait longer may ask again. A learner's refusal has the same code. */
+/**
+ * Whether a read failed because no member answered in time, so that a caller with more time may retry. A learner's refusal has the same
+ * code, but doesn't count.
+ */
 export function isOutage(error: unknown): boolean {
   if (!(error instanceof RpcError) || error.message === LEARNER) return false;
   return error.code === "unavailable" || error.code === "deadline-exceeded";
 }
 
-/** A failure as the API's error; codes that etcd never uses become "unknown". */
+/** Converts a failure to an RpcError. Codes that etcd never uses become "unknown". */
 export function rpcErrorOf(failure: CallFailure | { readonly code: number; readonly details: string }): RpcError {
   if ("reason" in failure) return new RpcError("unavailable", failure.reason);
   return new RpcError(CODE_BY_STATUS.get(statusOf(failure)) ?? "unknown", failure.details);
@@ -86,12 +89,12 @@ function statusOf({ code, details }: { readonly code: number; readonly details: 
   return code === unknown ? RPC_CODES[etcdCodeOf(details) ?? "unknown"] : code;
 }
 
-/** When in doubt, "unknown". `isOnlyOne`: the client knows no other member to ask. */
+/** Classifies a failure; in doubt, as "unknown". `isOnlyOne`: the client knows no other member. */
 export function meaningOf(failure: CallFailure, { isOnlyOne }: { readonly isOnlyOne: boolean }): FailureMeaning {
   if (failure.type !== "status") return failure.type === "unsent" ? "unsent" : "unknown";
   const { details } = failure;
   const code = statusOf(failure);
-  // It remains a learner until someone promotes it: not worth waiting for.
+  // A learner remains one until an operator promotes it, so retrying there is pointless.
   if (isOnlyOne && details === LEARNER) return "refused";
   if (NOT_NOW.includes(details)) return "not-now"; // whatever the code: etcd 3.6 has another one for learners
   if (code === unavailable) return details === "etcdserver: unhealthy cluster" ? "refused" : "unknown";
@@ -100,7 +103,7 @@ export function meaningOf(failure: CallFailure, { isOnlyOne }: { readonly isOnly
   return [cancelled, deadlineExceeded, internal, ABORTED].some((one) => one === code) ? "unknown" : "refused";
 }
 
-/** Whether the member that answered so is to be left for another one. A lost connection is left by itself. */
+/** Whether this answer makes the client switch to another member. A lost connection does so in any case. */
 export function leavesMember(failure: CallFailure): boolean {
-  return failure.type === "status" && [...NOT_NOW, ...LOST_TOUCH].some((text) => failure.details.startsWith(text));
+  return failure.type === "status" && [...NOT_NOW, ...DISCONNECTED].some((text) => failure.details.startsWith(text));
 }

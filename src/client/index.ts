@@ -1,11 +1,15 @@
-// The client of a cluster: docs/client.md.
-// The types below name some of Node's, such as AbortSignal; a project that lists its own `types` does not load those by itself.
+// The client of a cluster (docs/client.md).
+//
+// Exports whose declarations are marked `@internal`, such as `addressOf` and `watchMessages`, serve the command line. The manual doesn't name
+// them. Releases have exported them, so they stay, with their types.
+//
+// The types use Node's, such as AbortSignal. The reference below loads those for projects that list their own `types`.
 /// <reference types="node" preserve="true" />
 export { RPC_CODES, type RpcCode, RpcError } from "../protocol/etcd/index.ts";
 export { AuthCalls, type Permission, type PermissionType } from "./auth.ts";
-export { type Cancellable, Client } from "./client.ts";
+export { Client } from "./client.ts";
 export type { ClusterCalls, ClusterMember } from "./cluster.ts";
-export { type CallOptions, Connection, type ConnectionOptions } from "./connection/connection.ts";
+export { type CallOptions, type Cancellable, Connection, type ConnectionOptions } from "./connection/connection.ts";
 export type { Credentials } from "./connection/sign-in.ts";
 export { addressOf, EndpointError } from "./endpoint.ts";
 export { CompactedError, IndeterminateError, RestoredError } from "./errors.ts";

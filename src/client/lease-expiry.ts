@@ -1,26 +1,29 @@
-// The signal that a lease is lost. A timer alone would come too late: after a standstill of the program, or a sleep of the machine, the program
-// may look at the signal before its timers run. So the signal looks at the clocks whenever it is looked at.
+// The abort signal of a lease's expiry.
+//
+// A timer alone would fire too late. Suppose a program holds a lock with a TTL of 15 s, and its event loop stalls for 20 s. The next line
+// of the program runs before any timer, and would find the lock still held. So the signal reads the clocks whenever the program reads the
+// signal.
 import { RpcError } from "../protocol/etcd/index.ts";
 import { clearTimeout, performance, RealDate, setTimeout } from "./real-time.ts";
 import { TIMER_MS_MAX } from "./within.ts";
 
-/** Until when a lease lasts for certain, by the clocks of this machine. */
+/** Tracks how long a lease certainly lasts, by this machine's clocks. */
 export class LeaseExpiry {
   readonly #controller = new AbortController();
-  /** On both clocks: that of performance.now stands still while a machine sleeps. */
+  /** The deadline, on both clocks: `performance.now` stops while the machine sleeps. */
   #monotonicMs = Number.POSITIVE_INFINITY;
   #wallMs = Number.POSITIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
   /**
-   * Aborted with an RpcError when the lease is lost. `aborted` and `throwIfAborted` are right at any moment; listeners, and signals made from this
-   * one, may follow a turn of the event loop later.
+   * Aborted with an RpcError when the lease is lost. `aborted` and `throwIfAborted` are always accurate. Listeners and derived signals may
+   * follow one turn of the event loop later.
    */
   readonly signal: AbortSignal;
 
   constructor() {
     const { signal } = this.#controller;
     const isAborted = (): boolean => {
-      this.#look();
+      this.#checkClocks();
       return Reflect.get(AbortSignal.prototype, "aborted", signal);
     };
     Object.defineProperty(signal, "aborted", { get: isAborted });
@@ -32,38 +35,38 @@ export class LeaseExpiry {
     this.signal = signal;
   }
 
-  /** The lease lasts for `ttlMs` from `askedMs` on, a time of performance.now: when the request was sent that was granted. */
+  /** Sets the deadline to `ttlMs` after `askedMs`: the `performance.now` at which the successful request was sent. */
   extend(askedMs: number, ttlMs: number): void {
     const leftMs = askedMs + ttlMs - performance.now();
     this.#monotonicMs = askedMs + ttlMs;
     this.#wallMs = RealDate.now() + leftMs;
-    this.#wait();
+    this.#schedule();
   }
 
-  /** The lease is lost already. */
+  /** Reports the lease as lost now. */
   end(reason: unknown): void {
     clearTimeout(this.#timer);
     this.#controller.abort(reason);
   }
 
-  /** The lease was given back: it is not lost, whatever the clocks say. */
+  /** Stops tracking a lease that the program revoked: it must not be reported as lost later. */
   release(): void {
     clearTimeout(this.#timer);
     this.#monotonicMs = Number.POSITIVE_INFINITY;
     this.#wallMs = Number.POSITIVE_INFINITY;
   }
 
-  #look(): void {
+  #checkClocks(): void {
     if (performance.now() < this.#monotonicMs && RealDate.now() < this.#wallMs) return;
     this.end(new RpcError("not-found", "the lease expired before it was renewed"));
   }
 
-  #wait(): void {
+  #schedule(): void {
     clearTimeout(this.#timer);
     const leftMs = Math.max(0, Math.min(this.#monotonicMs - performance.now(), TIMER_MS_MAX));
     this.#timer = setTimeout(() => {
-      this.#look();
-      if (!this.#controller.signal.aborted) this.#wait();
+      this.#checkClocks();
+      if (!this.#controller.signal.aborted) this.#schedule();
     }, Math.ceil(leftMs) + 1).unref();
   }
 }

@@ -1,4 +1,4 @@
-// Leases, and keeping one alive.
+// Leases: granting, renewing in the background, and revoking.
 import { create } from "@bufbuild/protobuf";
 import { type RpcCode, RpcError } from "../protocol/etcd/index.ts";
 import {
@@ -6,7 +6,7 @@ import {
   type LeaseKeepAliveResponse,
   Lease as LeaseService,
 } from "../protocol/etcd/proto/index.ts";
-import type { CallOptions, Connection } from "./connection/connection.ts";
+import type { CallOptions, Cancellable, Connection } from "./connection/connection.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { LeaseExpiry } from "./lease-expiry.ts";
@@ -14,33 +14,33 @@ import { performance } from "./real-time.ts";
 import { expectAnswer, within } from "./within.ts";
 
 export interface LeaseTime {
-  /** Seconds left; -1: there is no such lease. */
+  /** The remaining time; -1 if there is no such lease. */
   readonly ttlSeconds: number;
   readonly grantedTtlSeconds: number;
-  /** The keys attached to it; only if asked for. */
+  /** The attached keys, if they were requested. */
   readonly keys: readonly Uint8Array[];
 }
 
-/** A lease as it was granted or renewed last. */
+/** A lease as of its last grant or renewal. */
 export interface RenewedLease {
   readonly id: bigint;
   readonly ttlSeconds: number;
-  /** When that was asked for, a time of performance.now(): the member's clock starts later, never earlier. */
+  /** The `performance.now` at which that request was sent. The member starts the TTL later, never earlier. */
   readonly askedMs: number;
 }
 
-/** A lease is renewed when this part of its time has passed. */
+/** A lease is renewed when this share of its TTL has passed. */
 const RENEWAL_SHARE = 1 / 3;
-const PAUSE_MS = 100;
-/** Every member would answer a renewal so. */
+const RETRY_PAUSE_MS = 100;
+/** Every member would refuse a renewal with the same code, so these are no reason to switch. */
 const REFUSALS: readonly RpcCode[] = ["not-found", "permission-denied", "unauthenticated"];
 const ALREADY_EXISTS = "etcdserver: lease already exists";
 
 /**
- * Asks for a lease's time to begin anew, once. Rejects with RpcError "not-found" if there is no such lease.
+ * @internal Renews a lease once. Rejects with RpcError "not-found" if there is no such lease.
  *
- * A member reads a connection in order, so the request may wait behind thousands of calls that were sent before it. If its answer is late, it is
- * also sent on a second connection. The first answer counts.
+ * A member reads a connection in order, so the request may wait behind thousands of earlier calls. If its answer is late, it is also sent
+ * on a second connection. The first answer counts.
  */
 export async function renewLease(
   connection: Connection,
@@ -48,14 +48,14 @@ export async function renewLease(
   { timeoutMs }: { readonly timeoutMs: number },
 ): Promise<LeaseKeepAliveResponse> {
   const { promise, resolve, reject } = Promise.withResolvers<LeaseKeepAliveResponse>();
-  askRenewal(connection, id, { timeoutMs, bypass: false }).then(resolve, reject);
+  requestRenewal(connection, id, { timeoutMs, bypass: false }).then(resolve, reject);
   const answered = expectAnswer(connection.lateAfterMs, () => {
-    askRenewal(connection, id, { timeoutMs, bypass: true }).then(resolve, () => undefined); // the first request reports failures
+    requestRenewal(connection, id, { timeoutMs, bypass: true }).then(resolve, () => undefined); // the first request reports failures
   });
   return await promise.finally(answered);
 }
 
-async function askRenewal(
+async function requestRenewal(
   connection: Connection,
   id: bigint,
   { timeoutMs, bypass }: { readonly timeoutMs: number; readonly bypass: boolean },
@@ -85,9 +85,8 @@ async function askRenewal(
 }
 
 /**
- * Renews a lease, just granted or renewed, whenever a third of its time has passed, at another member if need be, and yields each answer.
- * Ends when `signal` is aborted or the connection closed; throws RpcError "not-found" when the lease is gone, or has expired before it
- * could be renewed.
+ * @internal Renews a lease after each third of its TTL, switching members if necessary, and yields each response. Ends when `signal` is
+ * aborted or the connection is closed. Throws RpcError "not-found" if the lease is gone, or expires before a renewal succeeds.
  */
 export async function* renewals(
   connection: Connection,
@@ -98,7 +97,7 @@ export async function* renewals(
 
 interface Renewal {
   readonly response: LeaseKeepAliveResponse;
-  /** When it was asked for. */
+  /** When the request was sent. */
   readonly askedMs: number;
 }
 
@@ -108,7 +107,7 @@ async function* keptAlive(
 ): AsyncGenerator<Renewal, void, undefined> {
   let ttlMs = ttlSeconds * 1000;
   let expiresMs = askedMs + ttlMs;
-  // Whoever waited for the grant has less time until the first renewal.
+  // The TTL counts from the request, so a slow grant leaves less time until the first renewal.
   let nextMs = askedMs + ttlMs * RENEWAL_SHARE;
   const signals = [signal, connection.ended];
   for (;;) {
@@ -123,11 +122,11 @@ async function* keptAlive(
     } else if (performance.now() >= expiresMs) {
       throw new RpcError("not-found", "the lease expired before it was renewed");
     }
-    nextMs = renewal === undefined ? performance.now() + PAUSE_MS : renewal.askedMs + ttlMs * RENEWAL_SHARE;
+    nextMs = renewal === undefined ? performance.now() + RETRY_PAUSE_MS : renewal.askedMs + ttlMs * RENEWAL_SHARE;
   }
 }
 
-/** One try, after those of leases that expire sooner. Undefined: it failed, the lease has expired, or a signal was aborted. */
+/** One attempt, after those of leases that expire sooner. Undefined if it failed, the lease has expired, or a signal was aborted. */
 async function renewOnce(
   connection: Connection,
   id: bigint,
@@ -140,7 +139,7 @@ async function renewOnce(
     const response = await within(renewLease(connection, id, { timeoutMs }), { timeMs: expiresMs, signals });
     return response && { response, askedMs };
   } catch (error) {
-    connection.refusesToken(error); // the next try signs in anew
+    connection.refusesToken(error); // the next attempt signs in again
     if (error instanceof RpcError && error.code !== "not-found") return undefined;
     throw error;
   }
@@ -148,11 +147,11 @@ async function renewOnce(
 
 export interface GrantOptions extends Pick<CallOptions, "signal" | "timeoutMs"> {
   readonly ttlSeconds: number;
-  /** 0n: any. */
+  /** 0n or undefined: a random id. */
   readonly id?: bigint | undefined;
 }
 
-/** A lease as it is granted. Its time counts from the first request that may have been carried out. */
+/** Grants a lease. Its TTL counts from the first request that may have been applied. */
 export async function requestLease(
   connection: Connection,
   { ttlSeconds, id: chosen = 0n, ...call }: GrantOptions,
@@ -167,14 +166,14 @@ export async function requestLease(
     });
     return { id, ttlSeconds: Number(TTL), askedMs };
   } catch (error) {
-    // It exists because an earlier try, of which no answer came, was carried out.
+    // The lease exists because an earlier attempt was applied, whose answer was lost.
     const isOurs = error instanceof RpcError && error.message === ALREADY_EXISTS && error.cause !== undefined;
     if (!isOurs) throw error;
     return { id, ttlSeconds, askedMs };
   }
 }
 
-/** Positive, as those are that servers choose. */
+/** Positive, like the ids that servers choose. */
 function randomId(): bigint {
   const [random = 0n] = crypto.getRandomValues(new BigUint64Array(1));
   return (random >> 1n) | 1n;
@@ -188,6 +187,7 @@ export class KeptLease implements AsyncDisposable {
   readonly #end = new AbortController();
   readonly #expiry = new LeaseExpiry();
 
+  /** @internal */
   constructor(connection: Connection, lease: RenewedLease) {
     this.#connection = connection;
     this.id = lease.id;
@@ -196,41 +196,38 @@ export class KeptLease implements AsyncDisposable {
     this.#keepAlive(lease).catch((error: unknown) => this.#expiry.end(error));
   }
 
-  /**
-   * A new lease. `id`: chosen by the program, else at random; so the request can be repeated when a member fails. Rejects as the client's
-   * writes do.
-   */
+  /** @internal Grants a lease. The client always chooses the id, so the request can be retried when a member fails. Rejects as other writes do. */
   static async grant(connection: Connection, options: GrantOptions): Promise<KeptLease> {
     return new KeptLease(connection, await requestLease(connection, options));
   }
 
   /**
-   * Aborted when the lease is lost: what was held under it may be somebody else's by now. Its reason is the RpcError. Also aborted when the client
-   * is closed, which renews nothing any more; not when the lease is revoked.
+   * Aborted with an RpcError when the lease is lost: another client may hold its locks by now. Also aborted when the client is closed,
+   * because renewals stop. Not aborted by `revoke`.
    */
   get lost(): AbortSignal {
     return this.#expiry.signal;
   }
 
-  /** Tells whoever looks at `lost` that what was held under the lease is gone. Renews it no more. */
+  /** @internal Stops renewing, and aborts `lost`: what the lease protected is gone. */
   lose(reason: RpcError): void {
     this.close();
     this.#expiry.end(reason);
   }
 
-  /** Has `client.close()` end the lease, until the function that is given back is called. */
+  /** @internal Makes `client.close()` revoke the lease, until the returned function is called. */
   revokeAtClose(): () => void {
     return this.#connection.atClose(LeaseService.method.leaseRevoke, { ID: this.id });
   }
 
   /** Ends the lease and deletes its keys. */
-  async revoke({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+  async revoke({ signal }: Cancellable = {}): Promise<void> {
     this.close();
     this.#expiry.release();
     await revokeLease(this.#connection, this.id, { signal });
   }
 
-  /** Renews it no more; it ends by itself when its time is over. */
+  /** Stops renewing. The lease expires after its TTL. */
   close(): void {
     this.#end.abort();
   }
@@ -242,7 +239,7 @@ export class KeptLease implements AsyncDisposable {
 
   async #keepAlive(lease: RenewedLease): Promise<void> {
     for await (const { askedMs, response } of keptAlive(this.#connection, { ...lease, signal: this.#end.signal })) {
-      // After a standstill the program has been told, and may not be told otherwise; what was given back is not lost later.
+      // A loss that was reported after an event-loop stall is final. A revoked lease must not get a new deadline.
       if (this.lost.aborted || this.#end.signal.aborted) return;
       this.#expiry.extend(askedMs, Number(response.TTL) * 1000);
     }
@@ -250,12 +247,8 @@ export class KeptLease implements AsyncDisposable {
   }
 }
 
-/** Ends a lease; one that is gone is as good. Repeated until a member has answered: whoever waits for its keys to go should not wait for its time. */
-async function revokeLease(
-  connection: Connection,
-  id: bigint,
-  { signal }: { readonly signal?: AbortSignal | undefined },
-): Promise<void> {
+/** Revokes a lease, unless it is gone already. Retried until a member answers: otherwise the waiters of a lock would wait for the whole TTL. */
+async function revokeLease(connection: Connection, id: bigint, { signal }: Cancellable): Promise<void> {
   try {
     await connection.unary(LeaseService.method.leaseRevoke, { ID: id }, { kind: "idempotent write", signal });
   } catch (error) {

@@ -1,7 +1,7 @@
-// Calls that concern one member: the one whose endpoint is in use. Give a client a single endpoint to choose it.
+// Maintenance calls. Each concerns the member in use; to choose the member, give the client a single endpoint.
 import { Maintenance, type SnapshotResponse } from "../protocol/etcd/proto/index.ts";
 import { onAbort } from "./abort.ts";
-import type { CallOptions, Connection } from "./connection/connection.ts";
+import type { Cancellable, Connection } from "./connection/connection.ts";
 import { rpcErrorOf } from "./errors.ts";
 import { StreamError } from "./grpc/call-stream.ts";
 import { type Header, toHeader } from "./kv/key-value.ts";
@@ -9,11 +9,11 @@ import { type Header, toHeader } from "./kv/key-value.ts";
 /** A member's state. Sizes in bytes. */
 export interface EndpointStatus {
   readonly header: Header;
-  /** The version of etcd whose contract it keeps. */
+  /** The version of etcd that the member is compatible with. */
   readonly version: string;
   readonly dbSize: number;
   readonly dbSizeInUse: number;
-  /** 0n: it knows none. */
+  /** 0n if the member knows no leader. */
   readonly leader: bigint;
   readonly raftTerm: number;
   readonly raftIndex: number;
@@ -22,12 +22,11 @@ export interface EndpointStatus {
   readonly errors: readonly string[];
 }
 
-/** Gives the call up. */
-type Cancellable = Pick<CallOptions, "signal">;
-
+/** `client.maintenance`. */
 export class MaintenanceCalls {
   readonly #connection: Connection;
 
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
   }
@@ -48,7 +47,7 @@ export class MaintenanceCalls {
     };
   }
 
-  /** A hash over the keys' history up to `revision`, 0 being now: equal on all members of a sound cluster. */
+  /** A hash of the history up to `revision` (0: the current one). It is equal on all members of a healthy cluster. */
   async hashKv(
     revision = 0,
     { signal }: Cancellable = {},
@@ -61,7 +60,7 @@ export class MaintenanceCalls {
     return { hash, compactRevision: Number(compactRevision) };
   }
 
-  /** Gives unused room of the member's files back to the file system. */
+  /** Returns unused space in the member's files to the file system. */
   async defragment({ signal }: Cancellable = {}): Promise<void> {
     await this.#connection.unary(
       Maintenance.method.defragment,
@@ -70,12 +69,12 @@ export class MaintenanceCalls {
     );
   }
 
-  /** Has the member, which must be the leader, hand leadership to another one. */
+  /** Transfers leadership to `target`. The member in use must be the leader. */
   async moveLeader(target: bigint, { signal }: Cancellable = {}): Promise<void> {
     await this.#connection.unary(Maintenance.method.moveLeader, { targetID: target }, { kind: "write", signal });
   }
 
-  /** The member's store, in pieces; ends with the last one, or throws RpcError. */
+  /** Yields a backup of the member's store in chunks. Throws RpcError if it is incomplete. */
   async *snapshot({ signal }: Cancellable = {}): AsyncGenerator<SnapshotResponse, void, undefined> {
     let hasBegun = false;
     try {
@@ -91,7 +90,7 @@ export class MaintenanceCalls {
 
   async *#snapshotOnce(signal: AbortSignal | undefined): AsyncGenerator<SnapshotResponse, void, undefined> {
     const stream = await this.#connection.answers(Maintenance.method.snapshot, {}, { signal });
-    stream.on("error", () => {}); // told by the iteration
+    stream.on("error", () => {}); // the iteration reports errors
     const stopListening = signal && onAbort(signal, () => stream.cancel());
     try {
       for await (const response of stream as AsyncIterable<SnapshotResponse>) yield response;

@@ -1,4 +1,4 @@
-// The version of Node.js that the client needs. On an older one its calls would fail with "no connection in time".
+// The check of Node's version. Without it, calls on an older Node would fail with "no connection in time".
 
 const MAJOR_MIN = 24;
 

@@ -1,4 +1,4 @@
-// Limits the lease renewals and the watch creations that a client has in flight.
+// A limit on the lease renewals and watch creations that a client has in flight.
 //
 // Problem: when a member dies, 10,000 watchers resume at once. Opening their streams stalls the event loop for seconds, and the member serves
 // them in order. A renewal that falls due meanwhile waits behind all of them, and the program loses its lock. Leases that were granted together

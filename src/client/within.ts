@@ -1,13 +1,13 @@
-// Waiting that ends in time, whatever becomes of what is waited for.
+// Timeouts for promises and for expected answers.
 import { onAbort } from "./abort.ts";
 import { clearTimeout, performance, setImmediate, setTimeout } from "./real-time.ts";
 
-/** A timer's longest time; Node's timers take more for one millisecond. */
+/** The maximum delay of a timer. Node replaces a longer one with 1 ms. */
 export const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /**
- * The value of `promise`, or undefined as soon as `timeMs` (of performance.now) has come or one of the signals is aborted. Without a promise
- * it waits for those alone.
+ * The value of `promise`, or undefined as soon as `timeMs` (of performance.now) is reached or one of the signals is aborted. Without a
+ * promise, it is a cancellable sleep.
  */
 export function within<T>(
   promise: Promise<T> | undefined,
@@ -20,7 +20,7 @@ export function within<T>(
       settle();
     };
     const over = (): void => end(() => resolve(undefined));
-    const leftMs = Math.ceil(timeMs - performance.now()) + 1; // timers may take one millisecond too few
+    const leftMs = Math.ceil(timeMs - performance.now()) + 1; // timers may fire 1 ms early
     const timer = leftMs > TIMER_MS_MAX ? undefined : setTimeout(over, Math.max(0, leftMs));
     const listeners = signals.map((signal) => signal && onAbort(signal, over));
     promise?.then(

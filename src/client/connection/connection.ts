@@ -1,4 +1,4 @@
-// A connection to a cluster: what programs call, over the member in use.
+// A connection to a cluster: unary calls and streams, with sign-in, sent to the member in use.
 import {
   create,
   type DescMessage,
@@ -32,21 +32,21 @@ import { type Credentials, SignIn } from "./sign-in.ts";
 
 export interface ConnectionOptions {
   /**
-   * `host:port`, `http://host:port` or `https://host:port`, of any members of one cluster. The first that answers is used. Without `http://` or
-   * `https://`, the client speaks TLS if the option `tls` is given.
+   * `host:port`, `http://host:port` or `https://host:port` of some or all members of one cluster. The first that answers is used. An
+   * endpoint without a scheme uses TLS if the option `tls` is given.
    */
   readonly endpoints: readonly string[];
   /** For members that speak TLS. */
   readonly tls?: TlsOptions | undefined;
   /** For clusters with authentication. Signs in with the first call, and again when a token is refused. */
   readonly credentials?: Credentials | undefined;
-  /** How long to look for an endpoint that can be reached; 2 s. */
+  /** The timeout for finding a member that can be reached. Default: 2000. */
   readonly dialTimeoutMs?: number | undefined;
-  /** How long a call may take, with all its tries; 10 s, so that a member's own "request timed out" comes first. */
+  /** The timeout of a call, including retries. Default: 10,000, so that a member's own "request timed out" arrives first. */
   readonly requestTimeoutMs?: number | undefined;
-  /** A member that owes an answer for so long is pinged; 300 ms. */
+  /** The client pings a member whose answer is outstanding for this long. Default: 300. */
   readonly dialKeepAliveTimeMs?: number | undefined;
-  /** A member that sends nothing for so long after a ping is left for another one; 500 ms. */
+  /** The client switches members if nothing arrives for this long after a ping. Default: 500. */
   readonly dialKeepAliveTimeoutMs?: number | undefined;
   /** @internal Replaces DNS, TCP and TLS. Excludes `tls`. */
   readonly dialer?: Dialer | undefined;
@@ -54,18 +54,22 @@ export interface ConnectionOptions {
   readonly holderName?: string | undefined;
 }
 
-export interface CallOptions {
+export interface Cancellable {
+  /** Cancels the call. A read then rejects with "cancelled"; a write that was already sent rejects with IndeterminateError. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface CallOptions extends Cancellable {
   /**
-   * A read is repeated at another member whatever happened, and so is an idempotent write, for which twice is as good as once; any other
-   * write only if it was certainly not carried out.
+   * Decides about retries. Reads and idempotent writes are also retried when their outcome is unknown; other writes only if they were
+   * certainly not applied.
    */
   readonly kind: "read" | "idempotent write" | "write";
-  /** Instead of the connection's requestTimeoutMs. Infinity: none. */
+  /** Overrides the connection's `requestTimeoutMs`. Infinity: no timeout. */
   readonly timeoutMs?: number | undefined;
-  readonly signal?: AbortSignal | undefined;
-  /** Whether a member without a leader should say so at once, so that the call goes on elsewhere. Left out: where an answer needs a leader. */
+  /** Whether a member without a leader refuses immediately, so that the call is retried elsewhere. Default: true if the answer needs a leader. */
   readonly requireLeader?: boolean | undefined;
-  /** Further gRPC metadata; names in lower case. */
+  /** Additional gRPC metadata, with names in lower case. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
 
@@ -83,7 +87,7 @@ const DIAL_TIMEOUT_MS = 2000;
 const REQUEST_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_TIME_MS = 300;
 const KEEP_ALIVE_TIMEOUT_MS = 500;
-/** The first version that tells only root its version; 3.5.32 tells all users again. */
+/** The first version of etcd that reports its version only to root. From 3.5.32 on, all users may ask again. */
 const DENYING_VERSION = "3.5.28";
 
 export class Connection {
@@ -91,9 +95,9 @@ export class Connection {
   /** For urgent streams that must not wait behind the calls of `#members`. Connects with the first of them. */
   readonly #bypass: PickFirst;
   readonly #dialTimeoutMs: number;
-  /** How long a call may take that says nothing else. */
+  /** The default timeout of a call. */
   readonly requestTimeoutMs: number;
-  /** An answer that takes longer is late. */
+  /** @internal An answer that takes longer is late. */
   readonly lateAfterMs: number;
   /** @internal The option of that name. */
   readonly holderName: string | undefined;
@@ -105,7 +109,7 @@ export class Connection {
   readonly #cleanups = new Set<CleanupRequest>();
   readonly #versions = new WeakMap<StreamLink["channel"], Promise<string | undefined>>();
 
-  /** Throws EndpointError for an endpoint that cannot be one, TlsOptionsError for certificates that cannot be used. Connects with the first call. */
+  /** Throws EndpointError for an invalid endpoint, and TlsOptionsError for unusable certificates. Connects with the first call. */
   constructor(options: ConnectionOptions) {
     if (options.endpoints.length === 0) throw new EndpointError("no endpoint is given");
     const endpoints = options.endpoints.map((text) => endpointOf(text, { hasTls: options.tls !== undefined }));
@@ -126,7 +130,7 @@ export class Connection {
     this.#bypass = new PickFirst(dialing);
   }
 
-  /** Whether an error speaks of the token of the credentials. The next call then signs in anew. */
+  /** @internal Whether the error says that the token is invalid. If so, the next call signs in again. */
   refusesToken(error: unknown): boolean {
     return this.#signIn?.refuses(error) === true;
   }
@@ -136,7 +140,7 @@ export class Connection {
     return this.#end.signal;
   }
 
-  /** Ends all calls under way: writes that were sent reject with IndeterminateError, everything else with "cancelled". */
+  /** Ends all pending calls. Writes that were sent reject with IndeterminateError, all others with "cancelled". */
   close(): void {
     this.#end.abort();
     this.#members.close([...this.#cleanups]);
@@ -144,8 +148,8 @@ export class Connection {
   }
 
   /**
-   * Has `close()` sendWithRetries a request, for what would otherwise stay behind and block others: the place of somebody who does not wait any longer.
-   * Gives what takes that back.
+   * @internal Registers a request for `close()` to send, to remove state that would block other clients, such as a key in a lock's queue.
+   * Returns the function that unregisters it.
    */
   atClose<I extends DescMessage>(method: DescMethodUnary<I, DescMessage>, request: MessageInitShape<I>): () => void {
     const cleanup = { path: pathOf(method), message: toBinary(method.input, create(method.input, request)) };
@@ -154,8 +158,8 @@ export class Connection {
   }
 
   /**
-   * One request, one answer. Rejects with RpcError: what a member answered, "unavailable" if no endpoint could be reached,
-   * "deadline-exceeded", "cancelled"; with IndeterminateError if it is a write whose outcome is unknown.
+   * Makes a unary call. Rejects with RpcError: the member's answer, "unavailable" if no endpoint could be reached, "deadline-exceeded" or
+   * "cancelled". A write whose outcome is unknown rejects with IndeterminateError.
    */
   async unary<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
@@ -168,7 +172,7 @@ export class Connection {
     return fromBinary(method.output, await this.request(pathOf(method), message, { ...options, requireLeader, key }));
   }
 
-  /** As `unary`, for the path of a method ("/package.Service/Method") and the bytes of its messages. `key`: named by errors. */
+  /** @internal Like `unary`, with a method's path ("/package.Service/Method") and encoded messages. Errors name `key`. */
   async request(
     path: string,
     message: Uint8Array,
@@ -185,10 +189,10 @@ export class Connection {
   }
 
   /**
-   * Opens a stream of messages both ways at the member in use, as a Node stream: with `cancel()`, the events `metadata` and `status`, and errors
-   * with `code` and `details`. `endpoint` is for `moveOn`, should it fail. `owesAnswer`: the member is to answer at once, as a call is answered, and
-   * is left when it is silent. Such a stream goes first among the calls that wait for a connection. `bypass`: use a second connection, which
-   * carries no calls.
+   * @internal Opens a bidirectional stream at the member in use. If it fails, pass the returned `endpoint` to `moveOn`.
+   *
+   * `owesAnswer`: the member must answer as promptly as it answers a call, or the client switches. Such a stream goes first among the calls
+   * that wait for a connection. `bypass`: use a second connection, which carries no calls.
    */
   async duplex<I extends DescMessage, O extends DescMessage>(
     method: DescMethodBiDiStreaming<I, O>,
@@ -202,7 +206,7 @@ export class Connection {
     return { stream, endpoint: link };
   }
 
-  /** Opens a stream of answers to one request at the member in use. */
+  /** @internal Opens a server stream at the member in use. */
   async answers<I extends DescMessage, O extends DescMessage>(
     method: DescMethodServerStreaming<I, O>,
     request: MessageInitShape<I>,
@@ -213,11 +217,11 @@ export class Connection {
     return stream;
   }
 
-  /** The version of etcd whose contract the member at the other end keeps; undefined: it did not say. Asked until a connection's member has said it. */
+  /** @internal The etcd version that a connection's member reports, or undefined if it reports none. A reported version is cached per connection. */
   versionOf(link: StreamLink): Promise<string | undefined> {
     const known = this.#versions.get(link.channel);
     if (known !== undefined) return known;
-    const version = this.#askVersion(link).catch(() => undefined); // it cannot be read
+    const version = this.#askVersion(link).catch(() => undefined); // the response can't be decoded
     this.#versions.set(link.channel, version);
     void version.then((text) => text ?? this.#versions.delete(link.channel)); // the next token may be accepted
     return version;
@@ -245,7 +249,7 @@ export class Connection {
     return refusal.code === "permission-denied" ? DENYING_VERSION : undefined;
   }
 
-  /** Leaves a member that failed, unless that has been done. */
+  /** @internal Switches away from a member that failed, unless that has happened already. */
   moveOn(endpoint: StreamLink): void {
     this.#members.leave(endpoint);
     this.#bypass.leave(endpoint);
@@ -311,7 +315,7 @@ function nameOf(path: string, key: Uint8Array | undefined): string {
   return key === undefined ? method : `${method} ${JSON.stringify(Buffer.from(key).toString())}`;
 }
 
-/** Whether only a member that is in touch with the others can answer: not what it can say of itself. */
+/** Whether the answer needs a leader. Maintenance calls and serializable reads are answered locally. */
 function needsLeader(method: DescMethodUnary, request: object): boolean {
   if (method.parent.typeName === "etcdserverpb.Maintenance") return false;
   return !("serializable" in request && request.serializable === true);

@@ -1,8 +1,8 @@
-// Tries side by side, each a little after the one before: the first that succeeds wins.
+// A staggered race of attempts, as in Happy Eyeballs (RFC 8305): the first success wins.
 import { LinkedAbort } from "../abort.ts";
 import { clearTimeout, setTimeout } from "../real-time.ts";
 
-/** Something that must be destroyed when nobody wants it. */
+/** A result that must be destroyed if it loses the race. */
 export interface Destroyable {
   destroy(): void;
 }
@@ -10,9 +10,9 @@ export interface Destroyable {
 export type Try<T> = (signal: AbortSignal) => Promise<T>;
 
 /**
- * Begins the next try when the last one has failed, or has gone on for `delayMs`. Resolves with the first result; the other tries are aborted,
- * and what they still give is destroyed. Rejects with an AggregateError when all have failed or the signal is aborted: the errors stand at their
- * tries' places.
+ * Starts the next attempt when the previous one has failed, or has run for `delayMs`. Resolves with the first result; the other attempts
+ * are aborted, and their late results destroyed. If all fail or the signal is aborted, rejects with an AggregateError whose errors are
+ * indexed like `tries`.
  */
 export function firstOf<T extends Destroyable>(
   tries: readonly Try<T>[],

@@ -1,4 +1,7 @@
-// Which member is in use: the first that speaks, until it fails. (gRPC calls this policy pick_first.)
+// The choice of a member: the first that answers is used until it fails. gRPC calls this policy pick_first.
+//
+// With endpoints a, b and c, the client dials a, then b after 250 ms, and so on. If b answers first, all calls go to b. When b fails, it
+// moves to the end of the order, and the next call starts a new search: a, c, b. Calls that find no free stream wait in a queue.
 import { LinkedAbort } from "../abort.ts";
 import type { Endpoint } from "../endpoint.ts";
 import { UnreachableError } from "../errors.ts";
@@ -12,21 +15,21 @@ import type { Network } from "./network.ts";
 import { headersOf } from "./request-headers.ts";
 
 export interface PickFirstOptions extends LivenessOptions {
-  /** In the order in which they are tried; one at least. */
+  /** At least one, in the order in which they are tried. */
   readonly endpoints: readonly Endpoint[];
   readonly network: Network;
   /** How long one search for a member may take. */
   readonly dialTimeoutMs: number;
 }
 
-/** The next endpoint is tried beside one that has not answered for this long. */
+/** When an endpoint hasn't answered for this long, the next one is tried in parallel. */
 const STAGGER_MS = 250;
 /** The minimum time between new connections to an address that has just failed. */
 const REDIAL_PAUSE_MS = 250;
 const NOT_IN_TIME = "no connection in time";
 const NO_STREAMS = "the server accepts no calls on a new connection";
 
-/** A request to be sent without waiting for its answer. */
+/** A request that `close` sends without waiting for its answer. */
 export interface CleanupRequest {
   /** "/package.Service/Method". */
   readonly path: string;
@@ -42,7 +45,7 @@ export class PickFirst {
   #leftAddresses: readonly string[] = [];
   /** Connections to the member in use. One suffices until its server allows no more streams on it. */
   #links: readonly MemberLink[] = [];
-  /** Connections that were left, on which calls may still be under way. */
+  /** Connections that get no new calls, but may have calls in flight. */
   #left: readonly Channel[] = [];
   readonly #queue = new CallQueue();
   #isSearching = false;
@@ -73,8 +76,8 @@ export class PickFirst {
   }
 
   /**
-   * Takes another member for new calls, unless that has been done. Calls in flight continue. A single address may be a balancer's, so the client
-   * reconnects to it, but not for every call that fails.
+   * Switches new calls to another member, unless that has happened already. Calls in flight continue. A single address may be a balancer's,
+   * so the client reconnects to it, but not for every call that fails.
    */
   leave({ channel }: { readonly channel: object }): void {
     const link = this.#links.find((one) => one.channel === channel);
@@ -84,12 +87,12 @@ export class PickFirst {
     this.#dropAllLike(link);
   }
 
-  /** For those who cannot wait for the end of the search. */
+  /** The error of a call whose dial timeout passes before the search ends. */
   notInTime(): UnreachableError {
     return new UnreachableError(this.#endpoints.map(({ text }) => [text, NOT_IN_TIME]));
   }
 
-  /** Ends all calls; `cleanups` are still sent, if a member is in use. */
+  /** Ends all calls. `cleanups` are still sent if a member is connected. */
   close(cleanups: readonly CleanupRequest[]): void {
     let unsent = cleanups;
     for (const { channel, endpoint } of this.#links) {
@@ -186,7 +189,7 @@ export class PickFirst {
   }
 }
 
-/** Why the endpoint at a place in the list was not reached. */
+/** The reason why the endpoint at an index wasn't reached. */
 function reasonOf(error: unknown, at: number): string {
   const one: unknown = error instanceof AggregateError ? error.errors[at] : undefined;
   return one instanceof Error ? one.message : NOT_IN_TIME;

@@ -1,22 +1,22 @@
-// The header blocks of calls, made once for each method.
+// The HTTP/2 header blocks of calls, cached per endpoint and method.
 import { encodeHeaders } from "../../protocol/http2/index.ts";
 import type { Endpoint } from "../endpoint.ts";
 
 export interface CallHeaders {
-  /** The server as the program knows it: proxies choose by its host and port. */
+  /** Supplies `:authority`, by which proxies route. */
   readonly endpoint: Endpoint;
   /** "/package.Service/Method". */
   readonly path: string;
-  /** The member is to refuse the call when it knows no leader. */
+  /** Makes a member without a leader refuse the call. */
   readonly requireLeader: boolean;
-  /** Further headers, with names in lower case. */
+  /** Additional headers, with names in lower case. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
 
 /** Each client has its own Endpoint objects, so its blocks are collected with it. */
 const blocksByEndpoint = new WeakMap<Endpoint, Map<string, Uint8Array>>();
 
-/** What the request of a call begins with. */
+/** The encoded headers of a call. */
 export function headersOf(call: CallHeaders): Uint8Array {
   if (call.metadata !== undefined) return encoded(call);
   const blocks = blocksByEndpoint.get(call.endpoint) ?? new Map<string, Uint8Array>();

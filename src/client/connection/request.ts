@@ -1,4 +1,14 @@
-// One request with all its tries: which of them may follow another, and what is known when none does.
+// The retry loop of a call.
+//
+// The invariant: a write that may have been applied is never sent again, unless it is idempotent, and is never reported as failed. What
+// follows a failed attempt depends on its class (`meaningOf`):
+//     failure           read    idempotent write   write
+//     unsent, not-now   retry   retry              retry
+//     unknown           retry   retry              IndeterminateError
+//     refused           reject  reject             reject
+//
+// An idempotent write that times out after one attempt of unknown outcome rejects with IndeterminateError, whatever its later attempts
+// said.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import { IndeterminateError, leavesMember, meaningOf, rpcErrorOf, type UnreachableError } from "../errors.ts";
@@ -20,31 +30,31 @@ export interface Request {
   readonly metadata?: Readonly<Record<string, string>> | undefined;
   /** Goes first among the requests that wait for a connection. */
   readonly isUrgent?: boolean | undefined;
-  /** When to stop looking for a member, and when to stop waiting for an answer: times of performance.now. */
+  /** The deadlines for finding a member and for the answer, in `performance.now` time. */
   readonly dialDeadlineMs: number;
   readonly deadlineMs: number;
-  /** Aborted when the program gives up. */
+  /** The caller's signal. */
   readonly signal?: AbortSignal | undefined;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
 }
 
-/** A pause before the third try and each further one; doubled each time. */
+/** The pause before the third attempt. It doubles with each further one, up to `last`. */
 const PAUSE_MS = { first: 20, last: 500 };
-/** A timer that comes so late says that the program stood still. */
+/** A timer that fires this late indicates an event-loop stall. */
 const STALL_MS = 100;
-/** What etcd's clients say. */
+/** The code and text that etcd's clients use for a timeout. */
 const TIMED_OUT: CallOutcome = { type: "status", code: 4, details: "context deadline exceeded" };
 const AUTHENTICATE = "/etcdserverpb.Auth/Authenticate";
 const CANCELLED: CallOutcome = { type: "lost", reason: "the program gave up waiting for the answer" };
 
-/** The answer's bytes. Rejects as `Connection.unary` does. */
+/** Resolves with the encoded response. Rejects as `Connection.unary` does. */
 export async function sendWithRetries(members: PickFirst, request: Request): Promise<Uint8Array> {
   const { kind, deadlineMs } = request;
   let { dialDeadlineMs } = request;
-  /** An earlier try of an idempotent write may have been carried out: no later one can say that nothing was. */
+  /** Set if an attempt of an idempotent write may have been applied. No later failure can rule that out. */
   let indeterminate: IndeterminateError | undefined;
-  /** What a member said that did nothing: a better reason than that no other one could be reached afterwards. */
+  /** The last "not-now" answer. It explains more than a later failure to reach other members. */
   let refusal: RpcError | undefined;
   for (let tries = 1; ; tries++) {
     throwIfCancelled(request, indeterminate);
@@ -67,11 +77,11 @@ export async function sendWithRetries(members: PickFirst, request: Request): Pro
     if (meaning === "unknown" && kind !== "read") indeterminate = new IndeterminateError(error.code, error.message);
     const isFinal = (meaning === "unknown" && kind === "write") || nowMs >= deadlineMs || error.code === "cancelled";
     if (isFinal) throw indeterminate ?? error;
-    dialDeadlineMs = deadlineMs; // the cluster is there: patience is worth it
+    dialDeadlineMs = deadlineMs; // a member was reached, so only the request timeout applies
     // A proxy that limits the calls per connection refuses the surplus with each GOAWAY. Longer pauses would only leave it idle.
     if (meaning === "unsent") tries = Math.min(tries, 2);
     await pause(tries, request);
-    // A try without time could only report a timeout, which would hide this cause.
+    // An attempt without time left could only report a timeout, which would hide this cause.
     if (Math.max(nowMs + pauseMs(tries), performance.now()) >= deadlineMs)
       throw indeterminate ?? cancellation(request) ?? error;
   }
@@ -87,7 +97,7 @@ export async function openStream<T>(members: PickFirst, request: Request, open: 
   }
 }
 
-/** Whether a failed try is reason to take another member. */
+/** Whether a failed attempt is a reason to switch members. */
 function showsBadMember(
   { channel }: MemberLink,
   failure: CallFailure,
@@ -97,12 +107,11 @@ function showsBadMember(
   return channel.unanswered.add(times) || (failure === TIMED_OUT && times.endedMs - times.sentMs >= UNANSWERED_MS_MAX);
 }
 
-/** A member whose queue of sign-ins is full has room again when a burst has passed. */
+/** A full sign-in queue drains when the burst has passed, so a retry may succeed. */
 function isBusySignIn({ path }: Request, failure: CallFailure): boolean {
   return path === AUTHENTICATE && failure.type === "status" && failure.details === "etcdserver: too many requests";
 }
 
-/** What is known from earlier tries of a request. */
 interface EarlierAttempts {
   readonly indeterminate?: IndeterminateError | undefined;
   readonly refusal?: RpcError | undefined;
@@ -114,8 +123,8 @@ function linkFor({ link }: PickFirst, { kind }: Request): MemberLink | undefined
 }
 
 /**
- * Waits until `linkFor` has a connection. Rejects when the time for that is over: with what is known of the `past`, else with UnreachableError. If the
- * program stood still meanwhile, the time begins again: no member could be heard.
+ * Waits until `linkFor` has a connection. On a timeout, rejects with the error of an earlier attempt, or else with UnreachableError. The
+ * dial timeout restarts after an event-loop stall, during which no member could be heard.
  */
 async function waitForLink(
   members: PickFirst,
@@ -140,12 +149,12 @@ async function waitForLink(
     if (members.wasReachedSince(beganMs)) timeMs = deadlineMs;
     else if (nowMs - timeMs > STALL_MS) timeMs = Math.min(deadlineMs, nowMs + dialTimeoutMs);
     if (nowMs >= timeMs) throw indeterminate ?? refusal ?? unreachable ?? members.notInTime();
-    if (failure !== undefined) await pause(++failures + 1, { ...request, deadlineMs: timeMs }); // a longer one would look like a standstill
+    if (failure !== undefined) await pause(++failures + 1, { ...request, deadlineMs: timeMs }); // a longer pause would look like a stall
     throwIfCancelled(request, indeterminate);
   }
 }
 
-/** One try. A request that is not waited for any longer is reset: a member that hangs must not carry it out when it wakes. */
+/** One attempt. After a timeout or a cancellation its stream is reset, so that a hung member doesn't apply the request when it resumes. */
 function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request): Promise<CallOutcome> {
   const { kind, signal, deadlineMs, message } = request;
   const headers = headersOf({ ...request, endpoint });
@@ -174,12 +183,12 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
   });
 }
 
-/** How long one try may take, of the time that is left. What can be repeated leaves time for another member. */
+/** The share of the remaining time that one attempt may take. A retryable request leaves time for another member. */
 export function timeFor(leftMs: number, { isRepeatable }: { readonly isRepeatable: boolean }): number {
   return Math.max(0, Math.ceil(isRepeatable ? Math.min(leftMs, Math.max(1000, leftMs / 2)) : leftMs));
 }
 
-/** Nothing is sent after the end of the client, or of the program's patience. */
+/** Nothing is sent after the client is closed or the call is cancelled. */
 function throwIfCancelled(request: Request, indeterminate: IndeterminateError | undefined): void {
   const error = cancellation(request);
   if (error !== undefined) throw indeterminate ?? error;

@@ -1,5 +1,7 @@
-// Signs in with a password, and keeps the token. When a member refuses it, because authentication was turned on or off meanwhile or the cluster
-// was restored, a new one is fetched, and the call is made again: a refused call was not carried out.
+// Sign-in with a password, and the cached token.
+//
+// Members refuse a token after authentication was turned on or off, or the cluster was restored. The client then signs in again and retries
+// the call, which is safe: a refused call wasn't applied.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { within } from "../within.ts";
 
@@ -18,7 +20,7 @@ interface CallContext {
 }
 
 const NOT_ENABLED = "etcdserver: authentication is not enabled";
-/** What members say to a call without a valid token. */
+/** The errors of a call without a valid token. */
 const TOKEN_REFUSALS: readonly string[] = [
   "etcdserver: invalid auth token",
   "etcdserver: revision of auth store is old",
@@ -27,7 +29,7 @@ const TOKEN_REFUSALS: readonly string[] = [
 
 export class SignIn {
   readonly #authenticate: () => Promise<string>;
-  /** The token, or that none is needed. */
+  /** Resolves with undefined if authentication is off. */
   #token: Promise<string | undefined> | undefined;
 
   constructor(authenticate: () => Promise<string>) {
@@ -50,7 +52,7 @@ export class SignIn {
     return addToken(context, this.#current());
   }
 
-  /** Whether an error speaks of the token. It is then forgotten, unless somebody else has fetched a new one. */
+  /** Whether the error says that `token` is invalid. If so, it is dropped, unless another call has replaced it already. */
   refuses(error: unknown, token = this.#token): boolean {
     if (!(error instanceof RpcError) || !TOKEN_REFUSALS.includes(error.message)) return false;
     if (this.#token === token) this.#token = undefined;

@@ -1,4 +1,4 @@
-// A stream of messages as a Node stream: what programs know from other gRPC clients.
+// A streaming gRPC call as a Node stream, with the events that grpc-js emits.
 import { Duplex } from "node:stream";
 import {
   type ClientStream,
@@ -11,13 +11,12 @@ import {
 import { StatusReader } from "./outcome.ts";
 import type { SpreadQueue } from "./spread.ts";
 
-/** How messages become bytes, and bytes messages. */
 export interface StreamCodec<Request, Response> {
   encode(request: Request): Uint8Array;
   decode(bytes: Uint8Array): Response;
 }
 
-/** How a stream ended that did not succeed: `code` is gRPC's number, `details` the server's text. */
+/** The failure of a stream. `code` is gRPC's number, `details` the server's text. */
 export class StreamError extends Error {
   override readonly name = "StreamError";
   readonly code: number;
@@ -36,8 +35,8 @@ const INTERNAL = 13;
 const UNAVAILABLE = 14;
 
 /**
- * Objects in, objects out. The server sends no faster than they are read. Emits `metadata` with the headers of the response (a Map), then
- * `status` with `code` and `details` when the call is over, and an `error` (StreamError) if it did not succeed.
+ * A Duplex of messages, with backpressure up to the server. Emits `metadata` with the response's headers (a Map), then `status` with `code`
+ * and `details` when the call ends, and `error` (StreamError) if it failed.
  */
 export class CallStream<Request, Response> extends Duplex implements ResponseListener {
   readonly #codec: StreamCodec<Request, Response>;
@@ -47,7 +46,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
   readonly #reader = new MessageReader(Number.POSITIVE_INFINITY);
   #hasHeaders = false;
   #isOver = false;
-  /** Node waits for this before it gives more to write. */
+  /** The callback of the pending `_write`. */
   #written: (() => void) | undefined;
 
   /** `open` starts the call, with this stream as its listener. Errors are emitted through `failures`. */
@@ -62,7 +61,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
     this.#stream = open(this);
   }
 
-  /** Ends the call at once. */
+  /** Cancels the call. */
   cancel(): void {
     this.#stream.reset();
     this.#over({ code: CANCELLED, details: "cancelled by the client" });

@@ -1,5 +1,4 @@
-// One connection to one server: calls and streams over a socket, written once per turn of the event loop, and a watch on whether the server
-// still answers.
+// One HTTP/2 connection to one server. It carries calls and streams, batches their writes, and detects a server that stops answering.
 
 import type { Duplex } from "node:stream";
 import { assert, TransientMap } from "../../base/index.ts";
@@ -14,18 +13,18 @@ import { type CallOutcome, UnaryCall } from "./unary-call.ts";
 type ByteStream = Duplex & { ref?(): void; unref?(): void };
 
 export interface ChannelOptions extends LivenessOptions {
-  /** The server has introduced itself: calls can be made. */
+  /** Called when the server's settings have arrived: calls can be made. */
   readonly ready: () => void;
   /**
-   * No further calls can be made: the server is silent, or the connection is lost. Without an error, the server closed it. Comes at most once, and
-   * not after `destroy`.
+   * Called when the server is silent or the connection is lost; without an error if the server closed it. Called at most once, and not
+   * after `destroy`.
    */
   readonly failed: (error: Error | undefined) => void;
 }
 
 /**
- * What a stream waits for. A call waits for its answer; a movable one ends as lost when the server is silent, so that it can be repeated
- * at another one, and so does a stream of messages. Other calls wait as long as their caller does: their fate is still open.
+ * The kinds of streams. When the server is silent, a movable call and a stream of messages end as lost, so that they can be retried
+ * elsewhere. Any other call waits until its caller's deadline: its answer may still arrive.
  */
 type Waiting = "call" | "movable call" | "stream";
 
@@ -42,11 +41,11 @@ export interface LastRequest {
   readonly message: Uint8Array;
 }
 
-/** A round trip proves a connection alive for so long. It must exceed any round trip, or a write on a full link would wait forever. */
+/** A round trip proves a connection alive for this long. It must exceed any round trip, or a write on a saturated link would wait forever. */
 const PROOF_LASTS_MS = 5000;
-/** The proof ends earlier when nothing arrives for so long: a short freeze is enough to miss the end of a connection. */
+/** The proof ends earlier if nothing arrives for this long: a short freeze is enough to miss the end of a connection. */
 const QUIET_MS_MAX = 1000;
-/** How long a connection that is to be closed may take for the answers to its last requests, and for what is still to be written. */
+/** How long a closing connection may take to flush its output and to receive the answers to its last requests. */
 const CLOSE_TIMEOUT_MS = 500;
 
 export class Channel {
@@ -58,7 +57,7 @@ export class Channel {
   readonly #connection: ClientConnection;
   readonly #liveness: Liveness;
   readonly #waiting = new TransientMap<number, OpenStream>();
-  /** Calls among them. */
+  /** The number of calls in `#waiting`. */
   #calls = 0;
   #timer: NodeJS.Timeout | undefined;
   #judgedAtMs = Number.POSITIVE_INFINITY;
@@ -75,7 +74,7 @@ export class Channel {
   /** Pending while writes wait for the acknowledgement of a ping. */
   #proof: PromiseWithResolvers<void> | undefined;
 
-  /** Takes a socket that is connected, or about to be, and destroys it in the end. */
+  /** Takes ownership of a socket, which may still be connecting. */
   constructor(socket: ByteStream, options: ChannelOptions) {
     this.#socket = socket;
     this.#options = options;
@@ -83,7 +82,7 @@ export class Channel {
     this.#connection = new ClientConnection({
       outputReady: () => this.#planWrite(),
       ready: () => {
-        socket.unref?.(); // a program that waits for nothing may end, also with an open client
+        socket.unref?.(); // an idle client must not keep the process alive
         options.ready();
       },
       closed: (stream) => this.#streamClosed(stream),
@@ -143,10 +142,7 @@ export class Channel {
     return this.#proof.promise;
   }
 
-  /**
-   * Sends a request; `headers` is the block of its method. `finished` is called once, unless the stream that is given back is reset before.
-   * Only while `canOpen`.
-   */
+  /** Sends a unary request. `finished` is called once, unless the returned stream is reset first. Only while `canOpen`. */
   call(
     headers: Uint8Array,
     message: Uint8Array,
@@ -159,7 +155,7 @@ export class Channel {
     return stream;
   }
 
-  /** Opens a stream of messages. `owesAnswer`: the server's silence on it is as bad as on a call. Only while `canOpen`. */
+  /** Opens a stream of messages. With `owesAnswer`, silence on it is judged like silence on a call. Only while `canOpen`. */
   stream(
     headers: Uint8Array,
     listener: ResponseListener,
@@ -173,7 +169,7 @@ export class Channel {
     return this.#socket.destroyed;
   }
 
-  /** Makes no new calls, and closes the connection when those under way have ended. */
+  /** Accepts no new calls, and closes the connection when those in flight have ended. */
   retire(): void {
     if (this.#state === "open") this.#state = "retired";
     this.#endProof();
@@ -194,7 +190,7 @@ export class Channel {
     return allowed.length;
   }
 
-  /** Closes the connection; calls under way end as lost. */
+  /** Closes the connection. Calls in flight end as lost. */
   destroy(): void {
     this.#state = "failed";
     clearTimeout(this.#timer);
@@ -202,7 +198,7 @@ export class Channel {
     this.#socket.destroy();
   }
 
-  /** Closes the connection when everything is written: also that the last calls were given up, or a member that hangs would carry them out. */
+  /** Flushes the output, then closes. The output may include the resets of cancelled calls, which a hung member would otherwise apply. */
   #closeSoon(): void {
     clearTimeout(this.#timer);
     this.#write();
@@ -261,7 +257,7 @@ export class Channel {
 
   // ---- writing
 
-  /** After the callers that are ready to run, so that their requests share one write. */
+  /** Defers the write until the callers that are ready have run, so that their requests share it. */
   #planWrite(): void {
     if (this.#isWritePlanned) return;
     this.#isWritePlanned = true;
@@ -277,7 +273,7 @@ export class Channel {
     if (chunks.length > 1) this.#socket.uncork();
   }
 
-  // ---- whether the server lives
+  // ---- liveness
 
   /** What the server owes now. */
   get #owed(): Owed {
@@ -295,7 +291,7 @@ export class Channel {
     clearTimeout(this.#timer);
     this.#judgedAtMs = performance.now() + ms;
     if (ms > TIMER_MS_MAX) return;
-    // After a standstill of our own the sockets are read first, which happens between a timer and an immediate.
+    // After an event-loop stall, the sockets must be read first. That happens between a timer and an immediate.
     this.#timer = setTimeout(() => setImmediate(() => this.#judge()), ms).unref();
   }
 

@@ -1,4 +1,4 @@
-// Distinguishes a server that hangs from one that is slow, without pings that a server would punish.
+// Failure detection for one connection. It distinguishes a hung server from a slow one, without pings that a server would punish.
 //
 // A hung process keeps its connections open, so only silence shows it. When the server owes an answer and nothing has arrived for
 // `pingAfterMs`, it is pinged. If nothing arrives within `silentAfterMs` after that, it is silent.
@@ -11,19 +11,22 @@
 // request that follows a ping, or a member that hangs just then would go unnoticed for PING_PAUSE_MS. The other is a margin: an answer may
 // have left the server before a ping arrived that was sent earlier.
 
-/** What the server owes: answers to calls, the start of a stream beside others, only the events of open watches, which may take forever, or nothing. */
+/**
+ * What the server owes, from most to least urgent: answers to calls; the start of a stream beside other streams; events of open watches,
+ * which may never come; nothing.
+ */
 export type Owed = "answers" | "start" | "events" | "nothing";
 
 export interface LivenessOptions {
-  /** An answer that takes longer is reason for a ping. */
+  /** The server is pinged when an answer is outstanding for this long. */
   readonly pingAfterMs: number;
-  /** A server that sends nothing for so long after a ping is silent. */
+  /** A server that sends nothing for this long after a ping is silent. */
   readonly silentAfterMs: number;
 }
 
 export interface LivenessVerdict {
   readonly verdict: "fine" | "ping" | "silent";
-  /** When to ask again. Infinity: after the next `began`. */
+  /** The time until `judge` is due again. Infinity: not before the next `began`. */
   readonly againMs: number;
 }
 
@@ -31,19 +34,19 @@ export interface LivenessVerdict {
 const PING_PAUSE_MS = 5000;
 /** A connection with nothing but watches is pinged this often. */
 const WATCH_PING_MS = 6000;
-/** While no call waits for an answer, there is time to be sure: a wrong verdict makes all watchers resume. */
+/** Multiplies `silentAfterMs` while no call waits for an answer: a wrong verdict makes all watchers resume. */
 const WATCH_TIMEOUT_FACTOR = 4;
 const URGENCY: Readonly<Record<Owed, number>> = { nothing: 0, events: 1, start: 2, answers: 3 };
 const AT_REST: LivenessVerdict = { verdict: "fine", againMs: Number.POSITIVE_INFINITY };
 
-/** One connection's. Times are of one clock, which the caller reads. */
+/** The caller supplies all times, from one monotonic clock. */
 export class Liveness {
   readonly #options: LivenessOptions;
   /** The most urgent thing that the server has owed since its last bytes, also to calls that were cancelled. */
   #debt: Owed = "nothing";
   /** When the last bytes arrived, or the debt grew. */
   #quietSinceMs: number;
-  /** Since when the answer to a ping is the server's last chance. Any bytes clear it. */
+  /** When the server became overdue and was pinged. Any bytes clear it. */
   #suspectedMs: number | undefined;
   #isPingPending = false;
   /** When the last ping was sent or acknowledged, unless an answer has arrived since. */

@@ -1,19 +1,19 @@
-// What becomes of a call, as far as gRPC and HTTP/2 say.
+// The status of a gRPC call, read from its HTTP/2 headers, trailers and the end of its stream.
 import type { HeaderField, StreamEnd } from "../../protocol/http2/index.ts";
 
-/** How a call ended other than with an answer. */
+/** The ways in which a call fails. */
 export type CallFailure =
   /** The server's status; never 0. */
   | { readonly type: "status"; readonly code: number; readonly details: string }
-  /** The server has certainly not looked at the request. */
+  /** The server certainly didn't process the request. */
   | { readonly type: "unsent"; readonly reason: string }
-  /** The request may have been carried out. */
+  /** The request may have been applied. */
   | { readonly type: "lost"; readonly reason: string };
 
 const OK = 0;
 const UNKNOWN = 2;
 
-/** gRPC's codes for answers that come from something else than a gRPC server, such as a proxy ("HTTP to gRPC Status Code Mapping"). */
+/** gRPC's codes for responses that don't come from a gRPC server, such as a proxy's ("HTTP to gRPC Status Code Mapping"). */
 const CODE_BY_HTTP_STATUS: Readonly<Record<string, number>> = {
   400: 13,
   401: 16,
@@ -64,6 +64,6 @@ function percentDecoded(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    return text; // not written by the rules: better as it is than not at all
+    return text; // malformed: the raw text is better than none
   }
 }

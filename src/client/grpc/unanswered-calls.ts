@@ -1,6 +1,7 @@
-// Detects a server that answers pings but no calls, such as a proxy in front of a hung member, when each call is too short to show it.
+// A detector of servers that answer pings but no calls, such as a proxy in front of a hung member. It adds up calls that are each too short
+// to show it.
 
-/** A server that leaves calls unanswered for so long is left, though it may answer pings. */
+/** The client switches from a server that leaves calls unanswered for this long, even if it answers pings. */
 export const UNANSWERED_MS_MAX = 500;
 
 /** The calls on one connection that were cancelled or timed out since its last answer. */

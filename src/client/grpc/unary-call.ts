@@ -1,4 +1,4 @@
-// One request and its one answer, on a stream.
+// The receiving side of a unary call.
 import {
   type HeaderField,
   MessageReader,
@@ -8,7 +8,7 @@ import {
 } from "../../protocol/http2/index.ts";
 import { type CallFailure, StatusReader } from "./outcome.ts";
 
-/** The answer's bytes, or why there is none. */
+/** The encoded response, or the reason why there is none. */
 export type CallOutcome = Uint8Array | CallFailure;
 
 /** Collects the answer; `finished` is called once. */
@@ -27,10 +27,10 @@ export class UnaryCall implements ResponseListener {
     this.#status.read(fields);
   }
 
-  /** Most answers come whole, in one piece. */
+  /** Most responses arrive in one chunk, and need no reader. */
   data(bytes: Uint8Array): void {
     if (this.#reader === undefined && isOneMessage(bytes)) {
-      this.#message = new Uint8Array(bytes.subarray(PREFIX_BYTES)); // a copy; that of a Buffer's slice would be none
+      this.#message = new Uint8Array(bytes.subarray(PREFIX_BYTES)); // copies, which a Buffer's `slice` wouldn't
       return;
     }
     if (this.#isUnreadable) return;

@@ -1,11 +1,11 @@
-// The answers to puts, gets, deletions and transactions: from protobuf's bytes straight to what programs get.
+// Protobuf decoding of KV responses, directly into the results that programs get.
 
 import { AssertionError, MessageReader } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { type Header, KeyValue, ResultHeader } from "./key-value.ts";
 import type { DeleteResult, GetResult, OperationResult, PutResult, TxnResult } from "./results.ts";
 
-/** Reads an answer that came over the network: what is odd in it is an error of the call. */
+/** Wraps a decoder. A malformed response is an error of the call, not a broken invariant. */
 function reading<T>(read: (reader: MessageReader) => T): (bytes: Uint8Array) => T {
   return (bytes) => {
     try {
@@ -100,7 +100,10 @@ function readKeyValue(bytes: Uint8Array): KeyValue {
   return new KeyValue(kv);
 }
 
-/** The ids of the last header: most answers have the same, and bigints are slow to read. */
+/**
+ * A memo of the last header's ids: most responses have the same ones, and bigints are slow to decode. It is keyed by their bytes, so
+ * sharing it between clients can't change a result.
+ */
 let ids = { bytes: new Uint8Array(0), clusterId: 0n, memberId: 0n };
 
 function readHeader(bytes: Uint8Array): Header {

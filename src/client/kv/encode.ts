@@ -1,5 +1,4 @@
-// Puts, gets, deletions and transactions as protobuf's bytes. Written by hand, since these calls are most of what a program makes: the library takes 20 us
-// for a put.
+// Protobuf encoding of KV requests. It is written by hand because these are the most frequent calls: the library takes 20 µs per put.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { MessageWriter } from "../../base/index.ts";
 import type {
@@ -11,7 +10,7 @@ import type {
   TxnRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
 
-/** Room for the numbers of a message, with their tags: at most twelve of eleven bytes. */
+/** The space for a message's numbers with their tags: at most twelve, of eleven bytes each. */
 const NUMBERS_BYTES_MAX = 160;
 
 function writerFor(...strings: readonly (Uint8Array | undefined)[]): MessageWriter {
@@ -92,7 +91,7 @@ function nested(field: number, message: Uint8Array): Uint8Array {
   return writer.written();
 }
 
-/** The value to compare with says by its presence which one is meant: it is written also when it is zero. */
+/** The operand is a `oneof`, whose presence says which target is meant. So it is written even if it is zero. */
 function encodeCompare(comparison: MessageInitShape<typeof CompareSchema>): Uint8Array {
   const { key = NO_BYTES, rangeEnd = NO_BYTES, targetUnion } = comparison;
   const value = targetUnion?.case === "value" ? targetUnion.value : undefined;

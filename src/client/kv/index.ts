@@ -1,4 +1,4 @@
-// The calls on keys, in the form that costs least.
+// The calls of the KV service, with hand-written encoding and decoding.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type {
   DeleteRangeRequestSchema,

@@ -1,23 +1,25 @@
-// Keys, values and headers as a program sees them. Revisions, versions and terms are numbers: they count changes, and 2^53 of them take
-// 285 years at a million a second. Ids of leases, members and clusters use all 64 bits: they are bigints.
+// Keys, values, ranges and response headers, as programs see them.
+//
+// Revisions, versions and terms are numbers: they count changes, and 2^53 of them take 285 years at a million per second. Ids of leases,
+// members and clusters use all 64 bits, so they are bigints.
 import type { ResponseHeader } from "../../protocol/etcd/proto/index.ts";
 
-/** A key or a value as it is given: text is taken as UTF-8. */
+/** A key or a value. Strings are encoded as UTF-8. */
 export type Bytes = string | Uint8Array;
 
-/** What every answer begins with. */
+/** The header of every response. */
 export interface Header {
   readonly clusterId: bigint;
   /** The member that answered. */
   readonly memberId: bigint;
-  /** The revision of the store when the request was carried out. */
+  /** The store's revision when the request was applied. */
   readonly revision: number;
   readonly raftTerm: number;
 }
 
 type Counter = "createRevision" | "modRevision" | "version";
 
-/** A key with its value, as it stood at some revision. */
+/** A key and its value at some revision. */
 export class KeyValue {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -25,7 +27,7 @@ export class KeyValue {
   readonly createRevision: number;
   /** The revision that changed it last. */
   readonly modRevision: number;
-  /** Counts the changes since the creation, which is 1. */
+  /** 1 at creation, and one more with each change. */
   readonly version: number;
   /** 0n: none. */
   readonly lease: bigint;
@@ -59,10 +61,10 @@ export class KeyValue {
 const ENCODER = new TextEncoder();
 const DECODER = new TextDecoder("utf-8", { ignoreBOM: true }); // a byte order mark is part of the text
 const NO_BYTES = new Uint8Array(0);
-/** As a range's end: everything from its begin on. */
+/** As a range's end, it includes all keys from the start on. */
 const OPEN_END = Uint8Array.of(0);
 
-/** Throws TypeError for anything else, which JavaScript programs may give: stored, it would be an empty value, or not what was meant. */
+/** Throws TypeError for other types, which JavaScript programs may pass: they would be stored as an empty or unintended value. */
 export function toBytes(bytes: Bytes): Uint8Array {
   if (typeof bytes === "string") return ENCODER.encode(bytes);
   if (bytes instanceof Uint8Array) return bytes;
@@ -71,6 +73,11 @@ export function toBytes(bytes: Bytes): Uint8Array {
 
 function kindOf(value: unknown): string {
   return typeof value === "object" && value !== null ? (value.constructor?.name ?? "object") : String(value);
+}
+
+/** A string that distinguishes any two keys, for use in a Map. Decoding as UTF-8 would merge keys that aren't valid text. */
+export function toMapKey(key: Bytes): string {
+  return Buffer.from(toBytes(key)).toString("latin1");
 }
 
 export function toText(bytes: Uint8Array): string {
@@ -106,23 +113,23 @@ export function toHeader(header: ResponseHeader | undefined): Header {
   });
 }
 
-/** Which keys, beside the one that is named. At most one of the three. */
+/** Extends a key to a range. At most one of the three options may be given. */
 export interface KeySelection {
   /** All keys that begin with the key; with the empty key, all keys. */
   readonly prefix?: boolean | undefined;
   /** All keys from the key on; with the empty key, all keys. */
   readonly fromKey?: boolean | undefined;
-  /** The keys from the key on, before this one. */
+  /** The exclusive end of the range. */
   readonly rangeEnd?: Bytes | undefined;
 }
 
-/** The two ends of a range, as the API wants them; no end: the key alone. */
+/** @internal A range as the API encodes it. An empty end means the key alone. */
 export interface KeyRange {
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
 }
 
-/** The range that `selection` makes of `key`. Throws TypeError when more than one way to select is given. */
+/** @internal The range that a key and a selection describe. Throws TypeError if the selection has more than one option. */
 export function keyRange(key: Bytes, { prefix, fromKey, rangeEnd }: KeySelection): KeyRange {
   const ways = [prefix === true, fromKey === true, rangeEnd !== undefined].filter(Boolean).length;
   if (ways > 1) throw new TypeError("prefix, fromKey and rangeEnd exclude each other");
@@ -140,7 +147,7 @@ export function isInRange(key: Uint8Array, range: KeyRange): boolean {
   return order >= 0 && (Buffer.compare(range.rangeEnd, OPEN_END) === 0 || Buffer.compare(key, range.rangeEnd) < 0);
 }
 
-/** The first key after all that begin with `prefix`: its last byte that is not 0xff raised by one; "\0" if there is none. */
+/** The first key after all that start with `prefix`: its last byte below 0xff, incremented. "\0" if there is no such byte. */
 function endOfPrefix(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte !== 0xff);
   if (last === -1) return OPEN_END;

@@ -1,4 +1,4 @@
-// Requests on keys, from a program's options to messages, and the answers back.
+// The options of `put`, `get` and `delete`, and the requests that they become.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import {
   type DeleteRangeRequestSchema,
@@ -10,9 +10,9 @@ import {
 import { type Bytes, type KeySelection, keyRange, toBytes } from "./key-value.ts";
 
 export interface PutOptions {
-  /** The lease to attach the key to; must exist. Left out: the key has none afterwards. */
+  /** The lease to attach the key to; it must exist. Default: the key has no lease afterwards. */
   readonly lease?: bigint | undefined;
-  /** Answer with what the key was. */
+  /** Return the key's previous state. */
   readonly prevKv?: boolean | undefined;
   /** Keep the value, for an existing key: the value given must be empty. */
   readonly ignoreValue?: boolean | undefined;
@@ -21,13 +21,13 @@ export interface PutOptions {
 }
 
 export interface GetOptions extends KeySelection {
-  /** At most so many keys; 0: all. */
+  /** The maximum number of keys; 0: no limit. */
   readonly limit?: number | undefined;
-  /** As it stood at this revision; 0: newest. */
+  /** Read at this revision; 0: the current one. */
   readonly revision?: number | undefined;
   readonly sortBy?: "key" | "version" | "create" | "mod" | "value" | undefined;
   readonly order?: "ascend" | "descend" | undefined;
-  /** Answered by the member asked from what it has: faster, and perhaps stale. */
+  /** Read from the member's own store, without asking the leader: faster, but possibly stale. */
   readonly serializable?: boolean | undefined;
   /** Without values. */
   readonly keysOnly?: boolean | undefined;
@@ -40,7 +40,7 @@ export interface GetOptions extends KeySelection {
 }
 
 export interface DeleteOptions extends KeySelection {
-  /** Answer with what was deleted. */
+  /** Return the deleted keys and values. */
   readonly prevKv?: boolean | undefined;
 }
 
@@ -80,7 +80,7 @@ export function toRangeRequest(key: Bytes, options: GetOptions): MessageInitShap
   };
 }
 
-/** A limit cuts before an unordered answer is sorted by anything but the key: a program that sorts means the order. */
+/** `sortBy` implies ascending order. Without an order, etcd would apply the limit before it sorts. */
 function sortOrder({ order, sortBy }: GetOptions): RangeRequest_SortOrder {
   if (order === "descend") return RangeRequest_SortOrder.DESCEND;
   if (order === "ascend" || (sortBy !== undefined && sortBy !== "key")) return RangeRequest_SortOrder.ASCEND;

@@ -1,9 +1,9 @@
-// What calls on keys resolve with.
+// The results of KV calls.
 import type { Header, KeyValue } from "./key-value.ts";
 
 export interface PutResult {
   readonly header: Header;
-  /** What the key was; only with `prevKv`, and if it was there. */
+  /** The key's previous state, if `prevKv` was requested and the key existed. */
   readonly prevKv: KeyValue | undefined;
 }
 
@@ -12,7 +12,7 @@ export interface GetResult {
   readonly kvs: readonly KeyValue[];
   /** There are more keys in the range than `limit`. */
   readonly more: boolean;
-  /** The keys in the range, whatever the limit and the bounds on revisions. */
+  /** The number of keys in the range, regardless of the limit and the revision filters. */
   readonly count: number;
 }
 

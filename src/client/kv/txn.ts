@@ -7,7 +7,7 @@ import {
   type RequestOpSchema,
   type TxnRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
-import type { Connection } from "../connection/connection.ts";
+import type { Cancellable, Connection } from "../connection/connection.ts";
 import { commitTxn } from "./index.ts";
 import { type Bytes, type KeySelection, keyRange, toBytes } from "./key-value.ts";
 import {
@@ -35,8 +35,8 @@ const RESULTS: Readonly<Record<Relation, Compare_CompareResult>> = {
 };
 
 /**
- * Conditions. A key that does not exist compares as 0; its value compares as nothing, not even as unequal. A selection of keys holds
- * when all of them hold.
+ * Conditions. The counters of a missing key compare as 0; any comparison of its value is false, even "!=". A condition on a range must hold
+ * for all its keys.
  */
 export const compare = {
   version: (key: Bytes, relation: Relation, version: number, keys: KeySelection = {}): Comparison =>
@@ -51,7 +51,7 @@ export const compare = {
     comparison(key, keys, relation, Compare_CompareTarget.LEASE, { case: "lease", value: lease }),
 };
 
-/** Operations, carried out in the order given; a get sees what came before it in the same transaction. */
+/** Operations. They are applied in order, so a get sees earlier writes of its transaction. */
 export const op = {
   put: (key: Bytes, value: Bytes, options: PutOptions = {}): Operation => ({
     request: { case: "requestPut", value: toPutRequest(key, value, options) },
@@ -62,11 +62,11 @@ export const op = {
   delete: (key: Bytes, options: DeleteOptions = {}): Operation => ({
     request: { case: "requestDeleteRange", value: toDeleteRequest(key, options) },
   }),
-  /** A transaction within the transaction; all conditions are looked at before anything is done. */
+  /** A nested transaction. All conditions are evaluated before any operation is applied. */
   txn: (txn: TxnParts): Operation => ({ request: { case: "requestTxn", value: toTxnRequest(txn) } }),
 };
 
-/** If all of `when` hold, `do` is done, else `otherwise`. */
+/** If all conditions in `when` hold, the operations in `do` are applied, else those in `otherwise`. */
 export interface TxnParts {
   readonly when?: readonly Comparison[] | undefined;
   readonly do?: readonly Operation[] | undefined;
@@ -74,8 +74,8 @@ export interface TxnParts {
 }
 
 /**
- * Builds a transaction: `await client.txn().when(compare.version("k", "=", 0)).do(op.put("k", "v")).otherwise(op.get("k")).commit()`.
- * Each call adds to what was given before. (Not `then`: a thing with a method of that name is taken for a promise.)
+ * Builds a transaction: `await client.txn().when(compare.version("k", "=", 0)).do(op.put("k", "v")).otherwise(op.get("k")).commit()`. Each
+ * call appends. No method is named `then`, because `await` would mistake the builder for a promise.
  */
 export class Txn {
   readonly #connection: Connection;
@@ -83,6 +83,7 @@ export class Txn {
   readonly #do: Operation[] = [];
   readonly #otherwise: Operation[] = [];
 
+  /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
   }
@@ -102,14 +103,14 @@ export class Txn {
     return this;
   }
 
-  /** Sends it. Rejects as the client's other writes do; a transaction of gets only is a read. */
-  async commit({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<TxnResult> {
+  /** Sends the transaction. It is retried like a read if it has only gets, and otherwise like a write. */
+  async commit({ signal }: Cancellable = {}): Promise<TxnResult> {
     const request = toTxnRequest({ when: this.#when, do: this.#do, otherwise: this.#otherwise });
     return commitTxn(this.#connection, request, { kind: kindOf(request), signal });
   }
 }
 
-/** Whether a transaction can change anything. */
+/** @internal Whether a transaction can change anything. */
 export function kindOf(request: MessageInitShape<typeof TxnRequestSchema>): "read" | "write" {
   const operations = [...(request.success ?? []), ...(request.failure ?? [])];
   const reads = operations.every(({ request: one }) => {

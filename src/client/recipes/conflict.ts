@@ -1,34 +1,34 @@
-// What keeps programs that change the same keys out of each other's way. Without it, each success makes all others fail and try again at once:
-// 20 workers needed nine tries for each change.
+// Contention control for `update` and `transaction`: backoff between clients, and a mutex within one.
+//
+// Without it, each success makes all other writers fail and retry immediately: 20 workers needed nine attempts per change.
 import { RpcError } from "../../protocol/etcd/index.ts";
-import type { Connection } from "../connection/connection.ts";
 import { performance } from "../real-time.ts";
 import { within } from "../within.ts";
+import type { RecipeClient } from "./recipe-client.ts";
 
-/** The longest pause, ms. */
 const PAUSE_MS_MAX = 2000;
 
 /**
- * Waits after the `conflicts`-th conflict, so that others can finish: a random time, on average as long as the failed try took, which is doubled with
- * each conflict. Ends early with the signal.
+ * Pauses after a conflict, for a random time up to the failed attempt's duration times 2^`conflicts`. Rejects if the signal is aborted;
+ * closing the client only ends the pause.
  */
 export async function backOff(
-  connection: Connection,
+  client: RecipeClient,
   { conflicts, beganMs, signal }: { conflicts: number; beganMs: number; signal: AbortSignal | undefined },
 ): Promise<void> {
   const nowMs = performance.now();
   const atMostMs = Math.min(PAUSE_MS_MAX, (nowMs - beganMs) * 2 ** conflicts);
   const timeMs = nowMs + Math.random() * atMostMs;
-  await within(undefined, { timeMs, signals: [signal, connection.ended] });
+  await within(undefined, { timeMs, signals: [signal, client.connection.ended] });
   if (signal?.aborted === true) throw new RpcError("cancelled", "the program gave up while others were faster");
 }
 
-/** Changes of the same thing within one client, one after the other: they need not conflict at all. */
+/** Runs actions with the same name one after another, in order of arrival. */
 export class KeyedMutex {
-  /** Never reject. */
+  /** By name: settles when all queued actions have ended. Never rejects. */
   readonly #last = new Map<string, Promise<unknown>>();
 
-  /** Waits until the changes before have ended, or until one of the signals is aborted: then `action` has to see to that. */
+  /** Runs `action` after the earlier ones, or as soon as one of the signals is aborted. In that case `action` must notice the abort itself. */
   run<T>(name: string, action: () => Promise<T>, signals: readonly (AbortSignal | undefined)[]): Promise<T> {
     const before = this.#last.get(name);
     const result =

@@ -1,19 +1,17 @@
-// Elections: many campaign, one leads, all can see who.
+// Leader election: the first candidate in a wait queue leads, and its value is visible to observers.
 import { RpcError } from "../../protocol/etcd/index.ts";
-import type { Connection } from "../connection/connection.ts";
+import type { Cancellable, Connection } from "../connection/connection.ts";
 import { CompactedError, isOutage } from "../errors.ts";
-import { range } from "../kv/index.ts";
 import { type Bytes, type Header, type KeyValue, toText } from "../kv/key-value.ts";
-import { toRangeRequest } from "../kv/options.ts";
 import { compare, op, Txn } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
-import { type Acquisition, acquire, type Contender, type QueueEntry, queuePrefix } from "./wait-queue.ts";
+import { type Acquisition, acquire, type Contender, firstInQueue, type QueueEntry, queuePrefix } from "./wait-queue.ts";
 
 /** The leadership that a campaign has won, until it is resigned or lost. */
 export class Leadership implements AsyncDisposable {
   readonly key: string;
-  /** Greater for each leader than for those before. */
+  /** A fencing token: greater for each leader than for all earlier ones. */
   readonly revision: number;
   readonly header: Header;
   readonly #connection: Connection;
@@ -29,18 +27,18 @@ export class Leadership implements AsyncDisposable {
     this.header = header;
   }
 
-  /** Waits to become leader under `lease`, which the leadership owns. */
+  /** @internal Waits to become leader. The leadership owns the contender's lease. */
   static async campaign(connection: Connection, contender: Contender): Promise<Leadership> {
     return new Leadership(connection, contender.lease, await acquire(connection, contender));
   }
 
-  /** Aborted when the leadership is lost: stop at once, somebody else may lead. */
+  /** Aborted when the leadership is lost. Stop immediately: another candidate may lead. */
   get lost(): AbortSignal {
     return this.#lease.lost;
   }
 
-  /** Changes the value that all see. Rejects with RpcError "failed-precondition" if the leadership is lost. */
-  async proclaim(value: Bytes, { signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+  /** Changes the value that observers see. Rejects with RpcError "failed-precondition" if the leadership is lost. */
+  async proclaim(value: Bytes, { signal }: Cancellable = {}): Promise<void> {
     const { key, revision } = this.#entry;
     const { succeeded } = await new Txn(this.#connection)
       .when(compare.createRevision(key, "=", revision))
@@ -49,8 +47,8 @@ export class Leadership implements AsyncDisposable {
     if (!succeeded) throw new RpcError("failed-precondition", "election: session expired");
   }
 
-  async resign({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
-    await this.#lease.revoke({ signal }); // the key goes with it
+  async resign({ signal }: Cancellable = {}): Promise<void> {
+    await this.#lease.revoke({ signal }); // deletes the key, too
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -58,29 +56,20 @@ export class Leadership implements AsyncDisposable {
   }
 }
 
-/** The leader's key and value; undefined: nobody leads. */
-export async function leaderOf(
-  connection: Connection,
-  name: Bytes,
-  { signal }: { readonly signal?: AbortSignal | undefined },
-): Promise<KeyValue | undefined> {
-  return (await leaderNow(connection, name, signal)).leader;
-}
-
 /**
- * Yields the leader, now and after each change of the leader or of its value, until `signal` is aborted. Throws RpcError if no member says who leads
- * now; later outages are waited out.
+ * @internal Yields the leader, now and after each change of the leader or its value, until `signal` is aborted. Throws RpcError if the
+ * first read fails; later outages are retried.
  */
 export async function* observeLeader(
   connection: Connection,
   { name, signal }: { readonly name: Bytes; readonly signal: AbortSignal },
 ): AsyncGenerator<KeyValue, void, undefined> {
-  let hasLooked = false;
+  let hasRead = false;
   let seenRevision = 0;
   while (!signal.aborted) {
     try {
-      const { leader, header } = await leaderNow(connection, name, signal);
-      hasLooked = true;
+      const { kv: leader, header } = await firstInQueue(connection, name, { signal });
+      hasRead = true;
       if (leader !== undefined && leader.modRevision !== seenRevision) {
         seenRevision = leader.modRevision;
         yield leader;
@@ -100,18 +89,8 @@ export async function* observeLeader(
       }
     } catch (error) {
       if (signal.aborted) return;
-      // If what is next was compacted, or nobody answered: look who leads now.
-      if (!(error instanceof CompactedError) && !(hasLooked && isOutage(error))) throw error;
+      // After a compaction or an outage, read the current leader again.
+      if (!(error instanceof CompactedError) && !(hasRead && isOutage(error))) throw error;
     }
   }
-}
-
-async function leaderNow(
-  connection: Connection,
-  name: Bytes,
-  signal: AbortSignal | undefined,
-): Promise<{ readonly leader: KeyValue | undefined; readonly header: Header }> {
-  const request = toRangeRequest(queuePrefix(name), { prefix: true, limit: 1, sortBy: "create", order: "ascend" });
-  const { kvs, header } = await range(connection, request, { signal });
-  return { leader: kvs[0], header };
 }

@@ -1,7 +1,7 @@
-// A lock that at most one holder has, across processes and machines.
+// A distributed lock: the first client in a wait queue holds it.
 import { hostname } from "node:os";
 import { RpcError } from "../../protocol/etcd/index.ts";
-import type { Connection } from "../connection/connection.ts";
+import type { Cancellable, Connection } from "../connection/connection.ts";
 import { type Bytes, type Header, toText } from "../kv/key-value.ts";
 import { type Comparison, compare } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
@@ -9,15 +9,15 @@ import { Watcher } from "../watch/watch.ts";
 import { type Acquisition, acquire, firstInQueue, tryAcquire } from "./wait-queue.ts";
 
 export interface LockOptions {
-  /** How long the lock outlives its holder; 60 s. */
+  /** How long the lock outlives a holder that has crashed. Default: 60. */
   readonly ttlSeconds?: number | undefined;
-  /** Gives up waiting. */
+  /** Cancels the wait; the call then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Who holds a lock. */
+/** The holder of a lock. */
 export interface LockHolder {
-  /** Host and process id, as the holder has written them; undefined: another client, which writes nothing or something else. */
+  /** The holder's host name and process id. Undefined if it uses another client library, which writes no such value. */
   readonly holder: string | undefined;
   /** When it began to wait for the lock, by its own clock. */
   readonly since: Date | undefined;
@@ -25,7 +25,6 @@ export interface LockHolder {
   readonly revision: number;
 }
 
-/** What a lock is acquired with. */
 export interface LockSession {
   readonly name: Bytes;
   readonly lease: KeptLease;
@@ -34,9 +33,9 @@ export interface LockSession {
 
 /** A lock that is held until it is released or lost. */
 export class Lock implements AsyncDisposable {
-  /** The key that stands for it: there as long as it is held. */
+  /** The key that exists while the lock is held. */
   readonly key: string;
-  /** Greater for each holder than for those before: send it along with what must not come late. */
+  /** A fencing token: greater for each holder than for all earlier ones. Send it with writes to other systems, so that they can reject stale ones. */
   readonly revision: number;
   readonly header: Header;
   readonly #lease: KeptLease;
@@ -48,10 +47,10 @@ export class Lock implements AsyncDisposable {
     this.revision = entry.revision;
     this.header = header;
     this.#watcher = new Watcher(connection, entry.key, { startRevision: header.revision + 1, without: "puts" });
-    this.#loseWithKey().catch(() => undefined); // the lease tells whatever the watch cannot
+    this.#loseWithKey().catch(() => undefined); // if the watch fails, the lease's expiry still reports a loss
   }
 
-  /** Waits for the lock; it is then held under `lease`, which the lock owns: it is revoked with it. */
+  /** @internal Waits for the lock. The lock owns the session's lease, and revokes it on release. */
   static async acquire(connection: Connection, session: LockSession): Promise<Lock> {
     return new Lock(
       connection,
@@ -60,32 +59,32 @@ export class Lock implements AsyncDisposable {
     );
   }
 
-  /** The lock if it is free; else undefined, and the lease is revoked. */
+  /** @internal Takes the lock if it is free. Otherwise revokes the lease, and resolves with undefined. */
   static async tryAcquire(connection: Connection, session: LockSession): Promise<Lock | undefined> {
     const acquisition = await tryAcquire(connection, { ...session, value: holderValue(connection) });
     return acquisition && new Lock(connection, session.lease, acquisition);
   }
 
-  /** Aborted when the lock is lost: stop at once, somebody else may hold it. */
+  /** Aborted when the lock is lost. Stop immediately: another client may hold it. */
   get lost(): AbortSignal {
     return this.#lease.lost;
   }
 
-  /** Holds as long as the lock does: `client.txn().when(lock.held).do(...)` writes nothing after the lock was lost. */
+  /** A condition that is true while the lock is held: `client.txn().when(lock.held).do(...)` writes nothing after a loss. */
   get held(): Comparison {
     return compare.createRevision(this.key, "=", this.revision);
   }
 
-  async release({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+  async release({ signal }: Cancellable = {}): Promise<void> {
     this.#watcher.close();
-    await this.#lease.revoke({ signal }); // the key goes with it
+    await this.#lease.revoke({ signal }); // deletes the key, too
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release();
   }
 
-  /** Somebody may delete the key, and with it the lock, though the lease lives on. */
+  /** Deleting the key ends the lock, even though the lease is still alive. */
   async #loseWithKey(): Promise<void> {
     for await (const { events } of this.#watcher) {
       if (events.length === 0) continue;
@@ -95,13 +94,13 @@ export class Lock implements AsyncDisposable {
   }
 }
 
-/** Who holds the lock `name`; undefined: it is free. */
+/** The holder of the lock `name`. Undefined if it is free. */
 export async function lockHolder(
   connection: Connection,
   name: Bytes,
   { signal }: Pick<LockOptions, "signal">,
 ): Promise<LockHolder | undefined> {
-  const first = await firstInQueue(connection, name, { signal });
+  const { kv: first } = await firstInQueue(connection, name, { signal });
   return first && { ...parseHolder(first.text), revision: first.createRevision };
 }
 

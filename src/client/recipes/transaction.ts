@@ -1,64 +1,65 @@
-// Transactions as functions: read, decide, write; run again when somebody else has changed what was read. etcd's Go client calls this software
-// transactional memory.
+// Optimistic transactions, written as functions. etcd's Go client calls them software transactional memory.
+//
+// All reads of an attempt use one revision, and writes are buffered. The commit is one Txn, on the condition that no key that was read has
+// changed. If one has, the function runs again.
 import { RpcError } from "../../protocol/etcd/index.ts";
-import type { Connection } from "../connection/connection.ts";
-import { commitTxn, range } from "../kv/index.ts";
-import { type Bytes, type KeyValue, toBytes, toText } from "../kv/key-value.ts";
-import { toRangeRequest } from "../kv/options.ts";
-import { type Comparison, compare, type Operation, op, toTxnRequest } from "../kv/txn.ts";
+import type { Cancellable } from "../connection/connection.ts";
+import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-value.ts";
+import { compare, type Operation, op } from "../kv/txn.ts";
 import { performance } from "../real-time.ts";
 import { backOff } from "./conflict.ts";
+import type { RecipeClient } from "./recipe-client.ts";
 
-/** What a function given to `client.transaction` works with. */
+/** The argument of the function that `client.transaction` runs. */
 export interface Transaction {
-  /** The key's value, at one revision for all reads, or as this transaction has written it; undefined: it does not exist. */
+  /** The key's value, or undefined if it doesn't exist. All reads see one revision, plus this transaction's own writes. */
   get(key: Bytes): Promise<Uint8Array | undefined>;
   /** The same as text. */
   getText(key: Bytes): Promise<string | undefined>;
-  /** Written when the function has returned. */
+  /** Buffered until the function returns. */
   put(key: Bytes, value: Bytes, options?: { readonly lease?: bigint | undefined }): void;
   delete(key: Bytes): void;
 }
 
 /**
- * Runs `action` and commits what it wrote, all or nothing, if nothing that it read has changed meanwhile; else runs it again. So it should do nothing
- * but read and write through its argument. Rejects with IndeterminateError when the outcome of the commit is unknown; it is not run again then.
+ * Runs `action` and commits its writes atomically. It runs again after a conflict, so it should have no other side effects. If the outcome
+ * of the commit is unknown, rejects with IndeterminateError and doesn't retry.
  */
 export async function transaction<T>(
-  connection: Connection,
+  client: RecipeClient,
   action: (tx: Transaction) => Promise<T> | T,
-  { signal }: { readonly signal?: AbortSignal | undefined },
+  { signal }: Cancellable,
 ): Promise<T> {
   for (let conflicts = 1; ; conflicts++) {
     const beganMs = performance.now();
-    const attempt = new Attempt(connection, signal);
+    const attempt = new Attempt(client, signal);
     try {
       const result = await action(attempt);
       if (await attempt.commit()) return result;
     } catch (error) {
-      if (!isCompacted(error)) throw error; // its revision is gone: as good as a conflict
+      if (!isCompacted(error)) throw error; // its revision was compacted: retry as after a conflict
     }
-    await backOff(connection, { conflicts, beganMs, signal });
+    await backOff(client, { conflicts, beganMs, signal });
   }
 }
 
 /** One run of the function. */
 class Attempt implements Transaction {
-  readonly #connection: Connection;
+  readonly #client: RecipeClient;
   readonly #signal: AbortSignal | undefined;
-  /** By the key's text in latin1, which tells any two keys apart. */
+  /** Both by `toMapKey`. */
   readonly #reads = new Map<string, { readonly key: Uint8Array; readonly kv: KeyValue | undefined }>();
   readonly #writes = new Map<string, { readonly value: Uint8Array | undefined; readonly operation: Operation }>();
-  /** That of the first read; all others are made at it. */
+  /** The revision of the first read, at which all others are made. */
   #revision = 0;
 
-  constructor(connection: Connection, signal: AbortSignal | undefined) {
-    this.#connection = connection;
+  constructor(client: RecipeClient, signal: AbortSignal | undefined) {
+    this.#client = client;
     this.#signal = signal;
   }
 
   async get(key: Bytes): Promise<Uint8Array | undefined> {
-    const name = nameOf(key);
+    const name = toMapKey(key);
     const written = this.#writes.get(name);
     if (written !== undefined) return written.value;
     return (await this.#read(name, toBytes(key)))?.value;
@@ -70,43 +71,33 @@ class Attempt implements Transaction {
   }
 
   put(key: Bytes, value: Bytes, { lease }: { readonly lease?: bigint | undefined } = {}): void {
-    this.#writes.set(nameOf(key), { value: toBytes(value), operation: op.put(key, value, { lease }) });
+    this.#writes.set(toMapKey(key), { value: toBytes(value), operation: op.put(key, value, { lease }) });
   }
 
   delete(key: Bytes): void {
-    this.#writes.set(nameOf(key), { value: undefined, operation: op.delete(key) });
+    this.#writes.set(toMapKey(key), { value: undefined, operation: op.delete(key) });
   }
 
-  /** False: something that was read has changed. */
+  /** False if a key that was read has changed. */
   async commit(): Promise<boolean> {
     if (this.#writes.size === 0) return true; // all reads are of one revision
-    const request = toTxnRequest({
-      when: this.#unchanged(),
-      do: [...this.#writes.values()].map((write) => write.operation),
-    });
-    const { succeeded } = await commitTxn(this.#connection, request, { kind: "write", signal: this.#signal });
+    const txn = this.#client.txn();
+    // One by one: there may be more than a call takes as arguments.
+    for (const { key, kv } of this.#reads.values()) txn.when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
+    for (const { operation } of this.#writes.values()) txn.do(operation);
+    const { succeeded } = await txn.commit({ signal: this.#signal });
     return succeeded;
   }
 
   async #read(name: string, key: Uint8Array): Promise<KeyValue | undefined> {
     const known = this.#reads.get(name);
     if (known !== undefined) return known.kv;
-    const request = toRangeRequest(key, { revision: this.#revision });
-    const { kvs, header } = await range(this.#connection, request, { signal: this.#signal });
+    const { kvs, header } = await this.#client.get(key, { revision: this.#revision, signal: this.#signal });
     if (this.#revision === 0) this.#revision = header.revision;
     const [kv] = kvs;
     this.#reads.set(name, { key, kv });
     return kv;
   }
-
-  #unchanged(): Comparison[] {
-    return [...this.#reads.values()].map(({ key, kv }) => compare.modRevision(key, "=", kv?.modRevision ?? 0));
-  }
-}
-
-/** Tells any two keys apart. */
-function nameOf(key: Bytes): string {
-  return Buffer.from(toBytes(key)).toString("latin1");
 }
 
 function isCompacted(error: unknown): boolean {

@@ -1,10 +1,18 @@
-// The recipe behind locks and elections, the one that etcd's clients and its Lock and Election services use: whoever's key under a prefix
-// was created first has the acquisition. Programs in any language that use it can stand in one queue.
+// A FIFO wait queue under a key prefix, shared by locks and elections.
+//
+// Each contender creates a key under its own lease. The oldest key holds the lock. Every other contender watches only the key just before
+// its own, so a release wakes one waiter. For example:
+//     backup/1a   created at revision 7    holds the lock
+//     backup/9c   created at revision 9    watches backup/1a
+//     backup/4f   created at revision 12   watches backup/9c
+//
+// If the lease of 9c expires, 4f wakes, reads the queue again, and watches 1a. etcd's clients and its Lock and Election services use the
+// same keys, so programs in any language can share a queue.
 
 import { assert } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { LinkedAbort } from "../abort.ts";
-import type { Connection } from "../connection/connection.ts";
+import type { Cancellable, Connection } from "../connection/connection.ts";
 import { CompactedError, isOutage } from "../errors.ts";
 import { commitTxn, range } from "../kv/index.ts";
 import { type Bytes, type Header, type KeyValue, toBytes } from "../kv/key-value.ts";
@@ -13,49 +21,49 @@ import { compare, op, toTxnRequest } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
 
-/** A entry in the queue: a key of one's own under the prefix. */
+/** A contender's key under the queue's prefix. */
 export interface QueueEntry {
   readonly key: Uint8Array;
-  /** The revision that created the key: grows with each acquisition, so it can fence off those who had it before. */
+  /** The revision that created the key. It grows from holder to holder, so it is a fencing token. */
   readonly revision: number;
   readonly header: Header;
 }
 
 /** `name/`, the prefix of the queue. */
 export function queuePrefix(name: Bytes): Uint8Array {
-  return concatenated(toBytes(name), toBytes("/"));
+  return Buffer.concat([toBytes(name), toBytes("/")]);
 }
 
 export interface Contender {
   readonly name: Bytes;
-  /** What all see at its entry. */
+  /** The value of its key. */
   readonly value: Bytes;
-  /** Stands for the entry: it is revoked when that is given up. */
+  /** Owns the key. It is revoked if the contender leaves the queue. */
   readonly lease: KeptLease;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A entry whose acquisition it is. */
+/** An entry that has reached the head of the queue. */
 export interface Acquisition {
   readonly entry: QueueEntry;
   readonly header: Header;
 }
 
-/** Waits for the acquisition. Rejects as soon as the signal is aborted, with its reason. */
+/** Enters the queue, and waits to reach its head. Rejects with the signal's reason as soon as that is aborted. */
 export async function acquire(connection: Connection, contender: Contender): Promise<Acquisition> {
   const acquisition = await contend(connection, contender, { waits: true });
   assert(acquisition !== undefined, "a wait ends with the lock or with an error");
   return acquisition;
 }
 
-/** The acquisition, if nobody else has it; else undefined. */
+/** Like `acquire`, but resolves with undefined if another contender is ahead. */
 export function tryAcquire(connection: Connection, contender: Contender): Promise<Acquisition | undefined> {
   return contend(connection, contender, { waits: false });
 }
 
 /**
- * Takes a entry. If no acquisition comes of it, the entry is given up in the background, or by `client.close()`: left behind, it would block others until the
- * lease ends.
+ * An entry that doesn't reach the head would block later ones until its lease expires. So the lease is revoked in the background, or by
+ * `client.close()`.
  */
 async function contend(
   connection: Connection,
@@ -63,23 +71,23 @@ async function contend(
   { waits }: { readonly waits: boolean },
 ): Promise<Acquisition | undefined> {
   using end = new LinkedAbort([lease.lost, signal]);
-  const over = end.signal;
-  const keep = lease.revokeAtClose();
+  const ended = end.signal;
+  const cancelCleanup = lease.revokeAtClose();
   let acquisition: Acquisition | undefined;
   try {
-    const entry = await enqueue(connection, { name, value, lease: lease.id, signal: over });
-    const header = await waitThroughOutages(connection, { name, entry, signal: over, waits });
+    const entry = await enqueue(connection, { name, value, lease: lease.id, signal: ended });
+    const header = await waitThroughOutages(connection, { name, entry, signal: ended, waits });
     if (header !== undefined) acquisition = { entry, header };
     return acquisition;
   } catch (error) {
-    throw over.aborted ? over.reason : error;
+    throw ended.aborted ? ended.reason : error;
   } finally {
-    if (acquisition === undefined) lease.revoke().then(keep, () => undefined);
-    else keep();
+    if (acquisition === undefined) lease.revoke().then(cancelCleanup, () => undefined);
+    else cancelCleanup();
   }
 }
 
-/** Puts a key of `lease` into the queue, with `value`, or finds the one that it has there: so it can be repeated. */
+/** Creates the lease's key, or finds it if an earlier attempt did. That makes the write idempotent. */
 async function enqueue(
   connection: Connection,
   {
@@ -89,7 +97,7 @@ async function enqueue(
     signal,
   }: { readonly name: Bytes; readonly value: Bytes; readonly lease: bigint; readonly signal: AbortSignal },
 ): Promise<QueueEntry> {
-  const key = concatenated(queuePrefix(name), toBytes(lease.toString(16)));
+  const key = Buffer.concat([queuePrefix(name), toBytes(lease.toString(16))]);
   const request = toTxnRequest({
     when: [compare.createRevision(key, "=", 0)],
     do: [op.put(key, value, { lease })],
@@ -104,6 +112,12 @@ async function enqueue(
   return { key, revision: found.createRevision, header };
 }
 
+/** A key of the queue, if there is one, as of the header's revision. */
+interface Found {
+  readonly kv: KeyValue | undefined;
+  readonly header: Header;
+}
+
 interface Wait {
   readonly name: Bytes;
   readonly entry: QueueEntry;
@@ -111,7 +125,7 @@ interface Wait {
   readonly waits: boolean;
 }
 
-/** As waitUntilFirst. While no member answers, the entry remains for as long as its lease lasts, and so does the wait: each call of it has its own time. */
+/** Like `waitUntilFirst`, but retries reads that time out. The entry stays in the queue during an outage for as long as its lease lasts. */
 async function waitThroughOutages(connection: Connection, wait: Wait): Promise<Header | undefined> {
   for (;;) {
     try {
@@ -123,8 +137,8 @@ async function waitThroughOutages(connection: Connection, wait: Wait): Promise<H
 }
 
 /**
- * Waits until no key of the queue is older than `entry`; undefined: one is, and the caller is not patient. Rejects with RpcError "not-found" when the own
- * key is gone: its lease has ended meanwhile.
+ * Waits until no key of the queue is older than `entry`. Without `waits`, resolves with undefined if one is. Rejects with RpcError
+ * "not-found" if the entry's own key is gone.
  */
 async function waitUntilFirst(
   connection: Connection,
@@ -137,7 +151,7 @@ async function waitUntilFirst(
     if (!waits) return undefined;
     await awaitDeletion(connection, { key: before.kv.key, startRevision: before.header.revision + 1, signal });
   }
-  // The own key may have gone while waiting, and with it everybody's reason to wait for us.
+  // If the entry's lease ended during the wait, later contenders no longer wait for it, and one of them may hold the lock.
   const own = await range(connection, toRangeRequest(entry.key, {}), { signal });
   if (own.kvs[0]?.createRevision !== entry.revision) {
     throw new RpcError("not-found", "the lease ended while waiting for the turn");
@@ -145,20 +159,17 @@ async function waitUntilFirst(
   return own.header;
 }
 
-/** The entry whose acquisition it is; undefined: the queue is empty. */
-export async function firstInQueue(
-  connection: Connection,
-  name: Bytes,
-  { signal }: { readonly signal?: AbortSignal | undefined } = {},
-): Promise<KeyValue | undefined> {
+/** The key at the head of the queue. */
+export async function firstInQueue(connection: Connection, name: Bytes, { signal }: Cancellable): Promise<Found> {
   const request = toRangeRequest(queuePrefix(name), { prefix: true, limit: 1, sortBy: "create", order: "ascend" });
-  return (await range(connection, request, { signal })).kvs[0];
+  const { kvs, header } = await range(connection, request, { signal });
+  return { kv: kvs[0], header };
 }
 
 async function lastBefore(
   connection: Connection,
   { name, revision, signal }: { readonly name: Bytes; readonly revision: number; readonly signal: AbortSignal },
-): Promise<{ readonly kv: KeyValue | undefined; readonly header: Header }> {
+): Promise<Found> {
   const request = toRangeRequest(queuePrefix(name), {
     prefix: true,
     limit: 1,
@@ -170,7 +181,7 @@ async function lastBefore(
   return { kv: kvs[0], header };
 }
 
-/** Resolves when the key is gone, or may be: what happened to it was compacted meanwhile. Then the queue has to be looked at again. */
+/** Resolves when the key is deleted, or when a compaction hides whether it was. The caller then reads the queue again. */
 async function awaitDeletion(
   connection: Connection,
   { key, startRevision, signal }: { readonly key: Bytes; readonly startRevision: number; readonly signal: AbortSignal },
@@ -182,8 +193,4 @@ async function awaitDeletion(
     if (!(error instanceof CompactedError)) throw error;
   }
   signal.throwIfAborted();
-}
-
-function concatenated(first: Uint8Array, second: Uint8Array): Uint8Array {
-  return Buffer.concat([first, second]);
 }

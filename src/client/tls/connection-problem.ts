@@ -1,7 +1,7 @@
-// Why no connection to a member came about, in words that say what to do. Node and OpenSSL name the cause, but not the remedy, and different
-// servers refuse the same thing in different ways.
+// Explanations of failed connections. Node and OpenSSL name the cause but not the remedy, and servers refuse the same thing in different
+// ways.
 
-/** How far a connection came before it failed. */
+/** How far a connection got before it failed. */
 export interface Attempt {
   /** Whether the client speaks TLS. */
   readonly isSecure: boolean;
@@ -17,7 +17,7 @@ export function connectionProblem(error: Error | undefined, attempt: Attempt): s
   if (error === undefined) return closed(attempt);
   if (!attempt.isSecure) return error.message;
   if (!("code" in error)) return error.message; // the client's own
-  // An error that a write meets has the code EPROTO, whatever it is; the words of OpenSSL are always the same.
+  // An error during a write always has the code EPROTO, so only OpenSSL's text identifies it.
   return handshakeProblem(error.message, attempt) ?? error.message.replace(/\n.*/s, "");
 }
 

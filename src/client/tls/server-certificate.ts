@@ -1,4 +1,4 @@
-// Checks a server's certificate as etcdctl does.
+// Verification of a server's certificate, by etcdctl's rules.
 import type { TLSSocket } from "node:tls";
 import {
   type Certificate,
@@ -34,7 +34,7 @@ const PROBLEM_BY_OPENSSL_ERROR: Readonly<Record<string, string>> = {
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_CA,
 };
 
-/** Why the certificate is refused, with the cure; undefined if it is accepted. It continues "the server's certificate". */
+/** The reason for rejecting the certificate, with the remedy; undefined if it is accepted. The text continues "the server's certificate". */
 export function serverProblem(socket: TLSSocket, { serverName, trusted }: ExpectedServer): string | undefined {
   try {
     const presented = presentedOn(socket, opensslErrorOn(socket));

@@ -1,4 +1,4 @@
-// Opens TLS connections to members.
+// TLS connections to members.
 import { isIP } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { serverProblem } from "./server-certificate.ts";
@@ -23,14 +23,14 @@ export class TlsConnector {
     for (const warning of this.#material.warnings) process.emitWarning(warning);
   }
 
-  /** Whether members can be shown a certificate. */
+  /** Whether the client has a certificate to present. */
   get hasCertificate(): boolean {
     return this.#options.cert !== undefined;
   }
 
   /**
-   * Reads certificates and keys that are files again. A file may be missing or half written, or not match the other one, while both are being
-   * replaced: then what was read last remains in use.
+   * Reloads certificates and keys that are given as files. While they are being replaced, one may be missing, half written, or not match
+   * the other. The previous ones then stay in use.
    */
   refresh(): void {
     const { ca, cert, key } = this.#options;
@@ -42,7 +42,7 @@ export class TlsConnector {
     }
   }
 
-  /** A socket that connects, and emits an error if the member's certificate is not accepted: nothing was sent then. */
+  /** Starts connecting. If the member's certificate is rejected, the socket emits an error before anything is sent. */
   connect({ address, port, host }: TlsTarget): TLSSocket {
     const { serverName = host, insecureSkipVerify = false } = this.#options;
     const { secureContext, trusted } = this.#material;

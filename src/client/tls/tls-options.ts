@@ -1,4 +1,4 @@
-// The option `tls` of a client: whom it trusts, and how it proves who it is.
+// The client's option `tls`: trusted CAs, and the client's own certificate.
 import { readFileSync } from "node:fs";
 import type { SecureContext } from "node:tls";
 import { messageOf } from "../../base/index.ts";
@@ -15,18 +15,18 @@ import {
 } from "../../platform/pki/index.ts";
 
 /**
- * Certificates or a key in PEM format: the text itself, or the file that has it. Files are read again for each search for a member, so that
- * renewed certificates are used without a restart.
+ * Certificates or a key in PEM format, as text or as a file. Files are read again for each search for a member, so renewed certificates
+ * need no restart.
  */
 export type PemSource = string | Uint8Array | { readonly file: string };
 
 export interface TlsOptions {
-  /** Certificates of the authorities that members' certificates must come from. Left out: the public ones that Node.js knows. */
+  /** The CAs that may have signed the members' certificates. Default: the public ones that Node.js trusts. */
   readonly ca?: PemSource | undefined;
   /** The client's own certificate, for members that require one. It needs its `key`. */
   readonly cert?: PemSource | undefined;
   readonly key?: PemSource | undefined;
-  /** The host name or IP address that members' certificates must hold for. Left out: that of the endpoint. */
+  /** The host name or IP address that the members' certificates must be valid for. Default: the endpoint's host. */
   readonly serverName?: string | undefined;
   /** Accepts any certificate: a machine between client and member can then read and change everything. */
   readonly insecureSkipVerify?: boolean | undefined;
@@ -34,7 +34,7 @@ export interface TlsOptions {
 
 type PemOption = "ca" | "cert" | "key";
 
-/** A mistake in the option `tls`: a file that cannot be read, or what it has. The message is one line. */
+/** An unreadable file or invalid content in the option `tls`. The message is one line. */
 export class TlsOptionsError extends Error {
   override readonly name = "TlsOptionsError";
   readonly option: PemOption;
@@ -57,7 +57,7 @@ export interface TlsMaterial {
   readonly warnings: readonly string[];
 }
 
-/** Reads what the options name. Throws TlsOptionsError. */
+/** Loads and checks the certificates and the key. Throws TlsOptionsError. */
 export function materialOf({ ca, cert, key }: TlsOptions): TlsMaterial {
   if (cert === undefined && key !== undefined) throw new TlsOptionsError("key", "it needs its certificate, too");
   if (cert !== undefined && key === undefined) throw new TlsOptionsError("cert", "it needs its private key, too");

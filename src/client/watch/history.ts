@@ -1,4 +1,4 @@
-// The changes of a key, or of a range, that the cluster still knows.
+// The history of a key or a range: its changes since the last compaction.
 //
 // A watch replays them, but never ends, and no read says which change is the last: it may be a deletion. So the client asks for the watcher's
 // progress. etcd's gRPC proxy ignores that request, and old versions of etcd answer it too early. There the client watches all keys instead:
@@ -35,7 +35,7 @@ interface Replay {
   readonly signal: AbortSignal | undefined;
 }
 
-/** The changes up to now, oldest first, from the first one that was not compacted away. */
+/** @internal Yields the changes from the last compaction until now, oldest first. */
 export async function* history(
   connection: Connection,
   key: Bytes,
@@ -54,7 +54,7 @@ export async function* history(
         from = Math.max(from, reachedBy(change) + 1);
         if (from > to) return;
       }
-      return; // the program gave up, or closed the client
+      return; // cancelled, or the client was closed
     } catch (error) {
       if (error instanceof CompactedError) from = error.compactRevision;
       else if (error instanceof NoProgressError) noProgress = error;

@@ -1,13 +1,15 @@
-// How a quiet watch hears how far it has come. Members tell it every ten minutes; the history may be compacted sooner, and a watch that then has to go on at
-// another member, from a revision long past, would end with CompactedError, though it missed nothing. So it asks.
+// Progress requests for quiet watches.
+//
+// A watch on a quiet key last saw revision 10, and the history is compacted up to 500. If its member fails now, the watch resumes at 11 and
+// gets CompactedError, although it missed nothing. Members report progress only every ten minutes, so the client asks more often.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Connection } from "../connection/connection.ts";
 import type { MemberLink } from "../connection/dial.ts";
 import { clearInterval, setInterval } from "../real-time.ts";
 
 /**
- * Whether the answer to such a question never comes before the events that it says were sent. etcd mended that in 3.4.25 and 3.5.8
- * (etcd#15220): before, a watch that believed it lost events.
+ * Whether a progress response never overtakes the events that it covers. etcd fixed that in 3.4.25 and 3.5.8 (etcd#15220); with older
+ * versions, a watch that trusted it lost events.
  */
 export function hasReliableProgress(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
@@ -24,12 +26,12 @@ export class NoProgressError extends RpcError {
   }
 }
 
-/** Throws if a member of this version can't be asked. One that didn't tell its version will be asked for it again. */
+/** Throws if this version's progress is unreliable. An unknown version passes: it is requested again later. */
 export function requireReliableProgress(version: string | undefined): void {
   if (version !== undefined && !hasReliableProgress(version)) throw new NoProgressError(`etcd ${version}`);
 }
 
-/** Asks through one stream, as long as nothing is heard on it. */
+/** Requests progress periodically while a stream is quiet. */
 export class ProgressRequests {
   readonly #timer: NodeJS.Timeout;
   #isQuiet = true;
@@ -45,7 +47,7 @@ export class ProgressRequests {
     }, everyMs).unref();
   }
 
-  /** A message has come. */
+  /** Notes that a message has arrived. */
   heard(): void {
     this.#isQuiet = false;
   }

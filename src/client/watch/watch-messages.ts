@@ -1,4 +1,7 @@
-// A watch that outlives its connections: the stream of a watcher's messages, begun again after each loss where it had come to.
+// A watch that survives lost connections: after each loss, it resumes at the first revision that it hasn't delivered.
+//
+// Suppose it has delivered revision 12, and two of three fragments of revision 13, when its member dies. It discards the fragments, and
+// creates a watcher at another member with start revision 13. The program sees revision 13 once, and whole.
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { type RpcCode, RpcError } from "../../protocol/etcd/index.ts";
 import {
@@ -20,17 +23,17 @@ import { NoProgressError, ProgressRequests, requireReliableProgress } from "./pr
 import { WatchedHistory } from "./watched-history.ts";
 
 export interface WatchMessagesOptions {
-  /** Ends the watch, without an error, as the end of the connection does. */
+  /** Ends the watch without an error, as closing the connection does. */
   readonly signal: AbortSignal;
-  /** Leave a member that has lost its leader for another one. */
+  /** Switch to another member if this one has no leader. */
   readonly requireLeader: boolean;
-  /** How often a quiet watch asks how far it has come; 10 s. */
+  /** The interval of a quiet watch's progress requests. Default: 10 s. */
   readonly progressEveryMs?: number;
-  /** Throw NoProgressError at a server that can't be asked. */
+  /** Throw NoProgressError if the server's progress is missing or unreliable. */
   readonly needsProgress?: boolean;
-  /** The watch has no connection, and is looking for one. */
+  /** Called when the watch has lost its connection. */
   readonly lost?: (reason: string) => void;
-  /** It has one again, and continues where it was. */
+  /** Called when it has resumed. */
   readonly resumed?: () => void;
 }
 
@@ -42,7 +45,7 @@ const FINAL_CODES: readonly string[] = [
   "unauthenticated",
   "unimplemented",
 ];
-/** Codes as the reason of a cancelled watch spells them. */
+/** Status codes as they are spelled in a watch's cancel reason. */
 const CODE_BY_NAME = new Map<string, RpcCode>([
   ["PermissionDenied", "permission-denied"],
   ["Unauthenticated", "unauthenticated"],
@@ -57,10 +60,10 @@ const PROGRESS_EVERY_MS = 10_000;
 const WATCH_ID = 1n;
 
 /**
- * Yields the message that says the watcher is created (once), then its events: every revision whole, none twice, none left out, whatever
- * becomes of connections and members. Throws CompactedError if what comes next was compacted away, RestoredError if the cluster was restored
- * from a backup, RpcError if the members refuse the watch, if no endpoint can be reached at the beginning, or if none has begun to watch
- * within the time of a request.
+ * @internal Yields the watcher's creation once, then its events: each revision whole and exactly once, across lost connections and members.
+ *
+ * Throws CompactedError if the next revision was compacted, and RestoredError if the cluster was restored from a backup. Throws RpcError if
+ * the members refuse the watch, or if it can't be created: no endpoint is reachable, or the request timeout passes.
  */
 export async function* watchMessages(
   connection: Connection,
@@ -130,15 +133,15 @@ async function* oneStream(
   });
   const cancel = (): void => {
     answered();
-    progress?.close(); // here, too: nobody may ever ask for the next message
+    progress?.close(); // the consumer may never ask for another message
     stream.cancel();
   };
-  stream.on("error", () => {}); // told by the iteration; a stream that we cancel has nobody to tell
+  stream.on("error", () => {}); // the iteration reports errors, except those of a cancelled stream
   const stopListening = onAbort(signal, cancel);
   if (signal.aborted) cancel(); // while the stream was being opened
   try {
     send({ case: "createRequest", value: { ...request, watchId: WATCH_ID } });
-    // A stream is read no faster than its messages are taken: what a slow program has not taken waits at the server.
+    // Backpressure: messages that a slow program hasn't taken wait at the server.
     for await (const response of stream as AsyncIterable<WatchResponse>) {
       if (response.created && !response.canceled) {
         answered();
@@ -163,10 +166,10 @@ async function* oneStream(
   }
 }
 
-/** How far a watch has come: what was told, and what is next. */
+/** The position of a watch in the revision history. */
 class WatchPosition {
   isCreated = false;
-  /** The first revision that has not been told; 0n: whatever comes after the creation. */
+  /** The first revision that hasn't been delivered. 0n: the one after the watcher's creation. */
   #next: bigint;
   /** The events of a message that comes in fragments. */
   #fragments: Event[] = [];
@@ -175,16 +178,16 @@ class WatchPosition {
     this.#next = startRevision;
   }
 
-  /** The request that goes on where the last stream broke off; what had come of an unfinished message is forgotten. */
+  /** The request that resumes where the last stream ended. Discards the fragments of an incomplete message. */
   continued(
     request: MessageInitShape<typeof WatchCreateRequestSchema>,
   ): MessageInitShape<typeof WatchCreateRequestSchema> {
     this.#fragments = [];
-    // Also a watch of keys that rest has to know how far it has come: what lies behind may be compacted.
+    // A quiet watch needs progress too, or a compaction could pass its position.
     return { ...request, startRevision: this.#next, progressNotify: true };
   }
 
-  /** Notes a message, and gives what the program is to see of it. Throws when the server has cancelled the watch. */
+  /** Advances past a message, and returns the part to deliver. Throws if the server has cancelled the watch. */
   take(response: WatchResponse): WatchResponse | undefined {
     if (response.canceled) throw cancellation(response);
     const revision = response.header?.revision ?? 0n;

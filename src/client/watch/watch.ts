@@ -1,4 +1,4 @@
-// Watches, as a program sees them.
+// The Watcher class: a watch as an async iterable of changes.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import {
@@ -14,15 +14,15 @@ import { type Bytes, type Header, type KeySelection, KeyValue, keyRange, toHeade
 import { watchMessages } from "./watch-messages.ts";
 
 export interface WatchOptions extends KeySelection {
-  /** The first revision to tell; may be in the future. Left out: whatever comes after the watch is created. */
+  /** The first revision to deliver; it may be in the future. Default: the one after the watch is created. */
   readonly startRevision?: number | undefined;
-  /** Tell with each event what the key was before. */
+  /** Include the key's previous state in each event. */
   readonly prevKv?: boolean | undefined;
-  /** Leave out one kind of event. */
+  /** Omit one kind of event. */
   readonly without?: "puts" | "deletes" | undefined;
-  /** Tell about every ten minutes how far the watch has come, when nothing happens: a change without events. */
+  /** Also deliver progress notifications while nothing happens: changes without events. */
   readonly progressNotify?: boolean | undefined;
-  /** Leave a member that has lost its leader for another one; true unless said otherwise. */
+  /** Switch to another member if this one has no leader. Default: true. */
   readonly requireLeader?: boolean | undefined;
   /** Ends the watch, as `close()` does. */
   readonly signal?: AbortSignal | undefined;
@@ -30,7 +30,7 @@ export interface WatchOptions extends KeySelection {
 
 export type WatchEvent =
   | { readonly type: "put"; readonly kv: KeyValue; readonly prevKv: KeyValue | undefined }
-  /** Of `kv` only the key and `modRevision`, the revision of the deletion, say something. */
+  /** In a deletion, only the key and `modRevision` of `kv` are meaningful. */
   | { readonly type: "delete"; readonly kv: KeyValue; readonly prevKv: KeyValue | undefined };
 
 /** Events in order of revision; those of one revision are together. */
@@ -40,15 +40,16 @@ export interface WatchedChange {
 }
 
 /**
- * A watch under way: iterate over its changes, once. It lives through lost connections and members: no event is told twice or left
- * out. A program that takes changes slowly is waited for, and holds up nobody else. The iteration throws CompactedError
- * when what is next was compacted away; it ends, without an error, after `close()`.
+ * A running watch. Iterate over its changes, once. It survives lost connections and members, and delivers each event exactly once. A slow
+ * consumer delays no other watcher. The iteration throws CompactedError if the next revision was compacted, and ends without an error after
+ * `close()`.
  */
 export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   readonly #messages: AsyncGenerator<WatchResponse, void, undefined>;
   readonly #created: Promise<IteratorResult<WatchResponse, void>>;
   readonly #end: LinkedAbort;
 
+  /** @internal */
   constructor(connection: Connection, key: Bytes, options: WatchOptions) {
     this.#end = new LinkedAbort([options.signal, connection.ended]);
     const { signal } = this.#end;
@@ -58,7 +59,7 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
     this.#created.catch(() => this.close()); // ready() and the iteration report the error
   }
 
-  /** Resolves when a member has begun to watch: changes made from now on will be delivered. Rejects when the watch ends before. */
+  /** Resolves when a member has created the watcher: all later changes will be delivered. Rejects if the watch ends first. */
   async ready(): Promise<void> {
     const { done } = await this.#created;
     if (done === true) throw new RpcError("cancelled", "the watch was closed before it began");

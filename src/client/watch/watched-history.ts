@@ -1,16 +1,17 @@
-// Notices that a cluster was restored from a backup while somebody watched it.
+// Detection of a cluster that was restored from a backup during a watch.
 //
-// The problem: a watch has seen revision 25, and the backup ends at 5. The new cluster's revisions 6 to 25 are other changes, but a watch that goes
-// on at 26 never hears of them.
-// The idea: a restored cluster has another id. With etcd it may have the same one; then its revision is below what the watch has seen. A member that
-// lags is there, too, so the revision of a linearizable read decides.
+// Problem: a watch has seen revision 25, and the backup ends at 5. The restored cluster's revisions 6 to 25 are different changes, which a
+// watch that resumes at 26 never receives.
+//
+// Idea: a restored cluster has a new id. With etcd it may keep its id; then its revision is below the one that the watch has seen. So is a
+// lagging member's, so a linearizable read decides.
 import { KV, type ResponseHeader } from "../../protocol/etcd/proto/index.ts";
 import type { Connection } from "../connection/connection.ts";
 import { RestoredError } from "../errors.ts";
 
 /**
- * In a header that no member wrote. etcd's gRPC proxy makes one up when it adds a watcher to a watch that it shares; its revision is the one that the
- * watcher asked for, which may not exist yet.
+ * The cluster id in a header that etcd's gRPC proxy makes up when it adds a watcher to a shared watch. That header's revision is the one
+ * that the watcher asked for, which may not exist yet.
  */
 const NO_CLUSTER = 0n;
 
@@ -26,7 +27,7 @@ export class WatchedHistory {
     if (revision > this.#seen) this.#seen = revision;
   }
 
-  /** A member has begun to watch `key` where another one stopped. Throws RestoredError if its revisions are not those that were seen. */
+  /** Checks the header with which a watch of `key` has resumed. Throws RestoredError if the history isn't the one seen so far. */
   async requireSame(connection: Connection, key: Uint8Array, { clusterId, revision }: ResponseHeader): Promise<void> {
     if (clusterId === NO_CLUSTER) return;
     const seen = this.#seen;

@@ -1,0 +1,13 @@
+// The part of the public Client that recipes use. `Client` satisfies it; naming that class here would be an import cycle.
+import type { Cancellable } from "../connection/connection.ts";
+import type { Bytes } from "../kv/key-value.ts";
+import type { GetOptions } from "../kv/options.ts";
+import type { GetResult } from "../kv/results.ts";
+import type { Txn } from "../kv/txn.ts";
+
+export interface RecipeClient {
+  /** `ended` is aborted when the client is closed. */
+  readonly connection: { readonly ended: AbortSignal };
+  get(key: Bytes, options: GetOptions & Cancellable): Promise<GetResult>;
+  txn(): Txn;
+}
