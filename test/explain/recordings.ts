@@ -1,4 +1,6 @@
 // Recordings of real runs, and explanations as plain text, for tests.
+import path from "node:path";
+import { readTrace } from "../../src/cli/lab/trace/open-trace.ts";
 import {
   type Explanation,
   type NarrationLine,
@@ -19,6 +21,15 @@ export function recordingOf(events: readonly TraceEvent[]): Recording {
 export function eventsOfSeed(seed: string, system: "core" | "members" = "core"): readonly TraceEvent[] {
   const events: TraceEvent[] = [];
   simulateSeed(seed, { system, trace: (event) => events.push(event) });
+  return events;
+}
+
+/** The events of a trace in traces/. */
+export async function storedEvents(name: string): Promise<readonly TraceEvent[]> {
+  const events: TraceEvent[] = [];
+  for await (const items of readTrace(path.join(import.meta.dirname, "traces", `${name}.jsonl.gz`))) {
+    for (const item of items) if (item.kind === "event") events.push(item.event);
+  }
   return events;
 }
 

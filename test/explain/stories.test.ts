@@ -1,13 +1,16 @@
-// What broken rules come down to: mistakes of students' replicas, of which only messages are known, and bugs planted in the core.
+// Stories and explanations of runs that the tests construct. golden.test.ts has those of stored runs.
+
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import path from "node:path";
 import { test } from "node:test";
 import { headline, plainText, type Story, story, why } from "../../src/lab/explain/index.ts";
-import type { RunEvent } from "../../src/lab/trace/index.ts";
+import { defaultSettings, runScenario } from "../../src/lab/simulator/index.ts";
+import type { RunEvent, TraceEvent } from "../../src/lab/trace/index.ts";
 import { REPLICAS, Run } from "../course/explain/events.ts";
 import { plantedBugs } from "../mutations/catalogue/index.ts";
-import { lineOf, recordingOf } from "./recordings.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { lineOf, recordingOf, stepsOf } from "./recordings.ts";
 
 const root = path.resolve(import.meta.dirname, "../..");
 
@@ -97,42 +100,42 @@ test("messages of any program show who acts as the leader and why, and answers t
   assert.equal(plainText(told?.order?.reason ?? []), "fits nowhere: 1 was written before");
 });
 
-/** What `keelson simulate --seed` says after its figures, with a bug planted in the core. */
-function toldOf(name: string, seed: string): readonly string[] {
-  const bug = plantedBugs.find((each) => each.name === name);
+test("a failed `keelson simulate --seed` ends with the story of its trace", () => {
+  const bug = plantedBugs.find(({ name }) => name === "sent-taken-for-stored");
   assert.ok(bug);
   const env = { ...process.env, KEELSON_PATCHES: JSON.stringify(bug.patches) };
-  const preload = path.join(root, "test/mutations/preload-patches.ts");
-  const program = path.join(root, "src/cli/main.ts");
-  const { stdout } = spawnSync(process.execPath, ["--import", preload, program, "simulate", "--seed", seed], {
-    env,
-    encoding: "utf8",
-  });
-  const lines = stdout.trimEnd().split("\n");
-  return lines.slice(lines.findIndex((line) => line.startsWith("Rule broken")));
-}
-
-test("a planted bug: reads without asking whether the leader still leads", () => {
-  assert.deepEqual(toldOf("read-without-round", "6"), [
-    "Rule broken: fresh reads. n5 answered a read 27 ms after n3 had replaced it as the leader",
-    "n5 still acts as the leader of term 1. n3 has led term 2 since 3.039 s, and n5 does not know.",
-    "",
-    "Why did c2 read an old state?",
-    "     3.027 s  n5 handed leadership to n3",
-    "     3.028 s  a partition: n5 is cut off",
-    "     3.039 s  n3 won the election for term 2",
-    "     3.050 s  the first entry of term 2 committed on n2, n3 and n4",
-    "✗    3.066 s  n5 answered from its own store, without asking a majority whether it still leads (Raft §8)",
-    "",
-    "What to change: Before a read is answered, a majority must confirm the leader, and what had committed by then must be applied. (Raft §8)",
-  ]);
+  const file = path.join(temporaryDirectory(), "run.jsonl");
+  const program = [
+    "--import",
+    path.join(root, "test/mutations/preload-patches.ts"),
+    path.join(root, "src/cli/main.ts"),
+  ];
+  const keelson = (...args: string[]) => spawnSync(process.execPath, [...program, ...args], { env, encoding: "utf8" });
+  // Any failing seed will do, so that the test doesn't depend on the simulator's draws.
+  for (let seed = 1; seed <= 20; seed++) {
+    const { status, stdout } = keelson("simulate", "--seed", String(seed), "--trace", file);
+    if (status === 0) continue;
+    const [, ...expected] = keelson("trace", "why", file).stdout.split("\n");
+    assert.match(expected[0] ?? "", /^Rule broken: /, `seed ${seed}`);
+    assert.deepEqual(stdout.split("\n").slice(-expected.length), expected, `seed ${seed}`);
+    return;
+  }
+  assert.fail("no seed exposed the planted bug");
 });
 
-test("a planted bug: a vote for a candidate whose log is longer, but older", () => {
-  const told = toldOf("up-to-date-by-index", "16");
-  assert.equal(
-    told[0],
-    "Rule broken: leaders have everything that committed. n1 leads without an entry that had committed",
-  );
-  assert.ok(told.includes("    14.343 s  n1 won the election for term 5 with the votes of n2"));
+test("a member that knew of the leader's death didn't wait for its election timer", () => {
+  const events: TraceEvent[] = [];
+  const decisions = [
+    { at: 10, type: "campaign", node: "n3" },
+    { at: 1000, type: "crash", node: "n3", downMs: 900 },
+    { at: 1001, type: "death-notice", node: "n1", dead: "n3" },
+    { at: 1003, type: "death-notice", node: "n2", dead: "n3" },
+  ] as const;
+  const settings = { ...defaultSettings, safetyMs: 1500 };
+  runScenario({ seed: "1", settings, liveness: false, decisions }, (event) => events.push(event));
+  const explanation = why(recordingOf(events), { kind: "role", replica: "n1", event: events.length });
+  assert.deepEqual(stepsOf(explanation).slice(-2), [
+    "1.001 it was told that n3 had died",
+    "1.000 n3, the leader of term 1, crashed at 1.000 s",
+  ]);
 });

@@ -1,18 +1,19 @@
 // Each .txt file beside this one is a scenario: commands, then `----`, then exactly what happens. They are meant to be read, by people
-// who learn Raft and in review. After a change that is meant to change them, write the traces anew and review the difference:
+// who learn Raft and in review. After a change that is meant to change them, rewrite the traces and review the difference:
 //
-//   KEELSON_REWRITE_SCENARIOS=1 node --test test/scenarios/scenarios.test.ts
+//   npm run golden
 //
 // How to read and write them: test/scenarios/README.md.
+
 import assert from "node:assert/strict";
-import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import test from "node:test";
+import { assertGolden } from "../support/golden.ts";
 import { runScenario } from "./interpreter.ts";
 
 const folder = import.meta.dirname;
 const names = globSync("*.txt", { cwd: folder }).sort();
-const rewrites = process.env["KEELSON_REWRITE_SCENARIOS"] !== undefined;
 
 test("there are scenarios", () => {
   assert.ok(names.length >= 20, `only ${names.length} scenarios in ${folder}`);
@@ -23,9 +24,7 @@ for (const name of names) {
   const text = readFileSync(file, "utf8");
   test(`scenario ${path.basename(name, ".txt")}`, () => {
     assert.match(text, /^# /, "a scenario begins with a comment on its goal");
-    const real = runScenario(text);
-    if (rewrites) writeFileSync(file, real);
-    else assert.equal(real, text);
+    assertGolden(file, runScenario(text));
   });
 }
 

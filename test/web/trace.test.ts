@@ -10,10 +10,9 @@ import type { Browser, Page } from "playwright-core";
 import { type ServedSite, serveSite } from "../../src/cli/site/index.ts";
 import { TraceFile } from "../../src/course/log/index.ts";
 import { diagnose, plainText, story } from "../../src/lab/explain/index.ts";
-import { simulateSeed } from "../../src/lab/simulator/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../src/lab/trace/index.ts";
 import { REPLICAS, Run } from "../course/explain/events.ts";
-import { recordingOf } from "../explain/recordings.ts";
+import { recordingOf, storedEvents } from "../explain/recordings.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 
@@ -27,13 +26,7 @@ let browser: Browser;
 before(async () => {
   if (skip !== false) return;
   const files = [new TraceFile(plain), new TraceFile(packed)];
-  let endMs = 0;
-  const write = (event: TraceEvent): void => {
-    endMs = event.at;
-    for (const file of files) file.write(event);
-  };
-  simulateSeed("7", { trace: write });
-  write({ type: "verdict", at: endMs, passed: true, failed: [] });
+  for (const event of await storedEvents("elections")) for (const file of files) file.write(event);
   for (const file of files) file.close();
   browser = await openBrowser();
 });
@@ -67,7 +60,7 @@ function courseTrace(name: string, { events }: Run, { config = "advanced-4", see
   return file;
 }
 
-/** The headline of seed 7 as a whole. */
+/** The headline of the stored run as a whole. */
 const WHOLE = /^\d+ elections won in 27 s$/;
 
 const elected = (): Run => new Run().elect(1, "0000", ["0001", "0002"], { term: 1 });
