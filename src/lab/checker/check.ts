@@ -3,9 +3,9 @@
 import { provesClaim } from "./claimed-order.ts";
 import { type Operation, requireKnownFields, requireTimes } from "./history.ts";
 import type { Machine, Model, Part, PlaceOf } from "./model.ts";
-import type { SearchStop } from "./prefix-search.ts";
 import { checkRevisions, type RevisionResult } from "./revisions.ts";
-import { type PlacedOperation, type SearchResult, search } from "./search.ts";
+import type { SearchStop } from "./search/prefix-search.ts";
+import { type PlacedOperation, type SearchResult, search } from "./search/search.ts";
 
 /** What to check, and how much work it may cost. */
 export interface CheckRequest<Input, Output> {

@@ -2,7 +2,7 @@
 // whoever claims it. When it proves nothing, the search decides.
 import type { Operation } from "./history.ts";
 import { ILLEGAL, type Machine, type PlaceOf } from "./model.ts";
-import type { PlacedOperation } from "./search.ts";
+import type { PlacedOperation } from "./search/search.ts";
 
 interface Placed {
   readonly index: number;

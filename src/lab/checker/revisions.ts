@@ -3,7 +3,7 @@
 
 import type { Operation } from "./history.ts";
 import { ILLEGAL, type Machine, type Part } from "./model.ts";
-import type { PlacedOperation } from "./search.ts";
+import type { PlacedOperation } from "./search/search.ts";
 
 /** A part whose answers contradict each other. */
 export interface RevisionViolation<Input, Output> {

@@ -1,11 +1,11 @@
 // Where a search stands: which operations have taken effect, in which order, and the state that they led to. It goes forth and back.
 
+import type { Timeline } from "../history.ts";
+import type { Machine, SearchedTimes } from "../model.ts";
 import { ConfigurationSet } from "./configurations.ts";
 import { Demand } from "./demand.ts";
-import { END, EntryList } from "./entries.ts";
+import { END, EntryList } from "./entry-list.ts";
 import { GrowingDemand } from "./growing-demand.ts";
-import type { Timeline } from "./history.ts";
-import type { Machine, SearchedTimes } from "./model.ts";
 import { OrderStack } from "./order-stack.ts";
 
 /**

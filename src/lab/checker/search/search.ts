@@ -1,11 +1,11 @@
 // Looks for an order in which the operations of one part of a history could have taken effect one at a time: the search of Wing and
 // Gong (1993) with the memoization of Lowe (2017). Three things keep the number of orders small:
 // what changes nothing takes effect as soon as it can; a write waits until it must take effect or somebody makes use of it; and a write
-// that was overwritten at once, or that wrote what was there, need not be tried at all (it is "absorbed", see search-position.ts).
+// that was overwritten at once, or that wrote what was there, need not be tried at all (it is "absorbed", see position.ts).
 
-import { EntryList } from "./entries.ts";
-import { type Operation, timelineOf } from "./history.ts";
-import { ILLEGAL, type Machine } from "./model.ts";
+import { type Operation, timelineOf } from "../history.ts";
+import { ILLEGAL, type Machine } from "../model.ts";
+import { EntryList } from "./entry-list.ts";
 import type { OperationOrder } from "./order-stack.ts";
 import { type PrefixResult, PrefixSearch, type SearchLimits, type SearchStop } from "./prefix-search.ts";
 

@@ -1,8 +1,8 @@
 // Which operations are worth trying next: the rules that keep the number of orders small.
 
-import { END } from "./entries.ts";
-import { ILLEGAL } from "./model.ts";
-import type { Position } from "./search-position.ts";
+import { ILLEGAL } from "../model.ts";
+import { END } from "./entry-list.ts";
+import type { Position } from "./position.ts";
 
 /** Where a search must choose. */
 export interface Crossroads {

@@ -1,9 +1,9 @@
 // What the future asks of values that grow: a text that somebody is yet to read has to begin with what the cell holds, or with something
 // that is yet to be written. The counterpart of demand.ts for machines whose states are built upon.
 
+import type { Machine, StateGrowth } from "../model.ts";
 import { byCall, Chains } from "./demand.ts";
-import { END, type EntryList } from "./entries.ts";
-import type { Machine, StateGrowth } from "./model.ts";
+import { END, type EntryList } from "./entry-list.ts";
 
 /** How many of the next operations are asked after each choice for what they need. */
 const ASKED = 64;

@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { checkHistory } from "./check.ts";
-import type { Operation } from "./history.ts";
-import type { Model } from "./model.ts";
-import { modelOf } from "./model.ts";
-import { type KeyValueInput, type KeyValueOutput, keyValueModel } from "./models/key-value.ts";
-import { type CasRegisterInput, type CasRegisterOutput, casRegisterModel, registerModel } from "./models/register.ts";
+import { checkHistory } from "../check.ts";
+import type { Operation } from "../history.ts";
+import type { Model } from "../model.ts";
+import { modelOf } from "../model.ts";
+import { type KeyValueInput, type KeyValueOutput, keyValueModel } from "../models/key-value.ts";
+import { type CasRegisterInput, type CasRegisterOutput, casRegisterModel, registerModel } from "../models/register.ts";
 
 const RUNS = 3000;
 const SEED = Number(process.env["KEELSON_SEED"] ?? 20260718);

@@ -1,11 +1,11 @@
 // The search itself, up to one entry of a history: settling, choosing, and going back; iterative, with a bound on its work.
 
-import { END, type EntryList } from "./entries.ts";
-import type { Timeline } from "./history.ts";
-import { ILLEGAL, type Machine } from "./model.ts";
+import type { Timeline } from "../history.ts";
+import { ILLEGAL, type Machine } from "../model.ts";
+import { END, type EntryList } from "./entry-list.ts";
 import type { OperationOrder } from "./order-stack.ts";
-import { Position } from "./search-position.ts";
-import { type Crossroads, WorthTrying } from "./worth-trying.ts";
+import { Position } from "./position.ts";
+import { type Crossroads, WorthTrying } from "./pruning.ts";
 
 /** Bounds of a search. */
 export interface SearchLimits {

@@ -1,7 +1,7 @@
 // The calls and returns that a search has not passed yet, as linked lists: placing an operation takes its entries out, going back
 // puts them in again, both in constant time.
 
-import type { Timeline } from "./history.ts";
+import type { Timeline } from "../history.ts";
 
 /** The end of a list. */
 export const END = -1;

@@ -1,8 +1,8 @@
 // What the future asks for: an operation that is yet to see a state needs an operation that is yet to make it. Knowing that, a search
 // turns back at once where it would only fail much later.
 
-import { END, type EntryList } from "./entries.ts";
-import type { Machine, StateFacts } from "./model.ts";
+import type { Machine, StateFacts } from "../model.ts";
+import { END, type EntryList } from "./entry-list.ts";
 
 /**
  * For each fact, the operations that need it, by return, and those that can make it, by call; both only as far as they have not taken
