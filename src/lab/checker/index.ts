@@ -9,6 +9,7 @@ export {
   type OrderedOperation,
   type Violation,
 } from "./check.ts";
+export { readValue } from "./formats/edn-history.ts";
 export type { RecordedOperation } from "./formats/history-event.ts";
 export {
   type HistoryFormat,
@@ -17,7 +18,6 @@ export {
   type RecordedHistory,
   readHistory,
 } from "./formats/read-history.ts";
-export { readValue } from "./formats/read-value.ts";
 export type { HistoryWarning } from "./formats/warnings.ts";
 export type { Operation } from "./history.ts";
 export {

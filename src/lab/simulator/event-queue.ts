@@ -1,83 +1,53 @@
-// Virtual time: events happen in order of time, and those of the same moment in the order in which they were scheduled.
+// Virtual time: a queue of future events, and a clock that jumps from one event to the next.
+import { Heap } from "../../base/index.ts";
 
 interface Scheduled {
   readonly at: number;
+  /** Breaks ties, so that the order of events doesn't depend on how the heap works. */
   readonly order: number;
   readonly happen: () => void;
 }
 
-/** A queue of future events, and the clock that jumps from one to the next. Times in virtual ms. */
+/** Runs events in order of time, and simultaneous ones in the order in which they were scheduled. Times are virtual ms. */
 export class EventQueue {
   #now = 0;
   #scheduled = 0;
   #happened = 0;
-  /** A binary heap: no event is earlier than its parent at (place - 1) >> 1. */
-  readonly #heap: Scheduled[] = [];
+  readonly #heap = new Heap(isEarlier);
 
   get now(): number {
     return this.#now;
   }
   get length(): number {
-    return this.#heap.length;
+    return this.#heap.size;
   }
-  /** How many events have happened. */
+  /** The number of events that have run. */
   get happened(): number {
     return this.#happened;
   }
 
-  /** Lets something happen `delay` ms from now. */
+  /** Schedules an event `delay` ms from now. */
   after(delay: number, happen: () => void): void {
     this.at(this.#now + delay, happen);
   }
 
-  /** Lets something happen at a time; now, if that is past. */
+  /** Schedules an event at `time`, or now if that is in the past. */
   at(time: number, happen: () => void): void {
-    const event = { at: Math.max(time, this.#now), order: this.#scheduled++, happen };
-    const heap = this.#heap;
-    let place = heap.push(event) - 1;
-    while (place > 0) {
-      const parent = (place - 1) >> 1;
-      const above = heap[parent];
-      if (above === undefined || isEarlier(above, event)) break;
-      heap[place] = above;
-      place = parent;
-    }
-    heap[place] = event;
+    this.#heap.push({ at: Math.max(time, this.#now), order: this.#scheduled++, happen });
   }
 
-  /** Lets the next event happen, if it does so by `until`; otherwise only the clock moves there. Returns whether one happened. */
+  /** Runs the next event and returns true if it is due by `until`. Otherwise advances the clock to `until`. */
   step(until: number): boolean {
-    const first = this.#heap[0];
+    const { first } = this.#heap;
     if (first === undefined || first.at > until) {
       this.#now = Math.max(this.#now, until);
       return false;
     }
-    this.#removeFirst();
+    this.#heap.pop();
     this.#now = first.at;
     this.#happened++;
     first.happen();
     return true;
-  }
-
-  #removeFirst(): void {
-    const heap = this.#heap;
-    const last = heap.pop();
-    if (last === undefined || heap.length === 0) return;
-    let place = 0;
-    for (;;) {
-      let child = 2 * place + 1;
-      let earliest = heap[child];
-      if (earliest === undefined) break;
-      const right = heap[child + 1];
-      if (right !== undefined && isEarlier(right, earliest)) {
-        earliest = right;
-        child++;
-      }
-      if (isEarlier(last, earliest)) break;
-      heap[place] = earliest;
-      place = child;
-    }
-    heap[place] = last;
   }
 }
 

@@ -7,7 +7,7 @@ import { drawSettings, type SystemName } from "./draw-settings.ts";
 import { perform } from "./faults/actions.ts";
 import { Chaos } from "./faults/chaos.ts";
 import { DrawnChoices, ReplayedChoices } from "./faults/choices.ts";
-import type { Action, Decision, Outsiders } from "./faults/decisions.ts";
+import { type Decision, isAction, type Outsiders } from "./faults/decisions.ts";
 import { checkLiveness, drawOutsiders, type Recovery } from "./liveness.ts";
 import { electionMs, type RunSettings } from "./settings.ts";
 import { RuleBroken, type RuleViolation } from "./violation.ts";
@@ -147,7 +147,7 @@ function replayedSafety(world: World, { settings, options }: Run): Outsiders | u
 
 /** Every action of a schedule will be performed at its time, counted from now. */
 export function planActions(world: World, schedule: readonly Decision[]): void {
-  const actions = schedule.filter((decision): decision is Action => "at" in decision);
+  const actions = schedule.filter(isAction);
   for (const action of actions) world.queue.after(action.at, () => perform(world, action));
 }
 

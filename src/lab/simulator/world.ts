@@ -11,8 +11,8 @@ import {
   type Snapshot,
 } from "../../raft/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
-import { type ClientOutcome, type ClientPort, type PendingOperation, SimulatedClient } from "./clients/client.ts";
-import type { ClientRequest, ClientResponse } from "./clients/client-messages.ts";
+import { type ClientPort, type OperationOutcome, type PendingOperation, SimulatedClient } from "./clients/client.ts";
+import { type ClientRequest, type ClientResponse, operationIdOf } from "./clients/client-messages.ts";
 import { History } from "./clients/history.ts";
 import { CoreSystem } from "./core/core-system.ts";
 import { CoverageCounter } from "./coverage.ts";
@@ -34,9 +34,8 @@ import type { RunSettings } from "./settings.ts";
 import type { QuiescingWorld, System } from "./system.ts";
 import { Journal } from "./tracing/journal.ts";
 import * as replicaTrace from "./tracing/replica-trace.ts";
+import type { Carried } from "./tracing/trace-events.ts";
 import * as trace from "./tracing/trace-events.ts";
-
-type Carried = PeerMessage | ClientRequest | ClientResponse;
 
 /** What is noted in the journal, by number. */
 export const NOTED = {
@@ -235,7 +234,7 @@ export class World
       );
   }
 
-  returned(client: SimulatedClient, pending: PendingOperation, outcome: ClientOutcome): void {
+  returned(client: SimulatedClient, pending: PendingOperation, outcome: OperationOutcome): void {
     this.journal.note(NOTED.returned, client.number, pending.seq, outcome.type.length);
     if (this.isTraced)
       this.journal.emit(() =>
@@ -368,5 +367,5 @@ function never(): boolean {
 
 /** A number of its own for every operation of a run. */
 function operationId({ number }: SimulatedClient, { seq }: PendingOperation): number {
-  return seq * 64 + number;
+  return operationIdOf({ client: number, seq });
 }

@@ -3,7 +3,7 @@ import type { TraceEvent } from "./event.ts";
 import { parseTraceLine } from "./reader.ts";
 
 /** The kinds of events that a replica may tell of itself. */
-const TELLABLE = ["state", "timer", "persist", "annotation", "violation"] as const;
+const PRINTABLE_TYPES = ["state", "timer", "persist", "annotation", "violation"] as const;
 
 /** The event that a line tells; or why it tells none although it means to; undefined for any other line. */
 export type ReplicaLine =
@@ -18,15 +18,18 @@ export function parseReplicaLine(
   { replica, at }: { readonly replica: string; readonly at: number },
 ): ReplicaLine | undefined {
   if (!BEGINNING.test(text)) return undefined;
-  let told: unknown;
+  let printed: unknown;
   try {
-    told = JSON.parse(text);
+    printed = JSON.parse(text);
   } catch {
     return { kind: "error", reason: "not JSON" };
   }
-  const { keelson: type, ...fields } = told as Readonly<Record<string, unknown>>;
-  if (!TELLABLE.some((name) => name === type)) {
-    return { kind: "error", reason: `"keelson" is ${JSON.stringify(type)}; it must be one of ${TELLABLE.join(", ")}` };
+  const { keelson: type, ...fields } = printed as Readonly<Record<string, unknown>>;
+  if (!PRINTABLE_TYPES.some((name) => name === type)) {
+    return {
+      kind: "error",
+      reason: `"keelson" is ${JSON.stringify(type)}; it must be one of ${PRINTABLE_TYPES.join(", ")}`,
+    };
   }
   const parsed = parseTraceLine(JSON.stringify({ ...fields, type, at, replica }));
   if (parsed.kind === "event") return { kind: "event", event: inOrder(parsed.event) };

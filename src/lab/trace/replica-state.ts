@@ -82,7 +82,7 @@ export class ReplicaState {
   }
 
   /** Takes what the replica tells of itself. */
-  tell(event: StateEvent): void {
+  update(event: StateEvent): void {
     const { role, progress, extra, log = [] } = event;
     // Whoever tells of itself lives: a producer may leave out that it was started anew.
     if (this.#status === "dead" && role !== "dead") this.restart({});
@@ -145,8 +145,8 @@ export class ReplicaState {
     };
   }
 
-  #replace(told: StateFields): void {
+  #replace(changes: StateFields): void {
     const fields: Record<string, unknown> = this.#fields;
-    for (const name of REPLACED) if (told[name] !== undefined) fields[name] = told[name];
+    for (const name of REPLACED) if (changes[name] !== undefined) fields[name] = changes[name];
   }
 }

@@ -98,7 +98,7 @@ export class RunState {
     const replica = this.#known(event.replica);
     switch (event.type) {
       case "state":
-        return replica.tell(event);
+        return replica.update(event);
       case "timer":
         return replica.timer(event);
       case "persist":

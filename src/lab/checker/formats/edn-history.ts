@@ -95,9 +95,9 @@ function eventOf(fields: Fields, place: Place): HistoryEvent | undefined {
   const { line, skipped } = place;
   const process = fields.get("process");
   const type = eventType(fields.get("type"));
-  const isNobody = process === undefined || process.kind === "nil";
+  const hasNoProcess = process === undefined || process.kind === "nil";
   // Clients are numbers; a keyword is the nemesis or another helper of the test. An :info without a process is a note.
-  if (isNobody && type === "info") return undefined;
+  if (hasNoProcess && type === "info") return undefined;
   if (process !== undefined && (process.kind === "keyword" || describeEdn(process) === "nemesis")) {
     if (type === "invoke") skipHelper(skipped, { process: describeEdn(process), line });
     return undefined;
@@ -105,7 +105,7 @@ function eventOf(fields: Fields, place: Place): HistoryEvent | undefined {
   const value = cellValueOfEdn(fields.get("value"));
   const name = nameOf(fields.get("f"), value);
   skipped.fields.add({ line, names: [...fields.keys()], ...eventFields(type, needsOf(name, value)) });
-  if (isNobody) throw new HistoryFormatError(line, "an operation has no :process");
+  if (hasNoProcess) throw new HistoryFormatError(line, "an operation has no :process");
   if (type === undefined) throw wrongType(fields.get("type"), line);
   if (name === undefined) throw new HistoryFormatError(line, "an operation has no :f");
   const [time, index, revision] = ["time", "index", "revision"].map((field) => numberIn(fields, field, place));
@@ -169,6 +169,19 @@ export function cellValueOfEdn(value: EdnValue | undefined): CellValue {
       return sorted(value.items.map(cellValueOfEdn));
     case "map":
       return sorted(value.entries.map(([key, held]) => [cellValueOfEdn(key), cellValueOfEdn(held)]));
+  }
+}
+
+/** A value in EDN, which numbers, texts in quotes, lists, `nil`, `true` and `false` of JSON are, too; undefined for what is none. */
+export function readValue(text: string): { readonly value: CellValue } | undefined {
+  try {
+    const reader = new EdnReader(text);
+    const read = reader.next();
+    if (read === undefined || reader.next() !== undefined) return undefined;
+    return { value: text.trim() === "null" ? null : cellValueOfEdn(read.value) };
+  } catch (error) {
+    if (error instanceof HistoryFormatError) return undefined;
+    throw error;
   }
 }
 

@@ -1,5 +1,6 @@
 // Texts that grow by appends, and those that somebody saw: a text that begins none of these can only be overwritten.
 
+import { countWhile } from "../../../base/index.ts";
 import { appendableText, type CellValue } from "./cell-value.ts";
 
 /** A set of texts that tells which others are beginnings of them. */
@@ -12,13 +13,7 @@ export class SeenTexts {
 
   /** Whether one of the texts begins with `text`: the first that does not come before it does, if any. */
   hasOneFrom(text: string): boolean {
-    let [low, high] = [0, this.#sorted.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.#sorted[middle] ?? "") < text) low = middle + 1;
-      else high = middle;
-    }
-    return this.#sorted[low]?.startsWith(text) ?? false;
+    return this.#sorted[countWhile(this.#sorted, (seen) => seen < text)]?.startsWith(text) ?? false;
   }
 }
 

@@ -1,5 +1,6 @@
 // A set of values: elements are added and removed, and the whole set is read.
 
+import { countWhile } from "../../../base/index.ts";
 import type { Operation } from "../history.ts";
 import { ILLEGAL, type Machine, type Model, type SearchedTimes } from "../model.ts";
 import { type CellValue, describeValue } from "./cell-value.ts";
@@ -114,13 +115,8 @@ class SetMachine implements Machine {
     if (!isChain) return () => false;
     return (state) => {
       const held = this.#states[state] ?? EMPTY;
-      let [low, high] = [0, reads.length];
-      while (low < high) {
-        const middle = (low + high) >> 1;
-        if ((reads[middle]?.size ?? 0) <= held.size) low = middle + 1;
-        else high = middle;
-      }
-      const [before, after] = [reads[low - 1], reads[low]];
+      const smaller = countWhile(reads, ({ size }) => size <= held.size);
+      const [before, after] = [reads[smaller - 1], reads[smaller]];
       return (before === undefined || isWithin(before, held)) && (after === undefined || isWithin(held, after));
     };
   }

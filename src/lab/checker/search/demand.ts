@@ -53,16 +53,16 @@ export class Demand {
 
   /** Whether an operation needs what `state` had and `now` has not, and nobody can make it before that operation returns. */
   isHopelessWithout(state: number, now: number): boolean {
-    return this.#facts.lost(state, now).some((fact) => this.#isInVain(fact));
+    return this.#facts.lost(state, now).some((fact) => this.#isUnsatisfiable(fact));
   }
 
   /** Whether an operation needs what nobody can make in time, if the first state is `state`. */
   isHopelessFrom(state: number): boolean {
     const held = new Set(this.#facts.of(state));
-    return this.#needs.facts().some((needed) => !held.has(needed) && this.#isInVain(needed));
+    return this.#needs.facts().some((needed) => !held.has(needed) && this.#isUnsatisfiable(needed));
   }
 
-  #isInVain(fact: number): boolean {
+  #isUnsatisfiable(fact: number): boolean {
     const needer = this.#needs.first(fact, this.#isAbsorbed);
     if (needer === END) return false;
     const maker = this.#makes.first(fact);

@@ -109,17 +109,17 @@ function orderedEvents({ closed, open, callPosition, returnPosition }: Timeline)
   readonly event: Int32Array;
   readonly position: Int32Array;
 } {
-  const nobody = closed.length;
-  const byPosition = new Int32Array(2 * closed.length + open.length).fill(nobody);
+  const unused = closed.length;
+  const byPosition = new Int32Array(2 * closed.length + open.length).fill(unused);
   closed.forEach((index, operation) => {
     byPosition[callPosition[index] ?? 0] = operation;
     byPosition[returnPosition[index] ?? 0] = ~operation;
   });
-  const event = byPosition.filter((found) => found !== nobody);
+  const event = byPosition.filter((found) => found !== unused);
   const position = new Int32Array(event.length);
   let entry = 0;
   byPosition.forEach((found, at) => {
-    if (found !== nobody) position[entry++] = at;
+    if (found !== unused) position[entry++] = at;
   });
   return { event, position };
 }

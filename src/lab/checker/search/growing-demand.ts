@@ -52,13 +52,13 @@ export class GrowingDemand {
       const operation = event[entry] ?? 0;
       const needed = operation < 0 ? END : (this.#needed[operation] ?? END);
       if (needed === END) continue;
-      if (!this.#growth.into(state, needed) && !this.#canBeginAnew(operation, needed)) return true;
+      if (!this.#growth.into(state, needed) && !this.#canBeRewritten(operation, needed)) return true;
     }
     return false;
   }
 
   /** Whether somebody can still make a state that grows into `needed`, before the operation that needs it returns. */
-  #canBeginAnew(operation: number, needed: number): boolean {
+  #canBeRewritten(operation: number, needed: number): boolean {
     const end = this.#entries.returnPositionOf(operation);
     return this.#growth.beginningsOf(needed).some((beginning) => {
       const maker = this.#makes.first(beginning);

@@ -5,7 +5,7 @@ import { ILLEGAL, type Machine } from "../model.ts";
 import { END, type EntryList } from "./entry-list.ts";
 import type { OperationOrder } from "./order-stack.ts";
 import { Position } from "./position.ts";
-import { type Crossroads, WorthTrying } from "./pruning.ts";
+import { type ChoicePoint, Pruning } from "./pruning.ts";
 
 /** Bounds of a search. */
 export interface SearchLimits {
@@ -41,7 +41,7 @@ const DONE = -2;
 export class PrefixSearch {
   readonly #position: Position;
   readonly #entries: EntryList;
-  readonly #worth: WorthTrying;
+  readonly #pruning: Pruning;
   readonly #limits: SearchLimits;
   readonly #end: number;
   /** Choices that are left, of all frames one after another. */
@@ -59,7 +59,7 @@ export class PrefixSearch {
   ) {
     this.#position = new Position(timeline, { machine, end, bytesMax: limits.bytesMax });
     this.#entries = this.#position.entries;
-    this.#worth = new WorthTrying(this.#position);
+    this.#pruning = new Pruning(this.#position);
     this.#limits = limits;
     this.#end = end;
   }
@@ -116,30 +116,30 @@ export class PrefixSearch {
   /** Collects what may take effect next, the last one to try first; an absorbed one that returns as such is its complement. */
   #addChoices(blocking: number): void {
     const { event } = this.#entries;
-    const worth = this.#worth;
+    const pruning = this.#pruning;
     const [absorbedBefore = 0, stateBefore = 0] = this.#frames.subarray(this.#framesEnd - 6, this.#framesEnd - 4);
-    const at: Crossroads = { blocking, stateBefore, absorbedBefore };
+    const at: ChoicePoint = { blocking, stateBefore, absorbedBefore };
     const forced = ~(event[blocking] ?? 0);
-    if (worth.hasChoice(blocking)) this.#addOthers(forced, at);
+    if (pruning.hasChoice(blocking)) this.#addOthers(forced, at);
     const after = this.#position.step(forced);
-    if (after !== ILLEGAL && !worth.isDominated(forced, after, at)) this.#addChoice(forced);
+    if (after !== ILLEGAL && !pruning.isDominated(forced, after, at)) this.#addChoice(forced);
     // Without a change of state it takes effect here, and may overwrite others.
     if (this.#position.order.isAbsorbed(forced) && after !== this.#position.state) this.#addChoice(~forced);
   }
 
   /** Collects what may take effect before the operation whose return blocks, `forced`. */
-  #addOthers(forced: number, at: Crossroads): void {
+  #addOthers(forced: number, at: ChoicePoint): void {
     const { closedCount, event, openPosition, position } = this.#entries;
     const { blocking } = at;
-    const worth = this.#worth;
+    const pruning = this.#pruning;
     const limit = position[blocking] ?? 0;
     const first = this.#entries.firstOpen();
     for (let row = first; row !== END && (openPosition[row] ?? 0) < limit; row = this.#entries.afterOpen(row)) {
-      if (worth.isWorthTryingOpen(row, at)) this.#addChoice(closedCount + row);
+      if (pruning.isWorthTryingOpen(row, at)) this.#addChoice(closedCount + row);
     }
     for (let entry = this.#entries.first(); entry !== blocking; entry = this.#entries.after(entry)) {
       const operation = event[entry] ?? 0;
-      if (operation !== forced && worth.isWorthTrying(operation, at)) this.#addChoice(operation);
+      if (operation !== forced && pruning.isWorthTrying(operation, at)) this.#addChoice(operation);
     }
   }
 

@@ -5,7 +5,7 @@ import { END } from "./entry-list.ts";
 import type { Position } from "./position.ts";
 
 /** Where a search must choose. */
-export interface Crossroads {
+export interface ChoicePoint {
   /** The entry of the return that blocks: one of the operations called before it takes effect next. */
   readonly blocking: number;
   /** The state before the operation that was placed last. */
@@ -15,7 +15,7 @@ export interface Crossroads {
 }
 
 /** Judges, at a position, which operations may be left untried because another order does as well. */
-export class WorthTrying {
+export class Pruning {
   readonly #position: Position;
   /** The earlier operation of unknown outcome with the same effect, by row; END where there is none. */
   readonly #earlierTwin: Int32Array;
@@ -47,7 +47,7 @@ export class WorthTrying {
   }
 
   /** An operation of known outcome that returns later than the one that blocks. */
-  isWorthTrying(operation: number, at: Crossroads): boolean {
+  isWorthTrying(operation: number, at: ChoicePoint): boolean {
     const { state, isBlind } = this.#position;
     const after = this.#position.step(operation);
     if (after === state) return this.#wouldOverwrite(operation);
@@ -57,7 +57,7 @@ export class WorthTrying {
   }
 
   /** An operation of unknown outcome, by row. */
-  isWorthTryingOpen(row: number, at: Crossroads): boolean {
+  isWorthTryingOpen(row: number, at: ChoicePoint): boolean {
     const { state, isBlind, isRead, entries, seen } = this.#position;
     const operation = entries.closedCount + row;
     const twin = this.#earlierTwin[row] ?? END;
@@ -74,7 +74,7 @@ export class WorthTrying {
    * Whether the operation placed last is one of unknown outcome that `operation` makes no use of: it leads to the same state without
    * it. The order without it is tried too and leaves more freedom, so this one need not be. But if others were absorbed by it, it was of use.
    */
-  isDominated(operation: number, after: number, { stateBefore, absorbedBefore }: Crossroads): boolean {
+  isDominated(operation: number, after: number, { stateBefore, absorbedBefore }: ChoicePoint): boolean {
     const { order, entries } = this.#position;
     if (order.last < entries.closedCount || order.absorbedCount > absorbedBefore) return false;
     return this.#position.stepFrom(stateBefore, operation) === after;

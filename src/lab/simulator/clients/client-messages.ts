@@ -33,3 +33,8 @@ export interface ClientResponse {
   readonly attempt: number;
   readonly answer: ClientAnswer;
 }
+
+/** The number that identifies a client's operation in traces. Unique in runs with up to 64 clients. */
+export function operationIdOf({ client, seq }: Pick<ClientRequest, "client" | "seq">): number {
+  return seq * 64 + client;
+}

@@ -6,7 +6,7 @@ import type { ClientSettings } from "../settings.ts";
 import type { ClientAnswer, ClientRequest, ClientResponse } from "./client-messages.ts";
 
 /** How an operation ended for its client. "failed": certainly without effect. */
-export type ClientOutcome =
+export type OperationOutcome =
   | { readonly type: "answered"; readonly answer: ClientAnswer }
   | { readonly type: "failed" }
   | { readonly type: "unknown" };
@@ -27,7 +27,7 @@ export interface PendingOperation {
 export interface ClientPort {
   send(request: ClientRequest, target: number): void;
   invoked(client: SimulatedClient, pending: PendingOperation): void;
-  returned(client: SimulatedClient, pending: PendingOperation, outcome: ClientOutcome): void;
+  returned(client: SimulatedClient, pending: PendingOperation, outcome: OperationOutcome): void;
   /** A replica by its id; undefined if there is none. */
   numberOf(id: string): number | undefined;
   readonly replicaCount: number;
@@ -126,7 +126,7 @@ export class SimulatedClient {
     this.#finish(pending, pending.open <= 0 ? { type: "failed" } : { type: "unknown" });
   }
 
-  #finish(pending: PendingOperation, outcome: ClientOutcome): void {
+  #finish(pending: PendingOperation, outcome: OperationOutcome): void {
     this.#pending = undefined;
     const { key, value } = pending.request;
     if (outcome.type === "answered") {

@@ -20,7 +20,7 @@ import {
 } from "../invariants/client-rules.ts";
 import type { GroundTruth } from "../invariants/ground-truth.ts";
 import { RuleBroken } from "../violation.ts";
-import type { ClientOutcome, PendingOperation, SimulatedClient } from "./client.ts";
+import type { OperationOutcome, PendingOperation, SimulatedClient } from "./client.ts";
 import type { ClientAnswer } from "./client-messages.ts";
 
 export type ClientOperation = Operation<OperationRequest, ClientAnswer>;
@@ -66,7 +66,7 @@ export class History implements ClientHistory {
   returned(
     { number, name }: SimulatedClient,
     { seq, request, invokedAt }: PendingOperation,
-    outcome: ClientOutcome,
+    outcome: OperationOutcome,
   ): void {
     const session = this.#operationTable.of(number, seq);
     if (outcome.type === "failed") {

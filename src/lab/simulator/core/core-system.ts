@@ -1,6 +1,8 @@
 // The bare core as what runs on the machines of a world: its rules of state machines and clients.
+
 import type { Entry, LogIndex, ReadState, Snapshot, Term } from "../../../raft/index.ts";
 import type { TraceEntry } from "../../trace/index.ts";
+import { operationIdOf } from "../clients/client-messages.ts";
 import { describeRequest } from "../clients/history.ts";
 import { answersAlike, noteCommand, readSeesCommitted } from "../invariants/client-rules.ts";
 import type { Environment, MachineIdentity, SimulatedMachine } from "../machine/machine.ts";
@@ -44,7 +46,7 @@ export class CoreSystem implements System, StateMachineListener {
 
   commandText(command: Uint8Array): Pick<TraceEntry, "text" | "key" | "operation"> {
     const { client, seq, kind, key, value } = decodeCommand(command);
-    return { text: `${kind} k${key}=${value}`, key: `k${key}`, operation: seq * 64 + client };
+    return { text: `${kind} k${key}=${value}`, key: `k${key}`, operation: operationIdOf({ client, seq }) };
   }
 
   contentsOf({ number }: SimulatedMachine, before: StoreContents | undefined): StoreContents | undefined {

@@ -2,7 +2,6 @@
 // Readys overlap, and between two steps the process may die.
 import { assert } from "../../../base/index.ts";
 import type { Entry, ReadState, Ready, Snapshot } from "../../../raft/index.ts";
-import type { Boundary } from "../faults/decisions.ts";
 import type { Environment } from "../machine/machine.ts";
 import { decodeCommand } from "./command.ts";
 import type { CoreLog } from "./core-log.ts";
@@ -28,7 +27,6 @@ export class CorePipeline {
   readonly #listener: StateMachineListener;
   readonly #log: CoreLog;
   readonly #counts = { sync: 0, apply: 0 };
-  readonly #passed = new Map<Boundary, number>();
 
   constructor(
     replica: CoreMachine,
@@ -60,7 +58,7 @@ export class CorePipeline {
     if (this.#replica.running !== running || !node.hasReady()) return;
     const ready = node.ready();
     running.underway.push({ ready, stage: "handed" });
-    if (this.#diesAt("before sending")) return;
+    if (this.#replica.diesAt("before sending")) return;
     for (const message of ready.messages) this.#world.sent(this.#replica, message);
     this.#writeNext(running);
     this.planHandOut(running);
@@ -83,7 +81,7 @@ export class CorePipeline {
     running.writing = true;
     this.#replica.durable.writing = [ready];
     this.#log.beginAppend(ready);
-    if (this.#diesAt("before persisting")) return;
+    if (this.#replica.diesAt("before persisting")) return;
     this.#sync(running, () => {
       this.#world.invariants.persisted(this.#replica, [ready]);
       this.#persisted(running, next);
@@ -107,10 +105,10 @@ export class CorePipeline {
   #persisted(running: CoreProcess, underway: PendingReady): void {
     underway.stage = "persisted";
     const { ready } = underway;
-    if (this.#diesAt("after persisting")) return;
+    if (this.#replica.diesAt("after persisting")) return;
     for (const message of ready.messagesAfterPersist) this.#world.sent(this.#replica, message);
     underway.stage = "sent";
-    if (this.#diesAt("before applying")) return;
+    if (this.#replica.diesAt("before applying")) return;
     const nothing = ready.snapshot === undefined && ready.committedEntries.length === 0;
     const ms = nothing ? 0 : this.#world.choices.duration(this.#replica.number, "apply", ++this.#counts.apply);
     this.#replica.later(running, ms, () => this.#applyNext(running));
@@ -122,7 +120,7 @@ export class CorePipeline {
     assert(first?.stage === "sent", "Readys are applied in order, after they have been sent");
     const { ready } = first;
     this.#apply(running, ready);
-    if (this.#diesAt("after applying")) return;
+    if (this.#replica.diesAt("after applying")) return;
     running.underway.shift();
     running.node.advance(ready);
     this.#wantCompaction(running);
@@ -166,17 +164,8 @@ export class CorePipeline {
     };
     running.writing = true;
     this.#log.beginSnapshot(snapshot);
-    if (this.#diesAt("before persisting")) return;
+    if (this.#replica.diesAt("before persisting")) return;
     const { keepEntries } = this.#world.settings.process;
     this.#sync(running, () => node.compact({ index, state: snapshot.state, keepEntries }));
-  }
-
-  #diesAt(boundary: Boundary): boolean {
-    const n = (this.#passed.get(boundary) ?? 0) + 1;
-    this.#passed.set(boundary, n);
-    const death = this.#world.choices.death(this.#replica.number, boundary, n);
-    if (death === undefined) return false;
-    this.#replica.crash(boundary, death);
-    return true;
   }
 }

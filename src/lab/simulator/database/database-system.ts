@@ -10,7 +10,7 @@ import {
 } from "../../../db/replica/index.ts";
 import { type Entry, members, membershipOf } from "../../../raft/index.ts";
 import type { TraceEntry } from "../../trace/index.ts";
-import type { ClientRequest } from "../clients/client-messages.ts";
+import { type ClientRequest, operationIdOf } from "../clients/client-messages.ts";
 import type { ClientHistory } from "../clients/history.ts";
 import { SimulatedWatcher } from "../clients/watcher.ts";
 import type { Action, MemberRequest } from "../faults/decisions.ts";
@@ -124,7 +124,7 @@ export class DatabaseSystem implements System, MemberListener {
     const id = proposalIdOf(bytes);
     const asked = id && this.#service.requestOf(proposalName(id));
     const text = command === undefined ? "unknown" : describeCommand(command);
-    return { text, ...(asked && { key: `k${asked.request.key}`, operation: asked.seq * 64 + asked.client }) };
+    return { text, ...(asked && { key: `k${asked.request.key}`, operation: operationIdOf(asked) }) };
   }
 
   contentsOf({ number }: SimulatedMachine, before: StoreContents | undefined): StoreContents | undefined {

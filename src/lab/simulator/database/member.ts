@@ -17,7 +17,7 @@ import { CorruptionError, type OpenedWal, type Recovered, Wal, type Work } from 
 import type { RaftNode } from "../../../raft/index.ts";
 import type { ClientRequest } from "../clients/client-messages.ts";
 import type { Death } from "../faults/choices.ts";
-import type { Boundary, TimedStep } from "../faults/decisions.ts";
+import type { TimedStep } from "../faults/decisions.ts";
 import { LogImage } from "../invariants/log-image.ts";
 import { WatchedNode } from "../invariants/watched-node.ts";
 import { observeNode } from "../invariants/watched-replica.ts";
@@ -62,7 +62,7 @@ export interface MemberListener {
   delivered(member: SimulatedMember, running: MemberProcess, effects: Effects): void;
 }
 
-export interface MemberIdentity extends MachineIdentity {
+export interface MemberSetup extends MachineIdentity {
   /** Those that the cluster begins with; none for who joins later. */
   readonly firstMembers: readonly MemberAttributes[];
   readonly settings: DatabaseSettings;
@@ -86,11 +86,10 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
   readonly #disk = new MachineDisk();
   #engines = new MemoryEngines();
   readonly #counts: Record<TimedStep | "start", number> = { sync: 0, apply: 0, background: 0, flush: 0, start: 0 };
-  readonly #passed = new Map<Boundary, number>();
   /** How the append that comes next will go, or the one that is under way. */
   #nextSync: { readonly ms: number; readonly failure: Death | undefined } | undefined;
 
-  constructor(world: Environment, place: MemberIdentity, listener: MemberListener) {
+  constructor(world: Environment, place: MemberSetup, listener: MemberListener) {
     super(world, place);
     this.memberId = memberIdOf(place.id);
     this.#firstMembers = place.firstMembers;
@@ -265,7 +264,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     return {
       now: () => this.clock,
       send: (messages) => {
-        if (this.#diesAt("before sending")) return;
+        if (this.diesAt("before sending")) return;
         for (const message of messages) this.world.sent(this, message);
       },
       appendNow: (work) => this.#appendNow(process(), work),
@@ -285,7 +284,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     for (const { id } of effects.reads) for (const answer of take(reads, id) ?? []) answer();
     for (const outcome of effects.leases) take(leases, outcome.id)?.(outcome);
     if (this.running === running) this.#listener.delivered(this, running, effects);
-    if (this.running === running && effects.storeReplaced) this.#diesAt("after installing");
+    if (this.running === running && effects.storeReplaced) this.diesAt("after installing");
   }
 
   /** The server waits for a disk that is quick. */
@@ -319,7 +318,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
   #beginAppend(work: Work): void {
     this.durable.writing = work.batches ?? [];
     this.#disk.beginAppend(work);
-    this.#diesAt("before persisting");
+    this.diesAt("before persisting");
   }
 
   /** False: the process has died. */
@@ -334,12 +333,12 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     }
     this.#disk.finishAppend();
     this.world.invariants.persisted(this, work.batches ?? []);
-    return !this.#diesAt("after persisting");
+    return !this.diesAt("after persisting");
   }
 
   #workInBackground(running: MemberProcess, work: Work): void {
     this.#disk.beginBackground(work);
-    if (this.#diesAt("in the background")) return;
+    if (this.diesAt("in the background")) return;
     const ms = this.world.choices.duration(this.number, "background", ++this.#counts.background);
     this.later(running, ms, () => {
       this.#disk.finishBackground();
@@ -353,15 +352,6 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     const flush = this.#engines.flushing();
     if (ms === 0) flush();
     else this.world.queue.after(ms, flush);
-  }
-
-  #diesAt(boundary: Boundary): boolean {
-    const n = (this.#passed.get(boundary) ?? 0) + 1;
-    this.#passed.set(boundary, n);
-    const death = this.world.choices.death(this.number, boundary, n);
-    if (death === undefined) return false;
-    this.crash(boundary, death);
-    return true;
   }
 }
 

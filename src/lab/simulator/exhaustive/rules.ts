@@ -10,7 +10,7 @@ export interface CommittedLine {
   readonly term: number;
 }
 
-export interface ClusterState {
+export interface CheckedState {
   readonly replicas: readonly LocalState[];
   readonly messages: bigint;
   /** Everything that was ever committed, in order. */
@@ -19,7 +19,7 @@ export interface ClusterState {
 
 /** Throws RuleBroken. Returns what is committed now. */
 export function requireRules(
-  { replicas, messages, committed }: ClusterState,
+  { replicas, messages, committed }: CheckedState,
   changed: LocalState,
   messageSets: MessageSets,
 ): readonly CommittedLine[] {

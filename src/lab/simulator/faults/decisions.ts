@@ -149,3 +149,8 @@ export type OutsiderState = "down" | "isolated" | "deaf" | "mute";
 
 /** One choice that departs from the default. */
 export type Decision = Action | Incident | Outsiders;
+
+/** Whether a decision has a time of its own. */
+export function isAction(decision: Decision): decision is Action {
+  return "at" in decision;
+}

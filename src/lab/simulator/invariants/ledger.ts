@@ -1,5 +1,5 @@
 // What every revision did, as the first member told it that had it: all others must tell the same, and reads of the past must agree with it.
-import { decodeText, type Prng } from "../../../base/index.ts";
+import { countWhile, decodeText, type Prng } from "../../../base/index.ts";
 import type { KeyEvent, Store, StoredKeyValue } from "../../../db/mvcc/index.ts";
 import { RuleBroken } from "../violation.ts";
 
@@ -133,13 +133,7 @@ export class Ledger {
 
 /** The last of these versions, in order, that is not after `revision`. */
 function versionAt(versions: readonly Version[], revision: number): Version | undefined {
-  let [from, to] = [0, versions.length];
-  while (from < to) {
-    const middle = (from + to) >> 1;
-    if ((versions[middle]?.revision ?? 0) <= revision) from = middle + 1;
-    else to = middle;
-  }
-  return versions[from - 1];
+  return versions[countWhile(versions, (version) => version.revision <= revision) - 1];
 }
 
 /** Keys belong to leases that exist, and these know them. Throws RuleBroken. */

@@ -12,7 +12,7 @@ export type NodeInput =
   | { readonly type: "message"; readonly message: Message };
 
 /** What is on the disk for certain, as the ghost knows it. */
-export interface DurableState {
+export interface SyncedState {
   hardState: HardState | undefined;
   snapshot: Snapshot | undefined;
   log: LogImage;
@@ -49,7 +49,7 @@ export interface ObservedNode {
 export interface WatchedReplica {
   readonly id: string;
   readonly number: number;
-  readonly durable: DurableState;
+  readonly durable: SyncedState;
   /** undefined while its process does not run. */
   readonly running: ObservedNode | undefined;
   /** What ran until the process last died. */
@@ -57,7 +57,7 @@ export interface WatchedReplica {
 }
 
 /** What a new process of a replica has shown: nothing but where it begins. */
-export function observeNode(node: RaftNode, { log }: DurableState, appliedIndex: LogIndex): ObservedNode {
+export function observeNode(node: RaftNode, { log }: SyncedState, appliedIndex: LogIndex): ObservedNode {
   return {
     node,
     seen: {

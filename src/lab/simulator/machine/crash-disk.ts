@@ -2,7 +2,7 @@
 import type { Prng } from "../../../base/index.ts";
 import { type DiskOperation, type DiskReader, StorageError } from "../../../db/wal/index.ts";
 
-const SECTOR_BYTES = 512;
+export const DISK_SECTOR_BYTES = 512;
 
 interface File {
   /** As a reader sees it, and as it survives for certain. */
@@ -148,7 +148,7 @@ function write(file: File, { at, bytes }: DiskOperation & { type: "write" }): vo
 }
 
 function markDirty(file: File, from: number, to: number): void {
-  for (let at = from - (from % SECTOR_BYTES); at < to; at += SECTOR_BYTES) file.dirty.add(at);
+  for (let at = from - (from % DISK_SECTOR_BYTES); at < to; at += DISK_SECTOR_BYTES) file.dirty.add(at);
 }
 
 /** Writes the dirty sectors. One whose sync failed is not dirty, so what was durable stays there. */
@@ -159,7 +159,7 @@ function sync(file: File): void {
     longer.set(file.durable);
     file.durable = longer;
   }
-  for (const at of dirty) file.durable.set(bytes.subarray(at, at + SECTOR_BYTES), at);
+  for (const at of dirty) file.durable.set(bytes.subarray(at, at + DISK_SECTOR_BYTES), at);
   dirty.clear();
 }
 
@@ -180,15 +180,15 @@ function crashedBytes(file: File, kind: CrashClass, prng: Prng): Uint8Array {
   const dirty = [...file.dirty].sort((a, b) => a - b);
   const kept = surviving(dirty, kind, prng);
   const last = kept[kept.length - 1];
-  const reach = last === undefined ? 0 : Math.min(last + SECTOR_BYTES, file.bytes.length);
+  const reach = last === undefined ? 0 : Math.min(last + DISK_SECTOR_BYTES, file.bytes.length);
   const result = new Uint8Array(Math.max(file.durable.length, reach));
   result.set(file.durable);
-  for (const at of kept) result.set(file.bytes.subarray(at, Math.min(at + SECTOR_BYTES, result.length)), at);
+  for (const at of kept) result.set(file.bytes.subarray(at, Math.min(at + DISK_SECTOR_BYTES, result.length)), at);
   if (kind !== "garbage") return result;
   const lost = new Set(dirty);
   for (const at of kept) lost.delete(at);
   for (const at of lost) {
-    const end = Math.min(at + SECTOR_BYTES, result.length);
+    const end = Math.min(at + DISK_SECTOR_BYTES, result.length);
     for (let place = at; place < end; place++) result[place] = prng.uint32() & 0xff;
   }
   return result;

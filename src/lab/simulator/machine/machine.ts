@@ -7,12 +7,13 @@ import type { ClientRequest, ClientResponse } from "../clients/client-messages.t
 import type { CoverageCounter } from "../coverage.ts";
 import type { EventQueue } from "../event-queue.ts";
 import type { Choices, Death } from "../faults/choices.ts";
+import type { Boundary } from "../faults/decisions.ts";
 import { HASH_START } from "../hash.ts";
 import type { OperationTable } from "../invariants/client-rules.ts";
 import { LogImage } from "../invariants/log-image.ts";
 import type { RaftInvariants } from "../invariants/raft-invariants.ts";
 import type { NodeListener } from "../invariants/watched-node.ts";
-import type { DurableState, ObservedNode, WatchedReplica } from "../invariants/watched-replica.ts";
+import type { ObservedNode, SyncedState, WatchedReplica } from "../invariants/watched-replica.ts";
 import type { ClockSettings, RunSettings } from "../settings.ts";
 import type { CrashDamage, CrashFate } from "./machine-disk.ts";
 
@@ -61,7 +62,7 @@ const TRUE_CLOCK: ClockSettings = { offsetMs: 0, speed: 1 };
 export abstract class SimulatedMachine<Running extends Process = Process> implements WatchedReplica {
   readonly id: string;
   readonly number: number;
-  readonly durable: DurableState;
+  readonly durable: SyncedState;
   running: Running | undefined;
   previous: Running | undefined;
   /** Its disk is lost: its id never comes back. */
@@ -78,6 +79,8 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   /** What the node of the process tells. */
   protected readonly nodeListener: NodeListener;
   readonly #clock: ClockSettings;
+  /** How often its processes have passed each boundary. */
+  readonly #passed = new Map<Boundary, number>();
   /** When the next tick is planned, virtual ms. */
   #tickAt = 0;
   #pausedUntil = 0;
@@ -169,6 +172,16 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     const damage = this.shutDown({ damage: death.damage, processOnly: death.processOnly ?? false });
     this.world.crashed(this, why, damage);
     if (!this.#isCalm) this.world.queue.after(death.downMs, () => this.start());
+  }
+
+  /** The process passes a boundary between two steps of its work. Returns true if it crashed there. */
+  diesAt(boundary: Boundary): boolean {
+    const n = (this.#passed.get(boundary) ?? 0) + 1;
+    this.#passed.set(boundary, n);
+    const death = this.world.choices.death(this.number, boundary, n);
+    if (death === undefined) return false;
+    this.crash(boundary, death);
+    return true;
   }
 
   /**

@@ -1,8 +1,8 @@
 // A disk that reads one byte wrong, this once: of something that has been durable for long, so that nobody may take it for a torn write.
+
 import type { Prng } from "../../../base/index.ts";
 import type { DiskReader } from "../../../db/wal/index.ts";
-
-const SECTOR_BYTES = 512;
+import { DISK_SECTOR_BYTES } from "./crash-disk.ts";
 
 /** The disk with one bit of one file turned over: anywhere in it, but of the segment that is written to only in its first record. */
 export function misread(disk: DiskReader, prng: Prng): DiskReader {
@@ -14,7 +14,7 @@ export function misread(disk: DiskReader, prng: Prng): DiskReader {
   const read = (name: string): Uint8Array | undefined => {
     const bytes = disk.read(name);
     if (name !== wrong || bytes === undefined || bytes.length === 0) return bytes;
-    const at = name === latest ? SECTOR_BYTES + Math.floor(32 * place) : Math.floor(bytes.length * place);
+    const at = name === latest ? DISK_SECTOR_BYTES + Math.floor(32 * place) : Math.floor(bytes.length * place);
     bytes[at] = (bytes[at] ?? 0) ^ (1 << Math.floor(8 * place));
     return bytes;
   };

@@ -1,5 +1,5 @@
 // The state of a shrinking: the smallest scenario that still fails the same way, and what trying costs.
-import type { Action, Decision } from "../faults/decisions.ts";
+import { type Decision, isAction } from "../faults/decisions.ts";
 import { runScenario, type Scenario } from "../scenario.ts";
 import type { RuleViolation } from "../violation.ts";
 
@@ -78,9 +78,4 @@ export function endingAt({ settings, decisions, ...rest }: Scenario, safetyMs: n
     settings: { ...settings, safetyMs },
     decisions: decisions.filter((decision) => !isAction(decision) || decision.at <= safetyMs),
   };
-}
-
-/** Whether a decision has a time of its own. */
-export function isAction(decision: Decision): decision is Action {
-  return "at" in decision;
 }

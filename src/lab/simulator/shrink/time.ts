@@ -1,7 +1,7 @@
 // Makes the run shorter: it ends sooner, and less time passes between what happens in it.
-import type { Decision } from "../faults/decisions.ts";
+import { type Decision, isAction } from "../faults/decisions.ts";
 import type { Scenario } from "../scenario.ts";
-import { endingAt, isAction, type Search, type ShrinkSteps } from "./search.ts";
+import { endingAt, type Search, type ShrinkSteps } from "./search.ts";
 
 /** Shares of the safety phase that may be enough, the shortest first. */
 const SHARES = [0, 1 / 32, 1 / 16, 1 / 8, 1 / 4, 1 / 2, 3 / 4];

@@ -4,7 +4,7 @@ import type { Batch } from "../../../db/wal/index.ts";
 import type { Entry, HardState, Ready } from "../../../raft/index.ts";
 import type { LogChange, StateEvent, TraceEntry, TraceEvent, TraceMembership } from "../../trace/index.ts";
 import type { LogImage } from "../invariants/log-image.ts";
-import type { DurableState, NodeInput, ObservedNode, WatchedReplica } from "../invariants/watched-replica.ts";
+import type { NodeInput, ObservedNode, SyncedState, WatchedReplica } from "../invariants/watched-replica.ts";
 import type { CrashDamage } from "../machine/machine-disk.ts";
 import type { System } from "../system.ts";
 
@@ -133,7 +133,7 @@ export function persisted(
   };
 }
 
-function onDisk({ hardState, snapshot, log }: DurableState): {
+function onDisk({ hardState, snapshot, log }: SyncedState): {
   term?: number;
   votedFor?: string | null;
   lastIndex: number;

@@ -1,14 +1,15 @@
 // What happens between the endpoints of a simulated run, and to them, as events of the trace format.
 import type { PeerMessage } from "../../../db/replica/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../trace/index.ts";
-import type { ClientOutcome } from "../clients/client.ts";
-import type { ClientRequest, ClientResponse } from "../clients/client-messages.ts";
+import type { OperationOutcome } from "../clients/client.ts";
+import { type ClientRequest, type ClientResponse, operationIdOf } from "../clients/client-messages.ts";
 import type { EndpointNames } from "../faults/choices.ts";
 import type { Action, OperationRequest } from "../faults/decisions.ts";
 import type { Sent } from "../network/network.ts";
 import type { RunSettings } from "../settings.ts";
 
-type Carried = PeerMessage | ClientRequest | ClientResponse;
+/** A message on the simulated network. */
+export type Carried = PeerMessage | ClientRequest | ClientResponse;
 
 /** Always the first event. */
 export function runEvent(run: { seed: string; settings: RunSettings; clients: readonly string[] }): TraceEvent {
@@ -35,7 +36,7 @@ export function sent(
   const [source, target] = [names[from] ?? "", names[to] ?? ""];
   const base = { type: "send", at, id, from: source, to: target, message: message.type } as const;
   if (message.type === "ClientRequest" || message.type === "ClientResponse") {
-    const operation = message.seq * 64 + message.client;
+    const operation = operationIdOf(message);
     return { ...base, operation, summary: summaryOf(message) };
   }
   const heartbeat = message.type === "AppendEntries" && message.entries.length === 0;
@@ -73,7 +74,7 @@ export function invoked(
 
 export function returned(
   at: number,
-  { client, operation, outcome }: { client: string; operation: number; outcome: ClientOutcome },
+  { client, operation, outcome }: { client: string; operation: number; outcome: OperationOutcome },
 ): TraceEvent {
   const base = { type: "client-return", at, operation, client } as const;
   if (outcome.type !== "answered") return { ...base, outcome: outcome.type === "failed" ? "fail" : "unknown" };
