@@ -4,10 +4,10 @@ import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from "no
 import { hostname } from "node:os";
 import path from "node:path";
 import type { DatabaseSync } from "node:sqlite";
-import { messageOf } from "../../base/index.ts";
 import { StorageError } from "../wal/index.ts";
 import { makeDirectory } from "./directories.ts";
 import { type LegacyLock, takeLegacyLock } from "./legacy-lock.ts";
+import { storageError } from "./storage-errors.ts";
 
 /**
  * The lock: a database of SQLite that stays empty, with a transaction that never ends. Node has no call for locks of its own, and SQLite
@@ -42,7 +42,7 @@ export async function lockDirectory(directory: string): Promise<DirectoryLock> {
     makeDirectory(directory);
     closeSync(openSync(holderFile, "a", FILE_MODE));
   } catch (error) {
-    throw cannotLock(directory, error);
+    throw storageError(`lock ${directory}`, error);
   }
   const database = lockDatabase(directory, "exclusive");
   let legacy: LegacyLock;
@@ -51,7 +51,7 @@ export async function lockDirectory(directory: string): Promise<DirectoryLock> {
     if (legacy === "held") throw inUse(directory);
   } catch (error) {
     unlock(database);
-    throw error instanceof StorageError ? error : cannotLock(directory, error);
+    throw storageError(`lock ${directory}`, error);
   }
   noteHolder(holderFile);
   return lockOf(database, legacy);
@@ -97,7 +97,7 @@ function lockDatabase(directory: string, mode: "exclusive" | "shared"): Database
   } catch (error) {
     database?.close();
     const isHeld = error instanceof Error && "errcode" in error && error.errcode === SQLITE_BUSY;
-    throw isHeld ? inUse(directory) : cannotLock(directory, error);
+    throw isHeld ? inUse(directory) : storageError(`lock ${directory}`, error);
   }
   held.add(database);
   return database;
@@ -129,9 +129,4 @@ function holderOf(file: string): string {
   const [, pid, host] = /^(\d+)(?: (\S+))?/.exec(existsSync(file) ? readFileSync(file, "utf8") : "") ?? [];
   if (pid === undefined) return "another process";
   return host === undefined || host === hostname() ? `process ${pid}` : `process ${pid} on host ${host}`;
-}
-
-function cannotLock(directory: string, cause: unknown): StorageError {
-  const why = messageOf(cause);
-  return new StorageError(`cannot lock ${directory}: ${why}`, { cause });
 }

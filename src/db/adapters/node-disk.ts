@@ -12,9 +12,9 @@ import {
 } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import path from "node:path";
-import { messageOf } from "../../base/index.ts";
-import { type DiskOperation, type DiskReader, StorageError, type Work } from "../wal/index.ts";
+import type { DiskOperation, DiskReader, Work } from "../wal/index.ts";
 import { makeDirectory, sync } from "./directories.ts";
+import { storageError, withStorageError } from "./storage-errors.ts";
 
 /** The size of pieces in which zeros are written and files are read. */
 const CHUNK_BYTES = 1024 * 1024;
@@ -45,16 +45,16 @@ export class NodeDisk implements DiskReader {
   /** Creates the directory, and those above it, if they don't exist, and syncs them. */
   constructor(directory: string) {
     this.directory = path.resolve(directory);
-    attempt("create", this.directory, () => makeDirectory(this.directory));
+    withStorageError(`create ${this.directory}`, () => makeDirectory(this.directory));
   }
 
   list(): readonly string[] {
-    return attempt("list", this.directory, () => readdirSync(this.directory));
+    return withStorageError(`list ${this.directory}`, () => readdirSync(this.directory));
   }
 
   read(name: string): Uint8Array | undefined {
     const file = this.path(name);
-    return attempt("read", file, () => (existsSync(file) ? readWhole(file) : undefined));
+    return withStorageError(`read ${file}`, () => (existsSync(file) ? readWhole(file) : undefined));
   }
 
   /** Performs one operation. */
@@ -63,7 +63,7 @@ export class NodeDisk implements DiskReader {
       await this.runOperation(operation);
     } catch (error) {
       const name = "name" in operation ? operation.name : "from" in operation ? operation.from : "";
-      throw storageError(operation.type, this.path(name), error);
+      throw storageError(`${operation.type} ${this.path(name)}`, error);
     }
   }
 
@@ -97,7 +97,7 @@ export class NodeDisk implements DiskReader {
         done += written;
       }
     } catch (error) {
-      throw storageError("write", this.path(name), error);
+      throw storageError(`write ${this.path(name)}`, error);
     }
   }
 
@@ -229,17 +229,4 @@ function readWhole(file: string): Uint8Array {
   } finally {
     closeSync(descriptor);
   }
-}
-
-function attempt<T>(doing: string, file: string, act: () => T): T {
-  try {
-    return act();
-  } catch (error) {
-    throw storageError(doing, file, error);
-  }
-}
-
-function storageError(doing: string, file: string, cause: unknown): StorageError {
-  const why = messageOf(cause);
-  return new StorageError(`cannot ${doing} ${file}: ${why}`, { cause });
 }

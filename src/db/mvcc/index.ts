@@ -21,7 +21,16 @@ export type { ChunkLimits, RangeCursor } from "./range.ts";
 export * from "./requests.ts";
 export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
 export { STEP_UNITS, StepBudget } from "./step-budget.ts";
-export type { Bounds, Engine, EngineReader, EngineView, Row, Table, Write } from "./storage/engine.ts";
+export {
+  type Bounds,
+  type Engine,
+  type EngineReader,
+  type EngineView,
+  type Row,
+  TABLES,
+  type Table,
+  type Write,
+} from "./storage/engine.ts";
 export { MemoryEngine } from "./storage/memory-engine.ts";
 export { findWrite, rowsWithin } from "./storage/sorted-writes.ts";
 export { type ApplyingOptions, type OperationCounts, type OversizedStore, Store } from "./store.ts";

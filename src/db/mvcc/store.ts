@@ -336,9 +336,9 @@ export class Store {
     return isCompactionHeld(this.state);
   }
 
-  /** Visits at most `chunk` keys and deletes at most as many records. True: nothing is left. Results of reads and hashes don't change. */
-  continueCompaction(chunk: number): boolean {
-    return continueCompaction(this.state, chunk);
+  /** Visits at most `chunkSize` keys and deletes at most as many records. True: nothing is left. Results of reads and hashes don't change. */
+  continueCompaction(chunkSize: number): boolean {
+    return continueCompaction(this.state, chunkSize);
   }
 
   /** The history from revision `from` to `to` (both included), one element per revision that changed something. */

@@ -9,7 +9,7 @@ import type { PeerMessage } from "./peer-message.ts";
 /** At one election per second, a cluster needs 136 years for so many terms. */
 const TERMS_AHEAD_MAX = 2 ** 32;
 
-export interface Receiver {
+interface Receiver {
   readonly term: Term;
   readonly appliedIndex: LogIndex;
 }

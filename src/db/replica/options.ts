@@ -1,6 +1,14 @@
 // The settings of a replica, and what it starts from.
 import type { MemberAttributes, MemberId } from "../../base/index.ts";
-import { type NodeId, type RaftConfig, type RaftNode, type RaftOptions, raftConfig } from "../../raft/index.ts";
+import {
+  type Membership,
+  membershipOf,
+  type NodeId,
+  type RaftConfig,
+  type RaftNode,
+  type RaftOptions,
+  raftConfig,
+} from "../../raft/index.ts";
 import { STEP_UNITS } from "../mvcc/index.ts";
 import type { Recovered, Wal } from "../wal/index.ts";
 import type { Engines } from "./engines.ts";
@@ -112,4 +120,9 @@ export function nodeIdOf(member: MemberId): NodeId {
 /** The member id of a Raft node. */
 export function memberIdOf(node: NodeId): MemberId {
   return BigInt(`0x${node}`);
+}
+
+/** Raft's membership before the first entry of the log. */
+export function firstMembership(firstMembers: readonly MemberAttributes[]): Membership {
+  return membershipOf(firstMembers.map(({ id }) => nodeIdOf(id)));
 }

@@ -1,10 +1,11 @@
 // The storage engines of a member, by name: a directory of lmdb engines, marked with the member that it belongs to.
 import { readdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
-import { assert, messageOf } from "../../../base/index.ts";
+import { assert } from "../../../base/index.ts";
 import type { Engines } from "../../replica/index.ts";
-import { CorruptionError, type Identity, IncompatibleError, StorageError } from "../../wal/index.ts";
+import type { Identity } from "../../wal/index.ts";
 import { makeDirectory, syncNow } from "../directories.ts";
+import { withStorageError } from "../storage-errors.ts";
 import { LmdbEngine, type LmdbEngineOptions } from "./lmdb-engine.ts";
 import type { EngineSizes } from "./lmdb-file.ts";
 import { claimDirectory, isVersionFile, requireOwner } from "./version-file.ts";
@@ -24,7 +25,7 @@ export class EngineDirectory implements Engines {
   constructor(directory: string, { identity, ...options }: LmdbEngineOptions & { readonly identity: Identity }) {
     this.directory = path.resolve(directory);
     this.options = options;
-    attempt(`open the store in ${this.directory}`, () => {
+    withStorageError(`open the store in ${this.directory}`, () => {
       if (options.isReadOnly === true) return requireOwner(this.directory, identity);
       makeDirectory(this.directory);
       claimDirectory(this.directory, identity, readdirSync(this.directory));
@@ -33,7 +34,7 @@ export class EngineDirectory implements Engines {
   }
 
   list(): readonly string[] {
-    const names = attempt(`list ${this.directory}`, () => readdirSync(this.directory));
+    const names = withStorageError(`list ${this.directory}`, () => readdirSync(this.directory));
     return names.filter((name) => !isVersionFile(name) && NAME.test(name));
   }
 
@@ -50,7 +51,7 @@ export class EngineDirectory implements Engines {
     this.openEngines.delete(name);
     if (this.options.isReadOnly === true) return;
     const removed = `${name}${REMOVED}`;
-    attempt(`remove the store ${name}`, () => {
+    withStorageError(`remove the store ${name}`, () => {
       renameSync(path.join(this.directory, name), path.join(this.directory, removed));
       syncNow(this.directory);
       this.delete(removed);
@@ -84,17 +85,5 @@ export class EngineDirectory implements Engines {
 
   private delete(name: string): void {
     rmSync(path.join(this.directory, name), { recursive: true, force: true });
-  }
-}
-
-function attempt<T>(doing: string, act: () => T): T {
-  try {
-    return act();
-  } catch (error) {
-    if (error instanceof IncompatibleError || error instanceof CorruptionError || error instanceof StorageError)
-      throw error;
-    throw new StorageError(`cannot ${doing}: ${messageOf(error)}`, {
-      cause: error,
-    });
   }
 }

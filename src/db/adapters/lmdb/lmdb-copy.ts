@@ -1,8 +1,8 @@
 // A copy of an lmdb file without its unused pages, row by row. The compact copy that lmdb-js makes (`backup`) has a wrong list of free pages
 // about once in fifteen times; the next write to it then fails, or crashes the process (lmdb-js issue 198).
-import type { Row, Table, Write } from "../../mvcc/index.ts";
+import { type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
 import type { StorageError } from "../../wal/index.ts";
-import { LmdbFile, TABLES } from "./lmdb-file.ts";
+import { LmdbFile } from "./lmdb-file.ts";
 
 /** A transaction of the copy, about: what is held in memory, and what is read in one go. */
 const TRANSACTION_BYTES = 2 * 1024 * 1024;

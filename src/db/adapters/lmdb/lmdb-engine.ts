@@ -2,10 +2,11 @@
 import { readdirSync, rmSync } from "node:fs";
 import { rename } from "node:fs/promises";
 import path from "node:path";
-import { assert, messageOf } from "../../../base/index.ts";
+import { assert } from "../../../base/index.ts";
 import type { Bounds, Engine, EngineView, Row, Table, Write } from "../../mvcc/index.ts";
-import { CorruptionError, StorageError } from "../../wal/index.ts";
+import type { StorageError } from "../../wal/index.ts";
 import { makeDirectory, sync, syncNow } from "../directories.ts";
+import { storageError } from "../storage-errors.ts";
 import { copyRows } from "./lmdb-copy.ts";
 import { type EngineSizes, LmdbFile } from "./lmdb-file.ts";
 import { getFrom, LmdbView, rangeFrom } from "./lmdb-view.ts";
@@ -245,9 +246,4 @@ function removeOthers(directory: string, generation: number): void {
   const kept = [`${generation}.mdb`, `${generation}.mdb-lock`];
   for (const name of readdirSync(directory))
     if (!kept.includes(name)) rmSync(path.join(directory, name), { force: true });
-}
-
-function storageError(doing: string, cause: unknown): StorageError | CorruptionError {
-  if (cause instanceof StorageError || cause instanceof CorruptionError) return cause;
-  return new StorageError(`cannot ${doing}: ${messageOf(cause)}`, { cause });
 }

@@ -3,16 +3,16 @@ import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from "
 import { dirname } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { type Database, type DatabaseOptions, open, type RootDatabase } from "lmdb";
-import { assert, messageOf } from "../../../base/index.ts";
-import type { Bounds, Row, Table, Write } from "../../mvcc/index.ts";
+import { assert } from "../../../base/index.ts";
+import { type Bounds, type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
 import { CorruptionError, StorageError } from "../../wal/index.ts";
 import { fullnessOf } from "../directories.ts";
+import { storageError } from "../storage-errors.ts";
 import { mapBytes, requireAddressSpace } from "./address-space.ts";
 import { RowCopies } from "./row-copies.ts";
 
 /** No key is below it. */
 const LOWEST_KEY = Uint8Array.of(0);
-export const TABLES: readonly Table[] = ["key", "lease", "meta"];
 /** Ranges are read in pieces, without an open cursor between them: it would keep old pages from being reused. */
 const FIRST_CHUNK_ROWS = 32;
 const CHUNK_ROWS_MAX = 1024;
@@ -85,10 +85,7 @@ export class LmdbFile {
         meta: this.root.openDB("meta", codec),
       };
     } catch (error) {
-      if (error instanceof CorruptionError) throw error;
-      throw new StorageError(`cannot open ${path}: ${messageOf(error)}`, {
-        cause: error,
-      });
+      throw storageError(`open ${path}`, error);
     }
     listenToFailures(this.root, (status) => onFailure(new StorageError(describeFailure(path, status))));
   }

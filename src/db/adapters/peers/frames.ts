@@ -44,7 +44,7 @@ export class PeerFrameWriter {
     const length = bytes.length - start;
     setUint32(head, 0, length);
     let crc = crc32(head.subarray(0, 4));
-    for (const chunk of bytes.since(start)) crc = crc32(chunk, crc);
+    for (const part of bytes.since(start)) crc = crc32(part, crc);
     setUint32(head, 4, crc);
     return length;
   }

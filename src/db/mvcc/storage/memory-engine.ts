@@ -1,7 +1,16 @@
 // An engine in memory, for the simulator and for tests: what was not flushed is lost when it crashes, as with an engine on a disk.
 import { assert } from "../../../base/index.ts";
 import { entriesWithin, type SortedMap, sortedByBytes } from "../sorted-map.ts";
-import type { Bounds, Engine, EngineReader, EngineView, Row, Table, Write } from "./engine.ts";
+import {
+  type Bounds,
+  type Engine,
+  type EngineReader,
+  type EngineView,
+  type Row,
+  TABLES,
+  type Table,
+  type Write,
+} from "./engine.ts";
 
 type Tables = Readonly<Record<Table, SortedMap<Uint8Array, Uint8Array>>>;
 
@@ -63,19 +72,9 @@ export class MemoryEngine implements Engine {
     const left = this.survivable[Math.min(survivors, this.survivable.length - 1)];
     assert(left !== undefined, "there is always a flushed state");
     const engine = new MemoryEngine();
-    const writes: Write[] = [];
-    for (const table of ["key", "lease", "meta"] as const) {
-      left[table].forEachPair((key, value) => {
-        writes.push({ table, key, value });
-      });
-    }
-    engine.restore(writes);
+    for (const table of TABLES) left[table].forEachPair((key, value) => void engine.tables[table].set(key, value));
+    engine.survivable = [clone(engine.tables)];
     return engine;
-  }
-
-  private restore(writes: readonly Write[]): void {
-    for (const { table, key, value } of writes) if (value !== undefined) this.tables[table].set(key, value);
-    this.survivable = [clone(this.tables)];
   }
 }
 

@@ -23,7 +23,7 @@ export class LeaseRequests {
   private readonly outbox: ReplicaOutbox;
   private readonly retryMs: number;
   private readonly open = new Map<RequestId, Asked>();
-  private unasked: Asked[] = [];
+  private unsent: Asked[] = [];
   private lastId = 0;
   private askedLeader: NodeId | undefined;
   private askedTerm: Term = 0;
@@ -41,7 +41,7 @@ export class LeaseRequests {
     const id = ++this.lastId;
     const asked: Asked = { request: { id, action, lease }, askedAt: undefined };
     this.open.set(id, asked);
-    this.unasked.push(asked);
+    this.unsent.push(asked);
     return id;
   }
 
@@ -54,18 +54,18 @@ export class LeaseRequests {
     if (this.open.size === 0) return;
     const { leader, term } = this.node;
     if (leader === undefined) return;
-    if (leader !== this.askedLeader || term !== this.askedTerm) this.unasked = [...this.open.values()];
+    if (leader !== this.askedLeader || term !== this.askedTerm) this.unsent = [...this.open.values()];
     this.askedLeader = leader;
     this.askedTerm = term;
-    const requests = this.unasked.filter(({ request }) => this.open.has(request.id));
-    this.unasked = [];
+    const requests = this.unsent.filter(({ request }) => this.open.has(request.id));
+    this.unsent = [];
     if (requests.length > 0) this.send(leader, requests, now);
   }
 
   /** Repeats questions that have waited long: they may have been lost. */
   tick(now: number): void {
     for (const asked of this.open.values()) {
-      if (asked.askedAt !== undefined && now - asked.askedAt >= this.retryMs) this.unasked.push(asked);
+      if (asked.askedAt !== undefined && now - asked.askedAt >= this.retryMs) this.unsent.push(asked);
     }
   }
 

@@ -1,15 +1,16 @@
 // Restarts the log of a member whose cluster is lost. Acknowledged writes may be in its log without being known as committed, so the whole log
 // counts as committed. That may include writes that were never acknowledged. (etcd drops both.)
-import { type Entry, type HardState, type LogIndex, membershipOf, type NodeId } from "../../../raft/index.ts";
+import type { Entry, HardState, NodeId } from "../../../raft/index.ts";
 import type { Batch, Recovered } from "../../wal/index.ts";
-import { nodeIdOf, type ReplicaStorage } from "../options.ts";
+import { firstMembership, type ReplicaStorage } from "../options.ts";
+import { lastRecoveredIndex } from "./recover-store.ts";
 
 /** The same past, with every entry committed. */
 export function withAllCommitted(recovered: Recovered): Recovered {
   const { hardState } = recovered;
   return hardState === undefined
     ? recovered
-    : { ...recovered, hardState: { ...hardState, commitIndex: lastIndexOf(recovered) } };
+    : { ...recovered, hardState: { ...hardState, commitIndex: lastRecoveredIndex(recovered) } };
 }
 
 /** Entries that make `node` the only member, to be appended to the log; and the past that includes them. */
@@ -17,7 +18,7 @@ export function asSoleMember(
   recovered: Recovered,
   node: NodeId,
 ): { readonly batch: Batch; readonly recovered: Recovered } {
-  const index = lastIndexOf(recovered) + 1;
+  const index = lastRecoveredIndex(recovered) + 1;
   // As if this member had won an election: no other leader has written an entry of this term here.
   const term = (recovered.hardState?.currentTerm ?? 0) + 1;
   const membership = { voters: [node], votersOutgoing: [], learners: [], learnersNext: [] };
@@ -36,11 +37,7 @@ export function isOnlyVoter(
 ): boolean {
   const { entries, snapshot } = recovered;
   const changed = entries.flatMap((entry) => (entry.type === "membership" ? [entry.membership] : [])).at(-1);
-  const first = membershipOf(firstMembers.map(({ id }) => nodeIdOf(id)));
+  const first = firstMembership(firstMembers);
   const { voters, votersOutgoing } = changed ?? snapshot?.membership ?? first;
   return voters.join() === node && votersOutgoing.length === 0;
-}
-
-function lastIndexOf({ entries, snapshot }: Recovered): LogIndex {
-  return entries.at(-1)?.index ?? snapshot?.lastIncludedIndex ?? 0;
 }

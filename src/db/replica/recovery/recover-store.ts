@@ -1,11 +1,11 @@
 // Opens a member's store and checks that it fits the log.
 
 import { messageOf, type Steps } from "../../../base/index.ts";
-import { type HardState, type InitialState, type LogIndex, membershipOf } from "../../../raft/index.ts";
+import type { HardState, InitialState, LogIndex } from "../../../raft/index.ts";
 import type { Store } from "../../mvcc/index.ts";
 import { CorruptionError, type Recovered, StorageError } from "../../wal/index.ts";
 import type { Engines } from "../engines.ts";
-import { nodeIdOf, type ReplicaStorage } from "../options.ts";
+import { firstMembership, type ReplicaStorage } from "../options.ts";
 import { decodeSnapshotRef, FIRST_ENGINE, type SnapshotRef } from "../snapshots/snapshot-ref.ts";
 import { openingStore, StoreTooLargeError } from "./open-store.ts";
 
@@ -35,13 +35,17 @@ export function* recoveringStore({
   const lastApplied = checkedLastApplied(store, { engine, ref, recovered });
   const { snapshot, entries, hardState } = recovered;
   const initial: InitialState = {
-    membership: membershipOf(firstMembers.map(({ id }) => nodeIdOf(id))),
+    membership: firstMembership(firstMembers),
     entries,
     lastApplied,
     ...(snapshot !== undefined && { snapshot }),
     ...(hardState !== undefined && { hardState: raised(hardState, lastApplied) }),
   };
   return { engine, store, initial };
+}
+
+export function lastRecoveredIndex({ entries, snapshot }: Recovered): LogIndex {
+  return entries.at(-1)?.index ?? snapshot?.lastIncludedIndex ?? 0;
 }
 
 /** The storage engine and the store report damaged rows in their own words. */
@@ -68,16 +72,16 @@ function checkedLastApplied(
   store: Store,
   { engine, ref, recovered }: { engine: string; ref: SnapshotRef | undefined; recovered: Recovered },
 ): LogIndex {
-  const lastIndex = recovered.entries.at(-1)?.index ?? recovered.snapshot?.lastIncludedIndex ?? 0;
-  const least = ref?.appliedIndex ?? 0;
+  const lastIndex = lastRecoveredIndex(recovered);
+  const durableIndex = ref?.appliedIndex ?? 0;
   const { appliedIndex } = store;
-  if (appliedIndex < least) {
+  if (appliedIndex < durableIndex) {
     throw new CorruptionError(
       engine,
-      `the store is at entry ${appliedIndex} of the log, but had been durable at ${least}`,
+      `the store is at entry ${appliedIndex} of the log, but had been durable at ${durableIndex}`,
     );
   }
-  if (appliedIndex > Math.max(lastIndex, least)) {
+  if (appliedIndex > Math.max(lastIndex, durableIndex)) {
     throw new CorruptionError(engine, `the store is at entry ${appliedIndex} of the log, which ends at ${lastIndex}`);
   }
   return Math.min(appliedIndex, lastIndex);

@@ -7,13 +7,13 @@
 // member. All members restored from the same backup start with the same snapshot, so they need nothing from each other.
 
 import type { MemberAttributes } from "../../../base/index.ts";
-import { type HardState, membershipOf, type Snapshot } from "../../../raft/index.ts";
+import type { HardState, Snapshot } from "../../../raft/index.ts";
 import { AuthState } from "../../auth/index.ts";
 import type { Store } from "../../mvcc/index.ts";
 import type { Wal, Work } from "../../wal/index.ts";
 import { ClusterState } from "../cluster/cluster-state.ts";
 import { versionFor } from "../cluster/cluster-version.ts";
-import { nodeIdOf } from "../options.ts";
+import { firstMembership } from "../options.ts";
 import { encodeSnapshotRef, FIRST_ENGINE } from "../snapshots/snapshot-ref.ts";
 
 /** Stands for everything in the backup. The first election begins the next term. */
@@ -22,7 +22,7 @@ export const RESTORED = { index: 1, term: 1 } as const;
 /** Connects a restored store, in the engine FIRST_ENGINE, with a new log. The store must be durable before this work is done. */
 export function beginRestoredLog(store: Store, wal: Wal, firstMembers: readonly MemberAttributes[]): Work | undefined {
   const { index, term } = RESTORED;
-  const membership = membershipOf(firstMembers.map(({ id }) => nodeIdOf(id)));
+  const membership = firstMembership(firstMembers);
   const version = versionFor(new AuthState(store));
   new ClusterState(store, membership, firstMembers).apply({ type: "cluster-version", version });
   store.commit(index);
