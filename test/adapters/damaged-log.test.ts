@@ -1,5 +1,5 @@
-// Files of a log on a real disk, damaged in every way that a seed finds: either a clear error and nothing is changed, or everything that was
-// acknowledged is there.
+// Files of a log on a real disk, damaged in every way that a seed finds: either a clear error and nothing is changed,
+// or everything that was acknowledged is there.
 import assert from "node:assert/strict";
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
@@ -140,8 +140,8 @@ async function tryDamaged(
     assert.deepEqual(contentOf(directory), before, `${what}: a refused log is not touched`);
     return "refused";
   }
-  // Of a log that was not closed, the very last record cannot be told from a write that a crash tore; nor can anything be told of
-  // records whose every byte is gone from the end of the last file.
+  // Of a log that was not closed, the very last record cannot be distinguished from a write that a crash tore; nor can
+  // anything be told of records whose every byte is gone from the end of the last file.
   const lastCertain = closed ? ENTRIES : /zeroed|cut off|gone/.test(what) ? 0 : ENTRIES - 1;
   checkNothingLost(opened, lastCertain, what);
   await disk.perform(opened.repairs);

@@ -11,7 +11,7 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 const seed = process.env["KEELSON_SEED"] ?? "1";
 const KILLS = Number(process.env["KEELSON_KILLS"] ?? 6);
 
-/** Lets the writer run until it has told of some durable commits, kills it, and gives the last that it told of. */
+/** Lets the writer run until it has reported some durable commits, kills it, and returns the last one reported. */
 async function writeAndKill(directory: string, killAfterMs: number): Promise<number> {
   const child = spawn(process.execPath, [path.join(import.meta.dirname, "lmdb-writer.ts"), directory], {
     stdio: ["ignore", "pipe", "inherit"],

@@ -1,4 +1,5 @@
-// A process that commits to an engine in a directory as fast as it can, and says which commits are durable. To be killed.
+// A process that commits to an engine in a directory as fast as it can, and says which commits are durable. To be
+// killed.
 import { LmdbEngine } from "../../src/db/adapters/index.ts";
 import type { Write } from "../../src/db/mvcc/index.ts";
 

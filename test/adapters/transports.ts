@@ -79,7 +79,10 @@ export async function bothLanes(a: Member, b: Member): Promise<void> {
 /** Passes the bytes of one direction of a connection on, or doesn't. */
 type Relay = (bytes: Buffer, ends: { readonly from: net.Socket; readonly to: net.Socket }) => void;
 
-/** A proxy in front of a member; returns its URL. `relays` is called for each connection, and gives what handles both directions. */
+/**
+ * A proxy in front of a member; returns its URL. `relays` is called for each connection, and gives what handles both
+ * directions.
+ */
 export async function proxyTo(t: TestContext, { url }: Member, relays: (caller: net.Socket) => Relay): Promise<string> {
   const proxy = net.createServer((socket) => {
     const onward = net.connect(Number(new URL(url).port), LOCALHOST);

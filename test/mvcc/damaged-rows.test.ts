@@ -1,4 +1,5 @@
-// Rows that changed behind the store's back: lmdb has no checksums, so the store keeps one of all rows, and refuses others at the next start.
+// Rows that changed behind the store's back: lmdb has no checksums, so the store keeps one of all rows, and refuses
+// others at the next start.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../src/base/index.ts";

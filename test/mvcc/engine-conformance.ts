@@ -1,4 +1,4 @@
-// What every engine must do, whatever it is made of: one suite, to be called with each of them.
+// The conformance suite that every engine must pass.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import type { Engine, Write } from "../../src/db/mvcc/index.ts";
@@ -34,7 +34,7 @@ export function describeEngine(name: string, open: () => EngineUnderTest | Promi
       assert.deepEqual(rows(engine, { from: "c" }), ["\xff=4"]);
     });
 
-    test("a commit carries out its writes in their order, and tables do not mix", async () => {
+    test("a commit applies its writes in their order, and tables do not mix", async () => {
       const { engine } = await open();
       engine.commit([put("a", "1"), put("a", "2"), put("b", "1"), remove("b"), remove("absent")]);
       engine.commit([{ table: "meta", key: bytes("a"), value: bytes("other") }]);

@@ -30,7 +30,7 @@ test("a store begins at revision 1; what changes nothing does not raise it", () 
   assert.equal(store.revision, 2);
 });
 
-test("a deleted key begins anew with version 1", () => {
+test("a deleted key starts again with version 1", () => {
   const store = newStore();
   put(store, "a");
   put(store, "a");
@@ -54,7 +54,7 @@ test("compaction: not twice, not to 0, not to the future; reads at it are allowe
   assert.deepEqual(store.range({ key: bytes("a"), revision: 6 }), { refused: "future-revision" });
 });
 
-test("a watcher from the compacted revision still sees the deletion at it; one from below is told", () => {
+test("a watcher from the compacted revision still sees the deletion at it; one from below gets 'compacted'", () => {
   const store = newStore();
   put(store, "a");
   erase(store, "a");

@@ -1,4 +1,4 @@
-// The datastore as naive as can be: an array of all changes ever made, searched from the front for every question.
+// The datastore as naive as can be: an array of all changes ever made, searched from the front for every query.
 import type {
   Applied,
   Command,
@@ -182,7 +182,7 @@ export class ModelStore {
     return decisions.get(txn) === true ? txn.success : txn.failure;
   }
 
-  /** All operations that will be carried out, in order. */
+  /** All operations that will be executed, in order. */
   #operations(txn: TxnRequest, decisions: Map<TxnRequest, boolean>): readonly RequestOp[] {
     return this.#branch(txn, decisions).flatMap((op) =>
       op.type === "txn" ? this.#operations(op.request, decisions) : [op],

@@ -55,7 +55,7 @@ test("the rows of a store that doesn't fit are checked all the same", () => {
   assert.throws(() => finish(Store.opening(engine, 0)), /checksum/);
 });
 
-test("reads that are under way when the keys are freed are refused, not answered with fewer keys", () => {
+test("reads that are in progress when the keys are freed are refused, not answered with fewer keys", () => {
   const store = filled(20_000);
   const compare = [{ ...everything, target: "version", result: "equal", operand: 1 }] as const;
   const reads = [

@@ -1,4 +1,4 @@
-// Reading a range in portions: what others do to the store in between changes nothing of what is read.
+// Reading a range in chunks: changes to the store in between don't affect the result.
 //   KEELSON_SEED=17   draws other stores
 import assert from "node:assert/strict";
 import { test } from "node:test";

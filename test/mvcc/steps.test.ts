@@ -1,4 +1,5 @@
-// Commands that are carried out in steps: between two of them nobody sees anything of the change, and no step takes long.
+// Commands that run in steps: between two of them no part of the change is visible, and no step takes
+// long.
 //   KEELSON_SEED=17   draws other sequences
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -45,7 +46,7 @@ const count = 20_000;
 const lease = 7n;
 const long: Readonly<Record<string, Command>> = {
   "a deletion": { type: "delete-range", request: everything },
-  "a deletion that gives what was there": { type: "delete-range", request: { ...everything, prevKv: true } },
+  "a deletion that returns the previous values": { type: "delete-range", request: { ...everything, prevKv: true } },
   "the end of a lease": { type: "lease-revoke", id: lease },
   "a transaction": {
     type: "txn",
@@ -69,7 +70,7 @@ for (const [name, one] of Object.entries(long)) {
   });
 }
 
-test("no portion of a compaction removes more than 1,000 records, even if all are of one key", () => {
+test("no chunk of a compaction removes more than 1,000 records, even if all are of one key", () => {
   const store = new Store(new MemoryEngine());
   for (let at = 0; at < count; at++)
     store.apply({ type: "put", request: { key: Buffer.from("k"), value: Buffer.from("v") } });
@@ -114,7 +115,7 @@ test("the hash of a store is the same whenever its compaction is interrupted", (
   assert.equal(new Set(hashes).size, 1);
 });
 
-test("a commit that goes ahead in portions is whole after a crash, or was never made", () => {
+test("a commit that is written ahead in chunks is complete after a crash, or was never made", () => {
   const engine = new MemoryEngine();
   const store = new Store(engine);
   for (let key = 0; key < 50; key++)

@@ -1,5 +1,5 @@
-// Thousands of random sequences against the naive model: every answer and every event the same, also after compaction, reopening and
-// loading a snapshot.
+// Thousands of random sequences against the naive model: every answer and every event the same, also after compaction,
+// reopening and loading a snapshot.
 //   KEELSON_SEED=17   draws other sequences
 import assert from "node:assert/strict";
 import { test } from "node:test";

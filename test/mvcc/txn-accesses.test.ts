@@ -1,4 +1,5 @@
-// Permissions and the store each walk a transaction and parse its ranges. They must agree: the store touches only what `accessesOf` names.
+// Permissions and the store each walk a transaction and parse its ranges. They must agree: the store touches only what
+// `accessesOf` names.
 import "../support/seeded-properties.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -37,7 +38,8 @@ test("a transaction changes only keys that were checked for writing, and reveals
   const property = fc.property(fc.array(put, { maxLength: 30, size: "max" }), txnRequest, (puts, request) => {
     const command = { type: "txn", request } as const;
     const accesses = [...accessesOf(command)];
-    // The twin has the same revisions. It lacks the keys without any access, and has other values in those that may only be written.
+    // The twin has the same revisions. It lacks the keys without any access, and has other values in those that may
+    // only be written.
     const disguised = ({ key, value }: Put): Put =>
       covers(accesses, "read", key)
         ? { key, value }

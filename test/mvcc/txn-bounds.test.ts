@@ -1,4 +1,4 @@
-// What a transaction may cost: keys that it looks at, and records that its answer holds.
+// The limits of a transaction: keys visited, and records in its response.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
@@ -54,7 +54,7 @@ class CountingEngine extends MemoryEngine {
   }
 }
 
-test("where nobody waits for the answer no record is read for it, and the store becomes the same", () => {
+test("without a waiting client no record is read for the response, and the store ends up the same", () => {
   const request = { compare: [], success: [range, put, range], failure: [] };
   const stores = [true, false].map((isAnswered) => {
     const engine = new CountingEngine();
@@ -74,7 +74,7 @@ test("where nobody waits for the answer no record is read for it, and the store 
   assert.ok(answered.reads - silent.reads >= 50, `${answered.reads} and ${silent.reads} reads`);
 });
 
-test("an answer that grows too large ends, but the transaction is carried out", () => {
+test("a response that grows too large is cut, but the transaction is executed", () => {
   const store = storeOf(1, Buffer.alloc(1_400_000));
   const ranges = Array.from({ length: 100 }, () => range);
   const request = { compare: [], success: [...ranges, put], failure: [] };

@@ -1,4 +1,5 @@
-// Watchers under random histories: complete, in order, one revision together, however slowly they are served; or told that it is gone.
+// Watchers under random histories: complete, in order, one revision together, however slowly they are served; or told
+// that it is gone.
 //   KEELSON_SEED=17   draws other sequences
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -88,7 +89,7 @@ class CountingEngine extends MemoryEngine {
   }
 }
 
-test("a revision with 20,000 changes is read in small portions, and told as a whole", () => {
+test("a revision with 20,000 changes is read in small chunks, and delivered as a whole", () => {
   const engine = new CountingEngine();
   const watchable = new WatchableStore(new Store(engine));
   const count = 20_000;

@@ -1,4 +1,4 @@
-// Which commands a cluster may write into its log while some members still run an older program.
+// The commands that a cluster may write to its log while some members still run an older version.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { NEWEST_VERSION } from "../../src/db/replica/index.ts";

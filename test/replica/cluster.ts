@@ -107,7 +107,7 @@ export class Host {
     this.member.version = version;
   }
 
-  /** Somebody deletes the stores, but not the log. */
+  /** Deletes the stores, but not the log. */
   loseStores(): void {
     this.member.changeByHand((_disk, engines) => {
       for (const name of engines.list()) engines.remove(name);
@@ -221,7 +221,7 @@ export class Cluster {
     this.#world.queue.after(ms, act);
   }
 
-  /** Nobody reaches this member any more, and it reaches nobody. */
+  /** Partitions this member from all others, in both directions. */
   cutOff(id: MemberId): void {
     this.#cutOff.add(id);
     const isCut = (node: string) => this.#cutOff.has(memberIdOf(node));

@@ -1,4 +1,5 @@
-// The power goes between any two effects of a scripted run, at each of them once: nothing acknowledged is lost, and everybody agrees.
+// The power goes between any two effects of a scripted run, at each of them once: nothing acknowledged is lost, and
+// everybody agrees.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Decision } from "../../src/lab/simulator/index.ts";
@@ -69,7 +70,7 @@ class ScriptedRun {
     else cluster.until(() => isOver, { what: `the end of put ${number}` });
   }
 
-  /** Each key holds what was acknowledged last, or something later whose fate nobody knew. */
+  /** Each key holds what was acknowledged last, or something later whose outcome was unknown. */
   #judge(): void {
     const { cluster } = this;
     const hashes = new Set(cluster.up.map(({ replica }) => replica.watchable.store.hash()));
@@ -88,7 +89,10 @@ class ScriptedRun {
   }
 }
 
-/** Runs the script again and again, with one crash in each: the first time that the victim passes a place, the second time, and so on. */
+/**
+ * Runs the script again and again, with one crash in each: the first time that the victim passes a place, the second
+ * time, and so on.
+ */
 function crashEverywhere(voters: number, damages: readonly (number | undefined)[]): number {
   const whole = new ScriptedRun({ voters, schedule: [] });
   whole.run();

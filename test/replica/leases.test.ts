@@ -4,7 +4,7 @@ import { test } from "node:test";
 import type { Host } from "./cluster.ts";
 import { followerOf, leaderOf, put, resultOf, started, valueAt } from "./scenario.ts";
 
-test("a lease ends when nobody keeps it alive, takes its keys with it, and survives a change of the leader", () => {
+test("a lease expires without renewals, takes its keys with it, and survives a change of the leader", () => {
   const cluster = started();
   const leader = leaderOf(cluster);
   const grant = resultOf(cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 1 }));
@@ -53,7 +53,7 @@ test("a lease that expires under the alarm CORRUPT ends when that is disarmed", 
   assert.equal(leaderOf(cluster), leader);
 });
 
-test("after a standstill each holder has the time to renew once, and no more", () => {
+test("after a stall each holder has the time to renew once, and no more", () => {
   const cluster = started({ voters: 1 });
   const host = leaderOf(cluster);
   for (const [id, ttlSeconds] of [

@@ -1,4 +1,4 @@
-// Commands that take many turns of a member: the cluster goes on meanwhile, and nobody sees a part of one.
+// Commands that take many turns of a member: the cluster keeps working meanwhile, and no reader sees a part of one.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { MemberCommand, ProposalOutcome } from "../../src/db/replica/index.ts";
@@ -25,7 +25,7 @@ function keysAt({ replica }: Host): number {
   return found.count;
 }
 
-test("a large deletion costs no leader, and nobody looks between its portions", () => {
+test("a large deletion causes no election, and no reader sees it half done", () => {
   const cluster = started({ limits });
   const leader = leaderOf(cluster);
   const { term } = leader.replica;
@@ -50,14 +50,14 @@ test("a large deletion costs no leader, and nobody looks between its portions", 
   }
   const [deleted] = outcomes.map(resultOf);
   assert.ok(deleted !== undefined && "deleted" in deleted && deleted.deleted === COUNT);
-  assert.ok(turnsBetween >= 10, `${turnsBetween} looks between two portions`);
+  assert.ok(turnsBetween >= 10, `${turnsBetween} reads between two steps`);
   assert.deepEqual(
     [...seen].filter((count) => count !== COUNT && count > 1),
     [],
     "a part of the deletion was seen",
   );
   requireSameStores(cluster);
-  assert.equal(leader.replica.term, term, "nobody stood for election");
+  assert.equal(leader.replica.term, term, "there was no election");
 });
 
 test("a member with one long command after the other goes on to commit to its engine", () => {
@@ -94,7 +94,7 @@ test("a lease that is kept alive outlives a command that takes longer than its t
   cluster.run(500);
   assert.equal(valueAt(host, "held"), "1");
   cluster.run(5000);
-  assert.equal(valueAt(host, "held"), undefined, "it ends when nobody keeps it alive");
+  assert.equal(valueAt(host, "held"), undefined, "it expires without renewals");
 });
 
 test("no two members get the same peer URL while the first of them waits behind a long command", () => {
@@ -121,7 +121,7 @@ test("no two members get the same peer URL while the first of them waits behind 
   assert.equal(outcomes.filter(({ type }) => type === "refused").length, 1);
 });
 
-test("a member whose power goes between two portions carries the whole command out when it is back", () => {
+test("a member that loses power between two steps applies the whole command after its restart", () => {
   const cluster = started({ limits });
   const leader = leaderOf(cluster);
   for (let at = 0; at < COUNT; at++) cluster.propose(leader, put(`k${at}`, "v"));

@@ -97,7 +97,7 @@ test("a late chunk of another store does not replace the one that Raft has just 
   assert.deepEqual([together > 0, cluster.storesTakenOver > 0], [true, true]);
 });
 
-test("without a leader proposals and reads wait; what nobody took can be withdrawn", () => {
+test("without a leader proposals and reads wait; a proposal that no leader received can be withdrawn", () => {
   const cluster = started();
   const [one, two, three] = cluster.up;
   assert.ok(one !== undefined && two !== undefined && three !== undefined);

@@ -1,4 +1,4 @@
-// What scenarios of small clusters have in common.
+// Shared steps for scenarios of small clusters.
 import assert from "node:assert/strict";
 import type { MemberCommandResult, ProposalOutcome } from "../../src/db/replica/index.ts";
 import { Cluster, type Host } from "./cluster.ts";

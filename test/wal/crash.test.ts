@@ -1,5 +1,5 @@
-// Power is lost at every effect on the disk of a seeded life, in every way in which un-synced writes can get lost: whatever was
-// acknowledged is found again, and nothing that was never written.
+// Power is lost at every effect on the disk of a seeded life, in every way in which un-synced writes can get lost:
+// whatever was acknowledged is found again, and nothing that was never written.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../src/base/index.ts";

@@ -1,4 +1,5 @@
-// One fault at a time, in every file and on every kind of operation: the log is right, or it stops with a typed error; never silent.
+// One fault at a time, in every file and on every kind of operation: the log is right, or it stops with a typed error;
+// never silent.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../src/base/index.ts";
@@ -19,7 +20,9 @@ function lived(steps: number): Life {
   return life;
 }
 
-/** Opens a damaged disk: true when it was refused with one clear line, false when all is right. Anything else throws. */
+/**
+ * Opens a damaged disk: true when it was refused with one clear line, false when all is right. Anything else throws.
+ */
 function isRefused(disk: CrashDisk, life: Life): boolean {
   try {
     const { recovered } = openOn(disk, (operation) => disk.run(operation));

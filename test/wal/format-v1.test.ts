@@ -1,4 +1,4 @@
-// A data directory that format version 1 wrote is read for ever.
+// A data directory that format version 1 wrote stays readable forever.
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import path from "node:path";

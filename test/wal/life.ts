@@ -15,7 +15,10 @@ import {
   snapshotAt,
 } from "./workload.ts";
 
-/** What a log must hold. The models keep every entry since the last snapshot from a leader; local snapshots stand beside. */
+/**
+ * What a log must hold. The models keep every entry since the last snapshot from a leader; local snapshots stand
+ * beside.
+ */
 export interface Expectation {
   /** Acknowledged: this at least must be found. */
   readonly acknowledged: LogModel;

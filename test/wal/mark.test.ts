@@ -1,4 +1,5 @@
-// What lies below the synced mark is never cut off as a torn write, however much of the log's end is damaged; what lies above may be.
+// What lies below the synced mark is never cut off as a torn write, however much of the log's end is damaged; what lies
+// above may be.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../src/base/index.ts";
@@ -13,7 +14,10 @@ const SECTOR = 512;
 const MARKED = 4;
 const WRITTEN = 7;
 
-/** A log that was busy all the time: its mark was raised after MARKED of the WRITTEN entries, and where each of their records ends. */
+/**
+ * A log that was busy all the time: its mark was raised after MARKED of the WRITTEN entries, and where each of their
+ * records ends.
+ */
 function busyLog(): { readonly disk: CrashDisk; readonly ends: readonly number[] } {
   const disk = new CrashDisk();
   const run = disk.run.bind(disk);

@@ -1,4 +1,5 @@
-// The two lanes of the log's work, appends and what nobody waits for, share the segments: none may take what the other relies on.
+// The two lanes of the log's work, appends and background work, share the segments: none may take what the other
+// relies on.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../src/base/index.ts";
@@ -54,5 +55,5 @@ test("a segment goes only when the next one has its name for good: no loss of po
   }
   append.done();
   perform(wal.background({ isMarkDue: false }), run);
-  assert(!disk.list().includes("0000000000000001.wal"), `what nobody needs is gone: ${disk.list()}`);
+  assert(!disk.list().includes("0000000000000001.wal"), `obsolete segments are gone: ${disk.list()}`);
 });

@@ -1,4 +1,5 @@
-// A seeded life of a log: batches as a Raft node gives them, local snapshots, snapshots from a leader, and a model of what must be found.
+// A seeded life of a log: batches as a Raft node gives them, local snapshots, snapshots from a leader, and a model of
+// what must be found.
 import type { Prng } from "../../src/base/index.ts";
 import {
   type Batch,
@@ -101,7 +102,10 @@ export function perform(work: Work | undefined, run: (operation: DiskOperation) 
   work.done();
 }
 
-/** What a recovered log must say if it holds exactly this model; its snapshot may be an older one with the entries after it. */
+/**
+ * What a recovered log must say if it holds exactly this model; its snapshot may be an older one with the entries after
+ * it.
+ */
 export function describe({ hardState, snapshot, entries }: LogModel | Recovered): string {
   const state = snapshot === undefined ? "" : `${snapshot.lastIncludedIndex}/${snapshot.lastIncludedTerm}`;
   const log = entries.map((entry) => [entry.index, entry.term, entry.type, content(entry)].join(":"));

@@ -4,7 +4,10 @@ import { BlockingPolicy } from "./blocking-policy.ts";
 
 const KB = 1024;
 
-/** Appends of so many ms one after the other, with as much sleep of the event loop behind each; gives how many may have blocked. */
+/**
+ * Appends of this many ms one after the other, with as much sleep of the event loop behind each; gives how many may
+ * have blocked.
+ */
 function blocking(
   policy: BlockingPolicy,
   appends: readonly number[],

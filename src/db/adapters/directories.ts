@@ -1,14 +1,14 @@
-// Directories whose names are durable: a file is only there for certain when the directory that names it was synced.
+// Durable directories. A file's name survives a crash only after its directory has been synced.
 import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, statfsSync } from "node:fs";
 import { open } from "node:fs/promises";
 import path from "node:path";
 
-/** Only the owner may look at data. */
+/** Only the owner may read the data. */
 const DIRECTORY_MODE = 0o700;
 
-/** Makes a directory and those above it, durably; does nothing if it is there. Throws what the system says. */
+/** Creates a directory and its parents durably, unless it exists. Throws system errors. */
 export function makeDirectory(directory: string): void {
-  // Step by step: Node's own recursion never ends where the system denies a directory by saying that there is none (/proc).
+  // Not `recursive`: that loops forever where mkdir fails with ENOENT although the parent exists, as in /proc.
   const missing: string[] = [];
   for (let above = directory; !existsSync(above); above = path.dirname(above)) missing.unshift(above);
   for (const each of missing) {
@@ -17,17 +17,20 @@ export function makeDirectory(directory: string): void {
   }
 }
 
-/** With less room than that a transaction of the storage engine may not fit. */
+/** With less free space, a transaction of the storage engine may not fit. */
 const FULL_BYTES = 4 * 1024 * 1024;
 
-/** Says how many bytes are free if the file system of `directory` is full. One without a limit, such as ramfs, counts no blocks at all. */
+/**
+ * A message with the free bytes if the file system of `directory` is full. Those without a limit, such as ramfs, report
+ * no blocks and are never full.
+ */
 export function fullnessOf(directory: string): string | undefined {
   const { blocks, bavail, bsize } = statfsSync(directory);
   const room = bavail * bsize;
   return blocks > 0 && room < FULL_BYTES ? `the file system is full (${room} bytes are free)` : undefined;
 }
 
-/** Syncs a directory, or a file, and blocks until it is done: for the start of a process. */
+/** Syncs a directory, or a file, synchronously. Meant for start-up. */
 export function syncNow(file: string): void {
   const descriptor = openSync(file, "r");
   try {

@@ -1,5 +1,8 @@
-// One process at a time works in a data directory. The lock is the kernel's, so it ends with its process, however that ends. lmdb's own lock admits
-// several processes, and a process id in a file means nothing in another container.
+// The lock that admits one process at a time to a data directory. It is a kernel lock, so it is released however the
+// process exits.
+//
+// lmdb's own lock won't do, because it admits several processes. Nor will a file with a process id, which means nothing
+// in another container.
 import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import path from "node:path";
@@ -10,31 +13,31 @@ import { type LegacyLock, takeLegacyLock } from "./legacy-lock.ts";
 import { storageError } from "./storage-errors.ts";
 
 /**
- * The lock: a database of SQLite that stays empty, with a transaction that never ends. Node has no call for locks of its own, and SQLite
- * takes the same one on every system: fcntl(2), which also excludes processes of other containers. Never open this file with node:fs:
- * whenever a process closes a file, it loses all its fcntl locks on it.
+ * The lock file: an empty SQLite database with a transaction that stays open. Node has no API for file locks, and
+ * SQLite uses fcntl(2) on every system, which also excludes other containers. Never open this file with node:fs:
+ * closing any descriptor of a file drops all of the process's fcntl locks on it.
  */
 const LOCK_FILE = "lock.db";
-/** Says who holds the lock, for error messages. Versions before `lock.db` lock this file itself. */
+/** Names the process that holds the lock, for error messages. Versions before `lock.db` lock this file itself. */
 const HOLDER_FILE = "lock";
 const FILE_MODE = 0o600;
 const SQLITE_BUSY = 5;
 
-/** A database that is garbage collected closes, and with it goes its lock. */
+/** Keeps the databases reachable. Garbage collection would close them, and release their locks. */
 const held = new Set<DatabaseSync>();
 
 export interface DirectoryLock {
   release(): void;
 }
 
-/** The files in a directory that are there only to lock it. */
+/** Whether this file exists only to lock its directory. */
 export function isLockFile(name: string): boolean {
   return name === LOCK_FILE || name === HOLDER_FILE;
 }
 
 /**
- * Locks `directory`, which is created if it does not exist. Rejects with StorageError, one line, when another process has locked it, also
- * for reading, or when it cannot be locked.
+ * Locks `directory`, which is created if it does not exist. Rejects with StorageError, one line, when another process
+ * has locked it, also for reading, or when it cannot be locked.
  */
 export async function lockDirectory(directory: string): Promise<DirectoryLock> {
   const holderFile = path.join(directory, HOLDER_FILE);
@@ -58,12 +61,12 @@ export async function lockDirectory(directory: string): Promise<DirectoryLock> {
 }
 
 /**
- * Keeps processes that write out of `directory` while it is read, and changes nothing in it. Rejects with StorageError when a process
- * writes there.
+ * Takes a shared lock, which keeps writers out of `directory`, and changes nothing in it. Rejects with StorageError if
+ * a writer holds the lock.
  */
 export async function lockDirectoryForReading(directory: string): Promise<DirectoryLock> {
   const holderFile = path.join(directory, HOLDER_FILE);
-  // Without the file no version that knows it has ever written here.
+  // If the file is missing, no version that uses it has ever written here.
   const database = existsSync(path.join(directory, LOCK_FILE)) ? lockDatabase(directory, "shared") : undefined;
   const legacy = existsSync(holderFile) ? await takeLegacyLock(holderFile, "shared") : undefined;
   if (legacy !== "held") return lockOf(database, legacy);
@@ -109,7 +112,7 @@ function unlock(database: DatabaseSync | undefined): void {
   database.close();
 }
 
-/** Only a message needs it, so a full disk is no reason to stop. */
+/** Best effort: only an error message needs this, so a full disk is no reason to fail. */
 function noteHolder(file: string): void {
   try {
     writeFileSync(file, `${process.pid} ${hostname()}\n`);
@@ -124,7 +127,7 @@ function inUse(directory: string): StorageError {
   );
 }
 
-/** A process of another container, or another machine, is named with the host. */
+/** The holder for an error message, with its host if that is another container or machine. */
 function holderOf(file: string): string {
   const [, pid, host] = /^(\d+)(?: (\S+))?/.exec(existsSync(file) ? readFileSync(file, "utf8") : "") ?? [];
   if (pid === undefined) return "another process";

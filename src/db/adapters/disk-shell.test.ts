@@ -12,7 +12,7 @@ const batch = (index: number) => ({
   hardState: { currentTerm: 1, votedFor: "a", commitIndex: index - 1 },
 });
 
-test("appends and background work go side by side, and what was told is on the disk", async () => {
+test("appends and background work run concurrently, and what was reported as done is on disk", async () => {
   const directory = temporaryDirectory();
   const disk = new NodeDisk(directory);
   const { wal, repairs } = Wal.open(disk, OPTIONS);
@@ -112,7 +112,7 @@ for (const [type, code] of [
 }
 
 const ALWAYS = { mayBlock: () => true, ended: () => undefined };
-const unexpected = (): void => assert.fail("a blocking append is not told as an event");
+const unexpected = (): void => assert.fail("a blocking append is not reported as an event");
 const EVENTS = { appended: unexpected, backgroundDone: unexpected, failed: unexpected };
 
 test("what is appended with blocking calls is on the disk, too; what needs more than one write is not done so", async () => {

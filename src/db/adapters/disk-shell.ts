@@ -1,22 +1,23 @@
-// Performs the log's disk operations in two lanes: appends, and background work.
+// The executor of the log's disk operations. It has two lanes: appends, and background work.
 import { type DiskOperation, StorageError } from "../wal/index.ts";
 import { BlockingPolicy, type LoopTime } from "./blocking-policy.ts";
 import type { NodeDisk } from "./node-disk.ts";
 
-/** The work of one turn. The replica calls the `done` of the log's Work, not this shell. */
+/** The operations of a Work. Its `done` is called by the replica, not by this shell. */
 interface Operations {
   readonly operations: Iterable<DiskOperation>;
 }
 
-/** All functions are called from the event loop, never from within a call of the shell. */
+/** All functions are called from the event loop, never synchronously from a method of the shell. */
 export interface DiskEvents {
   /** An append is durable, `ms` after it was started. */
   readonly appended: (ms: number) => void;
   /** A piece of background work is done. */
   readonly backgroundDone: () => void;
   /**
-   * An operation has failed, so it isn't known what is durable. Called once; the shell then does nothing more, and neither lane reports anything. A
-   * sync is never retried, because a second one may succeed without writing anything. The process must stop.
+   * An operation has failed, so it isn't known what is durable. Called once; the shell then does nothing more, and
+   * neither lane reports anything. A sync is never retried, because a second one may succeed without writing anything.
+   * The process must stop.
    */
   readonly failed: (error: StorageError) => void;
 }
@@ -59,8 +60,8 @@ export class DiskShell {
   }
 
   /**
-   * Does an append with one blocking call, if it will probably be quick and the event loop is idle enough; returns how long it took. Undefined:
-   * nothing was done. Throws StorageError, as final as `failed`.
+   * Does an append with one blocking call, if it will probably be quick and the event loop is idle enough; returns how
+   * long it took. Undefined: nothing was done. Throws StorageError, as final as `failed`.
    */
   appendNow({ operations }: Operations): number | undefined {
     const write = this.hasFailed ? undefined : this.disk.durableWriteOf(operations);

@@ -1,4 +1,4 @@
-// The ports on Node.
+// The Node.js implementations of a replica's ports: disk, storage engine and peer transport.
 
 export { fullnessOf } from "./directories.ts";
 export { type DirectoryLock, isLockFile, lockDirectory, lockDirectoryForReading } from "./directory-lock.ts";

@@ -1,5 +1,6 @@
-// The locks that versions before 0.2 take on a data directory, so that none of them works beside this one. They depend on what is
-// installed, and two processes may find different things: that is why they are not the lock.
+// The locks that versions before 0.2 take on a data directory. This version takes them too, to keep those versions out.
+// They can't serve as the main lock: which of them is available depends on what is installed, and two processes may
+// differ in that.
 import { spawnSync } from "node:child_process";
 import { closeSync, constants, fstatSync, openSync } from "node:fs";
 import net from "node:net";
@@ -12,10 +13,10 @@ const HELD_BY_ANOTHER = 1;
 
 type Mode = "exclusive" | "shared";
 
-/** "held": an older version works in the directory. */
+/** "held": an older version is using the directory. */
 export type LegacyLock = "held" | { release(): void };
 
-/** Takes every one of the old locks that can be had on `file`, which exists. Throws what the system says when the file cannot be opened. */
+/** Takes every available legacy lock on `file`, which must exist. Throws a system error if it can't be opened. */
 export async function takeLegacyLock(file: string, mode: Mode): Promise<LegacyLock> {
   const descriptor = openLocked(file, mode);
   if (descriptor === "held") return "held";
@@ -45,7 +46,9 @@ function openLocked(file: string, mode: Mode): number | "held" {
   }
 }
 
-/** flock(1) locks the open file that it inherits; that is this process's as well, and stays locked when the program has ended. */
+/**
+ * flock(1) locks the descriptor that it inherits. This process shares that open file, so the lock outlives the child.
+ */
 function isHeldByProgram(descriptor: number, mode: Mode): boolean {
   const { status } = spawnSync("flock", ["-n", mode === "exclusive" ? "-x" : "-s", "3"], {
     stdio: ["ignore", "ignore", "ignore", descriptor],
@@ -53,7 +56,10 @@ function isHeldByProgram(descriptor: number, mode: Mode): boolean {
   return status === HELD_BY_ANOTHER;
 }
 
-/** A name in Linux's own space for sockets, made of what identifies the file; seen within one network namespace only. */
+/**
+ * Binds an abstract Unix socket named after the file's device and inode. It is visible only within one network
+ * namespace.
+ */
 async function listen(descriptor: number): Promise<net.Server | "held" | undefined> {
   if (process.platform !== "linux") return undefined;
   const { dev, ino } = fstatSync(descriptor, { bigint: true });

@@ -1,4 +1,5 @@
-// The disk port on Node's file system: one directory, with files kept open. Only reading and `writeNow` block the event loop.
+// The disk port on Node's file system: one directory, with files kept open. Only reading and `writeNow` block the event
+// loop.
 import {
   closeSync,
   constants,
@@ -16,14 +17,15 @@ import type { DiskOperation, DiskReader, Work } from "../wal/index.ts";
 import { makeDirectory, sync } from "./directories.ts";
 import { storageError, withStorageError } from "./storage-errors.ts";
 
-/** The size of pieces in which zeros are written and files are read. */
+/** The size of the chunks in which zeros are written and files are read. */
 const CHUNK_BYTES = 1024 * 1024;
 const ZEROS = new Uint8Array(CHUNK_BYTES);
 /** Only the owner may read the data. */
 const FILE_MODE = 0o600;
 /**
- * With O_DSYNC a write returns when its bytes are durable: one trip to Node's thread pool instead of two, 40 % less CPU time and 30 % less latency for
- * each record of the log (docs/performance.md). On other systems it promises less than fdatasync.
+ * With O_DSYNC a write returns when its bytes are durable: one trip to Node's thread pool instead of two, 40 % less CPU
+ * time and 30 % less latency for each record of the log (bench/log-sync.ts). On other systems it promises less than
+ * fdatasync.
  */
 const HAS_DURABLE_WRITES = process.platform === "linux";
 
@@ -67,7 +69,7 @@ export class NodeDisk implements DiskReader {
     }
   }
 
-  /** Performs the operations of a piece of work in order, then calls `done`. Stops at the first failure, with StorageError. */
+  /** Performs the operations of a Work in order, then calls `done`. Stops at the first failure, with StorageError. */
   async perform(work: Work): Promise<void> {
     await this.runAll(work.operations);
     work.done();
@@ -78,7 +80,9 @@ export class NodeDisk implements DiskReader {
     for (const operation of operations) await this.run(operation);
   }
 
-  /** The single write that these operations amount to, if `writeNow` can do it: an append to an open file of the log. */
+  /**
+   * The single write that these operations amount to, if `writeNow` can do it: an append to an open file of the log.
+   */
   durableWriteOf(operations: Iterable<DiskOperation>): Write | undefined {
     if (!Array.isArray(operations) || operations.length !== 2) return undefined;
     const [write, sync]: readonly DiskOperation[] = operations;
@@ -192,7 +196,7 @@ function isLog(name: string): boolean {
   return !name.endsWith(".snap") && !name.endsWith(".new");
 }
 
-/** A write may be short: the rest follows. One without progress is an error. */
+/** Continues after a short write. A write without progress is an error. */
 async function writeWhole(
   handle: FileHandle,
   { at, bytes }: { readonly at: number; readonly bytes: Uint8Array },

@@ -2,7 +2,10 @@
 import { messageOf } from "../../base/index.ts";
 import { CorruptionError, IncompatibleError, StorageError } from "../wal/index.ts";
 
-/** A StorageError "cannot `action`: `cause`". An error of the storage layer already has such a line, and is returned as it is. */
+/**
+ * A StorageError "cannot `action`: `cause`". An error of the storage layer already has such a line, and is returned as
+ * it is.
+ */
 export function storageError(action: string, cause: unknown): StorageError | CorruptionError | IncompatibleError {
   if (cause instanceof StorageError || cause instanceof CorruptionError || cause instanceof IncompatibleError)
     return cause;

@@ -1,4 +1,4 @@
-// A store as the file that etcd keeps its own in: etcd's tools read such a backup, and ours restore one of etcd.
+// Backups in etcd's snapshot format, a bbolt file. etcd's tools can read ours, and we can restore etcd's.
 
 import { PAGE_BYTES } from "./bolt/pages.ts";
 import { BoltFile, type ReadFile } from "./bolt/reader.ts";
@@ -8,26 +8,29 @@ import { revisionKey, revisionOf } from "./revision.ts";
 import type { Engine, EngineView, Row, Write } from "./storage/engine.ts";
 import { encodeNumber, readNumber, type StoreNumber } from "./store-state.ts";
 
-/** The buckets "key" and "lease" are our tables of these names; "meta" has other numbers in another form. */
+/** The buckets "key" and "lease" are identical to our tables. "meta" has different rows, in a different encoding. */
 const BUCKETS = ["key", "lease", "meta"];
-/** What etcd writes as a revision. */
+/** The numbers in "meta" that etcd encodes as revision keys. */
 const REVISIONS: readonly StoreNumber[] = ["finishedCompactRev", "scheduledCompactRev"];
-/** What a restored store holds back before it commits. */
+/** A restore commits after this many bytes. */
 const COMMIT_BYTES = 4 * 1024 * 1024;
 
-/** A file in pieces. */
+/** A file as a stream of chunks. */
 export interface Backup {
   readonly totalBytes: number;
   readonly chunks: Generator<Uint8Array, void, undefined>;
 }
 
-/** The store that `view` shows, with so many rows, whose keys and values have so many bytes. Closes the view at the end, also if it is left early. */
+/**
+ * Streams the store in `view`, which has `rows` rows of `sizeBytes` in total. Closes the view at the end, even if
+ * iteration stops early.
+ */
 export function backupOf(
   view: EngineView,
   { rows, sizeBytes }: { readonly rows: number; readonly sizeBytes: number },
   others: readonly BucketRows[] = [],
 ): Backup {
-  // Our rows of "meta" are counted, though others, of the same number and a few bytes more, are written.
+  // `sizeBytes` counts our "meta" rows, but etcd's are written instead, and may be a few bytes longer.
   const metaBytes = REVISIONS.length * 64;
   const otherRows = others.flatMap((bucket) => [...bucket.rows]);
   const otherBytes = otherRows.reduce((sum, [key, value]) => sum + key.length + value.length, 0);
@@ -59,8 +62,8 @@ function* bucketsOf(view: EngineView, others: readonly BucketRows[]): Generator<
 }
 
 /**
- * Fills a new engine from a backup, ours or etcd's, in steps of a few MiB. Members and alarms are left out, and users, which
- * the layers above restore (db/auth/backup.ts). Throws BoltError if it is damaged.
+ * Fills a new engine from a backup, ours or etcd's, in steps of a few MiB. Members and alarms are skipped, and
+ * db/auth/backup.ts restores the users. Throws BoltError if it is damaged.
  */
 export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, void, undefined> {
   const file = new BoltFile(read);

@@ -1,10 +1,10 @@
-// Byte strings and their order. Where a key must be compared or looked up often it is a KeyText: one character (0 .. 255) per
-// byte, so that the engine's own comparison of strings gives the order of the bytes and a Map finds it.
+// Byte strings and their order. Keys that are compared or looked up often are KeyTexts, with one character (0 to 255)
+// per byte. V8's native string comparison then gives the byte order, and they work as keys of a Map.
 
 /** A byte string as text, one character per byte. Its order under `<` is the order of the bytes. */
 export type KeyText = string;
 
-/** Above every KeyText: the end of a range without end. */
+/** Above every KeyText: the end of an unbounded range. */
 export const END_OF_KEYS: KeyText = "\u{ffff}";
 
 export const NO_BYTES: Uint8Array = new Uint8Array(0);

@@ -1,4 +1,4 @@
-// What is wrong with a request whatever the state is: checked before it is proposed, with etcd's rules and in etcd's order.
+// Stateless validation of requests, before they are proposed. The rules and their order are etcd's.
 import { type KeyText, textOf } from "./bytes.ts";
 import { inRange, type KeyInterval, keyInterval } from "./key-index.ts";
 import { TTL_SECONDS_MAX } from "./lessor.ts";
@@ -17,7 +17,7 @@ import { partsOf } from "./txn-parts.ts";
 /** Operations in a list of a transaction, unless configured otherwise. */
 export const TXN_OPERATIONS_MAX = 128;
 
-/** Keys that the comparisons, ranges and deletions of a transaction may look at together. */
+/** Keys that the comparisons, ranges and deletions of a transaction may visit in total. */
 export const TXN_VISITS_MAX = 10_000_000;
 
 export function checkRange({ key }: RangeRequest): Refused | undefined {
@@ -39,8 +39,8 @@ export function checkLeaseGrant({ ttlSeconds }: { readonly ttlSeconds: number })
 }
 
 /**
- * Each of the three lists has at most `operationsMax` elements; a nested transaction has what its parent left over. No key is put
- * twice, or put and deleted, by operations that may be carried out together.
+ * Each of the three lists has at most `operationsMax` elements; a nested transaction has what its parent left over. No
+ * key is put twice, or put and deleted, by operations that may be executed together.
  */
 export function checkTxn(
   request: TxnRequest,
@@ -81,7 +81,7 @@ function checkOperation(op: RequestOp, operationsMax: number): Refused | undefin
 
 /** The keys that a list of operations may put, and the ranges that it may delete. */
 interface Changes {
-  /** Those that keep the value or the lease that is there need the key to be there. */
+  /** `keeps`: the put has ignoreValue or ignoreLease, so the key must exist. */
   readonly puts: Map<KeyText, { readonly keeps: boolean }>;
   readonly deletes: { readonly range: KeyInterval; readonly isOpen: boolean }[];
 }
@@ -122,8 +122,8 @@ function isOpenEnd(rangeEnd: Uint8Array | undefined): boolean {
 }
 
 /**
- * False if the key is put or deleted already. etcd does not notice when a put overlaps a deletion of everything from a key on, and
- * carries both out. A put that keeps what is there cannot be carried out then: etcd dies of it, we refuse it.
+ * False if the key is already put or deleted. etcd misses a put that overlaps an open-ended deletion, and executes
+ * both; so do we. But a put that keeps the value or lease can't be executed then: etcd crashes, and we refuse it.
  */
 function addPut(
   { puts, deletes }: Changes,

@@ -1,10 +1,13 @@
-// Compaction: from now on no reads below a revision; what only those needed is removed step by step. It walks the index of keys, which knows the
-// revisions that each key can drop, and touches no other record.
+// Compaction of the history. Reads below the compaction revision are refused at once, and their records are deleted
+// later, in chunks. The key index knows which revisions each key can drop, so no other record is read.
+//
+// Key "a" is put at revisions 2, 4 and 7, and key "b" is put at 3 and deleted at 5. A compaction at 6 removes a@2, b@3
+// and b's tombstone. It keeps a@4, which a reader at 6 sees, and a@7.
 import { type Refused, refuse } from "./requests.ts";
 import { revisionKey } from "./revision.ts";
 import { type StoreState, writeNumber } from "./store-state.ts";
 
-/** Raises the floor of reads to `revision`, at once; removing is left to `continueCompaction`. */
+/** Refuses reads below `revision` from now on. `continueCompaction` deletes the records. */
 export function startCompaction(state: StoreState, revision: number): Refused | undefined {
   if (revision <= Math.max(state.compactRevision, 0)) return refuse("compacted");
   if (revision > state.revision) return refuse("future-revision");
@@ -14,15 +17,15 @@ export function startCompaction(state: StoreState, revision: number): Refused | 
   return undefined;
 }
 
-/** Whether a read in portions still needs what compaction is about to remove. */
+/** Whether an open read still needs what compaction is about to remove. */
 export function isCompactionHeld({ openReads, compactRevision }: StoreState): boolean {
   for (const { at } of openReads) if (at < compactRevision) return true;
   return false;
 }
 
 /**
- * Looks at no more than `chunkSize` keys, and removes no more than so many records, unless it is held. Gives true when nothing is left to do.
- * Reads, and the hash, are the same before, meanwhile and after.
+ * Visits at most `chunkSize` keys and deletes at most as many records, unless a reader holds the compaction. Returns
+ * true when it is complete. Results of reads and hashes don't change meanwhile.
  */
 export function continueCompaction(state: StoreState, chunkSize: number): boolean {
   if (state.compaction === undefined) return true;
@@ -30,7 +33,8 @@ export function continueCompaction(state: StoreState, chunkSize: number): boolea
   let { from, dropped } = state.compaction;
   if (dropped.length === 0 && from !== undefined) {
     ({ dropped, next: from } = state.index.compact(state.compactRevision, { from, chunkSize }));
-    // The oldest go first: were a tombstone gone before what it deleted, a store that is opened then, or sent to a follower, would hold the key again.
+    // Delete the oldest first. If a tombstone went before its puts, a store that is reopened or sent to a follower in
+    // between would resurrect the key.
     dropped.reverse();
   }
   // One key may have a million revisions.

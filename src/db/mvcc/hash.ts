@@ -1,4 +1,4 @@
-// Hashes by which members compare what they hold.
+// Hashes by which members compare their stores.
 import { concatBytes, crc32c, type Steps } from "../../base/index.ts";
 import { bytesOf, NO_BYTES, textOf } from "./bytes.ts";
 import { continueCompaction } from "./compaction.ts";
@@ -10,11 +10,11 @@ import { COST, StepBudget } from "./step-budget.ts";
 import type { Row } from "./storage/engine.ts";
 import type { StoreNumber, StoreState } from "./store-state.ts";
 
-/** Equal on all members that hold the same, for the same two revisions. */
+/** Equal on all members with equal stores, for the same two revisions. */
 export interface HashKv {
   readonly hash: number;
   readonly compactRevision: number;
-  /** The revision up to which was hashed. */
+  /** The last revision that was hashed. */
   readonly hashRevision: number;
 }
 
@@ -22,8 +22,8 @@ const EVERY_KEY = keyInterval(bytesOf("\0"), bytesOf("\0"));
 const VISITED_KEYS = 1000;
 
 /**
- * etcd's HashKV, in steps: CRC-32C over the name of the bucket and all records up to `revision` (0: now). Of those that compaction has been through
- * only what a reader at `revision` still sees counts.
+ * etcd's HashKV, in steps: CRC-32C over the name of the bucket and all records up to `revision` (0: now). Up to the
+ * compaction revision, only the records that a reader at `revision` sees are included.
  */
 export function* hashKv(state: StoreState, revision: number, budget = new StepBudget()): Steps<HashKv | Refused> {
   const { compactRevision } = state;
@@ -33,7 +33,7 @@ export function* hashKv(state: StoreState, revision: number, budget = new StepBu
   const reading = { at: compactRevision };
   state.openReads.add(reading);
   try {
-    // Where no key exists any more etcd counts all that compaction leaves, which is what was seen at its revision.
+    // If no key exists at hashRevision, etcd includes everything that was visible at the compaction revision.
     const seenAt = (yield* isAnyAlive(state, hashRevision, budget)) ? hashRevision : compactRevision;
     const hash = yield* hashRecords(state, { hashRevision, compactRevision, seenAt }, budget);
     return typeof hash === "number" ? { hash, compactRevision, hashRevision } : hash;
@@ -86,15 +86,16 @@ function isCounted(
   return seen?.main === at.main && seen.sub === at.sub;
 }
 
-/** How far a store is with its work: this differs among members that hold the same. */
+/** Rows that track a store's own progress. They may differ between members with equal data. */
 const PROGRESS: readonly StoreNumber[] = ["finishedCompactRev", "consistent_index", "revision"];
 
 /**
- * A hash of all that the log decides: keys with their history, leases, compaction, and what the layers above keep here. It follows from the
- * checksum that is kept up with every row, so it takes no time, unless a compaction has to be finished first.
+ * A hash of everything that the log determines: keys with their history, leases, the compaction revision, and the
+ * values of the layers above. It is derived from the running checksum, so it takes constant time, unless a compaction
+ * must be finished first.
  */
 export function hashState(state: StoreState): number {
-  // First what is left of a portion, then all others.
+  // The first call finishes the current chunk, the second does the rest.
   for (let times = 0; times < 2; times++) continueCompaction(state, Number.POSITIVE_INFINITY);
   const { buffer, revision, compactRevision } = state;
   return crc32c(bytesOf(`${revision} ${compactRevision} ${buffer.checksumWithout(PROGRESS)}`));

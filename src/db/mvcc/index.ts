@@ -1,4 +1,5 @@
-// The datastore: etcd's revisions, transactions, compaction, watches and leases, as a pure library over a port to a storage engine.
+// The datastore: etcd's revisions, transactions, compaction, watches and leases, as a pure library over a port to a
+// storage engine.
 export { type Backup, restoreBackup } from "./backup.ts";
 export { BoltError, BoltFile } from "./bolt/reader.ts";
 export type { BucketRows } from "./bolt/writer.ts";

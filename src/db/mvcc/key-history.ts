@@ -1,7 +1,8 @@
-// The changes of one key, in order: puts, and deletions (tombstones). A put after a tombstone creates the key again, with version 1.
+// The changes of one key, in order: puts, and deletions (tombstones). A put after a tombstone creates the key again,
+// with version 1.
 //
-// There may be millions of keys, and most have one change. So the newest change is in the fields of the history itself, and only older ones
-// need an array: four numbers each, without an object around them.
+// There may be millions of keys, and most have one change. So the newest change is in the fields of the history itself,
+// and only older ones need an array: four numbers each, without an object around them.
 import { assert } from "../../base/index.ts";
 import type { KeyText } from "./bytes.ts";
 import type { Revision } from "./revision.ts";
@@ -15,7 +16,7 @@ export interface Version {
   readonly version: number;
 }
 
-/** A revision that compaction took out of the index; its record has to go as well. */
+/** A revision that compaction took out of the index; its record must be deleted, too. */
 export interface Dropped extends Revision {
   readonly tombstone: boolean;
 }
@@ -28,13 +29,16 @@ const VERSION = 3;
 const WIDTH = 4;
 /** The version of a deletion. */
 const TOMBSTONE = 0;
-/** Up to this length an array is replaced when it grows: `push` reserves room for 16 more numbers, as much as a key takes. */
+/**
+ * Up to this length an array is replaced when it grows: `push` reserves room for 16 more numbers, as much as a key
+ * takes.
+ */
 const EXACT_LENGTH_MAX = 32;
 
 /** The changes of one key. Invariant: their revisions only grow. */
 export class KeyHistory {
   readonly key: KeyText;
-  /** The newest change; #main 0: there is none. */
+  /** The newest change; `main` 0: there is none. */
   private main = 0;
   private sub = 0;
   private created = 0;
@@ -69,13 +73,13 @@ export class KeyHistory {
     this.add(revision, { created: 0, version: TOMBSTONE });
   }
 
-  /** Takes in the oldest put that is left of a key; those before it may have been compacted. */
+  /** Adds the oldest remaining put of a key; those before it may have been compacted. */
   restore(revision: Revision, record: { readonly created: number; readonly version: number }): void {
     assert(!this.isLive, "the beginning of a key is restored once");
     this.add(revision, record);
   }
 
-  /** Takes in a tombstone whose puts were compacted. */
+  /** Adds a tombstone whose puts were compacted. */
   restoreTombstone(revision: Revision): void {
     this.add(revision, { created: 0, version: TOMBSTONE });
   }
@@ -99,8 +103,9 @@ export class KeyHistory {
   }
 
   /**
-   * Drops what no reader at `at` or later needs: of the changes up to `at` only the newest remains, and that only if it is not a tombstone.
-   * But a tombstone at `at` itself remains, with all that follows it: a watcher that starts there must still see the deletion.
+   * Drops what no reader at `at` or later needs: of the changes up to `at` only the newest remains, and that only if it
+   * is not a tombstone. But a tombstone at `at` itself remains, with all that follows it: a watcher that starts there
+   * must still see the deletion.
    */
   compact(at: number, dropped: Dropped[]): void {
     if (this.older === undefined && this.outlives(at)) return;
@@ -133,7 +138,7 @@ export class KeyHistory {
   }
 }
 
-/** Where the first change begins whose main revision is above `main`. */
+/** The offset of the first change whose main revision is above `main`. */
 function endOfRevision(changes: readonly number[], main: number): number {
   let [low, high] = [0, changes.length / WIDTH];
   while (low < high) {
@@ -144,7 +149,7 @@ function endOfRevision(changes: readonly number[], main: number): number {
   return low * WIDTH;
 }
 
-/** Where the first change begins that a compaction at `at` leaves. */
+/** The offset of the first change that a compaction at `at` keeps. */
 function firstKept(changes: readonly number[], at: number): number {
   const end = endOfRevision(changes, at);
   for (let change = endOfRevision(changes, at - 1); change < end; change += WIDTH) {

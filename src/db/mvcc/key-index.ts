@@ -1,4 +1,5 @@
-// All keys in order, each with its history. Lives in memory; is rebuilt from the engine's records when a store is opened.
+// The in-memory index: all keys in order, each with its history. It is rebuilt from the engine's records when a store
+// is opened.
 import { assert } from "../../base/index.ts";
 import { END_OF_KEYS, type KeyText, textOf } from "./bytes.ts";
 import { type Dropped, KeyHistory, type Version } from "./key-history.ts";
@@ -11,14 +12,14 @@ export interface KeyInterval {
   readonly to: KeyText | undefined;
 }
 
-/** etcd's ranges: no (or an empty) end is one key, an end of one zero byte is no end. */
+/** etcd's convention: a missing or empty end selects one key, and an end of one zero byte makes the range unbounded. */
 export function keyInterval(key: Uint8Array, rangeEnd: Uint8Array | undefined): KeyInterval {
   const from = textOf(key);
   if (rangeEnd === undefined || rangeEnd.length === 0) return { from, to: undefined };
   return { from, to: rangeEnd.length === 1 && rangeEnd[0] === 0 ? END_OF_KEYS : textOf(rangeEnd) };
 }
 
-/** The same from a first key to an end that is excluded, so that ranges can be compared. */
+/** The same keys as a half-open interval, so that ranges can be compared. */
 export function spanOf({ from, to }: KeyInterval): { readonly from: KeyText; readonly end: KeyText } {
   return { from, end: to ?? `${from}\0` };
 }
@@ -27,7 +28,7 @@ export function inRange({ from, to }: KeyInterval, key: KeyText): boolean {
   return to === undefined ? key === from : from <= key && key < to;
 }
 
-/** What a key takes in memory beside its bytes and its revisions (`npm test -- mvcc/memory` compares it with the heap). */
+/** The memory of a key besides its bytes and its revisions (`npm test -- mvcc/memory` compares it with the heap). */
 export const HISTORY_BYTES = 110;
 
 /** The index of a store. */
@@ -44,7 +45,7 @@ export class KeyIndex {
     return this._liveKeys;
   }
 
-  /** The memory that the keys take, in about; their revisions take more. */
+  /** The estimated memory of the keys, without their revisions. */
   get memoryBytes(): number {
     return this.keyBytes + this.histories.size * HISTORY_BYTES;
   }
@@ -54,8 +55,8 @@ export class KeyIndex {
   }
 
   /**
-   * Shows `act` the histories of at most `keysMax` keys of a range, in their order. Gives the key to go on with, undefined after the last
-   * one; the index may change meanwhile.
+   * Calls `act` with the histories of at most `keysMax` keys of a range, in order. Returns the key to continue from, or
+   * undefined at the end. The index may change between calls.
    */
   visit({ from, to }: KeyInterval, keysMax: number, act: (history: KeyHistory) => void): KeyText | undefined {
     if (to === undefined) {
@@ -119,8 +120,8 @@ export class KeyIndex {
   }
 
   /**
-   * Compacts the histories of at most `chunkSize` keys from `from` on, fewer if so many revisions are dropped. Gives these, and the key to go
-   * on with, undefined after the last one.
+   * Compacts the histories of at most `chunkSize` keys starting at `from`, and stops early once that many revisions are
+   * dropped. Returns those revisions, and the key to continue from, or undefined at the end.
    */
   compact(
     at: number,

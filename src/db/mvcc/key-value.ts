@@ -1,4 +1,5 @@
-// One version of a key, and its record in the engine: protobuf's mvccpb.StoredKeyValue, byte for byte as etcd writes it.
+// One version of a key, and its record in the engine: protobuf's mvccpb.StoredKeyValue, byte for byte as etcd writes
+// it.
 import { MessageReader, MessageWriter, Slab } from "../../base/index.ts";
 import { NO_BYTES } from "./bytes.ts";
 

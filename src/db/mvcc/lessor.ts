@@ -1,4 +1,5 @@
-// The leases and their keys. The lessor knows no time: the leader decides that a lease has expired, and revokes it by a command.
+// The leases and their keys. The lessor has no clock: the leader decides that a lease has expired, and revokes it by a
+// command.
 import { assert, MessageReader, MessageWriter } from "../../base/index.ts";
 import type { KeyText } from "./bytes.ts";
 import type { LeaseId } from "./key-value.ts";
@@ -62,7 +63,10 @@ export class Lessor {
     return this.leasesById.get(id)?.lease;
   }
 
-  /** All leases in the order in which they were granted. Those that the store had when it was opened come first, by their ids. */
+  /**
+   * All leases in the order in which they were granted. Those that the store had when it was opened come first, by
+   * their ids.
+   */
   leases(): readonly Lease[] {
     return [...this.leasesById.values()].map(({ lease }) => lease);
   }

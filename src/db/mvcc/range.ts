@@ -1,4 +1,9 @@
-// Reads a range of keys at a revision: filters, order, limit. It is read in portions, so that a large range blocks nothing else.
+// Range reads at a revision, with filters, order and limit. They proceed in chunks, so that a large range doesn't block
+// the event loop.
+//
+// A range has two phases, because `count` and `more` must be known before the first record is returned. `prepare` walks
+// the index, and `next` then reads the records. Writes in between have higher revisions, so the cursor doesn't see
+// them. Compaction waits until the cursor is released.
 
 import type { Steps } from "../../base/index.ts";
 import { compareBytes, type KeyText, NO_BYTES } from "./bytes.ts";
@@ -27,7 +32,7 @@ const CHUNK = { keysMax: 100, bytesMax: 131_072 };
 
 const START = { found: [], from: undefined };
 
-/** How much to read at once: at most so many keys, and no more after so many bytes. */
+/** The size of a chunk: at most `keysMax` keys, and no further key after `bytesMax` bytes. */
 export interface ChunkLimits {
   readonly keysMax: number;
   readonly bytesMax: number;
@@ -40,7 +45,7 @@ export interface RevisionWindow {
   readonly compactRevision: number;
 }
 
-/** Reads the answer to a range request, all of one revision. After `prepare` its numbers are known; `next` returns the records. */
+/** A cursor over a range at one revision. After `prepare`, `count` and `more` are known; `next` returns the records. */
 export class RangeCursor {
   /** The store's revision when it was opened, for the header. */
   readonly revision: number;
@@ -55,7 +60,7 @@ export class RangeCursor {
   private readonly range: KeyInterval;
   /** The result of `prepare`: the beginning of the answer, and the key to continue from. */
   private start: { readonly found: readonly (Version | StoredKeyValue)[]; readonly from: KeyText | undefined } = START;
-  /** The next part of the answer; #given of its elements were returned. */
+  /** The next part of the result; `given` of its elements were returned. */
   private found: readonly (Version | StoredKeyValue)[] = [];
   private given = 0;
   /** The key to continue from. */
@@ -87,8 +92,8 @@ export class RangeCursor {
   }
 
   /**
-   * Compaction no longer waits for this reading. `next` still works until compaction deletes what it needs. Every reading must be released soon
-   * after it was opened.
+   * Compaction no longer waits for this cursor. `next` still works until compaction deletes what it needs. Every cursor
+   * must be released soon after it was opened.
    */
   release(): void {
     this.state.openReads.delete(this);
@@ -181,7 +186,7 @@ export class RangeCursor {
   }
 }
 
-/** The whole answer to a range request, as far as `answer` has room for records. */
+/** Reads a whole range. Stops early when `answer` wants no more records. */
 export function* executeRange(
   state: StoreState,
   request: RangeRequest,

@@ -7,7 +7,7 @@ export type SortTarget = "key" | "version" | "create" | "mod" | "value";
 export interface RangeRequest {
   readonly key: Uint8Array;
   readonly rangeEnd?: Uint8Array;
-  /** At most so many keys; 0 (or less) is no limit. */
+  /** At most this many keys; 0 (or less) is no limit. */
   readonly limit?: number;
   /** Read as of this revision; 0 (or less) is now. */
   readonly revision?: number;

@@ -1,4 +1,4 @@
-// The records that a response contains besides the result: those of ranges in a transaction, and previous values.
+// The memory limit for the records in a response: those of ranges in a transaction, and previous values.
 import type { StoredKeyValue } from "./key-value.ts";
 
 /** Memory of a record besides its key and value. */
@@ -6,8 +6,9 @@ const RECORD_BYTES = 400;
 const ANSWER_BYTES_MAX = 128 * 1024 * 1024;
 
 /**
- * Decides whether such records are read. They aren't if no client waits for the answer: on other members, and when the log is applied again. And
- * they aren't after the first 128 MiB: the command is then executed, but its answer `isCut`.
+ * Decides whether such records are read at all. They are skipped if no client waits for the response, as on other
+ * members and during replay. They are also skipped after the first 128 MiB: the command is still executed, but its
+ * response `isCut`.
  */
 export class ResponseRecords {
   isCut = false;

@@ -1,4 +1,4 @@
-// A store as a stream of bytes: for members that lag behind. Format: docs/storage-format.md.
+// A store as a stream of bytes, for members that need compacted entries. Format: docs/storage-format.md.
 
 import { concatBytes, crc32c, viewOf } from "../../base/index.ts";
 import { bytesOf, compareBytes } from "./bytes.ts";
@@ -11,12 +11,13 @@ const HEADER_BYTES = 12;
 const ROW_HEAD_BYTES = 9;
 const END_OF_ROWS = 0xff;
 const TRAILER_BYTES = 5;
-/** What a loader holds back before it commits: so many rows, or so many bytes. */
+/** A loader commits after this many rows or bytes. */
 const COMMIT_ROWS = 10_000;
 const COMMIT_BYTES = 4 * 1024 * 1024;
 
 /**
- * The rows of `view` in chunks of about `chunkBytes`, of "key" those below `keysTo`; closes the view at the end, also if it is left early.
+ * Streams the rows of `view` in chunks of about `chunkBytes`; of the table "key", only those below `keysTo`. Closes the
+ * view at the end, even if iteration stops early.
  */
 export function* writeSnapshot(
   view: EngineView,
@@ -62,10 +63,10 @@ function* chunks(
   if (length > 0) yield concatBytes(parts);
 }
 
-/** What is wrong with a snapshot. What was loaded of it must be thrown away. */
+/** The fault of an invalid snapshot. The rows loaded so far must be discarded. */
 export type SnapshotFault = "not a snapshot" | "format version not known" | "damaged" | "incomplete";
 
-/** Fills a new engine from the chunks of a snapshot, however they are cut. */
+/** Fills a new engine from the chunks of a snapshot, whatever their boundaries. */
 export class SnapshotLoader {
   private readonly engine: Engine;
   private rest: Uint8Array = new Uint8Array(0);
@@ -80,7 +81,7 @@ export class SnapshotLoader {
     this.engine = engine;
   }
 
-  /** Takes in the next bytes. After a fault it takes in nothing more. */
+  /** Consumes the next chunk. After a fault, further chunks are ignored. */
   push(chunk: Uint8Array): SnapshotFault | undefined {
     if (this.fault !== undefined) return this.fault;
     this.rest = this.rest.length === 0 ? new Uint8Array(chunk) : concatBytes([this.rest, chunk]);
@@ -92,14 +93,16 @@ export class SnapshotLoader {
     return this.fault;
   }
 
-  /** Says whether the snapshot was whole; if so the engine holds it, to be made durable. */
+  /**
+   * Returns a fault unless the snapshot was complete. If it was, all rows are committed, but may not be durable yet.
+   */
   finish(): SnapshotFault | undefined {
     if (this.fault === undefined && this.state !== "complete") this.fault = "incomplete";
     if (this.fault === undefined) this.commit();
     return this.fault;
   }
 
-  /** Reads what stands at the beginning of the rest; gives its length, 0 if it is not there yet or wrong. */
+  /** Parses the next header, row or trailer. Returns its length; 0 if it is incomplete or invalid. */
   private take(): number {
     const fields = viewOf(this.rest);
     if (this.state === "complete") return this.rest.length === 0 ? 0 : this.fail("damaged");

@@ -1,11 +1,11 @@
-// Sorting without holding up others: Array.sort takes a second for a million elements.
+// A merge sort that yields. Array.sort would block the event loop for a second with a million elements.
 
 import type { Steps } from "../../base/index.ts";
 import type { StepBudget } from "./step-budget.ts";
 
 /** Elements that are sorted at once. */
 const RUN = 1024;
-/** Of sorting a run, and of merging an element, in units of COST. */
+/** The cost of sorting a run, and of merging an element, in units of COST. */
 const RUN_COST = 2000;
 const MERGE_COST = 1;
 

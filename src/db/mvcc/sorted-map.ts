@@ -1,5 +1,7 @@
-// The sorted map of this folder: a B+ tree (package sorted-btree). The index of all keys is one, in memory and rebuilt at each start: using the order of
-// the storage engine instead would add a read of the engine to every put.
+// Sorted maps, as B+ trees (package sorted-btree).
+//
+// The key index is one. It lives in memory and is rebuilt at each start, because keeping it in the storage engine would
+// add an engine read to every put.
 import sortedBTree from "sorted-btree";
 import { compareBytes, type KeyText } from "./bytes.ts";
 

@@ -1,4 +1,8 @@
-// The size of the steps into which the store divides long work.
+// The budget that divides long work into steps.
+//
+// A member has one thread, so no request may block it for more than about 10 ms. Work that grows with the store or the
+// request is a generator, which calls `spend` as it goes and yields when the step is used up. The budget counts
+// operations instead of time, so the simulator sees the same steps in every run.
 
 /** The costs of operations, in units of about 0.1 µs. */
 export const COST = { visitKey: 1, readRecord: 20, changeKey: 40, perKilobyte: 2 } as const;

@@ -1,4 +1,4 @@
-// What a store consists of, how it is read back from the engine, and its numbers in the engine's table of single values.
+// The parts of a store, their recovery from the engine, and the store's numbers in the table "meta".
 import { assert, MessageReader, MessageWriter, type Steps, unshared } from "../../base/index.ts";
 import { bytesOf, type KeyText, textOf } from "./bytes.ts";
 import type { Dropped, Version } from "./key-history.ts";
@@ -17,13 +17,16 @@ export interface StoreState {
   readonly index: KeyIndex;
   readonly records: RecordCache;
   readonly lessor: Lessor;
-  /** Of the last transaction that changed something; 1 in a new store. Never decreases. */
+  /** The revision of the last transaction that changed something; 1 in a new store. Never decreases. */
   revision: number;
   /** Reads below it are refused; -1 before the first compaction. Invariant: compactRevision <= revision. */
   compactRevision: number;
-  /** A compaction that is not done: the key to go on with, and records that the index does not know any more. */
+  /**
+   * A compaction in progress: the key to continue from, and revisions that have left the index but whose records aren't
+   * deleted yet.
+   */
   compaction: { readonly from: KeyText | undefined; readonly dropped: Dropped[] } | undefined;
-  /** Reads in portions that are not closed: compaction leaves what they need. */
+  /** Reads in progress. Compaction keeps the records that they need. */
   readonly openReads: Set<{ readonly at: number }>;
   /** Another store replaces it: index and lessor are empty, and the engine may be gone. */
   isReplaced: boolean;
@@ -34,16 +37,19 @@ export type StoreNumber = "revision" | "scheduledCompactRev" | "finishedCompactR
 
 /** Memory of each revision of a key. */
 const REVISION_BYTES = 48;
-/** So many rows are read in one step of `openingState`: about a ms. */
+/** The rows that one step of `openingState` reads: about 1 ms. */
 const ROWS_PER_STEP = 500;
 /** A larger row counts as several. */
 const ROW_BYTES = 4096;
-/** So many are removed in one commit: a read-only engine keeps all commits in memory, and looks through each of them for every row. */
+/**
+ * The rows deleted per commit. It is large because a read-only engine keeps all commits in memory, and searches each of
+ * them for every row.
+ */
 const COMMIT_ROWS = 20_000;
 
 /**
- * Builds the state from what the engine holds, reading every row once, in short steps. Nothing may be committed to it meanwhile. Throws
- * when the rows are not those that were committed. Undefined: the state needs more than `memoryBytesMax`.
+ * Builds the state from what the engine holds, reading every row once, in short steps. Nothing may be committed to it
+ * meanwhile. Throws if the checksum of the rows is wrong. Undefined: the state needs more than `memoryBytesMax`.
  */
 export function* openingState(engine: Engine, memoryBytesMax: number): Steps<StoreState | undefined> {
   const buffer = new WriteBuffer(engine);
@@ -54,9 +60,9 @@ export function* openingState(engine: Engine, memoryBytesMax: number): Steps<Sto
   const budget = new StepBudget(ROWS_PER_STEP);
   const isTooLarge = (): boolean =>
     memoryBytesOf({ index, lessor, buffer }) + leaseOf.size * ATTACHED_KEY_BYTES > memoryBytesMax;
-  /** Rows that were committed ahead of their revision, which never came: the log holds the command that made them. */
+  /** Rows that were written ahead of a commit that never completed. The log still has their command. */
   const ahead: Write[] = [];
-  // A view, because an engine that is defragmented between two steps reads on in other files.
+  // Use a view: the engine may be defragmented, and switch files, between two steps.
   const view = engine.view();
   try {
     for (const row of view.range("meta", {})) buffer.restored("meta", row);
@@ -116,8 +122,9 @@ export function memoryBytesOf({ index, lessor, buffer }: Pick<StoreState, "index
 }
 
 /**
- * Checks the rows as `openingState` does, but keeps none in memory. Returns an upper bound of the state's `memoryBytesOf`: a key that was
- * created several times, or has several revisions with a lease, is counted more than once.
+ * Checks the rows as `openingState` does, but keeps none in memory. Returns an upper bound of the state's
+ * `memoryBytesOf`: a key that was created several times, or has several revisions with a lease, is counted more than
+ * once.
  */
 export function* measuringState(engine: Engine): Steps<number> {
   const buffer = new WriteBuffer(engine);

@@ -65,15 +65,15 @@ const LAYERS_ABOVE = "+";
 const AFTER_LAYERS_ABOVE = ",";
 
 /**
- * The datastore. Commands are applied in the order of the log. Reads see their changes immediately; the engine receives them with `commit`, many
- * at a time.
+ * The datastore. Commands are applied in the order of the log. Reads see their changes immediately; the engine receives
+ * them with `commit`, many at a time.
  */
 export class Store {
   /** Keys put and deleted, transactions applied, and ranges read outside of transactions. */
   readonly operations: OperationCounts = { puts: 0, deletes: 0, txns: 0, ranges: 0 };
   private readonly engine: Engine;
   private readonly state: StoreState;
-  /** That of the last `commit`. */
+  /** The revision at the last `commit`. */
   private committedRevision: number;
   private _isCommitting = false;
   /** Commits to the engine that may not be durable yet, oldest first. */
@@ -89,7 +89,10 @@ export class Store {
   /** 0 after opening: a crashed process may have left its last commits in the system's page cache only. */
   private _durableAppliedIndex = 0;
 
-  /** Opens the store in `engine`, or creates one in an empty engine. No one else may write to the engine. `state`: from `opening`. */
+  /**
+   * Opens the store in `engine`, or creates one in an empty engine. The store must be the engine's only writer.
+   * `state`: from `opening`.
+   */
   constructor(engine: Engine, state = finish(openingState(engine, Number.POSITIVE_INFINITY))) {
     assert(state !== undefined, "without a limit every store fits");
     this.engine = engine;
@@ -119,7 +122,10 @@ export class Store {
     return this.state.buffer.sizeBytes;
   }
 
-  /** The estimated memory of keys, revisions and leases, without values. It shrinks only when keys are deleted and compacted. */
+  /**
+   * The estimated memory of keys, revisions and leases, without values. It shrinks only when keys are deleted and
+   * compacted.
+   */
   get memoryBytes(): number {
     return memoryBytesOf(this.state);
   }
@@ -145,8 +151,8 @@ export class Store {
   }
 
   /**
-   * The engine holds everything up to this index durably, so the log may be compacted up to here. 0 until a commit since the opening is
-   * durable.
+   * The engine holds everything up to this index durably, so the log may be compacted up to here. 0 until a commit
+   * since the opening is durable.
    */
   get durableAppliedIndex(): number {
     this.noteFlushed();
@@ -188,7 +194,7 @@ export class Store {
     return executeRange(this.state, request, { window: this.state, budget: new StepBudget() });
   }
 
-  /** Opens a range of any size, to read it in portions. It must be released. */
+  /** Opens a range of any size, to read it in chunks. It must be released. */
   openRange(request: RangeRequest): RangeCursor | Refused {
     this.operations.ranges++;
     return RangeCursor.open(this.state, request, this.state);
@@ -210,7 +216,7 @@ export class Store {
     }
   }
 
-  /** `applying` at once. A put has no steps, and generators would take as long as the put itself. */
+  /** `applying` in one call. Puts bypass the generators, which would take as long as the put itself. */
   apply(command: Command, options: ApplyingOptions = {}): Applied {
     if (command.type !== "put") return finish(this.applying(command, options));
     const run = this.begin(options);
@@ -218,8 +224,8 @@ export class Store {
   }
 
   /**
-   * Applies a command that check-request.ts has accepted. Between two steps, readers see the store as it was before, and nothing may be applied,
-   * committed or hashed.
+   * Applies a command that check-request.ts has accepted. Between two steps, readers see the store as it was before,
+   * and nothing may be applied, committed or hashed.
    */
   *applying(command: Command, options: ApplyingOptions = {}): Steps<Applied> {
     const run = this.begin(options);
@@ -310,7 +316,10 @@ export class Store {
     return this.state.lessor.keyCount(id);
   }
 
-  /** The first key of a lease that isn't below `from`. A replaced store doesn't know, and answers as if the lease had every key. */
+  /**
+   * The first key of a lease that isn't below `from`. A replaced store doesn't know, and answers as if the lease had
+   * every key.
+   */
   leaseKeyFrom(id: LeaseId, from: KeyInterval["from"]): KeyInterval["from"] | undefined {
     if (this.state.isReplaced) return from < END_OF_KEYS ? from : undefined;
     return this.state.lessor.keyFrom(id, from);
@@ -336,7 +345,10 @@ export class Store {
     return isCompactionHeld(this.state);
   }
 
-  /** Visits at most `chunkSize` keys and deletes at most as many records. True: nothing is left. Results of reads and hashes don't change. */
+  /**
+   * Visits at most `chunkSize` keys and deletes at most as many records. True: nothing is left. Results of reads and
+   * hashes don't change.
+   */
   continueCompaction(chunkSize: number): boolean {
     return continueCompaction(this.state, chunkSize);
   }
@@ -368,7 +380,10 @@ export class Store {
     this.state.buffer.put("meta", bytesOf(LAYERS_ABOVE + name), value);
   }
 
-  /** Removes and commits everything that belongs to a cluster: the values of the layers above, and the applied index. For a copy that starts a new one. */
+  /**
+   * Removes and commits everything that belongs to a cluster: the values of the layers above, and the applied index.
+   * For a copy that starts a new one.
+   */
   forgetCluster(): void {
     const { buffer } = this.state;
     const ofLayersAbove = buffer.range("meta", { from: bytesOf(LAYERS_ABOVE), to: bytesOf(AFTER_LAYERS_ABOVE) });
@@ -379,8 +394,8 @@ export class Store {
   }
 
   /**
-   * Raises the revision by `by`, and compacts the history up to there. For a copy whose clients may have seen later revisions than it has: they receive
-   * "compacted", instead of missing events until the old revision is reached again.
+   * Raises the revision by `by`, and compacts the history up to there. For a copy whose clients may have seen later
+   * revisions than it has: they receive "compacted", instead of missing events until the old revision is reached again.
    */
   bumpRevision(by: number): void {
     this.state.revision += by;
@@ -389,8 +404,9 @@ export class Store {
   }
 
   /**
-   * Writes `rowCount` rows of the next commit ahead of it, so that the commit doesn't block the event loop for long. A crash in between loses nothing: the
-   * log still has the commands. That also holds for rows of the command that is being applied. False: fewer rows can be written ahead.
+   * Writes `rowCount` rows of the next commit ahead of it, so that the commit doesn't block the event loop for long. A
+   * crash in between loses nothing: the log still has the commands. That also holds for rows of the command that is
+   * being applied. False: fewer rows can be written ahead.
    */
   commitAhead(rowCount: number): boolean {
     const isAhead = this.state.buffer.commitAhead(rowCount);
@@ -420,21 +436,26 @@ export class Store {
     });
   }
 
-  /** The store as of the last `commit`, as a stream for SnapshotLoader, in chunks of about this size. The store may change meanwhile. */
+  /**
+   * The store as of the last `commit`, as a stream for SnapshotLoader, in chunks of about this size. The store may
+   * change meanwhile.
+   */
   snapshot(chunkBytes = 65_536): Generator<Uint8Array, void, undefined> {
     const keysTo = revisionKey({ main: this.committedRevision + 1, sub: 0 });
     return writeSnapshot(this.engine.view(), { keysTo, chunkBytes });
   }
 
   /**
-   * The store as a file of etcd's, after `others`: buckets whose names come before "key". Nothing may have changed since the last `commit`, but the
-   * store may change meanwhile.
+   * The store as an etcd snapshot file, after `others`: buckets whose names come before "key". Nothing may have changed
+   * since the last `commit`, but the store may change meanwhile.
    */
   backup(others: readonly BucketRows[] = []): Backup {
     return backupOf(this.engine.view(), this.state.buffer, others);
   }
 
-  /** Another store replaces this one. Frees the memory of keys and leases, even if a slow reader still holds the store. */
+  /**
+   * Another store replaces this one. Frees the memory of keys and leases, even if a slow reader still holds the store.
+   */
   replaced(): void {
     this.state.isReplaced = true;
     this.state.index.release();

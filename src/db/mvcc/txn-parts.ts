@@ -1,7 +1,7 @@
-// Every part of a transaction, nested ones included, for all who must look at each: permissions, limits, memory.
+// A flat list of a transaction's parts, nested ones included, for the checks of permissions, limits and memory.
 import type { Compare, RequestOp, TxnRequest } from "./requests.ts";
 
-/** A comparison, or an operation that is no transaction. */
+/** A comparison, or an operation other than a transaction. */
 export type TxnPart = { readonly type: "compare"; readonly request: Compare } | Exclude<RequestOp, { type: "txn" }>;
 
 /** All parts, whatever branches are taken. */

@@ -1,4 +1,5 @@
-// Transactions: chooses the branches, checks that they can be executed, and executes them.
+// Transactions, in three passes: choose the branches, check that they can be executed, and execute them. The store has
+// no rollback, so every refusal must be found before the first write.
 import { assert, type Steps } from "../../base/index.ts";
 import { compareBytes, type KeyText, textOf } from "./bytes.ts";
 import type { Version } from "./key-history.ts";
@@ -22,7 +23,7 @@ import { COST, type StepBudget } from "./step-budget.ts";
 import { fetch, type StoreState } from "./store-state.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
-/** Keys that a comparison looks at before it looks at the pace. */
+/** The keys that a comparison visits between two checks of the budget. */
 const COMPARED_MAX = 100;
 /** Keys that are counted at once. */
 const VISITED_MAX = 1000;
@@ -35,21 +36,24 @@ interface Branch {
   readonly ops: readonly (Operation | { readonly type: "txn"; readonly branch: Branch })[];
 }
 
-/** What a transaction is carried out with. */
+/** The state of one execution. */
 export interface TxnRun {
   readonly txn: WriteTxn;
   readonly budget: StepBudget;
   readonly answer: ResponseRecords;
 }
 
-/** Keys that a transaction may still visit. Compacted ones don't count, because members drop them at different times. */
+/**
+ * Keys that a transaction may still visit. Compacted ones don't count, because members drop them at different times.
+ */
 interface Visits {
   left: number;
 }
 
 /**
- * Executes `request` within `txn`: all of it, or nothing if it is refused. It is also refused if its comparisons, ranges and deletions visit more than
- * `visitsMax` keys. That depends only on the store and the request, so all members decide the same.
+ * Executes `request` within `txn`: all of it, or nothing if it is refused. It is also refused if its comparisons,
+ * ranges and deletions visit more than `visitsMax` keys. That depends only on the store and the request, so all members
+ * decide the same.
  */
 export function* executeTxn(
   state: StoreState,
@@ -105,7 +109,7 @@ function* holds(state: StoreState, compare: Compare, { window, budget, visits }:
     });
     if (budget.spend(to === undefined ? COST.visitKey : COMPARED_MAX * COST.readRecord)) yield;
   }
-  // A missing key compares as zero, but a value cannot be missing and empty at once: it compares as nothing at all.
+  // As in etcd, a missing key compares as zero, but every comparison of its value fails.
   if (isEmpty) return compare.target !== "value" && matches(difference(state, compare, undefined), compare);
   return holdsForAll;
 }
@@ -133,7 +137,10 @@ function matches(difference: number, { result }: Compare): boolean {
   return result === "greater" ? difference > 0 : difference < 0;
 }
 
-/** Why a branch can't be executed, found before anything is written. In etcd's order: all its puts first, then all its ranges. */
+/**
+ * Why a branch can't be executed, found before anything is written. In etcd's order: all its puts first, then all its
+ * ranges.
+ */
 function check(state: StoreState, ops: readonly Operation[], window: RevisionWindow): Refused | undefined {
   for (const op of ops) {
     const refused = op.type === "put" ? checkPut(state, op.request) : undefined;
@@ -155,7 +162,7 @@ function operationsOf({ ops }: Branch, found: Operation[] = []): readonly Operat
   return found;
 }
 
-/** Stops when there are none left. */
+/** Subtracts the keys that these operations would visit. Stops when the limit is exceeded. */
 function* countVisits(
   state: StoreState,
   ops: readonly Operation[],
@@ -182,7 +189,7 @@ function checkPut({ index, lessor, revision }: StoreState, request: PutRequest):
   return lease !== 0n && lessor.lookup(lease) === undefined ? refuse("lease-not-found") : undefined;
 }
 
-/** Unlike a range of its own, one in a transaction takes only 0 as "now"; a negative revision is one that is gone. */
+/** Unlike a standalone range, one in a transaction treats only 0 as "now". A negative revision counts as compacted. */
 function checkRevision({ revision, compactRevision }: RevisionWindow, asked: number): Refused | undefined {
   if (asked === 0) return undefined;
   if (asked > revision) return refuse("future-revision");
@@ -216,6 +223,6 @@ function* execute(
 }
 
 function requireAccepted<T extends object>(answer: T | Refused): T {
-  assert(!isRefused(answer), "a transaction is checked before it is carried out");
+  assert(!isRefused(answer), "a transaction is checked before it is executed");
   return answer;
 }

@@ -1,4 +1,4 @@
-// The changes of one revision, which become visible together.
+// A write transaction: the changes of one revision, which become visible together.
 import { assert, type Steps } from "../../base/index.ts";
 import { bytesOf, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
 import { keyInterval } from "./key-index.ts";
@@ -51,7 +51,9 @@ export class WriteTxn {
     return this.puts + this.deletes;
   }
 
-  /** Refused, without a change, if the lease doesn't exist, or if there is no key whose value or lease could be kept. */
+  /**
+   * Refused, without a change, if the lease doesn't exist, or if there is no key whose value or lease could be kept.
+   */
   put(request: PutRequest): StorePutResult | Refused {
     const { index, lessor } = this.state;
     const { ignoreValue = false, ignoreLease = false } = request;
@@ -107,7 +109,9 @@ export class WriteTxn {
     }
   }
 
-  /** Makes the changes visible as the next revision, and returns them in order; none if there are more than EVENTS_MAX. */
+  /**
+   * Makes the changes visible as the next revision, and returns them in order; none if there are more than EVENTS_MAX.
+   */
   finish(): readonly KeyEvent[] {
     if (this.changes > 0) this.state.revision = this.next;
     this.state.lessor.reveal();

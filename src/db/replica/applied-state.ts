@@ -1,5 +1,5 @@
-// The state that results from applying the log: the store, and the cluster state and users that are kept in it. A snapshot replaces all of them
-// together.
+// The state that results from applying the log: the store, and the cluster state and users inside it. A snapshot
+// replaces all of them together.
 
 import type { MemberAttributes, Steps } from "../../base/index.ts";
 import { type Membership, members as nodesOf, type RaftNode } from "../../raft/index.ts";
@@ -72,7 +72,10 @@ export class AppliedState {
     this.wasMember ||= isMember;
   }
 
-  /** Frees the keys of the store in use, and then reads those of another. `replace` must follow. Throws StoreTooLargeError. */
+  /**
+   * Frees the current store's key index, then opens the store in `engine`. Call `replace` next. Throws
+   * StoreTooLargeError.
+   */
   openingInstead(engine: Engine): Steps<Store> {
     this.watchable.store.replaced();
     return openingStore(engine, this.capacityBytes);

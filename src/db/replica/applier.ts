@@ -1,5 +1,7 @@
-// Applies the committed entries in order, each exactly once: to the datastore, or to the cluster state. A long command, such as the
-// deletion of a range, is applied in steps, between which the member answers its peers.
+// The apply loop: executes committed entries in order, each exactly once, against the store or the cluster state.
+//
+// A long command, such as a range deletion, runs in steps of a few ms. Between two steps the member sends and answers
+// heartbeats, but applies, commits and installs nothing else.
 
 import { assert, type Steps } from "../../base/index.ts";
 import type { Entry, LogIndex, Membership, Term } from "../../raft/index.ts";
@@ -13,17 +15,17 @@ import type { Claim } from "./writes/proposals.ts";
 import { spaceFor } from "./writes/space.ts";
 import type { Writes } from "./writes/writes.ts";
 
-/** What follows from an entry, besides its outcome. */
+/** Callbacks for the side effects of applying an entry. */
 export interface ApplyListener {
   /** The first entry of this term was applied, so everything of earlier terms is, too. */
   reached(term: Term): void;
   applied(command: MemberCommand, result: MemberCommandResult): void;
   membershipApplied(membership: Membership): void;
-  /** Everything that the entry at this index leads to is done. */
+  /** The entry at this index is completely applied. */
   entryApplied(index: LogIndex): void;
 }
 
-/** A change of the membership whose second half must be the next entry. */
+/** A membership command that was applied. Raft's membership entry must come next, at this index and term. */
 interface PendingChange {
   readonly index: LogIndex;
   readonly term: Term;
@@ -54,7 +56,10 @@ export class Applier {
     this._appliedIndex = context.watchable.store.appliedIndex;
   }
 
-  /** The last index whose entry is in the store. A store received from the leader may be ahead of the log that came with it. */
+  /**
+   * The last index whose entry is in the store. A store received from the leader may be ahead of the log that came with
+   * it.
+   */
   get appliedIndex(): LogIndex {
     return this._appliedIndex;
   }
@@ -65,14 +70,17 @@ export class Applier {
     this.pendingChange = undefined;
   }
 
-  /** An entry is being applied, or a snapshot installed; `proceed` continues it. Until it is done, nothing else may be applied, committed or installed. */
+  /**
+   * An entry is being applied, or a snapshot installed; `proceed` continues it. Until it is done, nothing else may be
+   * applied, committed or installed.
+   */
   get isBusy(): boolean {
     return this.inFlight !== undefined;
   }
 
   /** Applies the next entry, or its first step. */
   apply(entry: Entry): void {
-    assert(!this.isBusy, "entries are carried out one after the other");
+    assert(!this.isBusy, "entries are applied one after the other");
     const { index, term } = entry;
     if (term > this.appliedTerm) {
       this.appliedTerm = term;
@@ -85,9 +93,9 @@ export class Applier {
     else this.end(entry, undefined);
   }
 
-  /** Does the first step of work that must end before the next entry is applied. */
+  /** Starts work that must finish before the next entry is applied, and runs its first step. */
   begin(steps: Steps<void>): void {
-    assert(!this.isBusy, "one piece of work is under way at a time");
+    assert(!this.isBusy, "one piece of work is in flight at a time");
     this.inFlight = steps;
     this.proceed();
   }
@@ -124,7 +132,7 @@ export class Applier {
     end(result);
   }
 
-  /** Does what follows from an entry whose command, if it has one, was applied. */
+  /** Completes an entry after its command, if any, was executed: notifies the listener and reports the outcome. */
   private end(entry: Entry, applied: AppliedCommand | undefined): void {
     const { index, term } = entry;
     const change = this.pendingChange;
@@ -149,7 +157,10 @@ export class Applier {
     }
   }
 
-  /** For a change of the membership, the leader has come to the same decision (leader-log.ts). */
+  /**
+   * Checks permission, then applies. For a membership change the leader has already made the same check
+   * (leader-log.ts).
+   */
   private changeCluster(command: ClusterCommand & Attributed): MemberCommandResult {
     const refused = isForRoot(command) ? this.context.auth().refusalOfRootWork(command.by) : undefined;
     return refused === undefined ? this.context.cluster().apply(command) : { refused };
@@ -169,7 +180,9 @@ export class Applier {
     return result;
   }
 
-  /** The leader appends both halves together. If the second is missing, a new leader has truncated it. */
+  /**
+   * The leader appends the command and Raft's entry together. If the latter is missing, a new leader has truncated it.
+   */
   private endChange(
     { index, term }: PendingChange,
     { claim, entry, result }: { claim: Claim; entry: Entry; result: MemberCommandResult | undefined },
@@ -191,7 +204,7 @@ function isMembershipCommand({ type }: MemberCommand): boolean {
   return type === "member-add" || type === "member-remove" || type === "member-promote";
 }
 
-/** All others are proposed by the members themselves. */
+/** Whether only root may issue this command. The others are proposed by the members themselves. */
 function isForRoot(command: ClusterCommand): boolean {
   return isMembershipCommand(command) || command.type === "member-update" || command.type === "alarm";
 }

@@ -1,11 +1,12 @@
-// The lane of disk work that no one waits for: tickets that let the log be compacted, old and new segments, the synced mark.
+// The background lane of disk work: saves snapshots so that the log can be compacted, deletes old segments,
+// preallocates the next one, and raises the synced mark. No request waits for any of it.
 import { assert } from "../../base/index.ts";
 import type { Wal, Work } from "../wal/index.ts";
 import type { LogCompactor, StoreInUse } from "./snapshots/log-compactor.ts";
 
 /**
- * How often the mark is raised while the log is busy. Damage to records older than this is never mistaken for a torn write. Each time
- * costs one more sync of a sector.
+ * How often the synced mark is raised while the log is busy. Damage to older records is never mistaken for a torn
+ * write. Each raise costs one extra sync of a sector.
  */
 const MARK_INTERVAL_MS = 1000;
 
@@ -37,7 +38,7 @@ export class Background {
 
   /** The operations of the work are done. */
   done(): void {
-    assert(this.inFlight !== undefined, "only work that is under way ends");
+    assert(this.inFlight !== undefined, "only work that is in flight ends");
     const { work, done } = this.inFlight;
     this.inFlight = undefined;
     work.done();

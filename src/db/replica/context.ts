@@ -1,4 +1,4 @@
-// What the parts of a replica share.
+// The state and settings that all parts of a replica share.
 
 import type { MemberId } from "../../base/index.ts";
 import type { NodeId, RaftConfig, RaftNode } from "../../raft/index.ts";
@@ -23,9 +23,9 @@ export interface ReplicaContext {
   readonly outbox: ReplicaOutbox;
   readonly config: RaftConfig;
   readonly limits: ReplicaLimits;
-  /** A question to the leader is repeated after this time without an answer. */
+  /** Requests to the leader are retried after this time without a response. */
   readonly retryMs: number;
-  /** New objects after a snapshot was installed. */
+  /** Functions, because installing a snapshot replaces both objects. */
   cluster(): ClusterState;
   auth(): AuthState;
 }

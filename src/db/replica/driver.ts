@@ -1,28 +1,32 @@
-// Carries out what a replica wants, in the order that ships: the server's event loop and the simulator's machines both do it through this.
+// The driver: performs a replica's effects. The server and the simulator both use it, so the simulator tests the order
+// that ships.
+//
+// A turn is a batch. All events of one turn of the event loop share one log record, one message per peer and one
+// read-index round, so the cost per request falls as the load rises.
 import type { Work } from "../wal/index.ts";
 import type { Effects } from "./effects.ts";
 import type { PeerMessage } from "./peer-message.ts";
 import type { Replica } from "./replica.ts";
 
-/** What the effects are carried out on. */
+/** The I/O that the host provides. */
 export interface DriverPorts {
   /** The monotonic clock, ms. */
   readonly now: () => number;
   /** Delivers messages to peers: at most once, never throws. */
   readonly send: (messages: readonly PeerMessage[]) => void;
-  /** Does an append before it returns, if that is quick; false: nothing was done, and `append` follows. */
+  /** Tries to append synchronously. False: it did nothing, because that might be slow, and `append` is called next. */
   readonly appendNow: (work: Work) => boolean;
-  /** Does an append; then an event calls Replica.appendDone. */
+  /** Starts an append. The host calls Replica.appendDone when it is durable. */
   readonly append: (work: Work) => void;
-  /** Does background work; then an event calls Replica.backgroundDone. */
+  /** Starts background work. The host calls Replica.backgroundDone when it is done. */
   readonly background: (work: Work) => void;
-  /** Outcomes, reads, news: everything that others wait for. */
+  /** Delivers outcomes, confirmed reads and change notifications to the callers that wait for them. */
   readonly deliver: (effects: Effects) => void;
-  /** Has `maintain` called, and a turn after it, once everything else that waits has had its turn. */
+  /** Schedules `maintain`, followed by `turn`, behind all pending events. */
   readonly planMaintenance: () => void;
 }
 
-/** Events go to the replica itself; after those of one turn comes `turn`. */
+/** The host passes events directly to the replica, and calls `turn` after each batch of them. */
 export class Driver {
   private readonly replica: Replica;
   private readonly ports: DriverPorts;
@@ -39,25 +43,25 @@ export class Driver {
     return this._isMaintenancePlanned;
   }
 
-  /** Takes the effects of all events since the last turn, and carries them out. */
+  /** Takes the effects of all events since the last turn, and performs them. */
   turn(): void {
     while (!this.ended && this.perform(this.replica.takeEffects(this.ports.now()))) {
-      // What has become durable has effects of its own.
+      // A synchronous append has completed, which produces further effects.
     }
   }
 
-  /** Does a portion of what nobody waits for. */
+  /** Does one chunk of maintenance. */
   maintain(): void {
     this._isMaintenancePlanned = false;
     if (!this.ended && this.replica.maintain(this.ports.now())) this.planMaintenance();
   }
 
-  /** Carries out nothing more, not even the rest of a turn. */
+  /** Stops performing effects, even in the middle of a turn. */
   end(): void {
     this.ended = true;
   }
 
-  /** Gives whether the append among the effects is done already. */
+  /** Returns true if the append was completed synchronously. */
   private perform(effects: Effects): boolean {
     const { messages, append, background, maintenanceDue } = effects;
     const { send, appendNow, now } = this.ports;
@@ -79,7 +83,10 @@ export class Driver {
   }
 }
 
-/** Whether somebody waits for these effects, who has to be answered from the store as it is now. */
+/**
+ * Whether these effects answer requests. Those must be served from the store as it is now, before an append advances
+ * it.
+ */
 function answers({ outcomes, reads, leases }: Effects): boolean {
   return outcomes.length + reads.length + leases.length > 0;
 }

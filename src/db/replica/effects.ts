@@ -1,12 +1,13 @@
-// What a replica wants done, as data. Its parts write it to the outbox, and the shell takes it once per turn of its event loop.
+// The effects of a replica, as data. Its parts write them to the outbox, and the shell takes them once per turn of the
+// event loop.
 import type { NodeId, Term } from "../../raft/index.ts";
 import type { Work } from "../wal/index.ts";
 import type { LeaseOutcome, ProposalOutcome, ReadOutcome } from "./outcome.ts";
 import type { PeerMessage } from "./peer-message.ts";
 
 /**
- * The order doesn't matter, except that outcomes and reads must be answered from the store as it is when the effects are taken, so before
- * the next event. At most one `append` and one `background` are in flight at a time.
+ * The order doesn't matter, except that outcomes and reads must be answered from the store as it is when the effects
+ * are taken, so before the next event. At most one `append` and one `background` are in flight at a time.
  */
 export interface Effects extends Readonly<Omit<ReplicaOutbox, "take">>, TurnEffects {}
 
@@ -14,13 +15,13 @@ export interface Effects extends Readonly<Omit<ReplicaOutbox, "take">>, TurnEffe
 interface TurnEffects {
   /** Perform its operations, then call Replica.appendDone. */
   readonly append: Work | undefined;
-  /** Perform its operations beside the appends, then call Replica.backgroundDone. */
+  /** Perform its operations concurrently with the appends, then call Replica.backgroundDone. */
   readonly background: Work | undefined;
   /** Set if the leader or the term that this replica knows has changed: see Replica.leader. */
   readonly leaderChange: { readonly leader: NodeId | undefined; readonly term: Term } | undefined;
   /** This member was removed from the cluster, and must stop. */
   readonly removed: boolean;
-  /** Replica.maintain has work: call it when nothing else waits. */
+  /** Replica.maintain has work: call it when no events are pending. */
   readonly maintenanceDue: boolean;
 }
 
@@ -32,7 +33,7 @@ const NO_TURN_EFFECTS: TurnEffects = {
   maintenanceDue: false,
 };
 
-/** What the parts of a replica have written since the last turn. */
+/** The effects collected since the last turn. */
 export class ReplicaOutbox {
   /** To be sent now. They may be lost, duplicated, delayed and reordered. */
   messages: PeerMessage[] = [];

@@ -1,12 +1,28 @@
-// Work that no one waits for, in bounded portions: commits to the engine, compaction of the store, lagging watchers.
+// Deferred work on the store, in bounded chunks: commits to the engine, compaction, and catching up unsynced watchers.
+//
+// Problem: the engine accepts a commit in one turn of the event loop. A commit of a million rows would delay heartbeats
+// long enough to cause an election.
+//
+// Idea: write most rows ahead, in chunks, and complete the commit with the row that holds the store's revision. Rows
+// above that revision don't count: after a crash the next start deletes them, and applies the log again. With the
+// default limits, a deletion of 15,000 keys at revision 8 is committed like this:
+//
+//   turns 1 to 5   1,000 rows of revision 8 each; the engine still says "revision 7"
+//   turn 6         the last 10,000 rows, "revision 8" and the applied index
 
 import type { LogIndex } from "../../raft/index.ts";
 import type { WatchableStore } from "../mvcc/index.ts";
 import type { ReplicaLimits } from "./options.ts";
 
-/** Rows are held in memory until they are durable, and twice while they are being written. So one commit is a small part of the limit. */
+/**
+ * Rows are held in memory until they are durable, and twice while they are being written. So one commit is a small part
+ * of the limit.
+ */
 const COMMIT_SHARE = 1 / 8;
-/** A command writes further rows ahead: a million would take 600 MB of the heap, and lengthen the pauses of the garbage collector. */
+/**
+ * Beyond this many pending rows, a running command writes rows ahead. A million would take 600 MB of heap, and lengthen
+ * GC pauses.
+ */
 const LONG_COMMAND_ROWS = 20_000;
 /** While more commits than this wait for the disk, a command writes no rows ahead. */
 const COMMITS_WAITING_MAX = 8;
@@ -22,7 +38,7 @@ export class Maintenance {
   private lastCommitAt: number;
   private committedBytes: number;
   private isCommitDue = false;
-  /** While a large commit is written ahead in portions: the number of rows that may be left after the last one. */
+  /** While a large commit is written ahead in chunks: the number of rows that may remain after the latest chunk. */
   private leftRows = Number.POSITIVE_INFINITY;
   private areWatchersBehind = false;
   private wasCompacting = false;
@@ -40,7 +56,10 @@ export class Maintenance {
     });
   }
 
-  /** Calls `listener` when there is work although no event has happened: a client has taken events from its watchers' queue. */
+  /**
+   * Calls `listener` when there is work although no event has happened: a client has taken events from its watchers'
+   * queue.
+   */
   onDue(listener: () => void): void {
     this.dueListener = listener;
   }
@@ -78,8 +97,8 @@ export class Maintenance {
   }
 
   /**
-   * Frees memory between two steps of a long command, by writing some of its rows ahead. True: that was this turn's work. The command waits
-   * for the disk only if it `isShortOfMemory`.
+   * Frees memory between two steps of a long command, by writing some of its rows ahead. True: that was this turn's
+   * work. The command waits for the disk only if it `isShortOfMemory`.
    */
   freeMemory({ isShortOfMemory }: { readonly isShortOfMemory: boolean }): boolean {
     const { store } = this.watchable;
@@ -93,7 +112,7 @@ export class Maintenance {
     return Math.ceil(this.limits.commitRows / 5);
   }
 
-  /** Does one portion, and returns what it achieved. */
+  /** Does one chunk of work, and reports whether watchers were served and whether a compaction ended. */
   work(now: number, appliedIndex: LogIndex): { readonly synced: boolean; readonly compacted: boolean } {
     const { store } = this.watchable;
     const isAhead = this.mustCommit && this.commitAhead();
@@ -107,13 +126,13 @@ export class Maintenance {
     return { synced, compacted };
   }
 
-  /** The engine takes a commit in one turn of the event loop, so a large one is written ahead in portions. False: it can be completed now. */
+  /** Writes one chunk of a large commit ahead. False: the rest is small enough to commit now. */
   private commitAhead(): boolean {
     const { store } = this.watchable;
     const { pendingWrites } = store;
     const rowsMax = 2 * this.limits.commitRows;
     if (pendingWrites <= rowsMax) return false;
-    this.isCommitDue = true; // whatever is left, others wait for the end
+    this.isCommitDue = true; // stays due until it is complete, however few rows remain
     // Rows that arrive meanwhile are included: otherwise a member under load would never complete the commit.
     this.leftRows = Math.min(this.leftRows, pendingWrites) - this.chunkRows;
     return store.commitAhead(Math.min(pendingWrites - this.leftRows, rowsMax));

@@ -1,12 +1,13 @@
-// Finds messages that no member sends. They must not reach the log or the term, because that can't be undone.
+// Checks for peer messages that no correct member sends. They must be rejected before they change the term or the log,
+// because neither can be undone.
 //
-//   A program that is no member sends the term 2^53 - 2: the next election has no term left. Or it sends an entry that is no command, as
-//   committed: the member stops when it applies the entry, at every start.
+// For example, a message with term 2^53 - 2 would leave no term for the next election. And a committed entry that can't
+// be decoded would stop the member when it is applied, again after every restart.
 import type { AppendEntries, LogIndex, Term } from "../../raft/index.ts";
 import { decodeProposal } from "./commands/command-codec.ts";
 import type { PeerMessage } from "./peer-message.ts";
 
-/** At one election per second, a cluster needs 136 years for so many terms. */
+/** At one election per second, a cluster needs 136 years for this many terms. */
 const TERMS_AHEAD_MAX = 2 ** 32;
 
 interface Receiver {
@@ -14,14 +15,17 @@ interface Receiver {
   readonly appliedIndex: LogIndex;
 }
 
-/** What is wrong, in one line; undefined if nothing is. */
+/** A one-line description of the fault; undefined if the message is acceptable. */
 export function peerMessageFault(message: PeerMessage, receiver: Receiver): string | undefined {
   if ("term" in message && message.term > receiver.term + TERMS_AHEAD_MAX)
     return `term ${message.term} cannot be, this member is in term ${receiver.term}`;
   return message.type === "AppendEntries" ? faultOfEntries(message, receiver) : undefined;
 }
 
-/** The commands are decoded again when they are applied. That is cheaper than keeping them, which makes the garbage collector copy them. */
+/**
+ * The commands are decoded again when they are applied. That is cheaper than keeping them, which makes the garbage
+ * collector copy them.
+ */
 function faultOfEntries({ entries }: AppendEntries, { appliedIndex }: Receiver): string | undefined {
   for (const entry of entries) {
     if (entry.type !== "command" || entry.index <= appliedIndex) continue;

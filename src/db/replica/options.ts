@@ -1,4 +1,4 @@
-// The settings of a replica, and what it starts from.
+// The settings of a replica, and the storage that it starts from.
 import type { MemberAttributes, MemberId } from "../../base/index.ts";
 import {
   type Membership,
@@ -13,11 +13,14 @@ import { STEP_UNITS } from "../mvcc/index.ts";
 import type { Recovered, Wal } from "../wal/index.ts";
 import type { Engines } from "./engines.ts";
 
-/** When a member refuses writes that take space. */
+/** The limits beyond which a member refuses writes that take space. */
 export interface SpaceLimits {
   /** Size of the store in bytes at which puts are refused and the alarm is raised; 0: no limit. */
   readonly quotaBytes: number;
-  /** Memory for the store (Store.memoryBytes) and for deleting keys. Puts are refused when too little is left; 0: no limit. */
+  /**
+   * Memory for the store (Store.memoryBytes) and for deleting keys. Puts are refused when too little is left; 0: no
+   * limit.
+   */
   readonly memoryBytesMax: number;
 }
 
@@ -28,13 +31,15 @@ export interface ReplicaLimits extends SpaceLimits {
   readonly pendingBytesMax: number;
   /** Bytes of the entries in memory. A larger log is compacted to about half, whatever that leaves for followers. */
   readonly logBytesMax: number;
-  /** Bytes of rows that aren't durable in the engine yet. Beyond it, proposals wait. An eighth of it makes a commit due. */
+  /**
+   * Bytes of rows that aren't durable in the engine yet. Beyond it, proposals wait. An eighth of it makes a commit due.
+   */
   readonly unflushedBytesMax: number;
-  /** The log is compacted after so many applied entries (etcd: snapshot-count) … */
+  /** The log is compacted after this many applied entries (etcd: snapshot-count) … */
   readonly snapshotCount: number;
-  /** … and so many are kept for followers that lag a little. */
+  /** … and this many are kept for followers that lag a little. */
   readonly keepEntries: number;
-  /** The store is committed to its engine after so many rows, or this time after the first of them. */
+  /** The store is committed to its engine after this many rows, or this time after the first of them. */
   readonly commitRows: number;
   readonly commitIntervalMs: number;
   /** How much of a long command is applied in one turn, in the units of mvcc's Pace. */
@@ -66,7 +71,8 @@ const DEFAULT_LIMITS: ReplicaLimits = {
   snapshotCount: 10_000,
   keepEntries: 5000,
   commitRows: 5000,
-  // Each commit syncs the engine's file, on the disk that the log waits for.
+  // Each commit syncs the engine's file, which competes with the log for the disk. The log keeps what the engine may
+  // lose.
   commitIntervalMs: 1000,
   stepUnits: STEP_UNITS,
   compactedRecords: 1000,
@@ -95,18 +101,21 @@ export interface ReplicaOptions {
   readonly createNode?: (...args: ConstructorParameters<typeof RaftNode>) => RaftNode;
 }
 
-/** What a replica starts from. */
+/** The log and the engines that a replica starts from. */
 export interface ReplicaStorage {
   readonly wal: Wal;
   readonly recovered: Recovered;
   /** The first members of the cluster, the same on each of them. Empty on a member that joins later. */
   readonly firstMembers: readonly MemberAttributes[];
   readonly engines: Engines;
-  /** A store with more `memoryBytes` isn't opened, because it would crash the process: StoreTooLargeError. Default: no limit. */
+  /**
+   * A store with more `memoryBytes` isn't opened, because it would crash the process: StoreTooLargeError. Default: no
+   * limit.
+   */
   readonly capacityBytes?: number;
 }
 
-/** The complete Raft configuration. A ticket must fit into one chunk. */
+/** The complete Raft configuration. A SnapshotRef must fit into one chunk. */
 export function raftConfigOf({ raft }: ReplicaOptions): RaftConfig {
   const { seed: _, ...options } = raft;
   return raftConfig({ ...options, snapshotChunkBytesMax: 65_536 });

@@ -4,7 +4,7 @@ import type { LogIndex, Term } from "../../raft/index.ts";
 import type { LeaseTtl } from "../mvcc/index.ts";
 import { CLUSTER_REFUSALS, type MemberCommandResult } from "./commands/member-command.ts";
 
-/** Identifies a proposal, a batch of reads or a question about a lease, since the replica started. */
+/** Identifies a proposal, a batch of reads or a lease request, since the replica started. */
 export type RequestId = number;
 
 /** Why a request is refused. It will never be executed. */

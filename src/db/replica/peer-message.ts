@@ -1,4 +1,5 @@
-// The messages between the replicas of a cluster: Raft's, and those for proposals, leases and stores. Flat: one `type`, `from`, `to`.
+// The messages between the replicas of a cluster: Raft's, and those for proposals, leases and stores. Flat: one `type`,
+// `from`, `to`.
 
 import type { LogIndex, Message, NodeId, Term } from "../../raft/index.ts";
 import type { LeaseId, LeaseTtl } from "../mvcc/index.ts";
@@ -14,7 +15,9 @@ export interface ProposalsForwarded extends Envelope {
   readonly type: "ProposalsForwarded";
   /** Only the leader of exactly this term accepts it, so no proposal enters the log later than its origin expects. */
   readonly term: Term;
-  /** The origin's incarnation, and the number of this message since its start. Duplicates and late messages are ignored. */
+  /**
+   * The origin's incarnation, and the number of this message since its start. Duplicates and late messages are ignored.
+   */
   readonly incarnation: number;
   readonly batch: number;
   readonly proposals: readonly Uint8Array[];
@@ -30,12 +33,15 @@ export interface ProposalsRefused extends Envelope {
   readonly refusals: readonly { readonly id: number; readonly reason: RefusedBy }[];
 }
 
-/** "not-leader": it doesn't lead in that term, or is about to hand over. The origin proposes the command again by itself. */
+/**
+ * "not-leader": it doesn't lead in that term, or is about to hand over. The origin proposes the command again by
+ * itself.
+ */
 export const REFUSALS_BY_LEADER = [...PROPOSAL_REFUSALS, "not-leader"] as const;
 
 export type RefusedBy = (typeof REFUSALS_BY_LEADER)[number];
 
-/** A follower asks the leader about leases. Repeated until it is answered: asking twice does no harm. */
+/** A follower asks the leader about leases. Idempotent, and retried until it is answered. */
 export interface LeasesAsked extends Envelope {
   readonly type: "LeasesAsked";
   readonly incarnation: number;
@@ -57,7 +63,7 @@ export interface LeaseAnswer {
   readonly time: LeaseTtl | undefined;
 }
 
-/** A piece of the leader's store, for a follower that needs entries that were compacted. */
+/** A chunk of the leader's store, for a follower that needs entries that were compacted. */
 export interface StoreChunk extends Envelope {
   readonly type: "StoreChunk";
   readonly term: Term;

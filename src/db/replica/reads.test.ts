@@ -7,7 +7,7 @@ import { Reads } from "./reads.ts";
 
 const RETRY_MS = 100;
 
-/** Reads of a node that accepts one question at a time. */
+/** Reads of a node that accepts one round at a time. */
 function readsOfBusyNode() {
   const asked: string[] = [];
   let isBusy = false;
@@ -44,7 +44,7 @@ test("when Raft refuses the second of two batches, the first is asked for once, 
   assert.deepEqual(served(), [first, second]);
 });
 
-test("late batches share one repeated question, and no answer confirms a newer batch", () => {
+test("late batches share one retried round, and no response confirms a newer batch", () => {
   const asked: string[] = [];
   const outbox = new ReplicaOutbox();
   const node = { term: 1, readIndex: (context: string) => ({ accepted: asked.push(context) > 0 }) };

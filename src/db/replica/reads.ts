@@ -1,20 +1,31 @@
-// Linearizable reads. All that arrive while the leader is being asked share the next question.
+// Linearizable reads, batched into read-index rounds (dissertation §6.4).
 //
-// A question is sent after the reads of all older batches have arrived, so its answer confirms those, too. Only the newest is ever repeated. A
-// lagging follower gets its answers only when it has the entries: repeating each question would fill the link that it needs to catch up.
+// A read may only use a round that began after it arrived. So the reads that arrive during one round form a batch, and
+// share the next. Member 1 leads, and clients of member 2 read:
+//
+//   read A       2 sends round 1 to member 1
+//   reads B, C   round 1 is in flight: they form batch 2
+//   1 -> 2       round 1 has index 7. A is served once 2 has applied entry 7, and round 2 is sent
+//
+// A round also confirms all older batches, because it began after their reads had arrived. So only the newest is ever
+// retried. A lagging follower gets its responses only when it has the entries, and retrying every round would fill the
+// link that it needs to catch up.
 import type { LogIndex, RaftNode, ReadState, Term } from "../../raft/index.ts";
 import type { ReplicaContext } from "./context.ts";
 import type { ReplicaOutbox } from "./effects.ts";
 import type { RequestId } from "./outcome.ts";
 
-/** Pending batches; each holds the reads that share one question. */
+/** Pending batches; each holds the reads that share one round. */
 const BATCHES_MAX = 10_000;
 
 export class Reads {
   private readonly node: RaftNode;
   private readonly outbox: ReplicaOutbox;
   private readonly retryMs: number;
-  /** Batches still accepting reads; not yet sent to the leader. While no leader is known, a new one begins now and then. */
+  /**
+   * Batches still accepting reads; not yet sent to the leader. While no leader is known, a new one begins every
+   * `retryMs`.
+   */
   private open: { readonly id: RequestId; readonly since: number }[] = [];
   /** Sent to the leader, and when; in the order of their ids. */
   private readonly asked = new Map<RequestId, number>();
@@ -45,7 +56,10 @@ export class Reads {
     this.confirmed = this.confirmed.filter((batch) => batch.id !== id);
   }
 
-  /** Sends the open batches, unless a question is in flight. Repeats questions that a lost leader left open. Called once per turn. */
+  /**
+   * Sends the open batches, unless a round is in flight. Retries after a timeout or a change of term. Called once per
+   * turn.
+   */
   askLeader(now: number): void {
     if (this.asked.size > 0) this.askAgain(now);
     if (this.open.length === 0 || this.isRoundInFlight(now)) return;
@@ -58,7 +72,7 @@ export class Reads {
   /** The leader has confirmed a batch, and with it the older ones. One that was sent twice may be confirmed twice. */
   confirm({ context, readIndex }: ReadState): void {
     const newest = Number(context);
-    if (Number.isNaN(newest)) return; // a question of the leases
+    if (Number.isNaN(newest)) return; // a round of leader-leases.ts
     for (const id of this.asked.keys()) {
       if (id > newest) return;
       this.asked.delete(id);
@@ -75,7 +89,7 @@ export class Reads {
     for (const read of served) this.outbox.reads.push(read);
   }
 
-  /** False: the node refuses the question. */
+  /** False: Raft refuses the request. */
   private ask(id: RequestId, now: number): boolean {
     const { accepted } = this.node.readIndex(String(id), now);
     if (accepted) this.asked.set(id, now);
@@ -90,7 +104,7 @@ export class Reads {
     if (isDue && this.ask(id, now)) this.askedInTerm = this.node.term;
   }
 
-  /** A question that is late doesn't delay the next one. */
+  /** An overdue round doesn't count, so that it doesn't delay the next one. */
   private isRoundInFlight(now: number): boolean {
     for (const askedAt of this.asked.values()) if (now - askedAt < this.retryMs / 5) return true;
     return false;

@@ -1,11 +1,11 @@
-// From Ready to advance: makes what Raft hands out durable in groups, and applies it in order.
+// From Ready to advance: persists Raft's Readys in groups, and applies them in order.
 //
-// Problem: a put is durable only after a sync of the disk. With a sync for each put, the disk would limit a member to a few thousand puts
-// per second, and often to far fewer.
+// Problem: a put is durable only after a sync of the disk. With a sync for each put, the disk would limit a member to a
+// few thousand puts per second, and often to far fewer.
 //
-// Idea: group commit. One append is in flight at a time; the Readys that come meanwhile share the next one, and its sync. A message that
-// promises something ("I have entry 7") waits for that sync, all others are sent at once. A committed entry is applied as soon as it is
-// durable on this member, so the store never holds what the log could lose.
+// Idea: group commit. One append is in flight at a time; the Readys that come meanwhile share the next one, and its
+// sync. A message that promises something ("I have entry 7") waits for that sync, all others are sent at once. A
+// committed entry is applied as soon as it is durable on this member, so the store never holds what the log could lose.
 //
 // Member 1 leads. While it writes entry 4, its clients send three more puts:
 //
@@ -24,7 +24,7 @@ interface InFlight {
   applied: number;
 }
 
-/** Where committed entries and snapshots go. */
+/** The consumer of committed entries and snapshots. */
 export interface StateMachine {
   install(snapshot: Snapshot): void;
   apply(entry: Entry): void;
@@ -32,7 +32,10 @@ export interface StateMachine {
   readonly isBusy: boolean;
 }
 
-/** Invariant: of #queue the first #persisted are durable, the next #appending are being written, and all before #applying are applied. */
+/**
+ * Invariant: the first `persisted` Readys of `queue` are durable, the next `appending` are being written, and the first
+ * `applying` are applied.
+ */
 export class ReadyPipeline {
   private readonly wal: Wal;
   private readonly queue: InFlight[] = [];
@@ -61,7 +64,10 @@ export class ReadyPipeline {
     this.durableIndex = Math.min(this.durableIndex, lastIndexBefore(ready));
   }
 
-  /** The next append, if none is in flight. A Ready that needs no disk is durable immediately; its messages go to `released`. */
+  /**
+   * The next append, if none is in flight. A Ready that needs no disk is durable immediately; its messages go to
+   * `released`.
+   */
   startAppend(released: Message[], { flush }: { readonly flush: boolean }): Work | undefined {
     if (this.work !== undefined) return undefined;
     if (this.queue.length === this.persisted && !this.wal.isAppendDue && !flush) return undefined;
@@ -78,7 +84,7 @@ export class ReadyPipeline {
 
   /** The operations of the append are done. */
   appendDone(released: Message[]): void {
-    assert(this.work !== undefined, "only an append that is under way ends");
+    assert(this.work !== undefined, "only an append that is in flight ends");
     this.work.done();
     this.work = undefined;
     this.markPersisted(released);
@@ -132,7 +138,7 @@ export class ReadyPipeline {
   }
 }
 
-/** The last index that a Ready leaves in the log. */
+/** The last index of the existing log that a Ready doesn't replace. */
 function lastIndexBefore({ snapshot, entries }: Ready): LogIndex {
   if (snapshot !== undefined) return 0;
   return (entries[0]?.index ?? Number.POSITIVE_INFINITY) - 1;

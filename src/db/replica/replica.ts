@@ -1,5 +1,9 @@
-// One member of a cluster as a state machine: a Raft node, its log on disk and its store. Events in, effects out. Its four parts, writes,
-// reads, leases and snapshots, decide what to propose and what to ask; this file connects them with the log.
+// One member of a cluster as a state machine: a Raft node, its log on disk and its store. Events go in, and effects
+// come out.
+//
+// This file only routes. Four parts handle requests (writes/, reads.ts, leases/, snapshots/). ready-pipeline.ts
+// persists what Raft produces, applier.ts executes it, and maintenance.ts and background.ts do deferred work. `drive`
+// runs them in order.
 
 import { type Alarm, assert, type ClusterMember, finish, type MemberId, type Steps } from "../../base/index.ts";
 import {
@@ -40,13 +44,13 @@ import { Snapshots } from "./snapshots/snapshots.ts";
 import type { StateHash } from "./state-hashes.ts";
 import { Writes } from "./writes/writes.ts";
 
-/** A question to the leader is repeated after so many ticks without an answer. */
+/** Requests to the leader are retried after this many ticks without a response. */
 const RETRY_TICKS = 5;
 
 /**
- * A replica. Every event carries `now`, a monotonic clock in ms that the shell reads when it handles the event. After the events of one
- * turn of its event loop, the shell calls `takeEffects` once and performs them. A broken invariant throws AssertionError, a failed disk
- * StorageError; the replica must not be used afterwards.
+ * A replica. Every event carries `now`, a monotonic clock in ms that the shell reads when it handles the event. After
+ * the events of one turn of its event loop, the shell calls `takeEffects` once and performs them. A broken invariant
+ * throws AssertionError, a failed disk StorageError; the replica must not be used afterwards.
  */
 export class Replica {
   /** The datastore. Reads and watches are served from it between the turns. */
@@ -73,8 +77,8 @@ export class Replica {
   private readonly machine: StateMachine;
 
   /**
-   * The repairs of `past.wal` must be done. Throws CorruptionError if the store doesn't fit the log, and StoreTooLargeError. A large store
-   * takes seconds to open: to do that in steps, pass the result of `recoveringStore`.
+   * The repairs of `past.wal` must be done. Throws CorruptionError if the store doesn't fit the log, and
+   * StoreTooLargeError. A large store takes seconds to open: to do that in steps, pass the result of `recoveringStore`.
    */
   constructor(
     options: ReplicaOptions,
@@ -144,8 +148,8 @@ export class Replica {
   }
 
   /**
-   * A message from a peer has arrived. The transport has checked its form and its `from`. If no member would send such a message, nothing
-   * happens, and the result says what is wrong with it: close the connection.
+   * A message from a peer has arrived. The transport has checked its form and its `from`. If no member would send such
+   * a message, it is dropped and the result describes the fault: close the connection.
    */
   receive(message: PeerMessage, now: number): string | undefined {
     this.now = now;
@@ -194,7 +198,10 @@ export class Replica {
     this.node.learnerRestarted(nodeIdOf(peer), now);
   }
 
-  /** The process of another member has ended: its kernel has closed its connections, and refuses new ones. See RaftNode.peerDied. */
+  /**
+   * The process of another member has ended: its kernel has closed its connections, and refuses new ones. See
+   * RaftNode.peerDied.
+   */
   peerDied(peer: MemberId, now: number): void {
     this.now = now;
     this.node.peerDied(nodeIdOf(peer), now);
@@ -219,9 +226,9 @@ export class Replica {
   }
 
   /**
-   * Proposes a command that check-request.ts has accepted. While no leader is known it waits. An Outcome follows, but not always: the shell
-   * has its own timeout, and then calls `abandon`. Don't propose a command again because the leader was lost: the replica does so by itself
-   * when the command is certainly not in the log.
+   * Proposes a command that check-request.ts has accepted. While no leader is known it waits. An Outcome follows, but
+   * not always: the shell has its own timeout, and then calls `abandon`. Don't propose a command again because the
+   * leader was lost: the replica does so by itself when the command is certainly not in the log.
    */
   propose(command: MemberCommand, now: number): EnqueueResult {
     this.now = now;
@@ -234,14 +241,17 @@ export class Replica {
     return proposals.enqueue({ ...command, ttlSeconds: Math.max(command.ttlSeconds, this.leases.secondsMin) });
   }
 
-  /** No one waits for this proposal any more. "withdrawn": no leader received it, or ever will; "unknown": it may still be executed. */
+  /**
+   * The caller has given up on this proposal. "withdrawn": no leader received it, or ever will; "unknown": it may still
+   * be executed.
+   */
   abandon(id: RequestId): "withdrawn" | "unknown" {
     return this.writes.proposals.abandon(id);
   }
 
   /**
-   * Asks for a linearizable read. Reads that share one question to the leader get the same id. A ReadOutcome follows; while no leader is
-   * known the read waits. Undefined: too many are pending.
+   * Asks for a linearizable read. Reads that share one read-index round get the same id. A ReadOutcome follows; while
+   * no leader is known the read waits. Undefined: too many are pending.
    */
   readIndex(now: number): RequestId | undefined {
     this.now = now;
@@ -252,7 +262,7 @@ export class Replica {
     this.reads.abandon(id);
   }
 
-  /** Renews a lease. The question is repeated until the leader answers, or it is abandoned; a LeaseOutcome follows. */
+  /** Renews a lease. The request is retried until the leader answers, or it is abandoned; a LeaseOutcome follows. */
   leaseKeepAlive(lease: LeaseId, now: number): RequestId | undefined {
     this.now = now;
     return this.leases.requests.ask("keep-alive", lease);
@@ -263,7 +273,9 @@ export class Replica {
     return this.leases.requests.ask("time-to-live", lease);
   }
 
-  /** When each lease expires; undefined unless this replica leads. For display only: a deposed leader may still answer. */
+  /**
+   * When each lease expires; undefined unless this replica leads. For display only: a deposed leader may still answer.
+   */
   get leaseExpiries(): Leases["leader"]["expiries"] {
     return this.leases.leader.expiries;
   }
@@ -280,7 +292,7 @@ export class Replica {
     return result.reason === "not-leader" ? "not-leader" : "bad-target";
   }
 
-  /** Everything since the last call. */
+  /** Returns the effects of all events since the last call. */
   takeEffects(now: number): Effects {
     this.now = now;
     const append = this.drive();
@@ -296,9 +308,9 @@ export class Replica {
   }
 
   /**
-   * Does about 1 ms of work that no one waits for: commits to the engine, compaction, lagging watchers, and reading the keys of a store
-   * received from the leader. A long command is continued here, too; until it is done, nothing else happens. True: there is more. Take
-   * the effects afterwards, as after an event.
+   * Does about 1 ms of deferred work: commits to the engine, compaction, lagging watchers, and reading the keys of a
+   * store received from the leader. A long command is continued here, too; until it is done, nothing else happens.
+   * True: there is more. Take the effects afterwards, as after an event.
    */
   maintain(now: number): boolean {
     this.now = now;
@@ -319,7 +331,10 @@ export class Replica {
     if (!this.maintenance.freeMemory({ isShortOfMemory })) this.applier.proceed();
   }
 
-  /** Calls `listener` when `maintain` has work although no event has happened. It may be called during an event, and must only take note. */
+  /**
+   * Calls `listener` when `maintain` has work although no event has happened. It may be called during an event, so it
+   * must not call the replica.
+   */
   onMaintenanceDue(listener: () => void): void {
     this.maintenance.onDue(listener);
   }
@@ -399,14 +414,17 @@ export class Replica {
     return this.writes.proposals.count;
   }
 
-  /** The store as a stream, and the index that it has applied. While a command is being applied or committed: as of the last commit. */
+  /**
+   * The store as a stream, and the index that it has applied. While a command is being applied or committed: as of the
+   * last commit.
+   */
   storeStream(): StoreStream {
     const { store } = this.watchable;
     if (!this.applier.isBusy && !store.isCommitting) this.maintenance.commit(this.now, this.appliedIndex);
     return { appliedIndex: store.appliedIndex, chunks: store.snapshot(this.context.limits.storeChunkBytes) };
   }
 
-  /** The store as a file of etcd's. Not allowed while it `isApplying`. */
+  /** The store as an etcd snapshot file. Not allowed while it `isApplying`. */
   backup(): Backup {
     this.maintenance.commit(this.now, this.appliedIndex);
     return this.watchable.store.backup(bucketsOf(this.state.auth));
@@ -447,10 +465,10 @@ export class Replica {
     this.pipeline.add(ready);
   }
 
-  /** The snapshot is durable, and with it the name of the engine in its ticket. */
+  /** The snapshot is durable, and with it the name of the engine that it refers to. */
   private install({ membership, state }: Snapshot): void {
     const ref = decodeSnapshotRef(state);
-    assert(ref !== undefined, "a snapshot holds the ticket of a store");
+    assert(ref !== undefined, "a snapshot refers to a store");
     this.writes.proposals.snapshotInstalled();
     if (ref.engine !== this.state.engine) this.applier.begin(this.replacingStore(ref.engine, membership));
   }

@@ -1,9 +1,10 @@
 // Hashes of the store at certain indexes of the log. Members compare them to find out whether their data differs.
 //
-// Problem: equal logs make equal stores, but no two members apply an entry at the same moment, so their current hashes can't be compared.
+// Problem: equal logs make equal stores, but no two members apply an entry at the same moment, so their current hashes
+// can't be compared.
 //
-// Idea: each member records its hash at every 100th index. Members that are less than 10,000 entries apart have some of these in common. On an
-// idle cluster, they also have the last index in common.
+// Idea: each member records its hash at every 100th index. Members that are less than 10,000 entries apart have some of
+// these in common. On an idle cluster, they also have the last index in common.
 
 import type { LogIndex } from "../../raft/index.ts";
 import type { Store } from "../mvcc/index.ts";
@@ -33,7 +34,7 @@ export class StateHashes {
     return [...this.recorded, { index, hash: store.hash() }];
   }
 
-  /** A store received from the leader replaced the store: the hashes of the old one are void. */
+  /** A store received from the leader replaced the store: the old hashes no longer apply. */
   clear(): void {
     this.recorded.length = 0;
   }

@@ -1,6 +1,6 @@
-// Names and checks of files.
+// Byte and number formatting for the log's files.
 
-/** `value` in so many hexadecimal digits: names sort as numbers do. */
+/** `value` as zero-padded hexadecimal, so that names sort numerically. */
 export function hex(value: number | bigint, digits: number): string {
   return value.toString(16).padStart(digits, "0");
 }

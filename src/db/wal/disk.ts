@@ -1,24 +1,24 @@
-// The port to a disk: what the log wants done to the files of one directory, as data, and how it reads them at the start.
+// The disk port: operations on the files of one directory, as data, and the reads that recovery needs.
 
 /**
- * One effect on the directory. Whoever executes them does so in the order of the list and stops at the first that fails. Nothing
- * survives a power loss for certain before a sync: the bytes of a file after `sync`, its name after `sync-directory`.
+ * One operation on the directory. The shell executes a list in order, and stops at the first failure. A file's bytes
+ * are durable only after `sync`, and its name only after `sync-directory`.
  */
 export type DiskOperation =
-  /** Makes a file of `length` zero bytes; one of that name is replaced. */
+  /** Creates a file of `length` zero bytes, replacing any file of that name. */
   | { readonly type: "create"; readonly name: string; readonly length: number }
   /** Writes bytes into an existing file, which grows if they reach beyond its end. */
   | { readonly type: "write"; readonly name: string; readonly at: number; readonly bytes: Uint8Array }
   | { readonly type: "sync"; readonly name: string }
-  /** Gives a file another name; a file of that name is replaced. */
+  /** Renames a file, replacing any file of the new name. */
   | { readonly type: "rename"; readonly from: string; readonly to: string }
   | { readonly type: "remove"; readonly name: string }
   | { readonly type: "sync-directory" };
 
-/** How recovery reads; both throw StorageError when the disk fails. */
+/** Synchronous reads for recovery. Both throw StorageError when the disk fails. */
 export interface DiskReader {
   /** The names of all files in the directory. */
   list(): readonly string[];
-  /** The whole file, in memory that nobody else changes; undefined if there is none. */
+  /** The whole file, in a buffer that the caller owns; undefined if it doesn't exist. */
   read(name: string): Uint8Array | undefined;
 }

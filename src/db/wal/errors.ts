@@ -1,6 +1,9 @@
-// What can end a log for good. Each message is one line: what is wrong, in which file, what to do.
+// The fatal errors of storage. Each message is one line: what is wrong, in which file, and what to do.
 
-/** The disk failed: an operation, a sync, no space. Nobody knows what is durable; the process must stop. Never retried. */
+/**
+ * The disk failed: an operation, a sync, no space. It isn't known what is durable, so the process must stop. Never
+ * retried.
+ */
 export class StorageError extends Error {
   override readonly name = "StorageError";
 }
@@ -16,7 +19,7 @@ export class CorruptionError extends Error {
   }
 }
 
-/** The files are whole, but belong to another member or cluster, or to a newer version of this program. */
+/** The files are intact, but belong to another member or cluster, or to a newer version of Keelson. */
 export class IncompatibleError extends Error {
   override readonly name = "IncompatibleError";
 }

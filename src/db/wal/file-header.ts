@@ -1,10 +1,10 @@
-// The first 64 bytes of every file: what it is, in which format, and whose. Their layout is the same in every version of the format.
+// The 64-byte header of every file: its kind, format version and owner. The layout is the same in all format versions.
 
 import { crc32c, setUint64, uint64, viewOf } from "../../base/index.ts";
 import { hex } from "./bytes.ts";
 import { CorruptionError, IncompatibleError } from "./errors.ts";
 
-/** Whose files these are; 64 bits each. */
+/** The owner of the files; 64 bits each. */
 export interface Identity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -15,11 +15,11 @@ export type FileKind = "segment" | "snapshot" | "synced mark";
 export interface FileHeader {
   readonly kind: FileKind;
   readonly identity: Identity;
-  /** Drawn anew each time the log is opened: no two files share it with equal `number`. */
+  /** Random at each opening of the log, so that two files with the same `number` have different salts. */
   readonly nonce: number;
-  /** Of a segment: its number. */
+  /** Segments only: the segment's number. */
   readonly number: number;
-  /** Of a segment: the sequence of its first record, and the chain value that this record continues. */
+  /** Segments only: the sequence of its first record, and the chain value that this record continues. */
   readonly firstSequence: number;
   readonly chain: number;
 }
@@ -27,7 +27,7 @@ export interface FileHeader {
 export const FILE_HEADER_BYTES = 64;
 const FORMAT_VERSION = 1;
 const MAGIC = { segment: 0x4c41574b, snapshot: 0x414e534b, "synced mark": 0x4b524d4b } as const; // KWAL, KSNA, KMRK
-const MAGIC_TAIL = 0x0a1a0a0d; // a file that passed through a text conversion does not have it any more
+const MAGIC_TAIL = 0x0a1a0a0d; // detects a conversion of line endings
 const CRC_AT = 60;
 
 /** The bytes of a header. Its own checksum, the last four bytes, salts the checksums of what follows (see saltOf). */
@@ -47,12 +47,16 @@ export function encodeFileHeader(header: FileHeader): Uint8Array {
   return bytes;
 }
 
-/** The checksum in a header: what follows it in the file is checksummed with it, so that bytes of another file never fit. */
+/**
+ * The header's checksum. It seeds the other checksums of the file, so that stale blocks of another file never verify.
+ */
 export function saltOf(bytes: Uint8Array): number {
   return viewOf(bytes).getUint32(CRC_AT, true);
 }
 
-/** Reads and checks a header. Throws CorruptionError when it is damaged, IncompatibleError when it is foreign or newer. */
+/**
+ * Reads and checks a header. Throws CorruptionError when it is damaged, IncompatibleError when it is foreign or newer.
+ */
 export function readFileHeader(
   bytes: Uint8Array,
   { file, kind, identity }: { readonly file: string; readonly kind: FileKind; readonly identity: Identity },

@@ -1,4 +1,4 @@
-// What a record says: a list of items, in the order in which they take effect.
+// The body of a record: a list of items, in the order in which they take effect.
 import { decodeText, encodeText, Slab, setUint64, uint64, viewOf } from "../../base/index.ts";
 import type { Entry, HardState, LogIndex, Membership, Term } from "../../raft/index.ts";
 
@@ -10,17 +10,17 @@ export interface SnapshotPlace {
 
 /** One statement about the log. */
 export type Item =
-  /** Replaces whatever stood from this index on. */
+  /** Replaces all entries from this index on. */
   | { readonly type: "entry"; readonly entry: Entry }
   | { readonly type: "hard state"; readonly hardState: HardState }
   /** A snapshot of this log is durable; the entries before it may be forgotten. */
   | ({ readonly type: "compacted" } & SnapshotPlace)
   /** A snapshot from the leader is durable and replaces the whole log. */
   | ({ readonly type: "installed" } & SnapshotPlace)
-  /** At the head of a segment: where the log stands; whatever lies before may be gone. */
+  /** At the head of a segment: the state of the log so far, because earlier segments may be deleted. */
   | { readonly type: "position"; readonly lastIndex: LogIndex; readonly snapshots: readonly SnapshotPlace[] };
 
-/** Kind, three zero bytes, length of the payload, and two 64-bit places: index and term, or what the kind says. */
+/** Kind, three zero bytes, length of the payload, and two 64-bit numbers, usually index and term. */
 const ITEM_HEADER_BYTES = 24;
 const KIND = { command: 1, "no-op": 2, membership: 3, hardState: 4, compacted: 5, installed: 6, position: 7 } as const;
 const PLACE_BYTES = 16;
@@ -150,7 +150,7 @@ function decodePlaces(bytes: Uint8Array): SnapshotPlace[] {
   return places;
 }
 
-/** The membership in these bytes; undefined when there is none. */
+/** The membership in these bytes; undefined if they are malformed. */
 export function decodeMembership(bytes: Uint8Array): Membership | undefined {
   try {
     const value: unknown = JSON.parse(decodeText(bytes));

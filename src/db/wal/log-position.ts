@@ -1,14 +1,17 @@
-// Where a log stands after a number of items: what the head of the next segment repeats, and what later items must fit.
+// The state of a log after a sequence of items. The head of each segment repeats it, and later items are checked
+// against it.
 import type { HardState, LogIndex } from "../../raft/index.ts";
 import type { Item, SnapshotPlace } from "./items.ts";
 
-/** How many snapshots stay, with the log after the oldest of them: one damaged file does not lose the member. */
+/**
+ * The number of snapshots kept, with the log after the oldest. So one damaged snapshot file doesn't lose the member.
+ */
 const SNAPSHOTS_KEPT = 2;
 
 export class LogPosition {
   hardState: HardState | undefined;
   lastIndex: LogIndex = 0;
-  /** The durable snapshots of this log that stay, ascending. */
+  /** The durable snapshots of this log that are kept, ascending. */
   snapshots: readonly SnapshotPlace[] = [];
 
   copy(): LogPosition {
@@ -19,19 +22,19 @@ export class LogPosition {
     return copy;
   }
 
-  /** What repeats this position at the head of a segment. */
+  /** The items that repeat this position at the head of a segment. */
   get items(): readonly Item[] {
     const { hardState, lastIndex, snapshots } = this;
     const position: Item = { type: "position", lastIndex, snapshots };
     return hardState === undefined ? [position] : [position, { type: "hard state", hardState }];
   }
 
-  /** The entries up to here may be gone from the log: two snapshots stand for them. */
+  /** The entries up to here may be deleted: two snapshots cover them. */
   get compactedIndex(): LogIndex {
     return this.snapshots.length < SNAPSHOTS_KEPT ? 0 : (this.snapshots[0]?.index ?? 0);
   }
 
-  /** Takes the item in; gives back in words why it does not fit, if so. */
+  /** Applies an item. Returns a description of the problem if it is inconsistent with the log. */
   apply(item: Item): string | undefined {
     switch (item.type) {
       case "entry":

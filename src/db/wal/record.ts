@@ -1,15 +1,16 @@
-// One record: what one sync makes durable, all of it or nothing. It begins at a multiple of 512 bytes, so that a torn write of the
-// next one cannot touch it.
+// Records: the unit that one sync makes durable, atomically. Each begins at a multiple of 512 bytes, so that a torn
+// write of the next one can't damage it.
 
 import { crc32c, setUint64, uint64, viewOf } from "../../base/index.ts";
 import { decodeItems, encodeItems, type Item } from "./items.ts";
 
-/** The unit that a disk writes whole. Records begin at multiples of it. */
+/** The unit that a disk writes atomically. Records begin at multiples of it. */
 export const SECTOR_BYTES = 512;
 
 /**
- * Length of the body, checksum of the body, sequence, chain value of the record before, zero, and the checksum of all this: the
- * record's own chain value. It is salted with the file's header, and covers the body's checksum: equal chain values mean equal histories.
+ * Length of the body, checksum of the body, sequence, chain value of the record before, zero, and the checksum of all
+ * this: the record's own chain value. It is salted with the file's header, and covers the body's checksum: equal chain
+ * values mean equal histories.
  */
 const RECORD_HEADER_BYTES = 32;
 const CRC_AT = 28;
@@ -21,7 +22,7 @@ export interface EncodedRecord {
   readonly chain: number;
 }
 
-/** Where a record stands in the history. */
+/** A record's position in the log. */
 export interface RecordPlace {
   /** 1 for the first record of a log, then one more each time. */
   readonly sequence: number;
@@ -49,7 +50,7 @@ export interface DecodedRecord {
   readonly end: number;
 }
 
-/** The record at `at` if it is whole and the one that belongs there. */
+/** The record at `at`; undefined unless it is intact and has the expected position. */
 export function decodeRecord(bytes: Uint8Array, at: number, place: RecordPlace): DecodedRecord | undefined {
   const header = readHeader(bytes, at, place.salt);
   if (header === undefined || header.sequence !== place.sequence || header.previous !== place.previous)
@@ -62,8 +63,8 @@ export function decodeRecord(bytes: Uint8Array, at: number, place: RecordPlace):
 }
 
 /**
- * Where after `from` a record of this file begins whose sequence is above `sequence`; undefined if nowhere. Its header is enough: it
- * was written after everything before it had been synced.
+ * The offset of the first record after `from` whose sequence is above `sequence`, if any. An intact header is proof
+ * enough that all earlier records were synced.
  */
 export function findLaterRecord(
   bytes: Uint8Array,

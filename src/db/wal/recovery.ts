@@ -1,4 +1,5 @@
-// Reads a log back: the newest whole snapshot, the entries after it and the hard state; finds out what a crash tore, refuses damage.
+// Recovery of a log: the newest intact snapshot, the entries after it, and the hard state. A torn tail is cut off, and
+// other damage is refused; wal.ts explains the difference.
 import type { Steps } from "../../base/index.ts";
 import type { Entry, HardState, Snapshot } from "../../raft/index.ts";
 import type { DiskOperation, DiskReader } from "./disk.ts";
@@ -11,7 +12,7 @@ import { numberOfSegment, openSegment, readRecords, type SegmentEnd, segmentName
 import { placeOfSnapshot, readSnapshot, snapshotName } from "./snapshot-file.ts";
 import { MARK_FILE, SyncedMark } from "./synced-mark.ts";
 
-/** What a member finds of its past: InitialState of a RaftNode, but for the membership at index 0. */
+/** The recovered log: a RaftNode's InitialState, without the initial membership. */
 export interface Recovered {
   readonly hardState: HardState | undefined;
   readonly snapshot: Snapshot | undefined;
@@ -21,29 +22,29 @@ export interface Recovered {
   readonly created: boolean;
   /** Bytes of a write that a crash tore, and that have been cut off. None of them was ever acknowledged. */
   readonly tornBytes: number;
-  /** Damaged snapshot files, in words; an older snapshot and the log after it replaced them. */
+  /** A message for each damaged snapshot file. An older snapshot and the log after it were used instead. */
   readonly damagedSnapshots: readonly string[];
 }
 
-/** A segment of the log, as far as its deletion needs it. */
+/** The facts about a segment that decide when it can be deleted. */
 export interface SegmentSpan {
   readonly number: number;
   /** The log's last index when the segment began. */
   readonly startIndex: number;
 }
 
-/** All that a Wal needs in order to go on. */
+/** The state from which a Wal continues. */
 export interface WalState {
   readonly recovered: Recovered;
   readonly mark: SyncedMark;
   readonly position: LogPosition;
   readonly segments: readonly SegmentSpan[];
   readonly end: SegmentEnd;
-  /** What must be done to the disk before anything else. */
+  /** Operations to perform before any other. */
   readonly repairs: readonly DiskOperation[];
 }
 
-/** Reads one segment per step. Only a mark: there is no log here, at most the beginnings of one. Errors as Wal.open. */
+/** Reads one segment per step. Returns only the mark if there is no log yet. Errors as Wal.open. */
 export function* recoveringLog(
   disk: DiskReader,
   { identity, segmentBytes }: { readonly identity: Identity; readonly segmentBytes: number },
@@ -69,7 +70,7 @@ export function* recoveringLog(
   const last = run[run.length - 1] ?? 0;
   const isClean = tornBytes === 0 && mark.sequence === end.sequence - 1;
   const rewritten = isClean ? [] : rewriteSegment(segmentName(last), { bytes: lastBytes, end: end.at, segmentBytes });
-  // What an earlier repair left half done under a name that this one uses is gone by then.
+  // A leftover file whose name this repair reuses is gone by the time of the clean-up.
   const left = names.filter((name) => !rewritten.some((step) => step.type === "create" && step.name === name));
   const repairs = [
     ...SyncedMark.settle,
@@ -141,7 +142,7 @@ function* readingSegments(
   return { segments, end, tornBytes, lastBytes };
 }
 
-/** The newest whole snapshot from which the log goes on without a gap. */
+/** The newest intact snapshot from which the log continues without a gap. */
 function chooseSnapshot(
   disk: DiskReader,
   { identity, replay, first }: { identity: Identity; replay: Replay; first: number },
@@ -182,8 +183,8 @@ function checkTerm(replay: Replay, { index, term }: SnapshotPlace): void {
 }
 
 /**
- * Writes the last segment anew, aside, without the torn tail. Its last record may have been written without a sync, or after one
- * that failed, and then a page that was never written can pass for clean: only new pages make the next sync mean something.
+ * Rewrites the last segment into a new file, without the torn tail. Syncing it in place wouldn't do. After a failed
+ * sync the kernel may mark pages as clean that never reached the disk, so only a sync of new pages proves anything.
  */
 function rewriteSegment(
   name: string,
@@ -199,7 +200,7 @@ function rewriteSegment(
   ];
 }
 
-/** Removes what a crash left half done: files written aside, segments and snapshots that nobody needs. */
+/** Removes the leftovers of a crash: temporary files, and obsolete segments and snapshots. */
 export function cleanUp(
   names: readonly string[],
   { firstSegment, snapshots }: { readonly firstSegment: number; readonly snapshots: readonly SnapshotPlace[] },

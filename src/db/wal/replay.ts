@@ -1,4 +1,4 @@
-// What a log says as a whole: its items taken in one after another.
+// Replay of a log's items, in order, into its entries and hard state.
 import type { Entry, HardState, LogIndex } from "../../raft/index.ts";
 import type { Item, SnapshotPlace } from "./items.ts";
 import { LogPosition } from "./log-position.ts";
@@ -6,11 +6,11 @@ import { LogPosition } from "./log-position.ts";
 export class Replay {
   readonly position = new LogPosition();
   private entries: Entry[] = [];
-  /** Index of the first entry that is here. */
+  /** The index of the first entry held. */
   private firstIndex: LogIndex = 1;
   private begun = false;
 
-  /** Takes the items of one record in; gives back in words why they do not fit, if so. */
+  /** Applies the items of one record. Returns a description of the problem if they are inconsistent with the log. */
   apply(items: readonly Item[]): string | undefined {
     for (const item of items) {
       if (!this.begun && item.type === "position") this.begin(item);
@@ -34,12 +34,12 @@ export class Replay {
     return this.entries.slice((snapshot?.index ?? 0) + 1 - this.firstIndex);
   }
 
-  /** Undefined when it is not here any more. */
+  /** Undefined if the entry is no longer held. */
   entryAt(index: LogIndex): Entry | undefined {
     return this.entries[index - this.firstIndex];
   }
 
-  /** The latest hard state; what a snapshot stands for is committed. */
+  /** The latest hard state; everything that a snapshot covers is committed. */
   hardStateWith(snapshot: SnapshotPlace | undefined): HardState | undefined {
     const { hardState } = this.position;
     if (hardState === undefined || snapshot === undefined) return hardState;
@@ -53,7 +53,8 @@ export class Replay {
   }
 
   private put(entry: Entry): void {
-    // Before the first entry that is here: those from this one on have been replaced, the earlier ones are still missing.
+    // Before the first entry that is here: those from this one on have been replaced, the earlier ones are still
+    // missing.
     if (entry.index < this.firstIndex) this.firstIndex = entry.index;
     const place = entry.index - this.firstIndex;
     if (place < this.entries.length) this.entries.length = place;
@@ -65,7 +66,7 @@ export class Replay {
     this.firstIndex = lastIndex + 1;
   }
 
-  /** The memory of entries that no kept snapshot needs. */
+  /** Frees the entries that no kept snapshot needs. */
   private forget(index: LogIndex): void {
     const count = index + 1 - this.firstIndex;
     // The entry at the snapshot's own index stays: its term must be the snapshot's.

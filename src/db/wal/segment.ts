@@ -1,4 +1,5 @@
-// One segment: a preallocated file that begins with a header and its first record, both synced before the file got its name.
+// One segment: a preallocated file that begins with a header and its first record, both synced before the file got its
+// name.
 import { hex, isZero } from "./bytes.ts";
 import { CorruptionError } from "./errors.ts";
 import { encodeFileHeader, type FileHeader, type Identity, readFileHeader, saltOf } from "./file-header.ts";
@@ -9,7 +10,7 @@ export function segmentName(number: number): string {
   return `${hex(number, 16)}.wal`;
 }
 
-/** The number that a file's name speaks of; undefined when it is not the name of a segment. */
+/** The number in a segment's file name; undefined for other files. */
 export function numberOfSegment(name: string): number | undefined {
   const found = /^([0-9a-f]{16})\.wal$/.exec(name);
   return found === null ? undefined : Number(`0x${found[1]}`);
@@ -23,7 +24,7 @@ export interface SegmentEnd {
   readonly at: number;
 }
 
-/** The bytes with which a segment begins, and where it goes on. */
+/** The first bytes of a segment, and the position after them. */
 export function beginSegment(
   items: readonly Item[],
   header: Omit<FileHeader, "kind">,
@@ -57,7 +58,10 @@ export function openSegment(
   return { file, number, bytes, header };
 }
 
-/** Gives every whole record to `take`, in order, and says where they end. Throws CorruptionError when even the first is not whole. */
+/**
+ * Passes every intact record to `take`, in order, and returns where they end. Throws CorruptionError if even the first
+ * is damaged.
+ */
 export function readRecords(segment: OpenSegment, take: (items: readonly Item[]) => string | undefined): SegmentEnd {
   const { file, bytes, header } = segment;
   const salt = saltOf(bytes);
@@ -78,8 +82,8 @@ export function readRecords(segment: OpenSegment, take: (items: readonly Item[])
 }
 
 /**
- * Bytes after the last whole record of the last segment that a crash left there. Throws CorruptionError when something there was
- * synced: a record after it, or the mark, says so.
+ * The number of torn bytes after the last intact record of the last segment. Throws CorruptionError if a later record
+ * or the mark shows that they were synced.
  */
 export function tornTail({ file, bytes }: OpenSegment, end: SegmentEnd, syncedSequence: number): number {
   const damaged = `record ${end.sequence} at byte ${end.at} is damaged or missing`;

@@ -1,4 +1,5 @@
-// A snapshot's file: written aside, synced, renamed, the directory synced; its state in chunks with a checksum each.
+// Snapshot files. They are written under a temporary name, synced and renamed. The state is stored in chunks with a
+// checksum each.
 
 import { crc32c, encodeText, setUint64, uint64, viewOf } from "../../base/index.ts";
 import type { Snapshot } from "../../raft/index.ts";
@@ -20,13 +21,15 @@ export function snapshotName({ index, term }: SnapshotPlace): string {
   return `${hex(index, 16)}-${hex(term, 16)}${SUFFIX}`;
 }
 
-/** The place that a file's name speaks of; undefined when it is not the name of a snapshot. */
+/** The index and term in a snapshot's file name; undefined for other files. */
 export function placeOfSnapshot(name: string): SnapshotPlace | undefined {
   const found = /^([0-9a-f]{16})-([0-9a-f]{16})\.snap$/.exec(name);
   return found === null ? undefined : { index: Number(`0x${found[1]}`), term: Number(`0x${found[2]}`) };
 }
 
-/** Everything that makes a snapshot durable. Made as it is asked for, because checksums of a large state take time. */
+/**
+ * The operations that make a snapshot durable. They are generated lazily, because checksums of a large state take time.
+ */
 export function* writeSnapshotFile(
   snapshot: Snapshot,
   { identity, nonce }: { readonly identity: Identity; readonly nonce: number },
@@ -53,7 +56,10 @@ export function* writeSnapshotFile(
   yield { type: "sync-directory" };
 }
 
-/** Reads a snapshot's file. Throws CorruptionError when any of it is damaged, IncompatibleError when it is foreign or newer. */
+/**
+ * Reads a snapshot's file. Throws CorruptionError when any of it is damaged, IncompatibleError when it is foreign or
+ * newer.
+ */
 export function readSnapshot(
   bytes: Uint8Array,
   { place, identity }: { readonly place: SnapshotPlace; readonly identity: Identity },

@@ -1,5 +1,5 @@
-// The synced mark: a small file that says up to which record everything is known to be synced. It tells a torn tail, which a crash
-// leaves and which may be cut off, from damage to what was acknowledged, which may not.
+// The synced mark: a small file with the sequence of the last record that is known to be synced. It distinguishes a
+// torn tail, which may be cut off, from damage to acknowledged records. wal.ts has an example.
 
 import { crc32c, setUint64, uint64, viewOf } from "../../base/index.ts";
 import type { DiskOperation } from "./disk.ts";
@@ -17,11 +17,11 @@ const FILE_BYTES = 3 * SECTOR_BYTES;
 interface Slot {
   /** The last record that is known to be synced. */
   readonly sequence: number;
-  /** The number of this mark: the slot with the higher one holds. */
+  /** Counts the writes of the mark. The slot with the higher count is valid. */
   readonly counter: number;
 }
 
-/** Two slots, written in turn, each in a sector of its own: one of them is always whole. */
+/** Two slots, written in turn, each in a sector of its own: one of them is always intact. */
 export class SyncedMark {
   private readonly salt: number;
   private slot: Slot;
@@ -31,7 +31,10 @@ export class SyncedMark {
     this.slot = slot;
   }
 
-  /** A mark that says 0, and what puts it on the disk: aside first, for a mark is never half there. */
+  /**
+   * A new mark at 0, and the operations that create its file. They use a temporary name, so that the file is never
+   * incomplete.
+   */
   static create(identity: Identity, nonce: number): { mark: SyncedMark; operations: readonly DiskOperation[] } {
     const header = encodeFileHeader({ kind: "synced mark", identity, nonce, number: 0, firstSequence: 0, chain: 0 });
     const salt = saltOf(header);
@@ -48,7 +51,9 @@ export class SyncedMark {
     return { mark: new SyncedMark(salt, { sequence: 0, counter: 1 }), operations };
   }
 
-  /** Reads the file. Throws CorruptionError when neither slot is whole, IncompatibleError when it is foreign or newer. */
+  /**
+   * Reads the file. Throws CorruptionError when neither slot is intact, IncompatibleError when it is foreign or newer.
+   */
   static read(bytes: Uint8Array, identity: Identity): SyncedMark {
     readFileHeader(bytes, { file: MARK_FILE, kind: "synced mark", identity });
     const salt = saltOf(bytes);
@@ -59,8 +64,8 @@ export class SyncedMark {
   }
 
   /**
-   * To be done after reading, before the mark is raised: a process that was killed may have left a slot in memory only. Otherwise both
-   * slots could be on their way to the disk when the power goes.
+   * Perform these after reading, before raising the mark. A killed process may have left one slot in the page cache
+   * only, and a power failure could then tear both.
    */
   static readonly settle: readonly DiskOperation[] = [{ type: "sync", name: MARK_FILE }];
 

@@ -1,10 +1,13 @@
-// The write-ahead log of one member: Raft's hard state, entries and snapshots. It returns disk operations as data, and a shell performs them.
+// The write-ahead log of one member: Raft's hard state, entries and snapshots. It returns disk operations as data, and
+// a shell performs them.
 //
-// Problem: a power failure may leave the last record incomplete. It was never acknowledged, so it may be cut off. But a record may also be
-// unreadable because the disk damaged it. If the member forgot that one, the cluster could lose a committed entry.
+// Problem: a power failure may leave the last record incomplete. It was never acknowledged, so it may be cut off. But a
+// record may also be unreadable because the disk damaged it. If the member forgot that one, the cluster could lose a
+// committed entry.
 //
-// Idea: a record is written only when the one before it is synced. So an unreadable record with an intact one behind it is damage. For the
-// last records there is the synced mark, a small file that says up to which record the log is known to be synced.
+// Idea: a record is written only when the one before it is synced. So an unreadable record with an intact one behind it
+// is damage. For the last records there is the synced mark, a small file that says up to which record the log is known
+// to be synced.
 //
 // Member 1 leads, member 3 is down, and member 2 restarts after a power failure. Its record 12 is unreadable:
 //
@@ -35,7 +38,9 @@ export interface WalOptions {
   readonly segmentBytes?: number;
 }
 
-/** What a Ready asks to persist, together and in this order: the snapshot replaces the log, the entries replace its end. */
+/**
+ * What a Ready asks to persist, together and in this order: the snapshot replaces the log, the entries replace its end.
+ */
 export interface Batch {
   readonly snapshot: Snapshot | undefined;
   readonly entries: readonly Entry[];
@@ -58,14 +63,17 @@ export interface OpenedWal {
   readonly repairs: Work;
 }
 
-/** Two lanes of work may be in flight, each with one piece: appends (`append`), and background work (`saveSnapshot`, `background`). */
+/**
+ * Two lanes of work may be in flight, each with one piece: appends (`append`), and background work (`saveSnapshot`,
+ * `background`).
+ */
 export class Wal {
   private readonly identity: Identity;
   private readonly nonce: number;
   private readonly segmentBytes: number;
   private readonly mark: SyncedMark;
   private segments: readonly SegmentSpan[];
-  /** The last of them that has its name for good: an append may be making the next one. */
+  /** The last of them whose name is durable: an append may be creating the next one. */
   private lastNamed: number;
   /** The file that records are written to. Each one needs it, and a new string would have to be hashed again. */
   private openSegment: string;
@@ -74,7 +82,10 @@ export class Wal {
   private position: LogPosition;
   private durable: LogPosition;
   private syncedSequence: number;
-  /** A hard state that differs only in its commit index. It isn't worth its own sync, so it is written with the next record. */
+  /**
+   * A hard state that differs only in its commit index. It isn't worth its own sync, so it is written with the next
+   * record.
+   */
   private lazy: HardState | undefined;
   /** Items that need a record soon. */
   private due: Item[] = [];
@@ -82,7 +93,7 @@ export class Wal {
   private spare: "none" | "preparing" | "ready" | "taken" = "none";
   private appending = false;
   private inBackground = false;
-  /** Snapshots or segments have become durable since `#prune` last found nothing to remove. */
+  /** Snapshots or segments have become durable since `prune` last found nothing to remove. */
   private mayPrune = true;
   /** The existing snapshot files. */
   private readonly snapshotFiles: Set<string>;
@@ -107,8 +118,9 @@ export class Wal {
   }
 
   /**
-   * Recovers the log, or creates one. Throws CorruptionError if something that was synced is damaged or missing, IncompatibleError if the files belong
-   * to another member or a newer version, StorageError if reading fails. Nothing is changed in these cases.
+   * Recovers the log, or creates one. Throws CorruptionError if something that was synced is damaged or missing,
+   * IncompatibleError if the files belong to another member or a newer version, StorageError if reading fails. Nothing
+   * is changed in these cases.
    */
   static open(disk: DiskReader, options: WalOptions): OpenedWal {
     return finish(Wal.opening(disk, options));
@@ -128,8 +140,8 @@ export class Wal {
   }
 
   /**
-   * Makes these batches durable as one record: one write and one sync, after their snapshots. Undefined: nothing needs the disk now. A commit index
-   * alone waits for the next record, unless `flush`. Throws StorageError after a failure.
+   * Makes these batches durable as one record: one write and one sync, after their snapshots. Undefined: nothing needs
+   * the disk now. A commit index alone waits for the next record, unless `flush`. Throws StorageError after a failure.
    */
   append(batches: readonly Batch[], { flush = false } = {}): Work | undefined {
     this.requireAlive();
@@ -179,8 +191,8 @@ export class Wal {
   }
 
   /**
-   * Work that can be done beside the appends: raising the synced mark, if `isMarkDue`; deleting what a snapshot replaces; preparing the next segment.
-   * Undefined: there is none, or some is in flight.
+   * Work that can be done concurrently with appends: raising the synced mark, if `isMarkDue`; deleting what a snapshot
+   * replaces; preparing the next segment. Undefined: there is none, or some is in flight.
    */
   background({ isMarkDue }: { readonly isMarkDue: boolean }): Work | undefined {
     this.requireAlive();
@@ -188,7 +200,9 @@ export class Wal {
     return (isMarkDue ? this.raiseMark() : undefined) ?? this.prune() ?? this.prepareSpare();
   }
 
-  /** The disk has failed: it isn't known what is durable, so nothing more is written. Returns the error to stop with. */
+  /**
+   * The disk has failed: it isn't known what is durable, so nothing more is written. Returns the error to stop with.
+   */
   fail(cause: unknown): StorageError {
     this.failure ??= messageOf(cause);
     return new StorageError(this.failure, { cause });
@@ -230,7 +244,7 @@ export class Wal {
     ];
   }
 
-  /** The content comes first, the name last: a segment with its name begins with a whole record. */
+  /** The content comes first, the name last: a segment with its name begins with a complete record. */
   private writeSegment(items: readonly Item[], previous: LogPosition): readonly DiskOperation[] {
     const number = this.lastSegment + 1;
     const { sequence: firstSequence, chain } = this.end;

@@ -1,16 +1,23 @@
-// The limits of this process on virtual memory, and how large a memory map of the store may be under them. Only Linux enforces them.
+// The limits of this process on virtual memory, and how large a memory map of the store may be under them. Only Linux
+// enforces them.
 import { readFileSync } from "node:fs";
 
 const GIB = 1024 ** 3;
 /** A multiple of every page size. */
 const MAP_STEP_BYTES = 1024 * 1024;
 
-/** Address space for a store's file, which grows only as it is filled. Up to this size the map never moves while it is read; beyond it, lmdb remaps. */
+/**
+ * The address space reserved for a store's file, which grows only as it is filled. Up to this size the map never moves
+ * during a read; beyond it, lmdb remaps.
+ */
 export const STORE_BYTES_MAX = 64 * GIB;
 
 /** Node reserves about this much address space for code and threads, and uses little of it. */
 export const RESERVED_ADDRESS_BYTES = 2 * GIB;
-/** The rest has equal parts: memory, and the maps of the store in use, of a store from the leader, and of a copy made by defragmenting. */
+/**
+ * The remaining address space is divided equally: ordinary memory, the store in use, a store from the leader, and a
+ * defragmented copy.
+ */
 export const ADDRESS_PARTS = 4;
 
 /** `ulimit -v` or `ulimit -d`; infinite if there is none. */

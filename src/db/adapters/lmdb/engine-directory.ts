@@ -1,4 +1,5 @@
-// The storage engines of a member, by name: a directory of lmdb engines, marked with the member that it belongs to.
+// The Engines port on disk: a directory with one lmdb engine per subdirectory, and a version file that names its
+// member.
 import { readdirSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 import { assert } from "../../../base/index.ts";
@@ -21,7 +22,10 @@ export class EngineDirectory implements Engines {
   /** Removed engines that are still being closed. */
   private readonly closing = new Set<Promise<void>>();
 
-  /** Throws IncompatibleError if the directory belongs to another member or a newer version, CorruptionError, StorageError. */
+  /**
+   * Throws IncompatibleError if the directory belongs to another member or a newer version, CorruptionError,
+   * StorageError.
+   */
   constructor(directory: string, { identity, ...options }: LmdbEngineOptions & { readonly identity: Identity }) {
     this.directory = path.resolve(directory);
     this.options = options;
@@ -61,18 +65,21 @@ export class EngineDirectory implements Engines {
     this.closing.add(closing);
   }
 
-  /** Of all open engines together. */
+  /** The sum over all open engines. */
   sizes(): EngineSizes {
     const all = [...this.openEngines.values()].map((engine) => engine.sizes());
     const sum = (of: keyof EngineSizes): number => all.reduce((total, sizes) => total + sizes[of], 0);
     return { bytesOnDisk: sum("bytesOnDisk"), bytesInUse: sum("bytesInUse") };
   }
 
-  /** Returns the unused space of all open engines to the file system. If that fails, rejects with StorageError, and the engines continue as they are. */
+  /**
+   * Returns the unused space of all open engines to the file system. If that fails, rejects with StorageError, and the
+   * engines continue as they are.
+   */
   async defragment(): Promise<void> {
     for (const [name, engine] of [...this.openEngines]) {
       await engine.flushed();
-      if (this.openEngines.get(name) === engine) await engine.defragment(); // else the leader's store has taken its place
+      if (this.openEngines.get(name) === engine) await engine.defragment(); // unless a snapshot has replaced it meanwhile
     }
   }
 

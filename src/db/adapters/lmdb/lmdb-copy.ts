@@ -1,16 +1,21 @@
-// A copy of an lmdb file without its unused pages, row by row. The compact copy that lmdb-js makes (`backup`) has a wrong list of free pages
-// about once in fifteen times; the next write to it then fails, or crashes the process (lmdb-js issue 198).
+// Defragmentation: copies an lmdb file row by row, which leaves out its unused pages.
+//
+// lmdb-js's own compacting copy (`backup`) writes a wrong free list about once in fifteen times. The next write to that
+// copy fails, or crashes the process (lmdb-js issue 198).
 import { type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
 import type { StorageError } from "../../wal/index.ts";
 import { LmdbFile } from "./lmdb-file.ts";
 
-/** A transaction of the copy, about: what is held in memory, and what is read in one go. */
+/** The approximate size of one transaction. It bounds both memory and the time spent reading in one turn. */
 const TRANSACTION_BYTES = 2 * 1024 * 1024;
 
-/** Creates the file at `path` with the rows of `from`, which must not change meanwhile. Durable when it resolves; rejects with StorageError. */
+/**
+ * Creates the file at `path` with the rows of `from`, which must not change meanwhile. Durable when it resolves;
+ * rejects with StorageError.
+ */
 export async function copyRows(from: LmdbFile, path: string): Promise<void> {
   const failure = Promise.withResolvers<never>();
-  failure.promise.catch(() => undefined); // it may come when nobody waits
+  failure.promise.catch(() => undefined); // it may reject while nothing awaits it
   const to = new LmdbFile(path, (error: StorageError) => failure.reject(error));
   try {
     for (const table of TABLES) {

@@ -105,7 +105,7 @@ test("a view with commits that are on their way stays as it was, through a defra
   assert.throws(() => rowsOf(view), /this view of the store is closed/);
 });
 
-test("a view lasts as long as somebody reads on in it", async () => {
+test("a view lasts as long as it is being read", async () => {
   const msMax = 100;
   const engine = openEngine(undefined, msMax);
   engine.commit(Array.from({ length: 10 }, (_, n) => put(n, "v")));
@@ -126,7 +126,7 @@ test("a view that was open for too long ends with an error, and holds nothing", 
   assert.throws(() => view.get("key", key(1)), /open for too long/);
 });
 
-test("defragmenting gives room back, keeps every row, and leaves one file", async () => {
+test("defragmenting frees space, keeps every row, and leaves one file", async () => {
   const directory = path.join(scratch, "defragment");
   const engine = openEngine(directory);
   engine.commit(Array.from({ length: 20_000 }, (_, n) => put(n, "x".repeat(200))));

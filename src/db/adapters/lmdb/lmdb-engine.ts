@@ -1,4 +1,5 @@
-// The storage engine on lmdb. lmdb's thread writes the commits; until they are visible in the file, reads find them in memory.
+// The storage engine on lmdb. lmdb's thread writes the commits; until they are visible in the file, reads find them in
+// memory.
 import { readdirSync, rmSync } from "node:fs";
 import { rename } from "node:fs/promises";
 import path from "node:path";
@@ -12,13 +13,19 @@ import { type EngineSizes, LmdbFile } from "./lmdb-file.ts";
 import { getFrom, LmdbView, rangeFrom } from "./lmdb-view.ts";
 import { PendingRows } from "./pending-rows.ts";
 
-/** Waiting commits are written together, up to about so many rows: lmdb-js takes a transaction in one turn, about 2 us per row. */
+/**
+ * Pending commits share a transaction, up to about this many rows: lmdb-js queues a transaction in one turn, about 2 us
+ * per row.
+ */
 const TRANSACTION_ROWS_MAX = 5000;
-/** An open view keeps old pages from being reused, so a forgotten one ends after this time. */
+/** An open view keeps old pages from being reused, so an unused one is closed after this time. */
 const DEFAULT_VIEW_MS_MAX = 3_600_000;
 
 export interface LmdbEngineOptions {
-  /** The first transaction that couldn't be written or flushed. It isn't known what is durable: the process must stop. */
+  /**
+   * Called for the first transaction that can't be written or flushed. It isn't known what is durable, so the process
+   * must stop.
+   */
   readonly onFailure: (error: StorageError) => void;
   readonly viewMsMax?: number;
   /** Nothing is written: commits stay in memory, and are lost when the engine is closed. */
@@ -28,8 +35,8 @@ export interface LmdbEngineOptions {
 }
 
 /**
- * A directory with one file `<generation>.mdb`; defragmenting creates the next generation. `commit` returns immediately: one transaction is written and
- * flushed at a time, and commits made meanwhile go into the next one.
+ * A directory with one file `<generation>.mdb`; defragmenting creates the next generation. `commit` returns
+ * immediately: one transaction is written and flushed at a time, and commits made meanwhile go into the next one.
  */
 export class LmdbEngine implements Engine {
   private readonly directory: string;
@@ -121,8 +128,8 @@ export class LmdbEngine implements Engine {
   }
 
   /**
-   * Returns unused space: copies the data into a new file, which then replaces the current one. Commits made meanwhile wait. Rejects with StorageError if
-   * the copy can't be made; the engine then continues with the old file.
+   * Returns unused space: copies the data into a new file, which then replaces the current one. Commits made meanwhile
+   * wait. Rejects with StorageError if the copy can't be made; the engine then continues with the old file.
    */
   async defragment(): Promise<void> {
     this.defragmenting ??= this.replaceWithCopy().finally(() => {
@@ -132,7 +139,7 @@ export class LmdbEngine implements Engine {
     return this.defragmenting;
   }
 
-  /** Waits until everything is durable, and closes the files. Open views end. */
+  /** Waits until everything is durable, and closes the files. Closes open views, too. */
   async close(): Promise<void> {
     await this.defragmenting?.catch(() => undefined);
     if (!this.isReadOnly) await this.flushed();

@@ -11,17 +11,17 @@ import { storageError } from "../storage-errors.ts";
 import { mapBytes, requireAddressSpace } from "./address-space.ts";
 import { RowCopies } from "./row-copies.ts";
 
-/** No key is below it. */
+/** Sorts before or with every key. */
 const LOWEST_KEY = Uint8Array.of(0);
-/** Ranges are read in pieces, without an open cursor between them: it would keep old pages from being reused. */
+/** Ranges are read in chunks. No cursor stays open between them, because it would keep old pages from being reused. */
 const FIRST_CHUNK_ROWS = 32;
 const CHUNK_ROWS_MAX = 1024;
-/** A piece ends with the row that reaches this size. */
+/** A chunk ends with the row that reaches this size. */
 const CHUNK_BYTES = 1024 * 1024;
-/** lmdb-js reports a transaction of its thread with these: done and durable, visible, callbacks are due. */
+/** The statuses of a successful transaction in lmdb-js: durable, visible, callbacks due. */
 const GOOD_STATUSES = new Set([0, 1, 2]);
 
-/** The beginning of a page that describes the file (mdb.c: MDB_meta behind the head of a page). */
+/** The layout of a meta page (mdb.c: MDB_meta, after the page header). */
 const META_BYTES = 64;
 const MAGIC_AT = 24;
 const MAGIC = 0xbeefc0de;
@@ -41,7 +41,7 @@ export interface Written {
   readonly flushed: Promise<unknown>;
 }
 
-/** Bytes of the file, and how many of them hold something. */
+/** The size of the file, and of its pages in use. */
 export interface EngineSizes {
   readonly bytesOnDisk: number;
   readonly bytesInUse: number;
@@ -53,7 +53,10 @@ export class LmdbFile {
   private readonly tables: Tables;
   private readonly copies = new RowCopies();
 
-  /** Opens the file, or makes it. `onFailure` is called when a transaction could not be written or flushed. Throws StorageError. */
+  /**
+   * Opens the file, or creates it. `onFailure` is called when a transaction could not be written or flushed. Throws
+   * StorageError.
+   */
   constructor(path: string, onFailure: (error: StorageError) => void) {
     this.path = path;
     const wholeBatches: Readonly<Record<"batchStartThreshold", number>> = {
@@ -67,11 +70,12 @@ export class LmdbFile {
       requireLmdb(path);
       const mapSize = mapBytes();
       requireAddressSpace(Math.max(mapSize, statSync(path, { throwIfNoEntry: false })?.size ?? 0));
-      // overlappingSync, the default: a transaction is visible before it is durable, and lmdb goes back to a durable one after a crash.
+      // overlappingSync, the default: a transaction is visible before it is durable, and lmdb rolls back to a durable
+      // one after a crash.
       this.root = open({
         path,
         ...codec,
-        // lmdb's thread begins when it has been given everything: else both threads would wait for each other again and again.
+        // Start lmdb's thread only when the batch is complete. Otherwise the two threads keep waiting for each other.
         ...wholeBatches,
         maxDbs: TABLES.length,
         mapSize,
@@ -95,7 +99,7 @@ export class LmdbFile {
     return transaction === undefined ? rows.get(key) : rows.get(key, { transaction });
   }
 
-  /** Without a transaction, each piece is read from the newest visible state. */
+  /** Without a transaction, each chunk is read from the newest visible state. */
   *range(table: Table, { from, to }: Bounds, transaction?: ReadTransaction): Generator<Row, void, undefined> {
     const rows = this.tables[table];
     const fixed = { ...(to !== undefined && { end: to }), ...(transaction !== undefined && { transaction }) };
@@ -119,8 +123,10 @@ export class LmdbFile {
   }
 
   /**
-   * Hands a transaction over to lmdb's thread. Only one at a time: then a failure is known to be that one's. For 10,000 rows `batch` blocks
-   * the event loop for 4 ms. `transactionSync` blocks it for 17 to 34 ms, and for a sync, even when told not to sync.
+   * Passes a transaction to lmdb's thread. Call it for one at a time, so that a failure can be attributed.
+   *
+   * For 10,000 rows, `batch` blocks the event loop for 4 ms. `transactionSync` blocks it for 15 to 34 ms plus a sync,
+   * even with MDB_APPEND and with syncing turned off.
    */
   write(commits: readonly (readonly Write[])[]): Written {
     const tables = this.tables;
@@ -132,11 +138,11 @@ export class LmdbFile {
         }
       }
     });
-    assert("flushed" in visible && visible.flushed instanceof Promise, "lmdb tells when a transaction is durable");
+    assert("flushed" in visible && visible.flushed instanceof Promise, "lmdb reports when a transaction is durable");
     return { visible, flushed: visible.flushed };
   }
 
-  /** Holds the present state until `done` is called on it. */
+  /** Opens a read transaction. Call its `done` to release it. */
   read(): ReadTransaction {
     return this.root.useReadTransaction();
   }
@@ -156,8 +162,8 @@ export class LmdbFile {
 }
 
 /**
- * lmdb trusts its file, and a wrong beginning would end the process: both of its first pages must say what they are. Throws
- * CorruptionError, and what the system says.
+ * Checks both meta pages, because lmdb trusts them and would crash the process. Throws CorruptionError, or a system
+ * error.
  */
 function requireLmdb(path: string): void {
   if (!existsSync(path)) return;
@@ -180,20 +186,20 @@ function isMeta(page: Buffer): boolean {
   return page.readUInt32LE(MAGIC_AT) === MAGIC && (page.readUInt32LE(MAGIC_AT + 4) & 0xffff) === DATA_VERSION;
 }
 
-/** lmdb trusts its file: what lies beyond the end of one that was cut off would end the process at the first touch. */
+/** Checks that the file isn't truncated. lmdb would crash the process when it touches a page beyond the end. */
 function requireWhole(path: string, root: RootDatabase<Uint8Array, Uint8Array>): void {
   const { pageSize, lastPageNumber } = numbersOf(root.getStats());
   const needed = (Number(lastPageNumber) + 1) * Number(pageSize);
   const { size } = statSync(path);
-  // The pages behind the tables of an empty file are not written yet.
+  // This runs before the tables are opened: in a new file, their pages aren't written yet.
   if (size >= needed) return;
   void root.close();
   throw new CorruptionError(path, `it has ${size} bytes, but should have ${needed}`);
 }
 
 /**
- * lmdb-js only prints that a transaction could not be flushed, and its promise stays open; a later flush might then pass for a good
- * one. So the status of each transaction is looked at on its way.
+ * Intercepts the status of every transaction. If a flush fails, lmdb-js only prints a message and leaves the promise
+ * pending, and a later flush could then appear to succeed.
  */
 function listenToFailures(root: object, failed: (status: number) => void): void {
   const env: unknown = Reflect.get(root, "env");
@@ -211,7 +217,7 @@ function listenToFailures(root: object, failed: (status: number) => void): void 
   Object.defineProperty(env, "startWriting", { value: watched });
 }
 
-/** `status`: positive an errno of the system, negative lmdb's own (lmdb.h). lmdb calls a full disk an i/o error. */
+/** A positive `status` is an errno, a negative one is lmdb's own (lmdb.h). lmdb reports a full disk as an I/O error. */
 function describeFailure(path: string, status: number): string {
   const [name, message] = getSystemErrorMap().get(-status) ?? ["lmdb", `error ${status}`];
   const fullness = fullnessOf(dirname(path));

@@ -1,17 +1,17 @@
-// What readers of an lmdb engine see: the rows of the file, with those of commits on top that are not visible in it yet.
+// Reads from an lmdb engine: the rows of the file, overlaid with the commits that aren't visible in it yet.
 import { type Bounds, type EngineView, findWrite, type Row, rowsWithin, type Table } from "../../mvcc/index.ts";
 import { StorageError } from "../../wal/index.ts";
 import type { LmdbFile, ReadTransaction } from "./lmdb-file.ts";
 import type { PendingRows } from "./pending-rows.ts";
 
-/** Where rows are read: the file, and what is committed on top of it. */
+/** The file, and the pending commits on top of it. */
 interface Source {
   readonly file: LmdbFile;
   readonly pending: readonly PendingRows[];
   readonly transaction?: ReadTransaction;
 }
 
-/** A row as the newest commit leaves it. */
+/** A row as of the newest commit. */
 export function getFrom({ file, pending, transaction }: Source, table: Table, key: Uint8Array): Uint8Array | undefined {
   for (let at = pending.length - 1; at >= 0; at--) {
     const found = findWrite(pending[at]?.sorted(table) ?? [], key);
@@ -20,14 +20,14 @@ export function getFrom({ file, pending, transaction }: Source, table: Table, ke
   return file.get(table, key, transaction);
 }
 
-/** Rows in the order of their keys, as the newest commit leaves them. */
+/** Rows in the order of their keys, as of the newest commit. */
 export function rangeFrom({ file, pending, transaction }: Source, table: Table, bounds: Bounds): Iterable<Row> {
   let rows: Iterable<Row> = file.range(table, bounds, transaction);
   for (const commit of pending) rows = rowsWithin(rows, commit.sorted(table), bounds);
   return rows;
 }
 
-/** A fixed state of an engine. Ends by itself when it was not read for a time: then reads throw StorageError. */
+/** A read-only snapshot of an engine. It closes itself after a period without reads; later reads throw StorageError. */
 export class LmdbView implements EngineView {
   private source: Required<Source> | undefined;
   private readonly timer: NodeJS.Timeout;
@@ -69,7 +69,7 @@ export class LmdbView implements EngineView {
     this.resolveClosed();
   }
 
-  /** A store may take hours to reach a follower. */
+  /** The timeout counts idle time only, because sending a store to a follower may take hours. */
   private closeUnlessRead(): void {
     if (!this.wasRead) return this.close();
     this.wasRead = false;

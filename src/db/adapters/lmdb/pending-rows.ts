@@ -1,7 +1,10 @@
 // The rows of commits that aren't visible in the storage engine's file yet. Reads see them on top of the file.
 import { compareBytes, type Table, type Write } from "../../mvcc/index.ts";
 
-/** The writes of one commit. A table is sorted when it is first read, because most commits become visible before they are read. */
+/**
+ * The writes of one commit. A table is sorted when it is first read, because most commits become visible before they
+ * are read.
+ */
 export class PendingRows {
   readonly writes: readonly Write[];
   private readonly tables: Partial<Record<Table, readonly Write[]>> = {};
@@ -10,7 +13,7 @@ export class PendingRows {
     this.writes = writes;
   }
 
-  /** The writes to one table in the order of their keys; of several to a key the last. */
+  /** The writes to one table, sorted by key. Only the last write to each key is kept. */
   sorted(table: Table): readonly Write[] {
     this.tables[table] ??= inOrder(this.writes.filter((write) => write.table === table));
     return this.tables[table];

@@ -1,7 +1,10 @@
-// Copies what lmdb lends for a moment: each by itself, or during a range many into one piece of memory.
+// Copies of the keys and values that lmdb returns in temporary buffers. The rows of a range share one allocation.
 import { Slab } from "../../../base/index.ts";
 
-/** lmdb-js's codec for keys and for values. To allocate memory for every key and every value takes more time than reading them. */
+/**
+ * A codec for lmdb-js. An allocation per key and per value costs more than reading them, and would make ranges three
+ * times as slow.
+ */
 export class RowCopies {
   private readonly slab = new Slab();
   private isRange = false;
@@ -20,7 +23,10 @@ export class RowCopies {
     readKey: (source: Uint8Array, start: number, end: number): Uint8Array => this.copy(source, start, end),
   };
 
-  /** While `read` runs, copies share memory: for rows that are used together and let go together. */
+  /**
+   * While `read` runs, copies share memory. Use it for rows that are released together, because one row keeps the whole
+   * block alive.
+   */
   together<Result>(read: () => Result): Result {
     this.isRange = true;
     try {

@@ -1,4 +1,5 @@
-// The format of a directory, and the member that it belongs to. Keeps programs from opening a directory that isn't theirs.
+// The version file of a store directory. It names the format and the owner, so that a member never opens a foreign or
+// newer store.
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import path from "node:path";
 import * as z from "zod";
@@ -16,8 +17,9 @@ const CONTENT = z.object({ product: z.string(), version: z.int(), clusterId: z.s
 const PRODUCT = "keelson store";
 
 /**
- * Checks the version file of `directory`, and writes one if the directory is empty. Throws IncompatibleError when the directory is of
- * a newer version, of another member or not ours at all, CorruptionError when the file is damaged, and what the system says.
+ * Checks the version file of `directory`, or writes one if the directory is empty. Throws IncompatibleError if the
+ * directory has a newer format, belongs to another member or isn't a store, and CorruptionError if the file is damaged.
+ * System errors pass through.
  */
 export function claimDirectory(directory: string, identity: Identity, entries: readonly string[]): void {
   const file = path.join(directory, VERSION_FILE);
@@ -57,7 +59,7 @@ function writeVersion(file: string, identity: Identity): void {
   syncNow(path.dirname(file));
 }
 
-/** Gives the format version. */
+/** Returns the format version. */
 function checkContent(file: string, text: string, identity: Identity): number {
   const { success, data: content } = CONTENT.safeParse(parsed(text));
   if (!success || content.product !== PRODUCT) throw new CorruptionError(file, "it is not what this program wrote");

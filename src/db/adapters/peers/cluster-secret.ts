@@ -1,25 +1,31 @@
-// How two members prove to each other that they know the secret of their cluster, without sending it. Each side computes an HMAC over random bytes
-// of both, so what was recorded on one connection proves nothing on another.
+// Mutual authentication of members by a shared secret, which is never sent.
 //
-//   a -> b   hello, 32 random bytes
-//   b -> a   32 random bytes, HMAC(secret, "called", hello, both)      b knows the secret
-//   a -> b   HMAC(secret, "caller", hello, both)                       a knows it, too
+// Each side computes an HMAC over random bytes from both sides, so a recorded handshake can't be replayed. Member 1
+// connects to member 2:
 //
-// The role is part of the HMAC: otherwise b could send back what it received.
+//   1 -> 2   hello, with 32 random bytes
+//   2 -> 1   32 random bytes, HMAC(secret, "called", hello, those bytes)   2 knows the secret
+//   1 -> 2   HMAC(secret, "caller", hello, those bytes)                    1 knows it, too
+//
+// The HMAC covers the role. Otherwise one side could reflect the other's proof.
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 
 const RANDOM_BYTES = 32;
 
-/** Whoever records a connection can try secrets at leisure, so it must be too long for that. */
+/** A recorded handshake allows offline guessing, so the secret must be long. */
 export const SECRET_CHARS_MIN = 32;
 
 export interface ProofInput {
-  /** "caller" and "called": the ends of a connection between members. "asking" and "answering": those of a question over HTTP. */
+  /**
+   * "caller" and "called": the ends of a connection between members. "asking" and "answering": client and server of an
+   * HTTP request.
+   */
   readonly role: "caller" | "called" | "asking" | "answering";
   readonly parts: readonly Uint8Array[];
 }
 
 export class ClusterSecret {
+  /** A `#` field, so that logging or inspecting this object can't reveal it. */
   readonly #secrets: readonly string[];
   /** Peers without a proof are refused. */
   readonly isRequired: boolean;
@@ -42,7 +48,7 @@ export class ClusterSecret {
   }
 }
 
-/** Bytes that were never used before. */
+/** A new random nonce. */
 export function freshBytes(): Buffer {
   return randomBytes(RANDOM_BYTES);
 }

@@ -21,7 +21,7 @@ function append({ commit, entry, term = 1 }: { commit: number; entry?: number; t
   };
 }
 
-/** A leader whose client has made puts in a loop, one each ms, so that news may wait. */
+/** A leader whose client has made puts in a loop, one each ms, so that updates are held. */
 function inLoop(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const late: PeerMessage[] = [];
@@ -29,12 +29,16 @@ function inLoop(t: TestContext) {
   for (let index = 1; index <= 4; index++) {
     updates.pass(append({ entry: index, commit: index - 1 }), index);
     if (index < 4)
-      assert.equal(updates.pass(append({ commit: index }), index + 0.5).length, 1, "at first news goes at once");
+      assert.equal(
+        updates.pass(append({ commit: index }), index + 0.5).length,
+        1,
+        "the first updates are sent at once",
+      );
   }
   return { updates, late };
 }
 
-test("news waits for the append that follows, which says the same", (t) => {
+test("an update is held for the next append, which supersedes it", (t) => {
   const { updates, late } = inLoop(t);
   assert.deepEqual(updates.pass(append({ commit: 4 }), 4.5), []);
   const next = append({ entry: 5, commit: 4 });
@@ -43,7 +47,7 @@ test("news waits for the append that follows, which says the same", (t) => {
   assert.deepEqual(late, []);
 });
 
-test("news that waits in vain is sent, and the next one goes at once", (t) => {
+test("a held update is sent if no append follows, and the next one isn't held", (t) => {
   const { updates, late } = inLoop(t);
   const waiting = append({ commit: 4 });
   assert.deepEqual(updates.pass(waiting, 4.5), []);
@@ -53,7 +57,7 @@ test("news that waits in vain is sent, and the next one goes at once", (t) => {
   assert.equal(updates.pass(append({ commit: 5 }), 101).length, 1);
 });
 
-test("news does not wait while the follower's clients wait for it", (t) => {
+test("no update is held while the follower's clients wait for it", (t) => {
   const { updates } = inLoop(t);
   updates.asked(4.2);
   for (let index = 4; index < 20; index++) {
@@ -68,7 +72,7 @@ test("the last message to a removed member does not wait", (t) => {
   assert.deepEqual(updates.pass(last, 4.5), [last]);
 });
 
-test("news that waits is sent before its connection is closed", (t) => {
+test("a held update is sent before its connection is closed", (t) => {
   const { updates, late } = inLoop(t);
   const waiting = append({ commit: 4 });
   updates.pass(waiting, 4.5);
@@ -76,7 +80,7 @@ test("news that waits is sent before its connection is closed", (t) => {
   assert.deepEqual(late, [{ ...waiting, replyWanted: false }]);
 });
 
-test("other messages, and appends of another term, come after the news", (t) => {
+test("other messages, and appends of another term, come after the held update", (t) => {
   for (const other of [
     { type: "ReadIndexResponse", from: "1", to: "2", term: 1, context: "", readIndex: 4 } as const,
     append({ entry: 5, commit: 4, term: 3 }),
@@ -89,13 +93,13 @@ test("other messages, and appends of another term, come after the news", (t) => 
   }
 });
 
-test("a heartbeat and a new round of reads are no news", (t) => {
+test("a heartbeat and a new round of reads aren't held", (t) => {
   const { updates } = inLoop(t);
   assert.equal(updates.pass(append({ commit: 3 }), 4.5).length, 1);
   assert.equal(updates.pass({ ...append({ commit: 4 }), round: 1 } as PeerMessage, 4.6).length, 1);
 });
 
-test("only the first news after entries goes without a reply, so that a follower that was given up is heard again", () => {
+test("only the first update after entries asks for no reply, so that an unresponsive follower is heard again", () => {
   const updates = new CommitUpdates(() => assert.fail("nothing waits"));
   const messages = [append({ entry: 3, commit: 0 }), ...[1, 2, 3].map((commit) => append({ commit }))];
   const sent = messages.flatMap((message, at) => updates.pass(message, 100 * at));
@@ -105,7 +109,7 @@ test("only the first news after entries goes without a reply, so that a follower
   );
 });
 
-test("a heartbeat that overtakes entries doesn't replace the news about them", (t) => {
+test("a heartbeat that overtakes entries doesn't replace the update that commits them", (t) => {
   const { updates } = inLoop(t);
   const waiting = append({ commit: 4 });
   assert.deepEqual(updates.pass(waiting, 4.5), []);

@@ -1,49 +1,50 @@
-// News of a commit, which may wait for the next append.
+// Coalescing of commit index updates: an AppendEntries that only raises the commit index may wait for the next append.
 //
-// Problem: a put costs each follower two messages: the entry, and then the news that it is committed. A client that makes one put after the
-// other has its answer meanwhile, so the next entry is ready before the followers are done with the news.
+// Problem: a put costs each follower two messages, the entry and then the new commit index. A client that puts in a
+// loop gets its response in between, so its next entry reaches followers that are still busy with the update.
 //
-// Idea: while appends follow so soon, the news waits a moment, and the next append carries it. Raft need not know: to it, the news was lost,
-// and every append repeats it.
+// Idea: while appends follow that quickly, hold the update briefly, and let the next append carry it. Raft needn't
+// know: to it the update was lost, and every append repeats the commit index. Member 1 leads, and sends to member 2:
 //
-//   append 7        the follower writes entry 7 to its log, and says so
-//   (commit 7)      waits: the last three were each followed by an append within a ms
-//   append 8        says that 7 is committed, too
+//   append 7     2 writes entry 7 and acknowledges it
+//   (commit 7)   held, because each of the last three updates was followed by an append within 1 ms
+//   append 8     carries commit index 7
 //
-// A client that waits at the follower for a put or a read would wait longer, so a follower that forwards any gets all news at once.
+// Holding would delay the follower's own clients. So a follower that forwards puts or reads gets every update at once.
 //
-// The leader needs no reply to news while the entries before it are answered. So the first news after entries asks for none; to Raft, that reply
-// was lost, and the next heartbeat makes up for it. Later news does ask: it may be a heartbeat to a follower that the leader has given up.
+// The first update after entries asks for no reply, because the leader already gets one for the entries. To Raft that
+// reply was lost, and the next heartbeat makes up for it. Later updates do ask: they may be heartbeats to a follower
+// that the leader considers unresponsive.
 import type { PeerMessage } from "../../replica/index.ts";
 
 type AppendEntries = Extract<PeerMessage, { readonly type: "AppendEntries" }>;
 
-/** How soon an append must follow the news. */
+/** An append counts as following an update if it comes within this time. */
 const SOON_MS = 1;
-/** How long news may wait. Node's timers are up to a ms early. */
+/** The maximum delay of an update. Node's timers may fire up to 1 ms early. */
 const WAIT_MS = 2;
-/** So many times in a row an append must have followed soon. */
+/** Updates are held only after this many in a row were followed by an append. */
 const FOLLOWED_MIN = 3;
-/** For so long after the peer has forwarded a request, no news waits: far longer than a commit takes. */
+/** No update is held for this long after the peer has forwarded a request. It is far longer than a commit takes. */
 const ASKED_MS = 100;
 
-/** The news of commits for one peer. */
+/** The commit index updates for one peer. */
 export class CommitUpdates {
   private readonly send: (message: PeerMessage) => void;
   private last: AppendEntries | undefined;
   private held: AppendEntries | undefined;
   private timer: NodeJS.Timeout | undefined;
-  /** When the last news was ready; undefined: an append has followed. */
+  /** When the pending update was produced; undefined: an append has followed. */
   private readyAt: number | undefined;
   private followed = 0;
   private askedAt = Number.NEGATIVE_INFINITY;
 
-  /** `send` is called with news that has waited in vain. */
+  /** `send` is called with a held update that no append followed. */
   constructor(send: (message: PeerMessage) => void) {
     this.send = send;
   }
 
-  /** Returns what is to be sent now that this message is ready: it, what waited before it, or nothing. `now`: ms. */
+  /** The messages to send now: this one, a held update followed by this one, or none. `now` is in ms. */
   pass(message: PeerMessage, now: number): readonly PeerMessage[] {
     const isAppend = message.type === "AppendEntries" && !this.overtakesEntries(message);
     if (isAppend && this.isUpdate(message)) return this.passUpdate(message, now);
@@ -51,31 +52,34 @@ export class CommitUpdates {
     if (!isAppend) return held === undefined ? [message] : [held, message];
     this.noteFollowed(message, now);
     this.last = message;
-    // It says all that the news says, unless it is of another term.
+    // An append of the same term supersedes the held update.
     return held === undefined || held.term === message.term ? [message] : [held, message];
   }
 
-  /** The peer has asked for something that its clients wait for. */
+  /** The peer has forwarded a proposal or a read. */
   asked(now: number): void {
     this.askedAt = now;
   }
 
-  /** Sends what waits. */
+  /** Sends the held update, if any. */
   flush(): void {
     this.followed = 0;
     const late = this.take();
     if (late !== undefined) this.send(late);
   }
 
-  /** A heartbeat that refers to an earlier entry than the last append did. It commits less than the news, so it can't replace it. */
+  /**
+   * A heartbeat that refers to an earlier entry than the last append did. It commits less than the held update, so it
+   * can't replace it.
+   */
   private overtakesEntries({ mayOvertake, term, prevLogIndex }: AppendEntries): boolean {
     const last = this.last;
     return mayOvertake === true && term === last?.term && prevLogIndex < last.prevLogIndex + last.entries.length;
   }
 
   /**
-   * Nothing but a higher commit index: no entries, no new round of reads, no heartbeat. A message that wants no reply is the last one of a
-   * leader that leaves, or to a member that was removed: no append follows it.
+   * Whether a message only raises the commit index: no entries, no new read round, no heartbeat. One that wants no
+   * reply doesn't qualify. It comes from a leader that is leaving or goes to a removed member, so no append follows it.
    */
   private isUpdate({ entries, term, round, leaderCommit, replyWanted }: AppendEntries): boolean {
     const last = this.last;

@@ -1,13 +1,16 @@
-// An attempt to connect to a peer: its timeouts, and the meaning of its errors.
+// The timeouts of an attempt to connect to a peer, and the interpretation of its errors.
 import net from "node:net";
 import type { Address } from "./sockets.ts";
 
-/** Above the timeouts of the resolver, which name the cause. It ends the wait for the C library, and for a long list of search domains. */
+/**
+ * Longer than the resolver's own timeouts, whose errors name the cause. This one covers getaddrinfo, and long lists of
+ * search domains.
+ */
 const LOOKUP_MS_MAX = 10_000;
 /** From the end of the lookup to the answer to the hello. */
 const CONNECT_MS_MAX = 3000;
 
-/** Destroys a socket that takes too long. Returns a function that lifts the limit. */
+/** Destroys the socket if connecting takes too long. Returns a function that cancels the timeout. */
 export function limitConnecting(socket: net.Socket, { host, socketFile }: Address): () => void {
   let timer: NodeJS.Timeout | undefined;
   const lift = (): void => clearTimeout(timer);
@@ -27,13 +30,16 @@ export function limitConnecting(socket: net.Socket, { host, socketFile }: Addres
   return lift;
 }
 
-/** A host name can have several addresses, which are tried one after the other. */
+/** Whether every address of the host refused the connection. */
 export function isConnectionRefused(error: Error): boolean {
   if (error instanceof AggregateError) return error.errors.every(isConnectionRefused);
   return "code" in error && error.code === "ECONNREFUSED";
 }
 
-/** For the log. The error of several addresses has no message, and those of OpenSSL have numbers and names of source files around the reason. */
+/**
+ * The text of an error for the log. An AggregateError has no message, and OpenSSL's messages bury the reason among
+ * codes and file names.
+ */
 export function problemOf(error: Error): string {
   if (error instanceof AggregateError) return error.errors.map(problemOf).join("; ");
   return "reason" in error && typeof error.reason === "string" ? error.reason : error.message;

@@ -14,13 +14,13 @@ function deathsAfter(...events: Event[]): number {
 test("a peer is dead when all connections have ended and a new one is refused, in any order", () => {
   assert.equal(deathsAfter("reached", "connected", "ended", "disconnected", "refused"), 1);
   assert.equal(deathsAfter("connected", "reached", "ended", "refused", "disconnected"), 1);
-  assert.equal(deathsAfter("connected", "reached", "disconnected", "ended", "refused", "refused"), 1, "told once");
+  assert.equal(deathsAfter("connected", "reached", "disconnected", "ended", "refused", "refused"), 1, "reported once");
 });
 
 test("a peer that still has a connection lives, and so may one that was never reached", () => {
   assert.equal(deathsAfter("connected", "reached", "ended", "refused"), 0);
   assert.equal(deathsAfter("refused", "connected", "disconnected", "refused"), 0);
-  assert.equal(deathsAfter("reached", "ended", "disconnected"), 0, "nobody was refused");
+  assert.equal(deathsAfter("reached", "ended", "disconnected"), 0, "no connection was refused");
 });
 
 test("being refused says nothing about a process that has come since, and can't be called", () => {

@@ -1,12 +1,21 @@
-// Notices that a peer's process has ended, long before it would be missed.
+// A failure detector that notices a crashed peer long before an election timeout.
 //
-// The kernel of a dead process closes all its connections, and refuses new ones. So this member calls the peer again as soon as its own connection
-// ends. Being refused counts only if this member had reached that same process before, because some members can never be called, and only when the
-// peer has no connection to this member either. Silence, unreachable hosts and proxies that hang up prove nothing.
+// When a process dies, its kernel closes its connections and refuses new ones. Member 1 leads and is killed, and member
+// 2 observes:
+//
+//   its connection to 1 closes       2 reconnects immediately
+//   the new connection is refused    no process listens at the address where 1 was reached
+//   the connection from 1 closes     1 is reported dead, and an election can begin
+//
+// All three are required. A refusal alone means nothing, because some members can never be reached from here. Silence,
+// unreachable hosts and proxies that hang up prove nothing either; the election timeout handles those.
 
 export class DeathWatch {
   private readonly died: () => void;
-  /** This member's own connection to the peer. "ended" and "refused": the process that it had reached hasn't been heard of since. */
+  /**
+   * The state of the outgoing connection. "ended" and "refused" imply that the process it had reached hasn't been heard
+   * from since.
+   */
   private call: "none" | "reached" | "ended" | "refused" = "none";
   private isConnected = false;
 
@@ -30,7 +39,10 @@ export class DeathWatch {
     this.judge();
   }
 
-  /** The peer has made a connection: it lives. If this member's own had ended, it may be another process, which can't be called. */
+  /**
+   * The peer has connected, so it is alive. If the outgoing connection had ended, this may be a new process that was
+   * never reachable.
+   */
   connected(): void {
     this.isConnected = true;
     if (this.call !== "reached") this.call = "none";

@@ -1,14 +1,15 @@
-// What the unfinished frames of all connections may take together. A frame may have 64 MiB, and one that never ends is kept as long as its connection.
+// A memory limit for the incomplete frames of all peer connections. A frame may have 64 MiB, and one that never
+// completes is buffered until its connection closes.
 import type net from "node:net";
 import { otherEnd } from "./sockets.ts";
 
 const FRAMES_BYTES_MAX = 128 * 1024 * 1024;
-/** Less than this is not worth counting. */
+/** Smaller buffers aren't tracked. */
 const COUNTED_BYTES_MIN = 64 * 1024;
 
 export class FrameBudget {
   private readonly held = new Map<net.Socket, number>();
-  /** The sockets that have a "close" listener of this budget: one each, however often they hold something. */
+  /** The sockets that have a "close" listener of this budget: one each, however often they buffer a frame. */
   private readonly observed = new WeakSet<net.Socket>();
   private readonly warn: (text: string) => void;
   private readonly bytesMax: number;
@@ -19,7 +20,10 @@ export class FrameBudget {
     this.bytesMax = bytesMax;
   }
 
-  /** This connection holds so many bytes now. If all together hold too many, the one that holds most is closed. */
+  /**
+   * Records how many bytes this connection buffers. If the total exceeds the limit, closes the connection that buffers
+   * the most.
+   */
   hold(socket: net.Socket, bytes: number): void {
     const before = this.held.get(socket) ?? 0;
     const counted = bytes < COUNTED_BYTES_MIN || socket.destroyed ? 0 : bytes;

@@ -1,5 +1,7 @@
-// Frames on a connection between members: length of the body (4 bytes), CRC-32 of these and of the body (4), the body.
-// CRC-32 and not CRC-32C, as in files: Node computes it in native code, ten times as fast as JavaScript computes the other.
+// The framing of peer connections: the body's length (4 bytes), a CRC-32 of the length and the body (4), and the body.
+//
+// Files use CRC-32C, but frames use CRC-32: Node computes it natively, ten times as fast as JavaScript computes the
+// other.
 import { crc32 } from "node:zlib";
 import { ByteWriter, viewOf } from "../../../base/index.ts";
 
@@ -7,10 +9,10 @@ import { ByteWriter, viewOf } from "../../../base/index.ts";
 export const FRAME_OVERHEAD_BYTES = 8;
 const SMALL_FRAME_BYTES = 256;
 const BLOCK_BYTES = 64 * 1024;
-/** Far above what a request may have (etcd: 1.5 MiB) and what Raft puts into one message. */
+/** Far above the largest request (etcd: 1.5 MiB) and the largest message of Raft. */
 export const FRAME_BYTES_MAX = 64 * 1024 * 1024;
 
-/** One small frame by itself. */
+/** Encodes a single small frame. */
 export function frameOf(write: (bytes: ByteWriter) => void): Buffer {
   const frames = new PeerFrameWriter(SMALL_FRAME_BYTES);
   frames.add(write);
@@ -22,7 +24,7 @@ export function bodyOf(frame: Buffer): Buffer {
   return frame.subarray(FRAME_OVERHEAD_BYTES);
 }
 
-/** Gathers frames that leave together. */
+/** Collects frames for one write to a socket. */
 export class PeerFrameWriter {
   private readonly bytes: ByteWriter;
 
@@ -35,7 +37,7 @@ export class PeerFrameWriter {
     return this.bytes.length;
   }
 
-  /** Adds a frame with the body that `write` writes; gives the body's length. */
+  /** Adds a frame with the body that `write` writes; returns the body's length. */
   add(write: (bytes: ByteWriter) => void): number {
     const bytes = this.bytes;
     const head = bytes.skip(FRAME_OVERHEAD_BYTES);
@@ -49,18 +51,18 @@ export class PeerFrameWriter {
     return length;
   }
 
-  /** The frames since the last `take`, in pieces to be sent in this order. */
+  /** The frames since the last `take`, as buffers to send in this order. */
   take(): readonly Uint8Array[] {
     return this.bytes.take();
   }
 }
 
-/** Finds the frames in what arrives, however it is cut. After something wrong it finds no more. */
+/** Splits a byte stream into frames, whatever its chunk boundaries. Stops at the first invalid frame. */
 export class PeerFrameReader {
   private bodyBytesMax: number;
   private gathered: Uint8Array[] = [];
   private gatheredBytes = 0;
-  /** So many bytes are needed to go on. */
+  /** The number of buffered bytes that parsing needs to continue. */
   private needed = FRAME_OVERHEAD_BYTES;
   private _wrong: string | undefined;
 
@@ -68,22 +70,22 @@ export class PeerFrameReader {
     this.bodyBytesMax = bodyBytesMax;
   }
 
-  /** What is wrong with what arrived; the connection is to be closed. */
+  /** The protocol error, if there was one. The caller must then close the connection. */
   get wrong(): string | undefined {
     return this._wrong;
   }
 
-  /** What is kept of a frame that has not come to its end. */
+  /** The buffered bytes of an incomplete frame. */
   get unfinishedBytes(): number {
     return this.gatheredBytes;
   }
 
-  /** From now on frames may have this length. */
+  /** Changes the maximum length of a body. */
   allow(bodyBytesMax: number): void {
     this.bodyBytesMax = bodyBytesMax;
   }
 
-  /** Takes in the next bytes, which must not be changed afterwards; gives the bodies of the frames that are whole now. */
+  /** Consumes a chunk, which must not be modified afterwards. Returns the bodies of the frames that it completes. */
   push(chunk: Uint8Array): readonly Uint8Array[] {
     if (this._wrong !== undefined) return [];
     this.gathered.push(chunk);
@@ -97,7 +99,7 @@ export class PeerFrameReader {
     return bodies;
   }
 
-  /** Gives where the last whole frame ends. */
+  /** Adds the complete frames to `bodies`, and returns the offset after the last one. */
   private cut(bytes: Uint8Array, bodies: Uint8Array[]): number {
     const view = viewOf(bytes);
     let at = 0;

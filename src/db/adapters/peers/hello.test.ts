@@ -1,4 +1,4 @@
-// Who is refused at the beginning of a connection, and what it is told.
+// Refusals in the handshake, and their messages.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ByteWriter } from "../../../base/index.ts";

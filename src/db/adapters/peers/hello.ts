@@ -1,12 +1,16 @@
-// How two members begin a connection: who calls whom, of which cluster, in which versions of the protocol. See docs/peer-protocol.md.
+// The handshake of a peer connection: the ids of cluster, caller and called member, and the protocol version. See
+// docs/peer-protocol.md.
 import { ByteReader, type ByteWriter, printable } from "../../../base/index.ts";
 import type { NodeId } from "../../../raft/index.ts";
 import { NEWEST_VERSION } from "../../replica/index.ts";
 
-/** The first bytes of every connection; what begins otherwise is no member of ours. */
+/** The first bytes of every peer connection. They distinguish it from HTTP on the same port. */
 export const PREAMBLE = Buffer.from("KEELPEER");
 
-/** The versions of the protocol that this program speaks; they are those of the cluster (src/db/replica/cluster/cluster-version.ts). */
+/**
+ * The versions of the protocol that this binary supports; they are those of the cluster
+ * (src/db/replica/cluster/cluster-version.ts).
+ */
 export const PROTOCOL_VERSION = { min: 1, max: NEWEST_VERSION } as const;
 
 /** From this version on the called member sends on the connection as well. */
@@ -15,12 +19,15 @@ export const BOTH_WAYS_VERSION = 2;
 /** From this version on a member keeps its bulk connection open, and the called member may send on it. */
 export const OPEN_BULK_VERSION = 4;
 
-/** "bulk" carries what may be large: entries, proposals and chunks of a store. "urgent" carries the rest, which so never queues behind them. */
+/**
+ * "bulk" carries what may be large: entries, proposals and chunks of a store. "urgent" carries the rest, so that it
+ * never queues behind them.
+ */
 export type LaneName = "urgent" | "bulk";
 
 export const LANES = ["urgent", "bulk"] as const satisfies readonly LaneName[];
 
-/** Kinds of frames besides messages, which have 1 to 127. */
+/** Frame types other than messages, which use 1 to 127. */
 const HELLO = 240;
 const HELLO_ANSWER = 241;
 export const PING = 242;
@@ -33,7 +40,7 @@ export interface Hello {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly lane: LaneName;
-  /** The versions that the caller speaks. */
+  /** The versions that the caller supports. */
   readonly versionMin: number;
   readonly versionMax: number;
   /** The caller wants to prove that it knows the cluster's secret (cluster-secret.ts). */
@@ -42,27 +49,32 @@ export interface Hello {
 
 export interface Opening {
   readonly random: Uint8Array;
-  /** The proofs hold for this TLS connection only: the caller has not checked the certificate, and someone may be in between. */
+  /**
+   * The proofs are bound to this TLS connection. Set if the caller hasn't verified the certificate, and so can't rule
+   * out a man in the middle.
+   */
   readonly isBound: boolean;
 }
 
-/** The called member's answer to an opening, before that to the hello. */
+/** The called member's response to an Opening. It precedes the answer to the hello. */
 export interface Challenge {
   readonly random: Uint8Array;
   readonly proof: Uint8Array;
 }
 
-/** Why a member refuses a caller; members of version 1 say and hear the text only. "transient": it is expected to pass by itself, and is not logged. */
+/**
+ * The kinds of refusal, by their number on the wire. Version 1 has only the text. A "transient" refusal isn't logged.
+ */
 const REFUSAL_REASONS = ["other", "removed", "transient"] as const;
 
-/** Why there will be no connection. */
+/** The reason for refusing a connection. */
 export interface HelloRefusal {
   /** One line. */
   readonly refusal: string;
   readonly reason: (typeof REFUSAL_REASONS)[number];
 }
 
-/** `version`: what both will speak. */
+/** `version` is the negotiated protocol version. */
 export type HelloAnswer = { readonly version: number } | HelloRefusal;
 
 /** The answer of a member that cannot take part yet. */
@@ -86,7 +98,7 @@ export function writeHello(
   writer.boolean(opening.isBound);
 }
 
-/** Undefined: these bytes are no hello. What later versions may add behind it is not looked at. */
+/** Undefined if the bytes aren't a hello. Fields that later versions append are ignored. */
 export function readHello(body: Uint8Array): Hello | undefined {
   const reader = new ByteReader(body, "uint32");
   if (reader.uint8() !== HELLO) return undefined;
@@ -105,7 +117,7 @@ export function writeChallenge(writer: ByteWriter, { random, proof }: Challenge)
   writer.bytes(proof);
 }
 
-/** Undefined: these bytes are no challenge. */
+/** Undefined if the bytes aren't a challenge. */
 export function readChallenge(body: Uint8Array): Challenge | undefined {
   const reader = new ByteReader(body, "uint32");
   if (reader.uint8() !== CHALLENGE) return undefined;
@@ -118,7 +130,7 @@ export function writeProof(writer: ByteWriter, proof: Uint8Array): void {
   writer.bytes(proof);
 }
 
-/** Undefined: these bytes are no proof. */
+/** Undefined if the bytes aren't a proof. */
 export function readProof(body: Uint8Array): Uint8Array | undefined {
   const reader = new ByteReader(body, "uint32");
   if (reader.uint8() !== PROOF) return undefined;
@@ -133,7 +145,7 @@ export function writeHelloAnswer(writer: ByteWriter, answer: HelloAnswer): void 
   if ("refusal" in answer) writer.uint8(REFUSAL_REASONS.indexOf(answer.reason));
 }
 
-/** Undefined: these bytes are no answer to a hello. */
+/** Undefined if the bytes aren't an answer to a hello. */
 export function readHelloAnswer(body: Uint8Array): HelloAnswer | undefined {
   const reader = new ByteReader(body, "uint32");
   if (reader.uint8() !== HELLO_ANSWER) return undefined;
@@ -144,7 +156,7 @@ export function readHelloAnswer(body: Uint8Array): HelloAnswer | undefined {
   return version > 0 ? { version } : { refusal: printable(refusal.slice(0, REFUSAL_TEXT_MAX)), reason };
 }
 
-/** What a member answers to a hello. `refuses` says why this caller, with which it would speak `version`, is refused; undefined: it is not. */
+/** Accepts or refuses a hello. `refuses` is the last check, and receives the negotiated version. */
 export function answerHello(
   hello: Hello,
   own: {
@@ -168,7 +180,7 @@ export function answerHello(
   return own.refuses(hello.from, version) ?? { version };
 }
 
-/** Why a member with which this one speaks `version` cannot take part in the cluster; undefined: it can. */
+/** Refuses a peer whose negotiated `version` is below the cluster version. */
 export function tooOld(version: number, clusterVersion: number): HelloRefusal | undefined {
   if (version >= clusterVersion) return undefined;
   return refused(

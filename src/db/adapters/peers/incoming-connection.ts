@@ -1,4 +1,4 @@
-// A connection over which a peer sends to this member: checks the peer's hello, then passes on its messages.
+// An accepted peer connection: performs the handshake, then passes on the peer's messages and answers its pings.
 import type net from "node:net";
 import { ByteReader, printable } from "../../../base/index.ts";
 import type { NodeId } from "../../../raft/index.ts";
@@ -25,7 +25,7 @@ import type { StatisticsByPeer } from "./statistics.ts";
 
 /** The first bytes and the hello must arrive within this time. */
 const HELLO_MS_MAX = 5000;
-/** A peer that is silent for so many ping intervals is gone. */
+/** A peer that is silent for this many ping intervals is gone. */
 const SILENT_INTERVALS_MAX = 15;
 const HELLO_BYTES_MAX = 4096;
 /** The log shows this much of the id that a refused caller claims. */
@@ -39,19 +39,19 @@ const OTHER_SECRET = refused("its --peer-secret-file has another secret than tho
 export interface IncomingOptions {
   readonly clusterId: bigint;
   readonly memberId: NodeId;
-  /** As it is now; undefined: the cluster has none. */
+  /** Returns the current secret; undefined if the cluster has none. */
   readonly secret: () => ClusterSecret | undefined;
   readonly statistics: StatisticsByPeer;
   readonly pingIntervalMs: number;
   readonly log: (level: "info" | "warn", text: string) => void;
   /** This member isn't ready yet: no peer is accepted. */
   readonly isStarting: () => boolean;
-  /** Why a member is refused with which this one would speak `version`; undefined: it isn't. */
+  /** The reason to refuse this peer at the negotiated `version`, if any. */
   readonly refuses: (from: NodeId, version: number) => HelloRefusal | undefined;
   /** A peer has identified itself; both sides speak `version`. */
   readonly onHello: (hello: Hello, socket: net.Socket, version: number) => void;
   readonly onRefused: (from: NodeId, why: { readonly caller: string; readonly refusal: string }) => void;
-  /** Receives an encoded message. Returns what is wrong with it; the connection is then closed. */
+  /** Receives an encoded message. If it returns an error, the connection is closed. */
   readonly onFrame: (from: NodeId, body: Uint8Array) => string | undefined;
   readonly budget: FrameBudget;
   /** Receives connections that begin like HTTP, with their first bytes unread. */
@@ -61,10 +61,10 @@ export interface IncomingOptions {
 /** Handles an accepted connection. */
 export function receiveConnection(socket: net.Socket, options: IncomingOptions): void {
   let begin = Buffer.alloc(0);
-  // Not an idle time: a caller that sends a byte now and then must finish its hello, too.
+  // A deadline, not an idle timeout: a caller that trickles bytes must finish its hello in time, too.
   const late = setTimeout(() => socket.destroy(), HELLO_MS_MAX);
   socket.on("close", () => clearTimeout(late));
-  socket.on("error", () => undefined); // "close" follows, and nothing is lost that could be asked for again
+  socket.on("error", () => undefined); // "close" follows, and the caller reconnects
   const first = (chunk: Buffer): void => {
     begin = Buffer.concat([begin, chunk]);
     const seen = begin.subarray(0, PREAMBLE.length);
@@ -89,14 +89,16 @@ export function receiveConnection(socket: net.Socket, options: IncomingOptions):
   socket.on("data", first);
 }
 
-/** Tells a caller why it is refused, in the protocol that it begins, and closes the connection. */
+/**
+ * Sends a caller the reason for its refusal, in HTTP or the peer protocol as appropriate, and closes the connection.
+ */
 export function rejectConnection(socket: net.Socket, reason: string): void {
   const late = setTimeout(() => socket.destroy(), HELLO_MS_MAX);
   socket.on("close", () => clearTimeout(late));
   socket.once("data", (first: Buffer) => {
     const isHttp = first[0] !== PREAMBLE[0];
     const http = `HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: ${Buffer.byteLength(reason)}\r\n\r\n${reason}`;
-    // Reads on, because unread bytes would make the system drop the answer.
+    // Keep reading: closing with unread bytes resets the connection, which would discard the response.
     socket.resume().end(isHttp ? http : frameOf((writer) => writeHelloAnswer(writer, refused(reason))));
   });
 }
@@ -107,11 +109,11 @@ class IncomingConnection {
   private readonly reader = new PeerFrameReader({ bodyBytesMax: HELLO_BYTES_MAX });
   /** A caller that must still prove that it knows the secret. */
   private candidate: { readonly hello: Hello; readonly proof: CalledProof } | undefined;
-  /** Of an accepted peer. */
+  /** Set once the peer is accepted. */
   private hello: Hello | undefined;
   /** The last pong: the caller's clock in it, and when it was written. */
   private lastPong: { readonly sentMs: number; readonly writtenMs: number } | undefined;
-  /** Counted apart from the messages that this member may send on the same connection. */
+  /** Counted separately from the messages that this member may send on the same connection. */
   private unsentPongs = 0;
   private silentIntervals = 0;
 
@@ -180,7 +182,10 @@ class IncomingConnection {
     this.options.onHello(hello, this.socket, answer.version);
   }
 
-  /** Not the socket's own timeout: that counts writes as activity, and this member may send on a dead connection until TCP gives up. */
+  /**
+   * Not the socket's own timeout: that counts writes as activity, and this member may send on a dead connection until
+   * TCP gives up.
+   */
   private closeWhenSilent(): void {
     const timer = setInterval(() => {
       if (++this.silentIntervals > SILENT_INTERVALS_MAX) this.socket.destroy();
@@ -201,7 +206,10 @@ class IncomingConnection {
     this.pong(sentMs);
   }
 
-  /** The caller's pings may queue behind its entries for a long time. While those arrive, it must not take this member for silent. */
+  /**
+   * The caller's pings may queue behind its entries for a long time. While those arrive, it must not conclude that this
+   * member is silent.
+   */
   private repeatPong(): void {
     const last = this.lastPong;
     if (last !== undefined && performance.now() - last.writtenMs > this.options.pingIntervalMs) this.pong(last.sentMs);

@@ -1,10 +1,10 @@
-// The connections that were made to this member: those of callers that have not said who they are, and the newest of each peer.
+// The set of accepted connections: those that haven't completed a handshake, and the newest of each peer and lane.
 import type net from "node:net";
 import type { NodeId } from "../../../raft/index.ts";
 import type { Hello, LaneName } from "./hello.ts";
 import { type IncomingOptions, receiveConnection } from "./incoming-connection.ts";
 
-/** Callers that have not said who they are, with those that speak HTTP. The oldest makes room. */
+/** Maximum of connections without a handshake, HTTP included. Beyond it the oldest is closed. */
 const UNKNOWN_MAX = 64;
 
 const LOG_AGAIN_MS = 60_000;
@@ -56,7 +56,7 @@ export class IncomingConnections {
     });
   }
 
-  /** Closes the connections of those that would be refused by now. */
+  /** Closes the connections of peers that would be refused now. */
   closeRefused(): void {
     for (const { from, version, socket } of this.newest.values())
       if (this.options.refuses(from, version) !== undefined) socket.destroy();
@@ -80,7 +80,7 @@ export class IncomingConnections {
     this.options.onConnected(connection);
   }
 
-  /** Refused callers try again and again: that is logged once a minute. */
+  /** Refused callers keep retrying, so each refusal is logged at most once per minute. */
   private refused(from: NodeId, { caller, refusal }: { readonly caller: string; readonly refusal: string }): void {
     const said = `${from}: ${refusal}`;
     const now = performance.now();

@@ -1,4 +1,5 @@
-// What members say to each other as bytes: one byte for the type, then its fields. Versions are agreed on in the hello (hello.ts).
+// The encoding of peer messages: one byte for the type, then the fields. The version is negotiated in the handshake
+// (hello.ts).
 import { ByteReader, type ByteWriter } from "../../../base/index.ts";
 import type { Message, NodeId } from "../../../raft/index.ts";
 import type { PeerMessage } from "../../replica/index.ts";
@@ -13,7 +14,7 @@ import {
 const RAFT_TYPES = typesByNumber<Message["type"]>(RAFT_MESSAGE_NUMBERS);
 const REPLICA_TYPES = typesByNumber<ReplicaMessage["type"]>(REPLICA_MESSAGE_NUMBERS);
 
-/** Writes a message behind what `writer` holds. Commands and chunks of some size are passed on, not copied. */
+/** Appends a message to `writer`. Large commands and chunks are referenced, not copied. */
 export function encodeMessage(writer: ByteWriter, message: PeerMessage): void {
   if (isReplicaMessage(message)) {
     writer.uint8(REPLICA_MESSAGE_NUMBERS[message.type]);
@@ -25,8 +26,8 @@ export function encodeMessage(writer: ByteWriter, message: PeerMessage): void {
 }
 
 /**
- * The message in `bytes`, or what is wrong with them; never throws. Commands and chunks in it are parts of `bytes`, which must not be
- * changed any more.
+ * Decodes a message, or describes why it is invalid; never throws. Its commands and chunks are views of `bytes`, which
+ * must not be modified afterwards.
  */
 export function decodeMessage(
   bytes: Uint8Array,

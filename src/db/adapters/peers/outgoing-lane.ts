@@ -1,4 +1,14 @@
-// The connection over which this member sends to one peer. It is replaced when it breaks, and its bounded queue never blocks.
+// One lane of outgoing messages to one peer: a connection that reconnects with backoff, and a bounded queue. Sending
+// never blocks.
+//
+// Each peer has two lanes. On a single connection, a heartbeat would queue behind megabytes of entries, and a slow link
+// would cause an election.
+//
+//   waiting -> connecting -> ready    after a backoff, the handshake succeeds
+//   connecting, ready -> waiting      the connection fails; one that had been steady is reopened at once
+//
+// While a lane has no connection, it uses the one that the peer opened (return-path.ts). Without either, it drops
+// messages, and Raft retries.
 import type net from "node:net";
 import { ByteReader } from "../../../base/index.ts";
 import type { NodeId } from "../../../raft/index.ts";
@@ -31,14 +41,14 @@ import { type Address, otherEnd, type PeerSockets } from "./sockets.ts";
 const FIRST_BACKOFF_MS = 50;
 /** Well below an election timeout: messages are lost while a lane waits, and a lost vote costs a whole timeout. */
 const BACKOFF_MS_MAX = 250;
-/** After a refusal by the peer's kernel, which costs no handshake. */
+/** The maximum after ECONNREFUSED. Such attempts are cheap, because there is no handshake. */
 const REFUSED_BACKOFF_MS_MAX = 80;
 /** A connection that lasts this long counts as steady. */
 const STEADY_MS = 2000;
 /** The timeout for sending what was written before `close`. */
 const LAST_BYTES_MS = 500;
 
-/** etcd's words. Before a restart, the script of Bitnami's image reads the log until they appear. */
+/** etcd's log message. Before a restart, the script in Bitnami's image waits for it to appear in the log. */
 const ETCD_CONNECTED = "established TCP streaming connection with remote peer";
 const NO_PROOF = "it doesn't prove that it knows the secret of this cluster: set --peer-secret-file there";
 const OTHER_SECRET = "its --peer-secret-file has another secret than the one of this member";
@@ -54,11 +64,14 @@ export interface LaneOptions extends SendQueueOptions {
   readonly clusterId: bigint;
   readonly from: NodeId;
   readonly lane: LaneName;
-  /** As it is now; undefined: the cluster has none. */
+  /** Returns the current secret; undefined if the cluster has none. */
   readonly secret: () => ClusterSecret | undefined;
   readonly sockets: PeerSockets;
   readonly pingIntervalMs: number;
-  /** The lines logged about this peer since a connection last became steady. Its lanes share them, so that none is logged twice. */
+  /**
+   * The lines logged about this peer since a connection last became steady. Its lanes share them, so that none is
+   * logged twice.
+   */
   readonly logged: Set<string>;
   readonly onRoundTrip: (seconds: number) => void;
   /** The peer has accepted; both sides speak `version`. */
@@ -67,7 +80,7 @@ export interface LaneOptions extends SendQueueOptions {
   readonly onEnded?: () => void;
   /** The peer's kernel refuses a connection to the address where the last one was accepted. */
   readonly onRefused?: () => void;
-  /** The peer has sent a message on this member's connection. Returns what is wrong with it. */
+  /** The peer has sent a message on this member's connection. Returns an error if it is invalid. */
   readonly onFrame: (body: Uint8Array) => string | undefined;
   readonly budget: FrameBudget;
   /** The peer says that this member was removed from the cluster. */
@@ -80,7 +93,7 @@ export class OutgoingLane {
   private readonly options: LaneOptions;
   private readonly queue: SendQueue;
   private addresses: readonly Address[];
-  /** Where it calls, and where it was accepted last. */
+  /** The address of the current attempt, and the last one at which the peer accepted. */
   private called: Address | undefined;
   private reached: Address | undefined;
   private attempt = 0;
@@ -92,7 +105,7 @@ export class OutgoingLane {
   private retry: NodeJS.Timeout | undefined;
   private watch: NodeJS.Timeout | undefined;
   private backoffMs = FIRST_BACKOFF_MS;
-  /** What was said on a connection that the peer has not accepted yet. */
+  /** The state of a handshake in progress. */
   private greeting: { readonly hello: Uint8Array; readonly proof: CallerProof | undefined } | undefined;
   private _readySince: number | undefined;
   /** Set while the connection is ready. */
@@ -144,13 +157,16 @@ export class OutgoingLane {
     this.connect();
   }
 
-  /** The peer's own connection to this member, for peers that can't be called. Undefined: there is none that carries messages both ways. */
+  /**
+   * The peer's own connection to this member, for peers that can't be called. Undefined: there is none that carries
+   * messages both ways.
+   */
   setReturnPath(path: ReturnPath | undefined): void {
     this.returnPath = path;
     this.flush();
   }
 
-  /** Queues a message for `flush`; drops it if there is no connection, or no room. */
+  /** Queues a message for `flush`; drops it if there is no connection, or the queue is full. */
   add(message: PeerMessage): void {
     if (this.isDown) this.options.statistics.droppedMessages++;
     else this.queue.add(message, this.route()?.writableLength ?? 0);
@@ -183,7 +199,10 @@ export class OutgoingLane {
     setTimeout(() => socket?.destroy(), LAST_BYTES_MS).unref();
   }
 
-  /** Entries stay on the peer's connection once they have begun there: on another one they would overtake, be refused, and be sent again. */
+  /**
+   * The connection to send on. Bulk messages stay on the return path while it is alive: on another connection they
+   * would overtake earlier entries, be rejected, and be sent again.
+   */
   private route(): net.Socket | undefined {
     const path = this.returnPath;
     const stays = path?.lane === "bulk" && path.socket === this.lastRoute && path.activeSince !== undefined;
@@ -204,7 +223,7 @@ export class OutgoingLane {
     socket.on("data", (chunk) => {
       if (this.socket === socket) this.silence?.heard();
       for (const body of reader.push(chunk)) {
-        if (this.socket !== socket) return; // given up: an answer may come all the same
+        if (this.socket !== socket) return; // abandoned, but data may still arrive
         if (this.state === "ready") this.receive(socket, body);
         else this.receiveAnswer(socket, body, liftLimit);
       }
@@ -323,11 +342,12 @@ export class OutgoingLane {
     if (this.options.lane === "urgent") this.options.onRoundTrip(ms / 1000);
   }
 
-  /** `problem`: undefined if it should pass by itself. */
+  /** `problem` is undefined for a transient refusal, which isn't logged. */
   private lost(problem: string | undefined): void {
     const { to, statistics } = this.options;
     const wasReady = this.state === "ready";
-    // If connections break immediately, again and again, the cause is lasting: for example, two processes with one member's id.
+    // Back off if connections keep breaking at once. The cause is then persistent, such as two processes with the same
+    // member id.
     const wasSteady = wasReady && this.settling === undefined;
     this.drop();
     if (wasReady) this.options.onEnded?.();

@@ -177,7 +177,10 @@ async function recordCall(t: TestContext, to: string): Promise<Buffer> {
   return calls.map((said) => Buffer.concat(said)).reduce((one, other) => (one.length > other.length ? one : other));
 }
 
-/** Calls member "a" as "b", up to the challenge. `parts`: what the proofs cover; `theirs`: the proof of the called member. */
+/**
+ * Calls member "a" as "b", up to the challenge. `parts`: what the proofs cover; `theirs`: the proof of the called
+ * member.
+ */
 async function challenged({ url }: Member, random: Prng) {
   const socket = net.connect(Number(new URL(url).port), LOCALHOST).on("error", () => undefined);
   const closed = new Promise((resolve) => socket.on("close", resolve));

@@ -27,7 +27,7 @@ test("another cluster, another member, a removed one: refused on both sides with
   assert.match(lines(a), /cannot connect to peer d: it refuses: this is member c, not d/);
   assert.match(lines(other), /refused a connection from 127.0.0.1:\d+, member a: this is a member of cluster 5/);
   await sleep(200);
-  assert.equal(a.log.length, 3, "the same problem is told once");
+  assert.equal(a.log.length, 3, "the same problem is logged once");
 });
 
 test("a peer that is starting is tried again, without a word in the logs", async (t) => {

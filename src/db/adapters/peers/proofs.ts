@@ -1,10 +1,13 @@
-// The two ends of a connection between members prove that they know the cluster's secret. cluster-secret.ts has the idea.
+// The two sides of the shared-secret handshake. cluster-secret.ts explains it.
 import type net from "node:net";
 import { TLSSocket } from "node:tls";
 import { type ClusterSecret, freshBytes } from "./cluster-secret.ts";
 import type { Challenge, Opening } from "./hello.ts";
 
-/** Of RFC 5705: whoever stands between two TLS connections has other bytes on each. */
+/**
+ * The label for TLS keying material (RFC 5705). A man in the middle has two connections, with different material on
+ * each.
+ */
 const CHANNEL_LABEL = "EXPORTER-keelson-peer";
 const CHANNEL_BYTES = 32;
 

@@ -1,4 +1,5 @@
-// Raft's messages as bytes, without their envelope's `from` and `to`: those are of the connection. Layout: docs/peer-protocol.md.
+// The encoding of Raft's messages. `from` and `to` are omitted, because the connection implies them. Layout:
+// docs/peer-protocol.md.
 import { assert, type ByteReader, type ByteWriter, unreachable } from "../../../base/index.ts";
 import type {
   AppendEntries,
@@ -11,14 +12,14 @@ import type {
   NodeId,
 } from "../../../raft/index.ts";
 
-/** Who sent a message to whom, and in which term: what all of Raft's messages have. */
+/** The fields that all of Raft's messages have. */
 export interface RaftEnvelope {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly term: number;
 }
 
-/** The numbers of Raft's messages, 1 to 63; one that was given away is never given to another. */
+/** The numbers of Raft's messages, 1 to 63. A number is never reused. */
 export const RAFT_MESSAGE_NUMBERS = {
   PreVote: 1,
   PreVoteResponse: 2,
@@ -37,7 +38,7 @@ const COMMAND = 1;
 const NO_OP = 2;
 const MEMBERSHIP = 3;
 
-/** Everything of `message` behind its type. */
+/** Writes the fields that follow the type. */
 export function writeRaftMessage(writer: ByteWriter, message: Message): void {
   writer.float64(message.term);
   switch (message.type) {
@@ -85,7 +86,7 @@ export function writeRaftMessage(writer: ByteWriter, message: Message): void {
   }
 }
 
-/** Reads what follows the type. The reader says whether that was wrong; then the message is to be thrown away. */
+/** Reads the fields that follow the type. If `reader.wrong` is set afterwards, discard the message. */
 export function readRaftMessage(
   reader: ByteReader,
   type: Message["type"],

@@ -1,4 +1,4 @@
-// What replicas say to each other besides Raft's messages, as bytes, without `from` and `to`. Layout: docs/peer-protocol.md.
+// The encoding of the peer messages that aren't Raft's, without `from` and `to`. Layout: docs/peer-protocol.md.
 import { type ByteReader, type ByteWriter, unreachable } from "../../../base/index.ts";
 import type { Message, NodeId } from "../../../raft/index.ts";
 import {
@@ -13,7 +13,7 @@ import {
 
 export type ReplicaMessage = Exclude<PeerMessage, Message>;
 
-/** The numbers of these messages, 64 to 127; one that was given away is never given to another. */
+/** The numbers of these messages, 64 to 127. A number is never reused. */
 export const REPLICA_MESSAGE_NUMBERS = {
   ProposalsForwarded: 64,
   ProposalsRefused: 65,
@@ -26,7 +26,7 @@ export const REPLICA_MESSAGE_NUMBERS = {
 const LEASE_ACTIONS = ["keep-alive", "time-to-live"] as const satisfies readonly LeaseRequest["action"][];
 const STREAM_STATES = ["receiving", "durable", "failed"] as const satisfies readonly StoreChunkResponse["state"][];
 
-/** Everything of `message` behind its type. */
+/** Writes the fields that follow the type. */
 export function writeReplicaMessage(writer: ByteWriter, message: ReplicaMessage): void {
   switch (message.type) {
     case "ProposalsForwarded":
@@ -68,7 +68,7 @@ export function writeReplicaMessage(writer: ByteWriter, message: ReplicaMessage)
   }
 }
 
-/** Reads what follows the type. The reader says whether that was wrong; then the message is to be thrown away. */
+/** Reads the fields that follow the type. If `reader.wrong` is set afterwards, discard the message. */
 export function readReplicaMessage(
   reader: ByteReader,
   type: ReplicaMessage["type"],
@@ -113,7 +113,9 @@ export function readReplicaMessage(
   }
 }
 
-/** As a text, so that two versions with different lists of reasons understand each other or fail clearly. */
+/**
+ * Reasons are sent as text, so that two versions with different lists of reasons understand each other or fail clearly.
+ */
 function readReason(reader: ByteReader): RefusedBy {
   const text = reader.text();
   const reason = REFUSALS_BY_LEADER.find((known) => known === text);

@@ -1,9 +1,13 @@
-// A connection that a peer has made, on which this member can send as well.
+// A connection that a peer opened, used for sending to that peer when it can't be reached, such as a pod that isn't
+// ready yet.
 import type net from "node:net";
 import { BOTH_WAYS_VERSION, LANES, type LaneName, OPEN_BULK_VERSION } from "./hello.ts";
 import type { PeerConnection } from "./incoming-connections.ts";
 
-/** The lanes whose messages may return on a peer's connection. Older versions keep only their urgent connection open, so it serves both. */
+/**
+ * The lanes whose messages may return on a peer's connection. Older versions keep only their urgent connection open, so
+ * it serves both.
+ */
 export function lanesReturningOn({ lane, version }: PeerConnection): readonly LaneName[] {
   if (version >= OPEN_BULK_VERSION) return [lane];
   return version >= BOTH_WAYS_VERSION && lane === "urgent" ? LANES : [];
@@ -11,7 +15,7 @@ export function lanesReturningOn({ lane, version }: PeerConnection): readonly La
 
 export class ReturnPath {
   readonly socket: net.Socket;
-  /** The lane that the peer made it for. */
+  /** The lane that the peer opened it for. */
   readonly lane: LaneName;
   private readonly silenceMsMax: number;
   private sinceMs = performance.now();
@@ -28,7 +32,7 @@ export class ReturnPath {
     });
   }
 
-  /** performance.now() of the moment since when the peer is heard without a break; undefined if it is not. */
+  /** Since when (performance.now()) data has been arriving without interruption; undefined if the peer is silent. */
   get activeSince(): number | undefined {
     return performance.now() - this.heardMs > this.silenceMsMax ? undefined : this.sinceMs;
   }

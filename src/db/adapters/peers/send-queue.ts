@@ -27,7 +27,7 @@ export class SendQueue {
     return this.framesAdded === 0;
   }
 
-  /** `unsentBytes`: what the connection still holds. */
+  /** `unsentBytes` are those still buffered in the socket. They count towards the limit. */
   add(message: PeerMessage, unsentBytes: number): void {
     const { statistics, queueBytesMax, log, to } = this.options;
     const waiting = unsentBytes + this.frames.length;

@@ -1,15 +1,17 @@
-// Decides when a connection that this member opened is dead: it counts the pings during which nothing was received.
+// The liveness check of an outgoing connection: counts the pings during which no byte was received.
 //
-// It counts pings, not seconds: after a suspension of this process, every peer would seem silent. Bytes that the kernel accepts prove nothing.
+// It counts pings instead of seconds, because after a suspension of this process every peer would seem silent.
+// Successful writes don't count: they only show that the local kernel accepted the bytes.
 //
-// On a slow link a ping queues behind entries. A peer of version 4 repeats its last pong while they arrive. An older one is silent meanwhile, so
-// it gets more time for a ping behind many bytes. Otherwise a large entry would be cut off on every connection.
+// On a slow link a ping queues behind entries. A peer of version 4 repeats its last pong while those arrive. An older
+// peer stays silent, so it gets extra time in proportion to the bytes ahead of the ping. Otherwise a large entry would
+// be cut off on every attempt.
 import { OPEN_BULK_VERSION } from "./hello.ts";
 
 export const PING_INTERVAL_MS = 1000;
-/** The connection is dead after so many pings during which no byte was received. */
+/** The connection is dead after this many pings during which no byte was received. */
 export const SILENT_PINGS_MAX = 5;
-/** An older peer gets one more ping for so many bytes (256 kbit/s), up to the maximum. */
+/** An older peer gets one more ping for this many bytes (256 kbit/s), up to the maximum. */
 const BYTES_PER_PING = 32 * 1024;
 const EXTRA_PINGS_MAX = 60;
 

@@ -1,10 +1,11 @@
-// How connections between members are made. Plain TCP here; src/server/tls has an object of the same form for TLS.
+// The socket factory for peer connections. This one uses plain TCP; src/server/tls implements the same interface with
+// TLS.
 import net from "node:net";
 import { withLookup } from "../../../platform/dns/index.ts";
 
 /** Far more than the peers of a cluster need. */
 const CONNECTIONS_MAX = 256;
-/** Of every connection between members. */
+/** The options of every connection between members. */
 export const TCP_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 5000 };
 
 export interface Address {
@@ -16,7 +17,7 @@ export interface Address {
   readonly socketFile?: string | undefined;
 }
 
-/** Makes and accepts connections. */
+/** Opens and accepts connections. */
 export interface PeerSockets {
   /** Starts a connection; `ready` is called when bytes can be sent. Fails like a socket: "error", then "close". */
   connect(address: Address, ready: () => void): net.Socket;
@@ -55,7 +56,10 @@ export function otherEnd({ remoteAddress, remotePort }: net.Socket): string {
   return remoteAddress === undefined ? "a Unix socket" : `${remoteAddress}:${remotePort}`;
 }
 
-/** The address in a peer URL ("http://host:port", "https://host:port" or "unix:///path"); undefined if there is none that this program can call. */
+/**
+ * The address in a peer URL ("http://host:port", "https://host:port" or "unix:///path"); undefined if there is none
+ * that can be connected to.
+ */
 export function peerAddressOf(url: string): Address | undefined {
   const [, socketFile] = /^unix:\/\/(.+)$/.exec(url) ?? [];
   if (socketFile !== undefined) return { host: "", port: 0, socketFile };

@@ -1,4 +1,4 @@
-// What is counted for each peer, for metrics.
+// Per-peer counters for metrics.
 import type { NodeId } from "../../../raft/index.ts";
 
 /** Counters since the start; they only grow. */
@@ -15,7 +15,7 @@ export interface PeerStatistics {
   receiveFailures: number;
 }
 
-/** A table that has a row for every peer that was ever asked for. */
+/** The counters of all peers. A peer's counters are created on first use. */
 export class StatisticsByPeer {
   private readonly rows = new Map<NodeId, PeerStatistics>();
 

@@ -1,4 +1,5 @@
-// Sends messages between members over TCP: at most once, bounded, never blocking. See docs/peer-protocol.md.
+// The transport between members, over TCP. It delivers at most once, has bounded queues, and never blocks. See
+// docs/peer-protocol.md.
 import type net from "node:net";
 import type { NodeId } from "../../../raft/index.ts";
 import type { PeerMessage } from "../../replica/index.ts";
@@ -18,7 +19,7 @@ import { type PeerStatistics, StatisticsByPeer } from "./statistics.ts";
 /** Well above the bytes that Raft keeps in flight to a follower. */
 const BULK_QUEUE_BYTES_MAX = 64 * 1024 * 1024;
 const URGENT_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
-/** Questions of a follower whose answers need the news of a commit. */
+/** Requests of a follower that complete only when it learns the new commit index. */
 const WAITED_FOR: ReadonlySet<PeerMessage["type"]> = new Set(["ProposalsForwarded", "ReadIndexRequest"]);
 
 export interface TransportOptions {
@@ -27,28 +28,25 @@ export interface TransportOptions {
   readonly memberId: NodeId;
   /** Addresses to listen on. Port 0 chooses a free one, see `addresses`. */
   readonly listen: readonly Address[];
-  /**
-   * Receives a message from a peer with the right cluster and member; its form has been checked. If no member would send it, returns what is wrong;
-   * the connection is then closed.
-   */
+  /** Receives a well-formed message from an accepted peer. If it returns a fault, the connection is closed. */
   readonly onMessage: (message: PeerMessage) => string | undefined;
   readonly log: (level: "info" | "warn", text: string) => void;
   /** This member isn't ready yet: no peer is accepted. */
   readonly isStarting?: () => boolean;
-  /** Why a member is refused; undefined: it isn't. Called when it connects, and at every setPeers. */
+  /** The reason to refuse a peer, if any. Called when it connects, and at every setPeers. */
   readonly refuses?: (from: NodeId) => HelloRefusal | undefined;
   /** A peer says that this member was removed from the cluster. */
   readonly onRemoved?: () => void;
   /** A peer has connected, or answered. `version`: the newest that both support. Called before its first message. */
   readonly onVersion?: (peer: NodeId, version: number) => void;
-  /** A peer's process has ended, as its kernel tells: all its connections have ended, and a new one is refused. */
+  /** A peer's process has died: see death-watch.ts. */
   readonly onDied?: (peer: NodeId) => void;
   /** The time that a peer took to answer. */
   readonly onRoundTrip?: (peer: NodeId, seconds: number) => void;
   /** Receives connections that begin like HTTP, with their first bytes unread. Without it they are closed. */
   readonly onHttp?: (socket: net.Socket) => void;
   readonly sockets?: PeerSockets;
-  /** The secret by which members recognize each other, as it is now. */
+  /** Returns the cluster's current shared secret. */
   readonly secret?: () => ClusterSecret | undefined;
   /** The interval of pings; after five without an answer, the connection is replaced. Default 1000. */
   readonly pingIntervalMs?: number;
@@ -134,7 +132,10 @@ export class TcpTransport {
     this.incoming.closeRefused();
   }
 
-  /** Sends each message to its peer; those of one peer and lane in one write. Messages that can't be sent now are dropped. */
+  /**
+   * Sends each message to its peer; those of one peer and lane in one write. Messages that can't be sent now are
+   * dropped.
+   */
   send(messages: readonly PeerMessage[]): void {
     const now = performance.now();
     const lanes = new Set<OutgoingLane>();
@@ -296,8 +297,9 @@ export class TcpTransport {
 }
 
 /**
- * An append without entries also takes the bulk lane, unless Raft marks it: it must not arrive before the entries that it refers to. While that lane
- * is down they are lost, and the follower's refusal is how the leader learns of it.
+ * Chooses the lane. An empty append also takes the bulk lane, unless Raft allows it to overtake: it must not arrive
+ * before the entries that it refers to. While the bulk lane is down it takes the urgent one, so that the follower's
+ * rejection shows the leader that those entries were lost.
  */
 function laneOf({ urgent, bulk }: Peer, message: PeerMessage): OutgoingLane {
   if (message.type !== "AppendEntries")

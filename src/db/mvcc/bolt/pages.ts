@@ -1,12 +1,12 @@
-// The pages of a bbolt file, the storage engine of etcd: all numbers are little-endian, every page begins with 16 bytes about itself.
+// The page formats of bbolt, etcd's storage engine. All numbers are little-endian, and every page has a 16-byte header.
 import { bytesOf } from "../bytes.ts";
 import type { Row } from "../storage/engine.ts";
 
 export const PAGE_BYTES = 4096;
 export const PAGE_HEAD_BYTES = 16;
-/** Before the rows of a page: one of these for each, which says where the row is. */
+/** The size of an element. A page begins with one per row, which holds the row's offset and lengths. */
 export const ELEMENT_BYTES = 16;
-/** The value of a bucket in the page that names it: its root page, and a sequence number that nobody uses. */
+/** The size of a bucket's value: its root page, and an unused sequence number. */
 export const BUCKET_BYTES = 16;
 export const META_BYTES = 64;
 
@@ -18,7 +18,7 @@ export const IS_BUCKET = 1;
 
 export const MAGIC = 0xed0cdaed;
 export const VERSION = 2;
-/** In place of the page of the free list: whoever opens the file finds the free pages by itself. */
+/** Marks the free list as absent. bbolt then rebuilds it when it opens the file. */
 const NO_FREE_LIST = 0xffff_ffff_ffff_ffffn;
 
 const FNV_OFFSET = 0xcbf29ce484222325n;
@@ -36,7 +36,7 @@ export interface Bucket {
   readonly root: number;
 }
 
-/** One of the two pages at the beginning, which lead to all others. */
+/** One of the two meta pages at the beginning of the file. Both point to the root. */
 export function metaPage(
   number: 0 | 1,
   { root, pages }: { readonly root: number; readonly pages: number },
@@ -49,12 +49,12 @@ export function metaPage(
   fields.setBigUint64(16, BigInt(root), true);
   fields.setBigUint64(32, NO_FREE_LIST, true);
   fields.setBigUint64(40, BigInt(pages), true);
-  fields.setBigUint64(48, BigInt(number), true); // the transaction that wrote it: the later page holds
+  fields.setBigUint64(48, BigInt(number), true); // transaction id: the higher one wins
   fields.setBigUint64(56, metaChecksum(page.subarray(PAGE_HEAD_BYTES)), true);
   return page;
 }
 
-/** FNV-1a over what stands before the checksum in a meta page. */
+/** FNV-1a over the bytes before the checksum in a meta page. */
 export function metaChecksum(meta: Uint8Array): bigint {
   let hash = FNV_OFFSET;
   for (const byte of meta.subarray(0, META_BYTES - 8)) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * FNV_PRIME);
@@ -110,12 +110,12 @@ function rowsPage(number: number, rows: readonly Row[], flags: number): Uint8Arr
   return page;
 }
 
-/** What a row takes of a leaf. */
+/** The bytes that a row takes in a leaf. */
 export function rowBytes([key, value]: Row): number {
   return ELEMENT_BYTES + key.length + value.length;
 }
 
-/** How many pages so many bytes take. */
+/** The number of pages for this many bytes. */
 function pagesOf(bytes: number): number {
   return Math.ceil(bytes / PAGE_BYTES);
 }

@@ -1,4 +1,4 @@
-// Reads the buckets of a bbolt file, whoever wrote it.
+// A reader for the buckets of a bbolt file, written by us or by etcd.
 import { viewOf } from "../../../base/index.ts";
 import { bytesOf, compareBytes } from "../bytes.ts";
 import type { Row } from "../storage/engine.ts";
@@ -15,15 +15,15 @@ import {
   VERSION,
 } from "./pages.ts";
 
-/** Gives `length` bytes of the file from `at` on, fewer at its end. */
+/** Returns `length` bytes from offset `at`; fewer at the end of the file. */
 export type ReadFile = (at: number, length: number) => Uint8Array;
 
-/** The file is no bbolt file, or a damaged one. */
+/** The file is damaged, or isn't a bbolt file. */
 export class BoltError extends Error {
   override readonly name = "BoltError";
 }
 
-/** Deeper than any tree: pages that lead to themselves are damage, too. */
+/** Deeper than any real tree. It stops a cycle of pages in a damaged file. */
 const DEPTH_MAX = 32;
 const PAGE_BYTES_MIN = 512;
 const PAGE_BYTES_MAX = 65_536;
@@ -94,10 +94,10 @@ function leafElement(page: Uint8Array, at: number): Element {
   return { flags: fields.getUint32(at, true), key: page.slice(keyAt, valueAt), value: page.slice(valueAt, end) };
 }
 
-/** Of the two meta pages that which a later transaction wrote whole. */
+/** The intact meta page with the highest transaction id. */
 function newestMeta(read: ReadFile): Meta {
   const first = metaAt(read, 0);
-  // Where the second is depends on the size of the pages, which a damaged first does not tell.
+  // The second page's offset is the page size. If the first page is damaged, try every size.
   const sizes = first === undefined ? pageSizes() : [first.pageBytes];
   const metas = [first, ...sizes.map((size) => metaAt(read, size))].filter((meta) => meta !== undefined);
   const [newest] = metas.sort((a, b) => (a.transaction < b.transaction ? 1 : -1));

@@ -1,4 +1,7 @@
-// Writes a bbolt file from beginning to end in one pass over the rows, so that it can be streamed.
+// A streaming writer for bbolt files, which needs one pass over the rows.
+//
+// The meta pages come first, and must name the root page before any row is known. So the file's size is fixed in
+// advance as an upper bound (`boltPages`), and the root is its last page. Unused pages before it are free.
 import { assert } from "../../../base/index.ts";
 import type { Row } from "../storage/engine.ts";
 import {
@@ -14,12 +17,15 @@ import {
   rowBytes,
 } from "./pages.ts";
 
-/** A leaf is full when it has so many bytes: a run of pages, so that little is lost by rounding up. */
+/** The minimum size of a full leaf. It spans many pages, so that rounding up wastes little. */
 const LEAF_BYTES = 65_536;
-/** A leaf is also so many times longer than its first key, so that the branches, which repeat that key, stay short beside the leaves. */
+/**
+ * A full leaf is also this many times as long as its first key. Branches repeat that key, so they stay small in
+ * comparison.
+ */
 const LEAF_KEYS = 64;
 const META_PAGES = 2;
-/** Keys up to this length, which all but user and role names have, leave a branch in one page. */
+/** With keys up to this length, a branch fits one page. Only names of users and roles can be longer. */
 const SHORT_KEY_BYTES = 64;
 /** With fewer children per branch, a level could be as long as the one below it. */
 const CHILDREN_MIN = 2;
@@ -30,7 +36,7 @@ export interface BucketRows {
   readonly rows: Iterable<Row>;
 }
 
-/** How many pages are enough for buckets with so many rows, whose keys and values have so many bytes. */
+/** An upper bound on the pages for these buckets. `sizeBytes` is the total of keys and values. */
 export function boltPages({
   buckets,
   rows,
@@ -42,14 +48,11 @@ export function boltPages({
 }): number {
   const contentBytes = rows * ELEMENT_BYTES + sizeBytes;
   const leaves = Math.floor(contentBytes / LEAF_BYTES) + buckets;
-  // For each leaf a page that it rounds up to, and one that is more than its share of the branches above.
+  // Two more pages per leaf: one for rounding up, and one that covers its share of the branches.
   return META_PAGES + Math.ceil(contentBytes / PAGE_BYTES) + 2 * leaves + 1;
 }
 
-/**
- * The file, which has `pages` pages: as `boltPages` says, or more. `buckets` are in the order of their names. The page that names them is the
- * last: only there all is known, and the first pages can point to it from the beginning. What is left over before it is free.
- */
+/** Streams a file of exactly `pages` pages, which must be at least `boltPages`. `buckets` must be sorted by name. */
 export function* writeBolt(
   buckets: Iterable<BucketRows>,
   { pages }: { readonly pages: number },

@@ -1,4 +1,5 @@
-// The port to the storage engine: sorted tables of byte strings, changed by atomic commits that become durable in order, later.
+// The port to the storage engine: sorted tables of byte strings, changed by atomic commits that become durable in
+// order, later.
 
 /** The tables of a store: every version of every key, the leases, and single values. */
 export type Table = "key" | "lease" | "meta";
@@ -13,7 +14,9 @@ export interface Bounds {
   readonly to?: Uint8Array;
 }
 
-/** One change: a row is put in place of any other of its key, or removed (`value` undefined; nothing happens if it is absent). */
+/**
+ * One change: inserts or replaces a row, or deletes it if `value` is undefined. Deleting a missing row does nothing.
+ */
 export interface Write {
   readonly table: Table;
   readonly key: Uint8Array;
@@ -22,7 +25,7 @@ export interface Write {
 
 export interface EngineReader {
   get(table: Table, key: Uint8Array): Uint8Array | undefined;
-  /** The rows within `bounds` in the order of their keys. Must be read to its end, or left, before the next commit. */
+  /** The rows within `bounds` in the order of their keys. Finish or abandon the iteration before the next commit. */
   range(table: Table, bounds: Bounds): Iterable<Row>;
 }
 
@@ -32,18 +35,18 @@ export interface EngineView extends EngineReader {
 }
 
 /**
- * A storage engine. Keys have at most 64 bytes, so that every engine can hold them. Bytes that were given to an engine, or
- * that it gave, must not be changed.
+ * A storage engine. Keys have at most 64 bytes, so that every engine can hold them. Bytes passed to or returned by an
+ * engine must not be modified.
  *
- * Durability: a commit is visible at once, and survives the end of the process. A crash of the machine loses the commits that were not
- * flushed, the latest first: what remains is the state after some commit that is not older than `flushedCommits`.
+ * Durability: a commit is visible at once. A crash may lose the commits that were not flushed, newest first. What
+ * remains is the state after some commit that is not older than `flushedCommits`.
  */
 export interface Engine extends EngineReader {
-  /** Carries out all of `writes` in their order, or (at a crash) none of them. */
+  /** Applies `writes` in order, atomically. */
   commit(writes: readonly Write[]): void;
   /** How many commits were made since the engine was opened. */
   readonly commits: number;
-  /** How many of those are durable. Never decreases; reaches `commits` by itself, in its time. */
+  /** How many of those are durable. Never decreases; eventually reaches `commits` without further calls. */
   readonly flushedCommits: number;
   view(): EngineView;
 }

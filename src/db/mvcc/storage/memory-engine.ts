@@ -1,4 +1,5 @@
-// An engine in memory, for the simulator and for tests: what was not flushed is lost when it crashes, as with an engine on a disk.
+// An in-memory engine for the simulator and for tests. Like an engine on disk, it can lose unflushed commits in a
+// crash.
 import { assert } from "../../../base/index.ts";
 import { entriesWithin, type SortedMap, sortedByBytes } from "../sorted-map.ts";
 import {
@@ -65,8 +66,8 @@ export class MemoryEngine implements Engine {
   }
 
   /**
-   * The engine as it is found after a crash, when of the commits that were not flushed the first `survivors` reached the disk all the
-   * same. This one must not be used any more.
+   * Returns the engine as found after a crash in which the first `survivors` unflushed commits reached the disk anyway.
+   * This engine must not be used afterwards.
    */
   crash({ survivors = 0 }: { readonly survivors?: number } = {}): MemoryEngine {
     const left = this.survivable[Math.min(survivors, this.survivable.length - 1)];

@@ -1,4 +1,5 @@
-// A cache of recent records, decoded: reading one from the engine takes ten times as long.
+// A cache of recent records, decoded. Reading one from the engine takes ten times as long: without the cache, that is
+// half the time of a large range.
 import type { StoredKeyValue } from "../key-value.ts";
 import type { Revision } from "../revision.ts";
 
@@ -9,8 +10,8 @@ const BYTES_MAX = 16_777_216;
 const SUBS_MAX = 4096;
 
 /**
- * Two generations. A record found in the old one moves to the young one; when that is half the size of the cache, it becomes the old one. Records
- * never change, so the cache needs no invalidation.
+ * Two generations. A record found in the old one moves to the young one; when that is half the size of the cache, it
+ * becomes the old one. Records never change, so the cache needs no invalidation.
  */
 export class RecordCache {
   private readonly bytesMax: number;

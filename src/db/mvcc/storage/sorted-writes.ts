@@ -1,4 +1,4 @@
-// Writes to one table, in the order of their keys: how they are searched, and how they cover the rows below them.
+// Sorted lists of writes to one table: searching them, and overlaying them on the rows below.
 import { compareBytes } from "../bytes.ts";
 import type { Bounds, Row, Write } from "./engine.ts";
 
@@ -8,7 +8,7 @@ export function findWrite(writes: readonly Write[], key: Uint8Array): Write | un
   return found !== undefined && compareBytes(found.key, key) === 0 ? found : undefined;
 }
 
-/** The rows within `bounds`, as they are after the writes. What isn't read of them costs nothing. */
+/** The rows within `bounds`, as they are after the writes. The result is lazy. */
 export function rowsWithin(rows: Iterable<Row>, writes: readonly Write[], { from, to }: Bounds): Iterable<Row> {
   const first = from === undefined ? 0 : lowerBound(writes, from);
   const end = to === undefined ? writes.length : lowerBound(writes, to);

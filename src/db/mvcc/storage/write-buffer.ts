@@ -15,7 +15,10 @@ export class WriteBuffer implements EngineReader {
   private readonly engine: Engine;
   /** New rows of "key". They come in order, so they need no tree. */
   private appended: Write[] = [];
-  /** So many of them were committed ahead. They are dropped when they are half, so that no portion moves all the others. */
+  /**
+   * The number of those that were committed ahead. They are dropped once they are half of the array, so that a chunk
+   * doesn't shift all other rows.
+   */
   private ahead = 0;
   /** All other writes, on top of those. */
   private readonly pending: Readonly<Record<Table, Pending>> = {
@@ -28,7 +31,7 @@ export class WriteBuffer implements EngineReader {
   private _rows = 0;
   private _checksum = 0;
 
-  /** `engine` is empty, or each of its rows is told to `restored` before anything else. */
+  /** `engine` is empty, or each of its rows is passed to `restored` first. */
   constructor(engine: Engine) {
     this.engine = engine;
   }
@@ -41,8 +44,8 @@ export class WriteBuffer implements EngineReader {
   }
 
   /**
-   * The sum of the checksums of all rows but the one that holds it, with what is not committed. The storage engine has no checksums of its
-   * own: this one tells whether the rows that it gives are those that it was given.
+   * The sum of the checksums of all rows, uncommitted ones included, except the row that stores this sum. The engine
+   * has no checksums of its own, so this is how damage is detected.
    */
   get checksum(): number {
     return this._checksum;
@@ -59,7 +62,7 @@ export class WriteBuffer implements EngineReader {
     return checksum >>> 0;
   }
 
-  /** What `checksum` was at the last commit; undefined in a new store, and in one of a program that did not keep it. */
+  /** `checksum` at the last commit; undefined in a new store, and in one of format version 1. */
   get committedChecksum(): number | undefined {
     const value = this.engine.get("meta", CHECKSUM_KEY);
     return value === undefined || value.length !== 4
@@ -67,17 +70,17 @@ export class WriteBuffer implements EngineReader {
       : new DataView(value.buffer, value.byteOffset).getUint32(0);
   }
 
-  /** The keys and values of all rows, with what is not committed. */
+  /** The bytes of all keys and values, uncommitted ones included. */
   get sizeBytes(): number {
     return this._sizeBytes;
   }
 
-  /** The keys and values that `append` has added since the opening. */
+  /** The bytes that `append` has added since the store was opened. */
   get appendedBytes(): number {
     return this._appendedBytes;
   }
 
-  /** How many rows there are, with what is not committed. */
+  /** The number of rows, uncommitted ones included. */
   get rows(): number {
     return this._rows;
   }
@@ -127,8 +130,9 @@ export class WriteBuffer implements EngineReader {
   }
 
   /**
-   * Commits `rowCount` appended rows before the others: rows of revisions that the engine does not know yet, which a start
-   * passes over until their own commit has come (see openingState). So no commit is so large that the engine needs long to take it. False when there are fewer.
+   * Commits the next `rowCount` appended rows early, so that the final commit is small. They are above the engine's
+   * stored revision, so a restart discards them unless that commit followed (see openingState). False: there are fewer
+   * rows.
    */
   commitAhead(rowCount: number): boolean {
     const end = this.ahead + rowCount;

@@ -1,8 +1,9 @@
 // The events of one revision for one watcher, collected while the history is read in parts.
 //
-// A revision is delivered as a whole, and one deletion can have a million events. As objects they would take half a gigabyte of the heap,
-// and each pass over them would block the event loop. So only the first of the revision are kept as objects, however many watchers
-// divide them. The others are encoded as they are read: a deleted key then takes its length plus 10 bytes, outside the heap.
+// A revision is delivered as a whole, and one deletion can have a million events. As objects they would take half a
+// gigabyte of the heap, and each pass over them would block the event loop. So only the revision's first events are
+// kept as objects, however many watchers share them. The others are encoded as they are read: a deleted key then takes
+// its length plus 10 bytes, outside the heap.
 import type { EncodedEvents, EventsEncoder, EventsResponse, WatcherEvent } from "./watch.ts";
 
 /** A revision is long once this many of its events have been read. */

@@ -1,11 +1,11 @@
-// The changes of the past, read back from the records, for watchers that were not there when they happened.
+// Past events, read back from the records for unsynced watchers.
 import { textOf } from "../bytes.ts";
 import { decodeKeyValue, type StoredKeyValue } from "../key-value.ts";
 import type { KeyEvent } from "../requests.ts";
 import { isTombstone, type Revision, revisionKey, revisionOf } from "../revision.ts";
 import { fetch, type StoreState } from "../store-state.ts";
 
-/** No portion goes on after so many bytes. */
+/** A chunk ends after this many bytes. */
 const CHUNK_BYTES = 1_048_576;
 
 /** All changes of one revision, in order. */
@@ -17,11 +17,14 @@ export interface RevisionEvents {
 /** A part of the history. */
 export interface HistoryChunk {
   readonly revisions: readonly RevisionEvents[];
-  /** Where the next portion begins, maybe within the last of `revisions`; undefined at the end. */
+  /** Where the next chunk begins, maybe within the last of `revisions`; undefined at the end. */
   readonly next: Revision | undefined;
 }
 
-/** The revisions from `from` to `to` (both included) that changed something; what compaction has removed is not among them. */
+/**
+ * The revisions from `from` to `to` (both included) that changed something; what compaction has removed is not among
+ * them.
+ */
 export function* eventsBetween(
   state: StoreState,
   { from, to }: { readonly from: number; readonly to: number },
@@ -54,8 +57,8 @@ export function readHistory(
 }
 
 /**
- * The version of the event's key before it; undefined if there was none, or compaction has removed it. A put that creates its key has
- * none, even where the same transaction deleted the key before.
+ * The version of the event's key before it; undefined if there was none, or compaction has removed it. A put that
+ * creates its key has none, even where the same transaction deleted the key before.
  */
 export function previousOf(state: StoreState, { type, kv }: KeyEvent): StoredKeyValue | undefined {
   if (type === "put" && kv.createRevision === kv.modRevision) return undefined;

@@ -1,4 +1,4 @@
-// Watchers that are at the same place in the history, indexed so that a change finds those that it concerns.
+// A set of watchers at the same position in the history, indexed so that an event finds the watchers of its key.
 import { END_OF_KEYS, type KeyText, textOf } from "../bytes.ts";
 import { inRange } from "../key-index.ts";
 import type { KeyEvent } from "../requests.ts";
@@ -46,7 +46,10 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
     this.ofKeys.clear();
   }
 
-  /** Calls `notify` for each watcher that wants some of `events`, with those events in order; with `events` itself if it wants all. `notify` may delete the watcher. */
+  /**
+   * Calls `notify` for each watcher that wants some of `events`, with those events in order; with `events` itself if it
+   * wants all. `notify` may delete the watcher.
+   */
   forMatching(events: readonly KeyEvent[], notify: (watcher: Watcher, wanted: readonly KeyEvent[]) => void): void {
     if (this.ofKeys.size === 0 && this.ofRanges.size === 0) return;
     const [first] = events;
@@ -79,8 +82,8 @@ export class SyncedWatchers<Watcher extends WatchFilter> {
 }
 
 /**
- * Finds the events that the watcher of a range wants. A part of a long deletion has neighbouring keys, so most ranges contain all of them or
- * none, and the lowest and the highest key decide.
+ * Finds the events that the watcher of a range wants. A part of a long deletion has neighbouring keys, so most ranges
+ * contain all of them or none, and the lowest and the highest key decide.
  */
 function selectorOf(
   events: readonly KeyEvent[],

@@ -34,7 +34,10 @@ export interface EncodedEvents {
 /** Gets the same array for all watchers that want the same events. */
 export type EventsEncoder = (events: readonly WatcherEvent[]) => readonly EncodedEvents[];
 
-/** "compacted": the watcher has ended, because what it needs next is gone. "progress": everything up to `revision` was delivered. */
+/**
+ * "compacted": the watcher has ended, because what it needs next is gone. "progress": everything up to `revision` was
+ * delivered.
+ */
 export type WatchResponse =
   | {
       readonly type: "events";
@@ -55,7 +58,7 @@ export type WatchResponse =
 /** Events of one revision, or of several consecutive ones. */
 export type EventsResponse = Extract<WatchResponse, { readonly type: "events" }>;
 
-/** What a watcher wants. */
+/** The keys and types of events that a watcher wants. */
 export interface WatchFilter {
   readonly range: KeyInterval;
   readonly request: WatchRequest;
@@ -80,7 +83,10 @@ function watchEventBytes({ kv, prevKv }: WatcherEvent): number {
   return kv.key.length + kv.value.length + (prevKv?.value.length ?? 0) + EVENT_OVERHEAD_BYTES;
 }
 
-/** Splits a response into fragments of about `bytesMax`, with at least one event each, for clients that allow it. Each part of `rest` is one. */
+/**
+ * Splits a response into fragments of about `bytesMax`, with at least one event each, for clients that allow it. Each
+ * part of `rest` is one.
+ */
 export function fragmentResponse(
   { rest = [], ...response }: EventsResponse,
   bytesMax: number,

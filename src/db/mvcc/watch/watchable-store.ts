@@ -1,5 +1,6 @@
-// A store with watchers. A watcher is a position in the revision history. While it keeps up (synced), it is notified immediately; otherwise
-// (unsynced) it reads the history. So a slow watcher misses nothing, and needs no memory for events that its client hasn't read.
+// A store with watchers. A watcher is a position in the revision history. While it keeps up (synced), it is notified
+// immediately; otherwise (unsynced) it reads the history. So a slow watcher misses nothing, and needs no memory for
+// events that its client hasn't read.
 //
 // Watchers 1, 2 and 3 want key "a", and the client of 3 reads slowly:
 //
@@ -36,7 +37,10 @@ interface Watcher {
   next: number;
 }
 
-/** One reading of the history for unsynced watchers. It ends with a whole revision, so it may take several calls of `syncWatchers`. */
+/**
+ * One pass over the history for unsynced watchers. It must end at a revision boundary, so it may span several calls of
+ * `syncWatchers`.
+ */
 interface Pass {
   readonly first: Watcher;
   /** The next change to read. */
@@ -56,13 +60,16 @@ interface Length {
 
 /** How the owner of a stream is notified. */
 export interface StreamOptions {
-  /** Called when the queue was empty and gets its first response. It is called during the change, so it must only take note. */
+  /**
+   * Called when the queue was empty and gets its first response. It is called during the change, so it must not call
+   * the store.
+   */
   readonly onResponses?: () => void;
   /** Lets the stream hold a long revision in little memory: see gathered-events.ts. */
   readonly encode?: EventsEncoder;
 }
 
-/** Figures for metrics. */
+/** Current counts, for metrics. */
 export interface WatchMetrics {
   readonly streams: number;
   readonly watchers: number;
@@ -75,7 +82,7 @@ export interface WatchMetrics {
 /** Applies commands and notifies watchers. */
 export class WatchableStore {
   private readonly synced = new SyncedWatchers<Watcher>();
-  /** In the order of their turns. */
+  /** In round-robin order. */
   private readonly unsynced = new Set<Watcher>();
   private readonly streams = new Set<WatchStream>();
   private readonly streamBytesMax: number;
@@ -95,7 +102,7 @@ export class WatchableStore {
     return this._store;
   }
 
-  /** `applying` at once. */
+  /** `applying` in one call. */
   apply(command: Command, options?: ApplyingOptions): Applied {
     const { revision } = this._store;
     return this.announce(this._store.apply(command, options), revision);
@@ -134,8 +141,8 @@ export class WatchableStore {
   }
 
   /**
-   * Calls `listener` when syncWatchers has work. It is called during a change, so it must only take note. There is one listener: the caller of
-   * syncWatchers.
+   * Calls `listener` when syncWatchers has work. It is called during a change, so it must not call the store. There is
+   * one listener: the caller of syncWatchers.
    */
   onBehind(listener: () => void): void {
     this.behindListener = listener;
@@ -151,8 +158,8 @@ export class WatchableStore {
   }
 
   /**
-   * Reads at most `eventsMax` changes of the history for the unsynced watchers, in turn. True: none of them has room left. Call it again until
-   * then, and whenever responses were taken.
+   * Reads at most `eventsMax` changes of the history for the unsynced watchers, in turn. True: no unsynced watcher with
+   * a writable stream is left. Call it again until then, and whenever responses were taken.
    */
   syncWatchers(eventsMax: number): boolean {
     const first = this.firstWritable();
@@ -172,7 +179,7 @@ export class WatchableStore {
     }
   }
 
-  /** For the stream: it may have room again. */
+  /** Notifies the listener if there are unsynced watchers. A stream calls it when it becomes writable. */
   checkUnsynced(): void {
     if (this.unsynced.size > 0) this.behindListener();
   }
@@ -265,7 +272,10 @@ export class WatchableStore {
     });
   }
 
-  /** A long revision may overfill a stream: its events are in memory already, and each further round would read all of it again. */
+  /**
+   * A long revision may overfill a stream: its events are in memory already, and each further round would read all of
+   * it again.
+   */
   private deliverGathered({ served, gathered }: Pass, revision: number, { isLong }: Length): void {
     const { revision: storeRevision } = this._store;
     for (const [watcher, { all }] of gathered) {
@@ -280,7 +290,7 @@ export class WatchableStore {
     gathered.clear();
   }
 
-  /** Queues what a synced watcher wants of the newest revision. False: its stream has no room. */
+  /** Queues what a synced watcher wants of the newest revision. False: its stream is full. */
   private deliver(watcher: Watcher, wanted: readonly KeyEvent[]): boolean {
     const { id: watchId, stream } = watcher;
     if (!stream.writable) return false;
@@ -290,7 +300,10 @@ export class WatchableStore {
     return true;
   }
 
-  /** Adds the previous versions if the watcher wants them. Watchers of the same array get the same result, so that it is encoded once. */
+  /**
+   * Adds the previous versions if the watcher wants them. Watchers of the same array get the same result, so that it is
+   * encoded once.
+   */
   private asRequested({ request }: Watcher, events: readonly KeyEvent[]): readonly WatcherEvent[] {
     if (request.prevKv !== true) return events;
     const known = this.withPrev.get(events);
@@ -390,8 +403,8 @@ export class WatchStream {
   }
 
   /**
-   * Queues a progress response, for one watcher or for all. False if there is no watcher, if one is unsynced, or if its first revision is still to
-   * come.
+   * Queues a progress response, for one watcher or for all. False if there is no watcher, if one is unsynced, or if its
+   * first revision is still to come.
    */
   progress(watchId: number = ALL_WATCHERS): boolean {
     const asked = watchId === ALL_WATCHERS ? [...this._watchers.values()] : [this._watchers.get(watchId) ?? []].flat();

@@ -1,4 +1,5 @@
-// The cluster state in the store: members, removed members, alarms and the cluster version. Only applying the log changes it.
+// The cluster state in the store: members, removed members, alarms and the cluster version. Only applying the log
+// changes it.
 import {
   type Alarm,
   ByteReader,
@@ -36,7 +37,7 @@ const JOINING = "joining";
 export class ClusterState {
   private readonly store: Store;
   private readonly attributes = new Map<MemberId, MemberAttributes>();
-  /** Shown until the log says who the first members are; never used when applying. */
+  /** Reported until the log names the first members; never used when applying. */
   private readonly firstMembers: readonly MemberAttributes[];
   private raisedAlarms: readonly Alarm[];
   private _membership: Membership;
@@ -48,8 +49,8 @@ export class ClusterState {
   private _isBootstrapped: boolean;
 
   /**
-   * `membership` is valid if the store knows of no change; `firstMembers` are known before the log names them. Throws IncompatibleError if
-   * the cluster has a newer version than this program.
+   * `membership` applies unless the store has recorded a change. `firstMembers` come from the configuration. Throws
+   * IncompatibleError if the cluster has a newer version than this binary.
    */
   constructor(store: Store, membership: Membership, firstMembers: readonly MemberAttributes[]) {
     this.store = store;
@@ -80,7 +81,7 @@ export class ClusterState {
     return this.joiningMembers.map(nodeIdOf).filter((node) => this._membership.learners.includes(node));
   }
 
-  /** Whether this node has its final place in the cluster: it votes, or is meant to stay a learner. */
+  /** Whether this node has its final role: it is a voter, or is meant to stay a learner. */
   hasFinalRole(node: NodeId): boolean {
     if (isVoter(this._membership, node)) return true;
     return this._membership.learners.includes(node) && !this.joining().includes(node);
@@ -129,7 +130,7 @@ export class ClusterState {
       .sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 
-  /** Applies a command. Changes of the membership are only prepared here. */
+  /** Applies a command. A membership change takes effect only with Raft's entry: see `changeMembership`. */
   apply(command: ClusterCommand): MemberCommandResult {
     switch (command.type) {
       case "bootstrap":
@@ -168,8 +169,9 @@ export class ClusterState {
   }
 
   /**
-   * Version 1 doesn't remember ids, and all stores must be equal. So this goes by the attributes, which every member has from the log: a
-   * member that joined later knows no membership before the first change.
+   * Records the ids of removed members, from cluster version 2 on. All stores must stay equal, so `removed` is derived
+   * from the attributes, which every member has from the log. The previous membership wouldn't do: a member that joined
+   * later doesn't know it before the first change.
    */
   private remember(removed: readonly MemberId[]): void {
     if (this._version < 2 || removed.length === 0) return;

@@ -1,17 +1,20 @@
-// The cluster version: the newest version that every member supports. An older member stops at a command that it doesn't know, so nothing
-// newer than the cluster version is written to the log. See docs/replica.md on how to add a command.
+// The cluster version: the newest version that every member supports. An older member stops at a command that it
+// doesn't know, so nothing newer than the cluster version is written to the log. See docs/replica.md on how to add a
+// command.
 
 import type { NodeId } from "../../../raft/index.ts";
 import type { AuthState } from "../../auth/index.ts";
 import { IncompatibleError } from "../../wal/index.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
 
-/** The newest version that this program supports, in the log and with its peers. Version 1 is that of the first release. */
+/**
+ * The newest version that this binary supports, in the log and with its peers. Version 1 is that of the first release.
+ */
 export const NEWEST_VERSION = 4;
 
 /**
- * The command as members of `version` know it, without later fields; undefined if they don't know it. This is the only place that says
- * which version introduced what.
+ * The command as members of `version` know it, without later fields; undefined if they don't know it. This is the only
+ * place that says which version introduced what.
  */
 export function commandAt(version: number, signed: MemberCommand): MemberCommand | undefined {
   const command = version < 3 && signed.by !== undefined ? { ...signed, by: undefined } : signed;
@@ -27,12 +30,15 @@ export function commandAt(version: number, signed: MemberCommand): MemberCommand
   }
 }
 
-/** The version that the cluster of a restored store must have from the beginning: an older program doesn't know users, and would let everyone in. */
+/**
+ * The initial version of a cluster that is restored from a backup. With authentication it is 3: an older binary doesn't
+ * know users, and would accept every caller.
+ */
 export function versionFor({ isEnabled }: Pick<AuthState, "isEnabled">): number {
   return isEnabled ? 3 : 1;
 }
 
-/** Throws IncompatibleError if the cluster has a version that this program doesn't support. */
+/** Throws IncompatibleError if the cluster has a version that this binary doesn't support. */
 export function requireSupported(version: number): void {
   if (version <= NEWEST_VERSION) return;
   throw new IncompatibleError(

@@ -1,11 +1,14 @@
-// What the leader does for its cluster unasked: it writes the first members into a new cluster's log, raises the cluster version once every
-// member supports a newer one, and gives new voters their vote once they have caught up.
+// The leader's own changes to the cluster state. It writes the first members into a new cluster's log, raises the
+// cluster version once every member supports a newer one, and promotes new voters once they have caught up.
 //
-// A new voter without data would endanger writes: if a cluster of one member grows, both are needed from then on. So `member add` first makes
-// it a learner, marked in ClusterState.joining. With members 1 (leader) and 2 (added as a voter):
+// Problem: a new voter has no data, but would count towards the majority. A cluster that grows from one member to two
+// would stop until the second has started and caught up.
 //
-//   add 2:            voters 1, learners 2, joining 2     member 1 continues alone, whether 2 ever starts or not
-//   2 has caught up:  voters 1 2                          one entry of Raft, which needs both to commit
+// Idea: `member add` adds a Raft learner, and marks it in ClusterState.joining. Clients already see a voter. Member 1
+// leads, and member 2 is added:
+//
+//   add 2             voters 1, learners 2, joining 2     member 1 commits alone, even if 2 never starts
+//   2 has caught up   voters 1 2                          one membership entry, which needs both to commit
 import { type LogIndex, members, type NodeId, type RaftNode, type Term } from "../../../raft/index.ts";
 import type { ReplicaContext } from "../context.ts";
 import type { Proposals } from "../writes/proposals.ts";
@@ -19,9 +22,9 @@ export class LeaderMembership {
   private readonly clusterOf: () => ClusterState;
   /** The term in which this leader has applied every entry of earlier terms. */
   private tookOverIn: Term = 0;
-  /** Where the last change of the version is in the log. */
+  /** The log position of the last "cluster-version" command that this leader appended. */
   private raise: { readonly term: Term; readonly index: LogIndex } = { term: 0, index: 0 };
-  /** Where the first members are. */
+  /** The same for "bootstrap". */
   private bootstrap: { readonly term: Term; readonly index: LogIndex } = { term: 0, index: 0 };
   /** The commit index at the last tick, if this replica led then. */
   private committedBefore: LogIndex = Number.POSITIVE_INFINITY;
@@ -37,7 +40,7 @@ export class LeaderMembership {
   tookOver(now: number): void {
     this.tookOverIn = this.node.term;
     this.writeFirstMembers(now);
-    this.raiseVersion(now); // before anyone asks for what came with it
+    this.raiseVersion(now); // before a client needs a command of the new version
   }
 
   /** Called at each tick. */
@@ -61,7 +64,10 @@ export class LeaderMembership {
     this.raise = { term, index: this.node.lastIndex };
   }
 
-  /** Tried again at the next tick if the log has no room. Until it succeeds the cluster refuses every change of its members. */
+  /**
+   * Retried at the next tick if Raft refuses the entry. Until it is applied, the cluster refuses all membership
+   * changes.
+   */
   private writeFirstMembers(now: number): void {
     const { term, lastApplied } = this.node;
     const isInFlight = this.bootstrap.term === term && this.bootstrap.index > lastApplied;
@@ -71,7 +77,10 @@ export class LeaderMembership {
     this.bootstrap = { term, index: this.node.lastIndex };
   }
 
-  /** One member at a time (dissertation §4.1). Raft refuses while another change is in flight, and the next tick tries again. */
+  /**
+   * One member at a time (dissertation §4.1). Raft refuses while another change is in flight, and the next tick tries
+   * again.
+   */
   private promoteOne(now: number): void {
     const id = this.clusterOf()
       .joining()
@@ -79,7 +88,10 @@ export class LeaderMembership {
     if (id !== undefined) this.node.proposeMembership([{ type: "add-voter", id }], now);
   }
 
-  /** It responds, and holds what was committed at the last tick. A share of the log would be no measure: that may be gigabytes. */
+  /**
+   * The learner is responding, and holds everything that was committed at the last tick. A percentage of the log would
+   * be a poor test: the rest could be gigabytes.
+   */
   private hasCaughtUp(node: NodeId): boolean {
     const match = this.node.matchIndexOf(node) ?? 0;
     return match >= this.committedBefore && this.node.hasJustHeardFrom(node);

@@ -1,4 +1,4 @@
-// What a leader checks before it changes the membership (etcd: strict-reconfig-check, learner promotion).
+// The leader's checks before a membership change (etcd: strict-reconfig-check, learner promotion).
 import type { MemberId } from "../../../base/index.ts";
 import { type Membership, type MembershipChange, members, type RaftNode, sameMembership } from "../../../raft/index.ts";
 import { decodeProposal } from "../commands/command-codec.ts";
@@ -27,8 +27,8 @@ export class MembershipRules {
   }
 
   /**
-   * The change of Raft's membership that belongs to a command; undefined for all other commands. A new voter begins as a learner, and votes
-   * only when it has caught up (leader-membership.ts). So adding it never endangers writes.
+   * The change of Raft's membership that belongs to a command; undefined for all other commands. A new voter begins as
+   * a learner, and votes only when it has caught up (leader-membership.ts). So adding it never endangers writes.
    */
   changeOf(command: MemberCommand): readonly MembershipChange[] | undefined {
     switch (command.type) {
@@ -48,7 +48,7 @@ export class MembershipRules {
   /** Why the leader refuses this change now. */
   refusalOf(command: MemberCommand): ClusterRefusal | undefined {
     const cluster = this.clusterOf();
-    // A committed change may still wait for a long command to be applied. Until then it isn't known whom it added.
+    // A committed change may be queued behind a long command. Until it is applied, the member list is out of date.
     if (!cluster.isBootstrapped || !sameMembership(cluster.membership, this.node.membership))
       return "change-in-progress";
     if (this.areUsersChanging()) return "change-in-progress";
@@ -64,7 +64,7 @@ export class MembershipRules {
     }
   }
 
-  /** The log has changes of users that aren't applied yet. Until they are, it isn't known who may change the members. */
+  /** The log has unapplied changes to users or roles, so the caller's permission can't be checked yet. */
   private areUsersChanging(): boolean {
     const unapplied = this.node.entries({ from: this.node.lastApplied + 1 }) ?? [];
     return unapplied.some((entry) => entry.type === "command" && decodeProposal(entry.command)?.type === "auth");
@@ -82,7 +82,8 @@ export class MembershipRules {
     if (peerUrls.some((url) => used.has(url))) return "peer-urls-exist";
     const learners = membership.learners.filter((node) => !cluster.joining().includes(node));
     if (isLearner) return learners.length >= this.learnersMax ? "too-many-learners" : undefined;
-    // Version 1 gives a new voter its vote immediately. A single member may always get a second one: the cluster couldn't grow otherwise.
+    // Version 1 gives a new voter its vote immediately. A single member may always get a second one: the cluster
+    // couldn't grow otherwise.
     if (cluster.version >= 2 || membership.voters.length === 1) return undefined;
     return this.hasQuorumStarted([...membership.voters, nodeIdOf(id)]) ? undefined : "not-enough-started-members";
   }

@@ -1,4 +1,5 @@
-// The encoding of commands. A command is encoded once, where the client's request arrives; the same bytes are in the log and between peers.
+// The encoding of commands. A command is encoded once, where the client's request arrives; the same bytes are in the
+// log and between peers.
 
 import {
   type AlarmType,
@@ -51,10 +52,10 @@ export interface ProposalId {
   readonly number: number;
 }
 
-/** A writer for each proposal would take longer to make than a copy. */
+/** Shared by all proposals: copying the result is cheaper than creating a writer each time. */
 const scratch = new ByteWriter(4096);
 
-/** The bytes as they are in the log, in memory of their own. */
+/** Encodes a command for the log. The result has a buffer of its own. */
 export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Array {
   const writer = scratch;
   if (writer.length > 0) writer.take(); // left by an exception
@@ -68,7 +69,7 @@ export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Arr
   return unshared(writer.finish());
 }
 
-/** The id of the proposal in these bytes; undefined if they are no proposal. */
+/** The id of the proposal in these bytes; undefined if they aren't a proposal. */
 export function proposalIdOf(bytes: Uint8Array): ProposalId | undefined {
   if (bytes.length < HEADER_BYTES || bytes[0] !== FORMAT_VERSION) return undefined;
   const reader = new ByteReader(bytes);
@@ -77,7 +78,7 @@ export function proposalIdOf(bytes: Uint8Array): ProposalId | undefined {
   return reader.wrong === undefined ? id : undefined;
 }
 
-/** The command in these bytes, as views of them; undefined if encodeProposal doesn't write such bytes. */
+/** Decodes a command; its keys and values are views of `bytes`. Undefined if the bytes are malformed. */
 export function decodeProposal(bytes: Uint8Array): MemberCommand | undefined {
   if (bytes.length < HEADER_BYTES || bytes[0] !== FORMAT_VERSION) return undefined;
   const type = TYPES[bytes[1] ?? 0];

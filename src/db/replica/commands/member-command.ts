@@ -46,7 +46,10 @@ export const CLUSTER_REFUSALS = [
   "member-not-learner",
   "learner-not-ready",
   "too-many-learners",
-  /** Removing a member, or adding a voter, would leave too few started members for a quorum (etcd: strict-reconfig-check). */
+  /**
+   * Removing a member, or adding a voter, would leave too few started members for a quorum (etcd:
+   * strict-reconfig-check).
+   */
   "not-enough-started-members",
   /** Another change of the membership is in progress, or the leader is new; retry later. */
   "change-in-progress",

@@ -11,7 +11,7 @@ import type {
   TxnRequest,
 } from "../../mvcc/index.ts";
 
-/** No request that passed the checks has more deeply nested transactions. */
+/** Maximum nesting of transactions. No request that passed check-request.ts exceeds it. */
 const DEPTH_MAX = 1000;
 
 const PUT = { lease: 1, prevKv: 2, ignoreValue: 4, ignoreLease: 8 } as const;

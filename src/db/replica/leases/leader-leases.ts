@@ -1,11 +1,11 @@
 // The leader's side of leases: answers keep-alives, and revokes the leases that have expired.
 //
-// Problem: all members must delete the keys of a lease at the same place in the log, but their clocks differ. And the log could not take
-// an entry for each keep-alive.
+// Problem: all members must delete the keys of a lease at the same place in the log, but their clocks differ. And an
+// entry per keep-alive would overload the log.
 //
-// Idea: only the leader measures time. A keep-alive moves a deadline in its memory. When the deadline passes, the leader appends a
-// revocation, which all members apply. A new leader gives each lease its TTL again, plus an election timeout. So a lease may end late,
-// but never early.
+// Idea: only the leader measures time. A keep-alive moves a deadline in its memory. When the deadline passes, the
+// leader appends a revocation, which all members apply. A new leader gives each lease its TTL again, plus an election
+// timeout. So a lease may end late, but never early.
 //
 // Member 1 leads, and a client holds a lease with a TTL of 10 s:
 //
@@ -14,7 +14,8 @@
 //   at  9 s   member 3 leads, and the election timeout is 1 s: it expires at 9 + 10 + 1 = 20 s
 //   at 20 s   member 3 appends the revocation
 //
-// With every new leader a lease of a day would get another day. So the leader regularly appends what is left of long leases (a checkpoint).
+// With every new leader a lease of a day would get another day. So the leader regularly appends what is left of long
+// leases (a checkpoint).
 
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { Lease, LeaseCheckpoint, LeaseId, LeaseTtl, Store } from "../../mvcc/index.ts";
@@ -24,12 +25,12 @@ import { LeaseClock } from "./lease-clock.ts";
 
 /** Checkpoints in one command (etcd: maxLeaseCheckpointBatchSize). */
 const CHECKPOINTS_MAX = 1000;
-/** Pending questions; beyond that the oldest are dropped, and asked again by whoever sent them. */
+/** Maximum of queued requests. Beyond it the oldest are dropped, and their senders retry. */
 const REQUESTS_MAX = 100_000;
 /** Clients, ours and etcd's, renew a lease when this share of its TTL has passed. */
 const RENEWAL_SHARE = 1 / 3;
 
-/** Who sent a question; undefined for this replica itself. */
+/** The follower that sent a request. The leader's own requests have none. */
 export interface Requester {
   readonly node: NodeId;
   readonly incarnation: number;
@@ -38,7 +39,7 @@ export interface Requester {
 interface QueuedRequest {
   readonly requester: Requester | undefined;
   readonly request: LeaseRequest;
-  /** The question is answered when this index is applied, because the asker may know of entries up to there. */
+  /** The request is answered once this index is applied, because the client may have seen entries up to there. */
   readonly atIndex: LogIndex;
   readonly askedAt: number;
 }
@@ -50,7 +51,7 @@ export interface LeaseSettings {
   readonly graceMs: number;
 }
 
-/** What the leader can do about leases. */
+/** The parts of the replica that LeaderLeases acts on. */
 export interface LeaseActions {
   store(): Store;
   /** Appends a command to the log. False: it was refused. */
@@ -63,17 +64,17 @@ export class LeaderLeases {
   private readonly node: RaftNode;
   private readonly settings: LeaseSettings;
   private readonly actions: LeaseActions;
-  /** Defined while this replica leads in #term and has applied an entry of that term. */
+  /** Defined while this replica leads in `term` and has applied an entry of that term. */
   private clock: LeaseClock | undefined;
   private term: Term = 0;
   private queue: QueuedRequest[] = [];
-  /** When it last asked the others whether it still leads. */
+  /** When the last read-index round for lease requests began. */
   private lastProofAt = Number.NEGATIVE_INFINITY;
   /** Expired, but not yet revoked through the log. */
   private expired: LeaseId[] = [];
   /** Expired, but refused under the alarm CORRUPT: revoked when an alarm is disarmed. */
   private refused: LeaseId[] = [];
-  /** How many leases may be revoked now; grows with time. */
+  /** A token bucket: the number of leases that may be revoked now. */
   private revokesLeft = 0;
   private lastRefillAt = 0;
   /** The time of the last event. */
@@ -90,7 +91,10 @@ export class LeaderLeases {
     this.actions = actions;
   }
 
-  /** The first entry of `term` was applied. If this replica leads in that term, it takes over the leases and returns true. */
+  /**
+   * The first entry of `term` was applied. If this replica leads in that term, it takes over the leases and returns
+   * true.
+   */
   takeOver(term: Term, now: number): boolean {
     if (this.node.role !== "leader" || this.node.term !== term) return false;
     this.term = term;
@@ -107,7 +111,7 @@ export class LeaderLeases {
     return this.clock;
   }
 
-  /** Follows the commands that are applied. */
+  /** Updates the deadlines after a command was applied. */
   applied(command: MemberCommand, result: MemberCommandResult, now: number): void {
     if (this.clock === undefined) return;
     if ("refused" in result) {
@@ -127,7 +131,7 @@ export class LeaderLeases {
     }
   }
 
-  /** Queues questions for `answerRequests`, if this replica leads. */
+  /** Queues requests for `answerRequests`, if this replica leads. */
   receive(requester: Requester | undefined, requests: readonly LeaseRequest[], now: number): void {
     if (this.node.role !== "leader") return;
     const atIndex = this.node.commitIndex;
@@ -135,11 +139,12 @@ export class LeaderLeases {
     if (this.queue.length > REQUESTS_MAX) this.queue = this.queue.slice(-REQUESTS_MAX);
   }
 
-  /** Answers what can be answered. Called once per turn. */
+  /** Answers the queued requests that are ready. Called once per turn. */
   answerRequests(now: number, appliedIndex: LogIndex): void {
     this.stopUnlessLeading();
     this.forgiveStall(now);
-    // After an election timeout without a majority, a successor may have given the leases less time than is promised here.
+    // After an election timeout without a majority, a successor may have given the leases less time than is promised
+    // here.
     if (this.clock === undefined || this.queue.length === 0 || !this.node.leadsByClock(now)) return;
     const queue = this.queue;
     this.queue = [];
@@ -155,7 +160,10 @@ export class LeaderLeases {
     this.proveLeadership(now);
   }
 
-  /** Some answers wait until the others have confirmed that this replica still led after the question: asks them once, not at the next heartbeat. */
+  /**
+   * Starts a read-index round for requests that need proof of leadership, so that they don't wait for the next
+   * heartbeat.
+   */
   private proveLeadership(now: number): void {
     if (!this.queue.some(({ askedAt }) => askedAt > this.lastProofAt)) return;
     this.lastProofAt = now;
@@ -183,8 +191,8 @@ export class LeaderLeases {
   }
 
   /**
-   * While the process or its machine was suspended, no client could renew its lease. That time counts, but afterwards each client gets the
-   * time for one renewal, and no more than the lease had left before.
+   * Extends leases after a stall, such as a suspended process or machine, during which no client could renew. Each
+   * client gets time for one renewal, but never more than its lease had left before the stall.
    */
   private forgiveStall(now: number): void {
     const stalledMs = now - this.lastSeenAt;
@@ -200,9 +208,14 @@ export class LeaderLeases {
   }
 
   /**
-   * Undefined: not yet. The lease's checkpoint must be cleared first, or the next leader would grant less time than is promised here. And if the
-   * others wrongly believed that this replica had died, another one may lead: it gives every lease more time than a renewal here, but it knows of
-   * leases that this one doesn't.
+   * The answer to a request, or undefined if it must wait. There are two reasons to wait.
+   *
+   * A renewal waits until the lease's checkpoint is cleared. Otherwise the next leader would start from the checkpoint,
+   * and grant less time than is promised here.
+   *
+   * Every other answer waits until a majority has confirmed this leader after the request arrived. Suppose members 2
+   * and 3 wrongly conclude that member 1 has died, and elect 2 at once. A renewal by 1 is still safe, because 2 gives
+   * every lease more time than that. But "lease not found" may be wrong: 2 may have granted the lease since.
    */
   private answerTo(
     { request, askedAt }: QueuedRequest,
@@ -222,7 +235,10 @@ export class LeaderLeases {
     return { id: request.id, time: this.timeOf(lease, { action: request.action, expiresAt, now }) };
   }
 
-  /** A long command may delay the answer. A client that asked in time keeps its lease meanwhile, but nothing is promised yet. */
+  /**
+   * Requeues a request. A long command may delay the answer, so a renewal that arrived in time keeps its lease alive
+   * meanwhile.
+   */
   private keepWaiting(queued: QueuedRequest, now: number): void {
     this.queue.push(queued);
     const { action, lease: id } = queued.request;
@@ -272,7 +288,7 @@ export class LeaderLeases {
 
   private appendCheckpoints(checkpoints: readonly LeaseCheckpoint[], now: number): void {
     if (checkpoints.length === 0) return;
-    // If it is refused, because too much is pending, renewals that depend on it try again.
+    // If Raft refuses the entry because too much is pending, the renewals that depend on it retry.
     if (!this.actions.append({ type: "lease-checkpoint", checkpoints }, now)) this.clearing.clear();
     else for (const { id, remainingSeconds } of checkpoints) if (remainingSeconds > 0) this.inCheckpoint.add(id);
   }

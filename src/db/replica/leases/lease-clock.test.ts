@@ -4,7 +4,7 @@ import fc from "fast-check";
 import "../../../../test/support/seeded-properties.ts";
 import { LeaseClock } from "./lease-clock.ts";
 
-test("a new leader gives every lease its time anew, or what a checkpoint left", () => {
+test("a new leader gives every lease its full time again, or what a checkpoint left", () => {
   const leases = [
     { id: 1n, ttlSeconds: 10, remainingSeconds: 0 },
     { id: 2n, ttlSeconds: 10, remainingSeconds: 3 },

@@ -1,4 +1,4 @@
-// When each lease expires, by the leader's monotonic clock.
+// The deadlines of all leases, by the leader's monotonic clock.
 
 import { Heap } from "../../../base/index.ts";
 import type { Lease, LeaseId } from "../../mvcc/index.ts";
@@ -12,7 +12,7 @@ interface Deadline {
 /** Used only while the replica leads. */
 export class LeaseClock {
   private readonly expiresAt = new Map<LeaseId, number>();
-  /** A binary heap. Renewing doesn't touch it: a renewed lease is put back when its old deadline comes up. */
+  /** Renewing doesn't touch the heap: a renewed lease is pushed again when its old deadline comes up. */
   private readonly deadlines = new Heap<Deadline>((one, other) => one.at < other.at);
 
   /** Each lease starts with its TTL, or with what the last checkpoint left of it, plus `graceMs`. */

@@ -1,4 +1,5 @@
-// The questions of this replica's clients about leases: sent to the leader until it answers.
+// Keep-alive and time-to-live requests of this member's clients. Each is sent to the leader, and retried until it is
+// answered.
 
 import type { NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { LeaseId } from "../../mvcc/index.ts";
@@ -49,7 +50,7 @@ export class LeaseRequests {
     this.open.delete(id);
   }
 
-  /** Sends new questions, and all of them when the leader has changed. Called once per turn. */
+  /** Sends new requests, and all of them when the leader has changed. Called once per turn. */
   askLeader(now: number): void {
     if (this.open.size === 0) return;
     const { leader, term } = this.node;
@@ -62,7 +63,7 @@ export class LeaseRequests {
     if (requests.length > 0) this.send(leader, requests, now);
   }
 
-  /** Repeats questions that have waited long: they may have been lost. */
+  /** Retries requests that have timed out. */
   tick(now: number): void {
     for (const asked of this.open.values()) {
       if (asked.askedAt !== undefined && now - asked.askedAt >= this.retryMs) this.unsent.push(asked);

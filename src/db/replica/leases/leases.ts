@@ -1,4 +1,5 @@
-// Renewing leases, and asking how long they have left. Only the leader knows, so every member asks the leader, which may be itself.
+// Lease renewals and time-to-live queries. Only the leader tracks time, so every member sends them to the leader, which
+// may be itself.
 import type { LogIndex } from "../../../raft/index.ts";
 import type { ReplicaContext } from "../context.ts";
 import type { Proposals } from "../writes/proposals.ts";
@@ -6,7 +7,7 @@ import { LeaderLeases } from "./leader-leases.ts";
 import { LeaseRequests } from "./lease-requests.ts";
 
 export class Leases {
-  /** The questions of this member's clients. */
+  /** The requests of this member's clients. */
   readonly requests: LeaseRequests;
   /** The leader's side: inactive on other members. */
   readonly leader: LeaderLeases;

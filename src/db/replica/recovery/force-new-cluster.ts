@@ -1,11 +1,13 @@
-// Restarts the log of a member whose cluster is lost. Acknowledged writes may be in its log without being known as committed, so the whole log
-// counts as committed. That may include writes that were never acknowledged. (etcd drops both.)
+// Log changes for --force-new-cluster, which restarts a lost cluster from one member.
+//
+// The member's log may hold acknowledged writes that it doesn't know to be committed. So the whole log counts as
+// committed, which may include writes that were never acknowledged. (etcd drops both kinds.)
 import type { Entry, HardState, NodeId } from "../../../raft/index.ts";
 import type { Batch, Recovered } from "../../wal/index.ts";
 import { firstMembership, type ReplicaStorage } from "../options.ts";
 import { lastRecoveredIndex } from "./recover-store.ts";
 
-/** The same past, with every entry committed. */
+/** The same log, with every entry committed. */
 export function withAllCommitted(recovered: Recovered): Recovered {
   const { hardState } = recovered;
   return hardState === undefined
@@ -13,7 +15,7 @@ export function withAllCommitted(recovered: Recovered): Recovered {
     : { ...recovered, hardState: { ...hardState, commitIndex: lastRecoveredIndex(recovered) } };
 }
 
-/** Entries that make `node` the only member, to be appended to the log; and the past that includes them. */
+/** A batch that makes `node` the only member, and the recovered log as it is after appending that batch. */
 export function asSoleMember(
   recovered: Recovered,
   node: NodeId,

@@ -1,4 +1,4 @@
-// Opens a store within the memory of the process. Beyond it, Node or the kernel would end the process without naming the cause.
+// A memory limit for opening a store. Without it, Node or the kernel would kill the process without naming the cause.
 
 import type { Steps } from "../../../base/index.ts";
 import { type Engine, Store } from "../../mvcc/index.ts";

@@ -1,4 +1,4 @@
-// Opens a member's store and checks that it fits the log.
+// Recovery of a member's store: opens it, and checks it against the recovered log.
 
 import { messageOf, type Steps } from "../../../base/index.ts";
 import type { HardState, InitialState, LogIndex } from "../../../raft/index.ts";
@@ -17,8 +17,9 @@ export interface RecoveredStore {
 }
 
 /**
- * Opens the store that the log names, and deletes incomplete engines. The store may be behind the log, which is then applied again, or ahead
- * of the recovered commit index. Throws CorruptionError if one of the two has lost durable data, and StoreTooLargeError.
+ * Opens the store that the log names, and deletes incomplete engines. The store may be behind the log, which is then
+ * applied again, or ahead of the recovered commit index. Throws CorruptionError if one of the two has lost durable
+ * data, and StoreTooLargeError.
  */
 export function* recoveringStore({
   recovered,
@@ -48,7 +49,7 @@ export function lastRecoveredIndex({ entries, snapshot }: Recovered): LogIndex {
   return entries.at(-1)?.index ?? snapshot?.lastIncludedIndex ?? 0;
 }
 
-/** The storage engine and the store report damaged rows in their own words. */
+/** Opens the store. Errors that lmdb or the store throw for damaged rows become CorruptionError. */
 function* openingIntact(engines: Engines, name: string, capacityBytes: number | undefined): Steps<Store> {
   const engine = engines.open(name);
   try {

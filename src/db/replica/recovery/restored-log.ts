@@ -1,10 +1,11 @@
 // The beginning of the log of a member whose store was restored from a backup.
 //
-// Problem: entries 1, 2, 3, … of a new log say nothing about the restored keys. A member with an empty directory would apply those entries to
-// an empty store, and answer reads with other data than its peers.
+// Problem: entries 1, 2, 3, … of a new log say nothing about the restored keys. A member with an empty directory would
+// apply those entries to an empty store, and answer reads with other data than its peers.
 //
-// Idea: the log begins with a snapshot, as if it had been compacted. A member that lacks the snapshot receives the store, like any lagging
-// member. All members restored from the same backup start with the same snapshot, so they need nothing from each other.
+// Idea: the log begins with a snapshot, as if it had been compacted. A member that lacks the snapshot receives the
+// store, like any lagging member. All members restored from the same backup start with the same snapshot, so they need
+// nothing from each other.
 
 import type { MemberAttributes } from "../../../base/index.ts";
 import type { HardState, Snapshot } from "../../../raft/index.ts";
@@ -16,10 +17,13 @@ import { versionFor } from "../cluster/cluster-version.ts";
 import { firstMembership } from "../options.ts";
 import { encodeSnapshotRef, FIRST_ENGINE } from "../snapshots/snapshot-ref.ts";
 
-/** Stands for everything in the backup. The first election begins the next term. */
+/** The log position that represents the backup. The first election begins the next term. */
 export const RESTORED = { index: 1, term: 1 } as const;
 
-/** Connects a restored store, in the engine FIRST_ENGINE, with a new log. The store must be durable before this work is done. */
+/**
+ * Connects a restored store, in the engine FIRST_ENGINE, with a new log. The store must be durable before this work is
+ * done.
+ */
 export function beginRestoredLog(store: Store, wal: Wal, firstMembers: readonly MemberAttributes[]): Work | undefined {
   const { index, term } = RESTORED;
   const membership = firstMembership(firstMembers);

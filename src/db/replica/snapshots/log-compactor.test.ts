@@ -8,7 +8,10 @@ import { LogCompactor } from "./log-compactor.ts";
 
 const ADDED_AT = 5;
 
-/** A member that was added with entry 5 and has applied everything up to `applied`, with limits that always want a compaction. */
+/**
+ * A member that was added with entry 5 and has applied everything up to `applied`, with limits that always want a
+ * compaction.
+ */
 function joined(applied: number): LogCompactor {
   const entries = Array.from({ length: applied }, (_, at): Entry => {
     const place = { index: at + 1, term: 1 };

@@ -1,11 +1,11 @@
-// Compacts the log: drops entries that the engine holds durably and that followers don't need. A snapshot is only a ticket, so this costs no
-// more than a small file.
+// Log compaction: drops entries that the engine holds durably and that followers don't need. Raft's snapshot is only a
+// SnapshotRef, so this writes one small file, whatever the size of the store.
 import { type LogIndex, members, type RaftNode } from "../../../raft/index.ts";
 import type { Wal, Work } from "../../wal/index.ts";
 import { encodeSnapshotRef } from "./snapshot-ref.ts";
 
 export interface CompactionLimits {
-  /** The log is compacted when it has so many entries beyond `keepEntries`. */
+  /** The log is compacted when it has this many entries beyond `keepEntries`. */
   readonly snapshotCount: number;
   /** Kept for followers that lag a little. */
   readonly keepEntries: number;
@@ -35,8 +35,8 @@ export class LogCompactor {
   }
 
   /**
-   * The work that makes the next snapshot durable, if one is due; call `done` when it is. While the store is being sent to a follower, only a
-   * log that is too large is compacted.
+   * The work that makes the next snapshot durable, if one is due; call `done` when it is. While the store is being sent
+   * to a follower, only a log that is too large is compacted.
    */
   start(state: StoreInUse): { readonly work: Work; readonly done: () => void } | undefined {
     const { engine, durableIndex } = state;
@@ -51,14 +51,15 @@ export class LogCompactor {
     const { firstIndex, lastApplied, logBytes } = this.node;
     const { snapshotCount, keepEntries, logBytesMax } = this.limits;
     const forgettable = Math.min(durableIndex, lastApplied);
-    // A log that begins with its first entry looks complete to a member without the data from before.
+    // If the log began at entry 1, an empty member would replay it and miss the restored data. Force a snapshot.
     if (beganFull && firstIndex === 1 && forgettable >= 1) return 1;
     const isLong = lastApplied - firstIndex + 1 >= snapshotCount + keepEntries && !isStreaming;
     const isLarge = logBytes > logBytesMax;
     if (!isLong && !isLarge) return undefined;
     const kept = isLarge ? Math.min(keepEntries, Math.floor((lastApplied - firstIndex) / 2)) : keepEntries;
     const index = Math.min(forgettable, lastApplied - kept);
-    // A member that joined later doesn't know the voters from before it was added. A snapshot must not say that there were none.
+    // A member that joined later doesn't know the voters from before it was added. A snapshot must not say that there
+    // were none.
     return index >= firstIndex && members(this.node.membershipAt(index)).length > 0 ? index : undefined;
   }
 }

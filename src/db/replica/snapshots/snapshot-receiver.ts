@@ -1,23 +1,26 @@
 // The follower's side of a snapshot: receives the leader's store.
 //
-// Problem: a follower that was away needs entries that the leader's log no longer has. The store that replaces them may have gigabytes, and
-// a crash in between must not leave half a store.
+// Problem: a follower that was away needs entries that the leader's log no longer has. The store that replaces them may
+// have gigabytes, and a crash in between must not leave half a store.
 //
-// Idea: the store is written to a new engine, beside the one in use. Raft learns of the snapshot when the new engine is durable, and saves
-// only its name (a ticket). So after a crash the member has either the old store or the whole new one.
+// Idea: the store is written to a new engine, beside the one in use. Raft learns of the snapshot when the new engine is
+// durable, and saves only its name (a SnapshotRef). So after a crash the member has either the old store or the whole
+// new one.
 //
 // Member 1 leads, and member 3 was away:
 //
 //   1 -> 3    the store in chunks. Member 3 writes them to store-2, and still serves reads from store-1
 //   3 -> 1    "durable"
-//   1 -> 3    Raft's InstallSnapshot. Member 3 puts its own ticket into it: store-2
-//   3         saves the ticket, continues with store-2, and removes store-1
+//   1 -> 3    Raft's InstallSnapshot. Member 3 inserts its own reference: store-2
+//   3         saves the reference, continues with store-2, and removes store-1
 //
-// Member 3 reads the keys of store-2 into memory before it says "durable", so it serves without a break. If the keys of both stores don't
-// fit, it only checks the rows then. After it has saved the ticket, it frees the keys of store-1 and reads those of store-2; reads wait meanwhile.
+// Member 3 reads the keys of store-2 into memory before it reports "durable", so it serves without interruption. If the
+// keys of both stores don't fit, it only checks the rows then. After it has saved the reference, it frees the keys of
+// store-1 and reads those of store-2; reads wait meanwhile.
 //
-// The store may be ahead of the log that came with it. If the log falls behind the leader's again before it has caught up, the member already
-// has what the next snapshot stands for, and another leader's store may be older than its own. So it keeps its own, and says "durable" at once.
+// The store may be ahead of the log that came with it. If the log falls behind the leader's again before it has caught
+// up, the member's store already covers the next snapshot, and another leader's store may even be older. So it keeps
+// its own, and reports "durable" at once.
 import { assert, type Steps } from "../../../base/index.ts";
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import { type Engine, type OversizedStore, SnapshotLoader, Store } from "../../mvcc/index.ts";
@@ -28,7 +31,7 @@ import { encodeSnapshotRef, nextEngineName, type SnapshotRef } from "./snapshot-
 
 type InstallSnapshot = Extract<PeerMessage, { type: "InstallSnapshot" }>;
 
-/** What it needs to know of Raft. */
+/** The part of Raft's state that the receiver reads. */
 type RaftView = Pick<RaftNode, "term" | "leader">;
 
 /** The store in use. */
@@ -56,7 +59,10 @@ interface Incoming {
   nextSequence: number;
   /** The `nextSequence` that the leader knows. */
   acknowledged: number;
-  /** "filled": complete, and being written to disk; "loading": durable, and its keys are being read; "ready": they have been read. */
+  /**
+   * "filled": complete, and being written to disk; "loading": durable, and its keys are being read; "ready": they have
+   * been read.
+   */
   state: "receiving" | "filled" | "loading" | "ready";
   opening: Generator<void, void, void> | undefined;
   store: Store | OversizedStore | undefined;
@@ -70,7 +76,10 @@ export class SnapshotReceiver {
   private readonly ownStore: () => OwnStore;
   private readonly commitOwnStore: () => void;
   private incoming: Incoming | undefined;
-  /** Raft has the tickets of these, by name: they must be kept. While one is being persisted, the leader may already send a later one. */
+  /**
+   * Stores that Raft has accepted as snapshots but not yet installed, by name. There may be several: while one
+   * reference is being persisted, the leader may already send a later store.
+   */
   private readonly reserved = new Map<string, Incoming>();
   /** Names aren't reused, because a removed engine may still have readers. */
   private lastName = "";
@@ -82,7 +91,7 @@ export class SnapshotReceiver {
       readonly outbox: ReplicaOutbox;
       readonly engines: Engines;
       readonly ownStore: () => OwnStore;
-      /** Makes all that it has applied durable, soon. */
+      /** Requests a commit of the store in use. */
       readonly commitOwnStore: () => void;
     },
   ) {
@@ -118,11 +127,14 @@ export class SnapshotReceiver {
     this.acknowledge(incoming);
   }
 
-  /** Raft's message with this member's own ticket, if it has the whole store; otherwise as a heartbeat, without a ticket. */
+  /**
+   * Rewrites Raft's message to refer to this member's copy of the store. Without a complete copy, it becomes a
+   * heartbeat.
+   */
   adapt(message: InstallSnapshot): InstallSnapshot {
     if (message.chunk.length === 0) return message;
     const { engine, durableIndex } = this.ownStore();
-    // What is reserved will replace this store.
+    // A reserved store is about to replace the current one, so the current one can't be used then.
     if (durableIndex >= message.lastIncludedIndex && this.reserved.size === 0) {
       return withRef(message, { engine, appliedIndex: durableIndex });
     }
@@ -150,7 +162,9 @@ export class SnapshotReceiver {
     return this.incoming?.state === "loading";
   }
 
-  /** Reads some of the keys; heartbeats and requests are served in between. Notifies the leader when all have been read. */
+  /**
+   * Reads some of the keys; heartbeats and requests are served in between. Notifies the leader when all have been read.
+   */
   load(): void {
     const incoming = this.incoming;
     if (incoming?.state !== "loading") return;
@@ -167,10 +181,13 @@ export class SnapshotReceiver {
     this.incoming = undefined;
   }
 
-  /** The snapshot of this engine is installed: returns its store. `openInstead` opens one that didn't fit beside the store in use. */
+  /**
+   * The snapshot of this engine is installed: returns its store. `openInstead` opens one that didn't fit beside the
+   * store in use.
+   */
   *take(name: string, openInstead: (engine: Engine) => Steps<Store>): Steps<Store> {
     const incoming = this.reserved.get(name);
-    assert(incoming?.store !== undefined, "the ticket of a snapshot is this member's own");
+    assert(incoming?.store !== undefined, "a snapshot refers to a store of this member");
     const store = incoming.store instanceof Store ? incoming.store : yield* openInstead(incoming.engine);
     this.reserved.delete(name);
     return store;

@@ -1,4 +1,4 @@
-// The ticket that Raft keeps as the state of a snapshot: not the store itself, but the name of the engine that holds it.
+// The state of a Raft snapshot: a reference to the engine that holds the store, instead of a copy of the store.
 import { ByteReader, ByteWriter } from "../../../base/index.ts";
 import type { LogIndex } from "../../../raft/index.ts";
 
@@ -10,7 +10,7 @@ export const FIRST_ENGINE = "store-1";
 
 export interface SnapshotRef {
   readonly engine: string;
-  /** The store had durably applied at least this index when the ticket was written. */
+  /** The store had durably applied at least this index when the reference was written. */
   readonly appliedIndex: LogIndex;
 }
 
@@ -22,7 +22,7 @@ export function encodeSnapshotRef({ engine, appliedIndex }: SnapshotRef): Uint8A
   return writer.finish();
 }
 
-/** Undefined: these bytes aren't a ticket. */
+/** Undefined: these bytes aren't a SnapshotRef. */
 export function decodeSnapshotRef(bytes: Uint8Array): SnapshotRef | undefined {
   const reader = new ByteReader(bytes);
   const version = reader.uint8();

@@ -15,7 +15,7 @@ function* threeChunks(): Generator<Uint8Array, void, undefined> {
   for (const byte of [1, 2, 3]) yield Uint8Array.of(byte);
 }
 
-test("a follower that has lost its beginning of a store gets the store anew", () => {
+test("a follower that has lost the beginning of a store gets the whole store again", () => {
   const outbox = new ReplicaOutbox();
   const node = { role: "leader", term: 1 } as RaftNode;
   const openStore = () => ({ appliedIndex: 9, chunks: threeChunks() });
@@ -36,7 +36,10 @@ test("a follower that has lost its beginning of a store gets the store anew", ()
   assert.deepEqual(streams(), [2]);
 });
 
-/** A sender on a stream transport that has sent chunks 0 and 1. `sent`: the chunks since the last call, with "?" for a question. */
+/**
+ * A sender on a stream transport that has sent chunks 0 and 1. `sent`: the chunks since the last call, with "?" for a
+ * probe.
+ */
 function onStream({ isHeard = true } = {}) {
   const outbox = new ReplicaOutbox();
   const node = { role: "leader", term: 1, transport: "stream", hasJustHeardFrom: (_) => isHeard } as RaftNode;
@@ -61,7 +64,7 @@ test("chunks that a slow stream still holds are not sent again", () => {
   const { answer, wait, sent } = onStream();
   wait(10);
   assert.deepEqual(sent(), ["?", "?"]);
-  // Both chunks arrive, then both questions. Chunk 2 is in flight by then.
+  // Both chunks arrive, then both probes. Chunk 2 is in flight by then.
   for (const nextSequence of [1, 2, 2, 2]) answer(nextSequence);
   assert.deepEqual(sent(), [2]);
 });
@@ -78,7 +81,7 @@ test("chunks that a stream has lost are sent again, once", () => {
 
 test("late answers to chunks behind a gap cause no second repetition", () => {
   const { answer, wait, sent } = onStream();
-  // Chunk 0 is lost. The answers to chunk 1 and to the first question are five ticks apart.
+  // Chunk 0 is lost. The answers to chunk 1 and to the first probe are five ticks apart.
   for (let answers = 0; answers < 2; answers++) {
     wait(5);
     answer(0);

@@ -1,19 +1,32 @@
-// The leader's side of a snapshot: streams the store to followers that need compacted entries. Raft's InstallSnapshot, which holds only a
-// ticket, is sent when the follower has the whole store.
+// The leader's side of a snapshot: streams the store to followers that need compacted entries. Raft's InstallSnapshot
+// holds only a SnapshotRef, and is held back until the follower has the whole store.
 //
-// On a stream transport, silence is no sign of a loss: the connection may still hold the chunks. So the leader sends a question behind them,
-// and repeats them only if its answer shows that some are missing. It also waits much longer for a follower that answers heartbeats: a chunk
-// may hold a large value, or queue behind entries, and starting again would only lengthen the queue.
+// Problem: on a stream transport, silence doesn't mean loss. The chunks may still be queued in the connection, and
+// sending them again would only lengthen the queue.
+//
+// Idea: after a timeout the leader sends a probe, an empty chunk that queues behind the others. It resends only if the
+// response shows a gap. Member 1 leads, and member 3 needs the store:
+//
+//   1 -> 3   chunks 0, 1, 2. The connection breaks, and 1 and 2 are lost
+//   3 -> 1   "next is 1"
+//   1 -> 3   a probe, after RESEND_TICKS
+//   3 -> 1   "next is 1", although 3 chunks were sent before the probe: 1 and 2 are sent again
+//
+// While the follower answers heartbeats, the leader also waits much longer before it gives up: a chunk may hold a large
+// value, or be queued behind entries.
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { ReplicaOutbox } from "../effects.ts";
 import type { PeerMessage, StoreChunkResponse } from "../peer-message.ts";
 
 type InstallSnapshot = Extract<PeerMessage, { type: "InstallSnapshot" }>;
 
-/** The leader retries after so many ticks without an answer, and closes the stream after so many. */
+/** The leader retries after this many ticks without an answer, and closes the stream after this many. */
 const RESEND_TICKS = 5;
 const GIVE_UP_TICKS = 100;
-/** The same for chunks that may still be queued. An open stream keeps the engine from reusing pages, so it must end some time. */
+/**
+ * The timeout for chunks that may still be queued. An open stream keeps the engine from reusing pages, so it must be
+ * finite.
+ */
 const QUEUED_TICKS_MAX = 6000;
 const NO_BYTES = new Uint8Array(0);
 
@@ -29,9 +42,12 @@ interface Stream extends StoreStream {
   /** Sent and not acknowledged, from `acknowledged` on. */
   inFlight: { readonly chunk: Uint8Array; readonly isLast: boolean }[];
   acknowledged: number;
-  /** On a stream transport, for each unanswered question: the number of chunks that were sent before it. */
+  /** On a stream transport, for each unanswered probe: the number of chunks that were sent before it. */
   probes: number[];
-  /** On a stream transport: at most so many answers to messages from before the last repetition may still come. They show a gap that is handled. */
+  /**
+   * On a stream transport: how many responses from before the last resend may still arrive. The gap that they report is
+   * already handled.
+   */
   staleAnswers: number;
   /** Read ahead, to know whether the chunk before it is the last one. */
   next: Uint8Array | undefined;
@@ -40,9 +56,9 @@ interface Stream extends StoreStream {
   held: InstallSnapshot | undefined;
   /** Ticks since the last answer that fits this stream. */
   silentTicks: number;
-  /** `silentTicks` when the chunks last may have been queued for a follower that is alive. */
+  /** The value of `silentTicks` when `mayBeQueued` last held. Only later ticks count towards GIVE_UP_TICKS. */
   queuedTicks: number;
-  /** The last answer asked for chunks that are gone. */
+  /** The last answer asked for chunks that were already acknowledged and discarded. */
   isOutOfSync: boolean;
 }
 
@@ -67,7 +83,7 @@ export class SnapshotSender {
     this.chunksInFlightMax = chunksInFlightMax;
   }
 
-  /** Raft's message as it may be sent now: as a heartbeat, without its ticket, until the follower has the store. */
+  /** Raft's message as it may be sent now: as a heartbeat, without its reference, until the follower has the store. */
   pass(message: InstallSnapshot): InstallSnapshot {
     if (message.chunk.length === 0) return message;
     const stream = this.streamFor(message);
@@ -89,9 +105,10 @@ export class SnapshotSender {
       stream.acknowledged = nextSequence;
       stream.staleAnswers = 0;
     }
-    // On a stream, only a question or a chunk behind a gap is answered without progress.
+    // On a stream, only a probe or a chunk behind a gap is answered without progress.
     if (arrived === 0) this.resendAfterGap(from, stream);
-    // A follower that began anew with a late copy of the first chunk wants chunks that are gone: then the stream has to end.
+    // A late duplicate of the first chunk restarts the follower. It then asks for discarded chunks, and the stream must
+    // time out.
     stream.isOutOfSync = arrived < 0;
     if (!stream.isOutOfSync) {
       stream.silentTicks = 0;
@@ -177,7 +194,7 @@ export class SnapshotSender {
     if (stream.staleAnswers > 0) {
       stream.staleAnswers--;
     } else if (stream.acknowledged < (stream.probes.shift() ?? 0)) {
-      // The first chunk is lost. The others, and the questions, may still be answered.
+      // The first chunk is lost. The others, and the probes, may still be answered.
       stream.staleAnswers = stream.inFlight.length - 1 + stream.probes.length;
       stream.probes = [];
       this.resend(to, stream);
@@ -202,9 +219,9 @@ export class SnapshotSender {
   private push(
     to: NodeId,
     { term, number: stream, appliedIndex }: Stream,
-    piece: { readonly sequence: number; readonly chunk: Uint8Array; readonly isLast: boolean },
+    part: { readonly sequence: number; readonly chunk: Uint8Array; readonly isLast: boolean },
   ): void {
-    this.outbox.messages.push({ type: "StoreChunk", from: this.self, to, term, stream, appliedIndex, ...piece });
+    this.outbox.messages.push({ type: "StoreChunk", from: this.self, to, term, stream, appliedIndex, ...part });
   }
 
   private close(follower: NodeId): void {

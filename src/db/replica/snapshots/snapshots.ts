@@ -1,4 +1,4 @@
-// What replaces the beginning of the log: tickets that allow its compaction, and the whole store for followers that need compacted entries.
+// Snapshots (§7): compaction of the log, and transfer of the store to followers that need compacted entries.
 import type { Wal } from "../../wal/index.ts";
 import type { ReplicaContext } from "../context.ts";
 import type { Engines } from "../engines.ts";

@@ -1,4 +1,16 @@
-// How commands enter the leader's log: its own, and those that followers forward. Each forwarded batch is accepted only once.
+// The leader's entry point to the log, for its own commands and for those that followers forward.
+//
+// Problem: a follower proposes a command again when the leader refuses it. But the network may duplicate the forwarded
+// batch. If one copy is appended and the other refused, the command is applied twice.
+//
+// Idea: batches are numbered, and addressed to the leader of one term. Each is accepted at most once, and refused only
+// if no copy can be in the log. Member 2 forwards batch 4 to member 1, the leader of term 5:
+//
+//   batch 4 arrives            appended
+//   a copy arrives             ignored: 4 is not above the last batch of member 2
+//   a copy arrives in term 6   ignored, not refused: member 1 accepted batches in term 5
+//
+// Member 2 learns the outcome from the log (proposals.ts).
 
 import type { MembershipChange, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import type { AuthState } from "../../auth/index.ts";
@@ -18,11 +30,12 @@ export class LeaderLog {
   private readonly rules: MembershipRules;
   private readonly authOf: () => AuthState;
   private readonly outbox: ReplicaOutbox;
-  /** The last batch that was accepted in #term, for each follower and start of it. */
+  /** The last batch that was accepted in `term`, by follower and incarnation. */
   private readonly lastBatch = new Map<string, number>();
   private term: Term = 0;
-  /** The terms in which this process has accepted batches, and what it knows of earlier processes of this member. */
+  /** The terms in which this process has accepted batches. */
   private readonly acceptedIn = new Set<Term>();
+  /** The hard state at this start. It shows in which terms an earlier process of this member may have led. */
   private readonly began: { readonly term: Term; readonly votedFor: NodeId | undefined };
 
   constructor({ self, node, cluster, auth, outbox, limits }: ReplicaContext) {
@@ -34,7 +47,9 @@ export class LeaderLog {
     this.began = { term: node.term, votedFor: node.votedFor };
   }
 
-  /** Appends a command if this replica leads. A change of the membership is two entries: the command, and Raft's own. */
+  /**
+   * Appends a command if this replica leads. A change of the membership is two entries: the command, and Raft's own.
+   */
   append(bytes: Uint8Array, command: MemberCommand, now: number): Appended {
     const changes = this.rules.changeOf(command);
     if (changes !== undefined) return this.appendChange(bytes, command, { changes, now });
@@ -54,7 +69,8 @@ export class LeaderLog {
       this.lastBatch.set(origin, batch);
       this.acceptedIn.add(term);
     } else if (this.mayHaveAccepted(term)) {
-      // This may be a copy of a batch that is in the log. The origin learns its fate from the first entry of a later term.
+      // This may be a copy of a batch that is in the log. The origin learns the outcome from the first entry of a later
+      // term.
       return;
     }
     const refusals: { id: number; reason: RefusedBy }[] = [];
@@ -66,7 +82,10 @@ export class LeaderLog {
     if (refusals.length > 0) this.refuse(from, { term, incarnation, batch, refusals });
   }
 
-  /** Whether this member, perhaps before a restart, may have appended batches that were meant for the leader of this term. */
+  /**
+   * Whether this member, perhaps before a restart, may have appended batches that were meant for the leader of this
+   * term.
+   */
   private mayHaveAccepted(term: Term): boolean {
     const { term: first, votedFor } = this.began;
     if (term > first) return this.acceptedIn.has(term);
@@ -89,7 +108,8 @@ export class LeaderLog {
     if (refused !== undefined) return { refused };
     const first = this.node.propose(bytes, now);
     if (!first.accepted) return { refused: reasonOf(first.reason) };
-    // Raft's membership changes as soon as its entry is appended. So a user who isn't root gets none: the command alone is refused when applied.
+    // Raft's entry takes effect when it is appended, and can't be refused later. So if the user isn't root, only the
+    // command is appended, and every member refuses it when it is applied.
     if (this.authOf().refusalOfRootWork(command.by) !== undefined) return { term: first.term };
     const second = this.node.proposeMembership(changes, now);
     return second.accepted ? { term: second.term } : { refused: reasonOf(second.reason) };

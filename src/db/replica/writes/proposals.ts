@@ -1,10 +1,10 @@
 // The proposals of this member, from the client's request until they are applied here.
 //
-// Problem: a leader may crash after it received a command. If the command is proposed again, it may be executed twice. If it isn't, it
-// may be lost.
+// Problem: a leader may crash after it received a command. If the command is proposed again, it may be executed twice.
+// If it isn't, it may be lost.
 //
-// Idea: terms never decrease in the log. Once this member applies an entry of a new term, what it gave to an earlier leader either has been
-// applied, or never will be. Only then is it proposed again.
+// Idea: terms never decrease in the log. Once this member applies an entry of a new term, what it gave to an earlier
+// leader either has been applied, or never will be. Only then is it proposed again.
 //
 // Member 1 leads in term 5, and a client of member 2 puts a key:
 //
@@ -28,7 +28,7 @@ const ORIGIN_TO = 14;
 /** Bytes of proposals in one message; a larger proposal is sent alone. */
 const FORWARDED_BYTES_MAX = 1_048_576;
 
-/** What applying an entry must know about the proposal behind it. */
+/** The local proposal behind an entry that is being applied. */
 export interface Claim {
   readonly id: RequestId;
   readonly command: MemberCommand;
@@ -57,7 +57,7 @@ export class Proposals {
   /** The leader at the last turn. */
   private leader: NodeId | undefined;
   private leaderTerm: Term = 0;
-  /** The bytes that all proposals of this replica share. */
+  /** Member id and incarnation, encoded: the prefix of this replica's proposal ids. */
   private readonly origin: Uint8Array;
 
   constructor(context: ReplicaContext, log: LeaderLog) {
@@ -103,7 +103,7 @@ export class Proposals {
     return "withdrawn";
   }
 
-  /** Gives the queue to the leader, if one is known and this member has its final place in the cluster. Called once per turn. */
+  /** Appends or forwards the queue, if a leader is known and this member has its final role. Called once per turn. */
   sendToLeader(now: number): void {
     const { self, node, cluster, watchable, limits } = this.context;
     const { role, leader, term } = node;
@@ -111,7 +111,7 @@ export class Proposals {
     this.leader = leader;
     this.leaderTerm = term;
     if (this.waiting.length === 0 || this.isHeldBack || !cluster().hasFinalRole(self.node)) return;
-    // The log is quicker than the engine. Without this wait, their difference would fill the memory.
+    // Backpressure: the log is faster than the engine, and the rows in between are held in memory.
     if (watchable.store.unflushedBytes > limits.unflushedBytesMax) return;
     if (role === "leader") this.appendToLog(now);
     else if (leader !== undefined) this.forwardToLeader(leader);
@@ -130,8 +130,8 @@ export class Proposals {
   }
 
   /**
-   * The first entry of `term` is being applied. Terms never decrease in the log: proposals that leaders of earlier terms received are either
-   * applied by now, or never will be. Those are proposed again.
+   * The first entry of `term` is being applied. Terms never decrease in the log: proposals that leaders of earlier
+   * terms received are either applied by now, or never will be. Those are proposed again.
    */
   termBegan(term: Term): void {
     for (const pending of this.pending.values()) {

@@ -1,17 +1,24 @@
-// Refuses writes that exceed this member's quota or memory, before they are proposed (etcd: NOSPACE).
+// The quota and the memory limit of a member (etcd: NOSPACE). Writes that exceed them are refused before they are
+// proposed.
+//
+// A member can't refuse what is already committed. For those entries, `awaitsCompaction` and `hasTooManyRows` slow down
+// the apply loop until memory is free.
 import { type DeleteRangeRequest, partsOf, type RequestOp } from "../../mvcc/index.ts";
 import type { MemberCommand } from "../commands/member-command.ts";
 import type { ReplicaContext } from "../context.ts";
 import type { Proposals } from "./proposals.ts";
 
-/** The rest is for deletions: until they are compacted, deleted keys take more memory than before … */
+/**
+ * The share of `memoryBytesMax` that the store may fill. The rest is for deletions, which take extra memory until they
+ * are compacted.
+ */
 export const STORE_SHARE = 0.6;
-/** … and each takes this much until it is written. */
+/** Memory per deleted key until its row is committed. */
 const DELETION_BYTES = 1100;
 /** The share of the free memory that the uncommitted rows of a long command may take. */
 const ROWS_SHARE = 1 / 3;
 
-/** What a version of a key and a lease take besides their contents, by etcd's estimate. */
+/** The overhead of a key's version and of a lease, by etcd's estimate. */
 const VERSION_BYTES = 256;
 const LEASE_BYTES = 64;
 
@@ -19,8 +26,8 @@ const LEASE_BYTES = 64;
 const RETRY_TICKS = 10;
 
 /**
- * Under the alarm the whole cluster refuses writes that need space. A member raises it when a client's request doesn't fit, and when commands of
- * other members use up its memory: it can't refuse what is committed.
+ * Under the alarm the whole cluster refuses writes that need space. A member raises it when a client's request doesn't
+ * fit, and when commands of other members use up its memory: it can't refuse what is committed.
  */
 export class Space {
   private readonly context: ReplicaContext;
@@ -45,8 +52,9 @@ export class Space {
   }
 
   /**
-   * The next entry must wait until a compaction has freed memory. A member that catches up applies entries faster than it compacts, so it
-   * would hold the old keys and the new ones together, which the leader never did. Under the alarm no entry adds keys.
+   * The next entry must wait until a compaction has freed memory. A member that catches up applies entries faster than
+   * it compacts, so it would hold the old keys and the new ones together, which the leader never did. Under the alarm
+   * no entry adds keys.
    */
   get awaitsCompaction(): boolean {
     const { store } = this.context.watchable;
@@ -55,8 +63,8 @@ export class Space {
   }
 
   /**
-   * The rows that wait for a commit take too much of the free memory. Not every deletion can be refused in advance: a lease expires with
-   * any number of keys, and deletions that fit one at a time may follow each other in the log.
+   * The rows that wait for a commit take too much of the free memory. Not every deletion can be refused in advance: a
+   * lease expires with any number of keys, and deletions that fit one at a time may follow each other in the log.
    */
   get hasTooManyRows(): boolean {
     const { memoryBytesMax } = this.context.limits;
@@ -64,7 +72,7 @@ export class Space {
     return memoryBytesMax > 0 && pendingWrites * DELETION_BYTES > ROWS_SHARE * (memoryBytesMax - memoryBytes);
   }
 
-  /** Why a command isn't proposed. */
+  /** The reason to refuse a command before it is proposed, if any. Raises the alarm if it doesn't fit. */
   refusalOf(command: MemberCommand): "no-space" | "too-many-deletions" | undefined {
     if (this.areTooMany(rangesDeletedBy(command))) return "too-many-deletions";
     const needed = spaceFor(command);
@@ -97,7 +105,9 @@ export class Space {
   }
 }
 
-/** The bytes that a command may need, by etcd's estimate. Commands that need some are refused under the alarm NOSPACE. */
+/**
+ * The bytes that a command may need, by etcd's estimate. Commands that need some are refused under the alarm NOSPACE.
+ */
 export function spaceFor(command: MemberCommand): number {
   if (command.type === "lease-grant") return LEASE_BYTES;
   return command.type === "put" || command.type === "txn" ? spaceForOp(command) : 0;

@@ -1,4 +1,4 @@
-// How a command gets into the log. With member 1 as the leader, and a client of member 2 that puts a key:
+// The write path, from a request to its entry in the log. Member 1 leads, and a client of member 2 puts a key:
 //
 //   member 2   space refuses what doesn't fit; proposals.enqueue; at the end of the turn proposals.sendToLeader forwards it
 //   member 1   leaderLog.appendForwarded
@@ -14,7 +14,7 @@ export class Writes {
   readonly space: Space;
   readonly proposals: Proposals;
   readonly leaderLog: LeaderLog;
-  /** What the leader proposes by itself. */
+  /** The leader's own proposals. */
   readonly leaderMembership: LeaderMembership;
 
   constructor(context: ReplicaContext) {
