@@ -26,8 +26,19 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "db/replica": ["base", "raft", ...STORAGE],
   "db/adapters": ["base", "platform/dns", "raft", "db/mvcc", "db/wal", "db/replica"],
   "db/api": ["base", "protocol/etcd", "protocol/http2", "db/mvcc", "db/auth"],
+  "db/member": ["base", "protocol/etcd", ...STORAGE, "db/replica", "db/api"],
 
-  server: ["base", "raft", ...PLATFORM, "protocol/etcd", ...STORAGE, "db/replica", "db/adapters", "db/api"],
+  server: [
+    "base",
+    "raft",
+    ...PLATFORM,
+    "protocol/etcd",
+    ...STORAGE,
+    "db/replica",
+    "db/adapters",
+    "db/api",
+    "db/member",
+  ],
   client: ["base", "platform/dns", "platform/pki", "protocol/etcd", "protocol/http2"],
 
   "lab/checker": ["base"],
@@ -63,6 +74,7 @@ const MAY_USE_NODE = [
   "protocol/etcd",
   "db/adapters",
   "db/api",
+  "db/member",
   "client",
   "server",
   "lab/campaign",

@@ -1,10 +1,11 @@
-// What a member serves on its client ports and on --listen-metrics-urls.
+// The client side of a server: its client ports and --listen-metrics-urls, and the services and endpoints on them.
 
 import { stackOf } from "../base/index.ts";
 import {
   type AccessEvent,
   type ApiOptions,
   ApiServer,
+  apiOptions,
   type ClientObserver,
   createHttpServer,
   type HttpRequest,
@@ -13,46 +14,52 @@ import {
   TokenExpiry,
   tryJwtKeys,
 } from "../db/api/index.ts";
+import type { ReplicatedMember } from "../db/member/index.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { admit, type EndpointOptions, sendNotYet, serveEndpoint } from "./http/endpoints.ts";
 import type { StartingMember } from "./http/health.ts";
 import type { Logger } from "./log/log.ts";
-import type { ReplicatedMember } from "./member/replicated-member.ts";
-import type { MemberMetrics } from "./metrics/member-metrics.ts";
 import { countRpcs } from "./metrics/rpc-metrics.ts";
-import type { Listeners, RefusalReport } from "./ports/listeners.ts";
+import { Monitoring, type MonitoringOptions } from "./monitoring.ts";
+import type { RefusalReport } from "./ports/listeners.ts";
+import { type ClientPorts, openPorts } from "./ports/ports.ts";
 import { memoryBudget } from "./process/memory-limit.ts";
 import { processHost } from "./process-host.ts";
-import { certificateUser } from "./tls/index.ts";
-import type { Activity } from "./ui/activity.ts";
-import type { ClusterView } from "./ui/cluster-view.ts";
-import type { Recorder } from "./ui/recorder.ts";
+import { certificateUser, Security } from "./tls/index.ts";
 import { serveUi } from "./ui/serve-ui.ts";
 
 const STARTING = "the member is starting";
 
-/** The ports for clients, and those of --listen-metrics-urls. */
-export interface ClientPorts {
-  readonly clients: Listeners;
-  readonly metrics: Listeners;
+export interface ClientSideOptions extends Omit<MonitoringOptions, "security"> {
+  readonly log: Logger;
+  /** See MemberLog.accessed. */
+  readonly accessed?: ((event: AccessEvent) => void) | undefined;
 }
 
-interface ApiParts {
+/** The parts of a server that exist before its member. */
+export interface ClientSide {
+  readonly security: Security;
+  readonly monitoring: Monitoring;
+  readonly api: ClientApi;
+}
+
+interface ApiParts extends Pick<ClientSideOptions, "log" | "accessed"> {
   readonly config: ServerConfig;
   readonly ports: ClientPorts;
-  readonly metrics: MemberMetrics;
-  readonly log: Logger;
-  readonly accessed: ((event: AccessEvent) => void) | undefined;
+  readonly monitoring: Monitoring;
 }
 
-/** A member that has finished starting. */
-interface ServedMember {
-  readonly member: ReplicatedMember;
-  /** For the cluster page. */
-  readonly activity: Activity;
-  readonly recorder: Recorder;
-  readonly view: ClusterView;
+/** Loads the certificates and opens the ports; `resources` closes them. Throws ServerConfigError. */
+export async function openClientSide(
+  config: ServerConfig,
+  options: ClientSideOptions,
+  resources: AsyncDisposableStack,
+): Promise<ClientSide> {
+  const security = resources.adopt(await Security.open(config, options.log), (opened) => opened.close());
+  const ports = await openPorts(config, security, resources);
+  const monitoring = new Monitoring(config, { ...options, security });
+  return { security, monitoring, api: new ClientApi({ ...options, config, ports, monitoring }) };
 }
 
 /** Rejects with ServerConfigError if the keys of --auth-token=jwt can't sign or verify tokens. */
@@ -67,15 +74,15 @@ export async function requireUsableJwt({ jwt }: Pick<ServerConfig, "jwt">): Prom
  * The services on the client ports, and the endpoints on them and on --listen-metrics-urls. It exists before its member does, so that probes are
  * answered during the start. Calls wait for `serve`.
  */
-export class ClientApi {
+class ClientApi {
   readonly #parts: ApiParts;
   readonly #server: ApiServer;
   readonly #tokens: Pick<ApiOptions, "jwt" | "tokenExpiry">;
   #starting: StartingMember = { startupReason: STARTING };
-  #served: ServedMember | undefined;
+  #member: ReplicatedMember | undefined;
 
   constructor(parts: ApiParts) {
-    const { config, ports, metrics, log } = parts;
+    const { config, ports, monitoring, log } = parts;
     const { cors, jsonGateway, ui, jwt, tokenTtlMs: ttlMs } = config;
     const { clientIdentity } = config.security;
     this.#parts = parts;
@@ -83,21 +90,20 @@ export class ClientApi {
     const rules = { cors, hosts: config.hostWhitelist, ownHosts: ownHosts(config), jsonGateway, ui };
     const admitHttp = (request: HttpRequest, response: HttpResponse): boolean => admit(rules, request, response);
     const page: EndpointOptions["ui"] = ui === "off" ? undefined : (...exchange) => this.#servePage(...exchange);
-    const rpcs = countRpcs(metrics.registry, { extensive: config.extensiveMetrics });
+    const rpcs = countRpcs(monitoring.metrics.registry, { extensive: config.extensiveMetrics });
     const closed = reportClosed(log);
     const sharedBytes = Math.max(memoryBudget().bufferBytes, 2 * config.requestBytesMax);
     this.#server = new ApiServer({
       host: processHost,
       clientMemory: { sharedBytes, bytesMax: 2 * sharedBytes },
-      limits: {
+      limits: apiOptions({
         requestBytesMax: config.requestBytesMax,
         txnOperationsMax: config.txnOperationsMax,
         progressNotifyMs: config.watchProgressIntervalMs,
-        leaseTtlSecondsMin: Math.ceil((1.5 * config.electionTimeoutMs) / 1000),
-        streamsWithoutLeaderMs: 3 * config.electionTimeoutMs,
+        electionTimeoutMs: config.electionTimeoutMs,
         bcryptCost: config.bcryptCost,
         ...this.#tokens,
-      },
+      }),
       accessed: parts.accessed,
       certificateUser: (socket) => clientIdentity && certificateUser(socket, clientIdentity),
       serveHttp: (request, response) => serveEndpoint(this.#endpoints(page), request, response),
@@ -106,8 +112,7 @@ export class ClientApi {
         ...rpcs,
         handled: (method, status, ms) => {
           rpcs.handled(method, status, ms);
-          if (status === 0) this.#served?.activity.handled(method, ms);
-          this.#served?.recorder.called(method, status, ms);
+          monitoring.handled(method, status, ms);
         },
         ...closed,
       },
@@ -123,6 +128,11 @@ export class ClientApi {
     ports.clients.accept((socket) => this.#server.accept(socket), reportRefusals(CLIENTS_FULL, parts));
   }
 
+  /** The client ports, in the order of --listen-client-urls. */
+  get ports(): readonly number[] {
+    return this.#parts.ports.clients.ports;
+  }
+
   /** See ApiServer.delayHandshakes. */
   delayHandshakes(): void {
     this.#server.delayHandshakes();
@@ -134,9 +144,16 @@ export class ClientApi {
     if (isLong) this.#server.refuse(this.#starting.startupReason);
   }
 
-  serve(served: ServedMember): void {
-    this.#served = served;
-    this.#server.serve(served.member);
+  serve(member: ReplicatedMember): void {
+    this.#member = member;
+    this.#server.serve(member);
+  }
+
+  /** Accepts no new connections. Open ones stay until `close`. */
+  stopListening(): void {
+    const { clients, metrics } = this.#parts.ports;
+    clients.stop();
+    metrics.stop();
   }
 
   /** See ApiServer.close. */
@@ -145,9 +162,9 @@ export class ClientApi {
   }
 
   #endpoints(ui: EndpointOptions["ui"]): EndpointOptions {
-    const { metrics } = this.#parts;
+    const { metrics } = this.#parts.monitoring;
     return {
-      member: this.#served?.member ?? this.#starting,
+      member: this.#member ?? this.#starting,
       metrics: () => metrics.text(),
       countCheck: (check) => metrics.countCheck(check),
       countHealth: (isHealthy) => (isHealthy ? metrics.healthSuccess : metrics.healthFailures).inc(),
@@ -156,8 +173,9 @@ export class ClientApi {
   }
 
   async #servePage(url: URL, request: HttpRequest, response: HttpResponse): Promise<void> {
-    if (this.#served === undefined) return sendNotYet(response, this.#starting);
-    const { member, view } = this.#served;
+    const member = this.#member;
+    const { view } = this.#parts.monitoring;
+    if (member === undefined || view === undefined) return sendNotYet(response, this.#starting);
     const requireSignIn = ({ headers }: HttpRequest) =>
       requireUser(headers, { member, host: processHost, ...this.#tokens });
     await serveUi({ view, requireUser: requireSignIn, accessed: this.#parts.accessed }, url, { request, response });
@@ -194,9 +212,9 @@ const CLIENTS_FULL =
 const METRICS_FULL = "too many connections to --listen-metrics-urls: refusing new ones";
 
 /** Counts every refusal. The log gets one line each time the limit is reached. */
-function reportRefusals(message: string, { log, metrics }: Pick<ApiParts, "log" | "metrics">): RefusalReport {
+function reportRefusals(message: string, { log, monitoring }: ApiParts): RefusalReport {
   return ({ isFirst, connectionsMax }) => {
-    metrics.refusedConnections.inc();
+    monitoring.metrics.refusedConnections.inc();
     if (isFirst) log.warn({ connections: connectionsMax }, message);
   };
 }

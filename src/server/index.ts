@@ -5,6 +5,6 @@ export { type Restored, restoreSnapshot } from "./backup/restore.ts";
 export { ServerConfigError } from "./config/config-error.ts";
 export { flagsHelp } from "./config/help.ts";
 export { type LoadedConfig, loadConfig, type ServerConfig } from "./config/server-config.ts";
-export type { ServerNews } from "./member-server.ts";
+export type { ServerEvents } from "./member-server.ts";
 export { isLoopback, unreachableUrls } from "./ports/reachability.ts";
 export { runServer } from "./run-server.ts";

@@ -1,82 +1,54 @@
-// Serves the data of a member whose disk is full. It can't write its log, so it takes no part in its cluster.
+// The server of a member whose disk is full. The member can't write its log, so it serves only reads, and takes no part in its cluster.
+import { systemClock } from "../db/adapters/index.ts";
+import { idText, type MemberHost, startReadOnlyMember } from "../db/member/index.ts";
 import { dataLayout, lockData, readIdentity } from "./bootstrap/index.ts";
-import { ClientApi } from "./client-api.ts";
+import { openClientSide } from "./client-api.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
-import { idText } from "./ids.ts";
-import { ReplicatedMember } from "./member/replicated-member.ts";
 import type { MemberServer, StartOptions } from "./member-server.ts";
-import { createMetrics, figuresOf } from "./metrics/measure-member.ts";
-import { openPorts } from "./ports/ports.ts";
+import { memoryBudget } from "./process/memory-limit.ts";
 import { notifyServiceManager } from "./process/service-manager.ts";
-import { openReadOnly, readLog, readStores } from "./storage/read-only-files.ts";
-import { measureSecurity, Security } from "./tls/index.ts";
-import { Activity } from "./ui/activity.ts";
-import { ClusterView } from "./ui/cluster-view.ts";
-import { Recorder } from "./ui/recorder.ts";
+import { readLog, readStores } from "./storage/read-only-files.ts";
 
-const NO_PEERS = {
-  activeSince: () => undefined,
-  statistics: () => new Map(),
-  handOver: () => Promise.resolve("not-leader" as const),
-};
-
-/**
- * Serves reads from a member's files, without changing them. Linearizable reads are possible only if no other member has a vote: then its log
- * has every acknowledged write.
- */
-export async function startReadOnly(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
-  const { log, news } = options;
-  const parts = new AsyncDisposableStack();
+/** Like startServer, but it changes no file, and opens no peer port. */
+export async function startReadOnlyServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
+  const { log, events } = options;
+  const resources = new AsyncDisposableStack();
   try {
-    const security = await Security.open(config, log);
-    parts.defer(() => security.close());
-    const ports = await openPorts(config, security, parts);
+    const { api, monitoring } = await openClientSide(config, options, resources);
     const layout = dataLayout(config);
-    const lock = await lockData(layout);
-    parts.defer(() => lock.release());
+    api.delayHandshakes(); // reading the data may take long
+    resources.adopt(await lockData(layout), (lock) => lock.release());
     const identity = readIdentity(layout.identity);
-    const past = identity && readLog(layout, identity);
-    if (identity === undefined || past === undefined || "error" in past)
+    const opened = identity && readLog(layout, identity);
+    if (identity === undefined || opened === undefined || "error" in opened)
       throw new ServerConfigError(`the disk of --data-dir ${config.dataDir} is full, and there is no data to serve`);
-    const engines = readStores(layout, identity);
-    parts.defer(() => engines.close());
-    const { replica, isAlone } = openReadOnly(config, identity, { ...past, engines });
-    // Without its peers it can never catch up.
-    const firstCatchUp = identity.catchingUp && { isDone: isAlone, awaited: Promise.resolve() };
-    const member = new ReplicatedMember(
-      { ...identity, replica, engine: engines, connections: NO_PEERS, firstCatchUp },
-      { handle: () => undefined },
-      { ...config, readOnly: { isAlone } },
+    const engines = resources.adopt(readStores(layout, identity), (stores) => stores.close());
+    const storage = { ...identity, ...opened, engines, needsCatchUp: identity.catchingUp === true };
+    const serve: MemberHost["api"]["serve"] = (member) => {
+      monitoring.attach(member);
+      api.serve(member);
+    };
+    const running = startReadOnlyMember(
+      { ...config, memory: memoryBudget() },
+      { clock: systemClock, storage, api: { serve, close: (grace) => api.close(grace) } },
     );
-    const metrics = createMetrics(options);
-    measureSecurity(metrics.registry, security);
-    metrics.readFrom(() => figuresOf({ member, replica, peers: NO_PEERS }));
-    const activity = new Activity();
-    const recorder = new Recorder();
-    const { version } = options;
-    const view = new ClusterView({ config, member, replica, activity, recorder, access: security.peers, version });
-    const api = new ClientApi({ config, ports, metrics, log, accessed: options.accessed });
-    api.serve({ member, activity, recorder, view });
     log.error(
-      { dataDir: config.dataDir, revision: replica.watchable.store.revision },
+      { dataDir: config.dataDir, revision: running.member.watchable.store.revision },
       "the disk is full: this member only serves reads. Free at least 64 MiB, then restart it",
     );
-    news.started(idText(identity.memberId), ports.clients.ports);
+    events.started(idText(identity.memberId), api.ports);
     notifyServiceManager(process.env, log);
     return {
-      member,
-      clientPorts: ports.clients.ports,
-      ended: new Promise(() => undefined),
+      exited: running.exited,
       async stop() {
-        for (const listeners of [ports.clients, ports.metrics]) listeners.stop();
-        await api.close({ graceMs: 0 });
-        member.stop();
-        await parts.disposeAsync();
+        api.stopListening();
+        await running.stop();
+        await resources.disposeAsync();
       },
     };
   } catch (error) {
-    await parts.disposeAsync();
+    await resources.disposeAsync();
     throw error;
   }
 }

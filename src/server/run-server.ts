@@ -1,14 +1,14 @@
-// Runs a member until a signal or a fatal error ends it.
+// The life of a server process: it runs a member until a signal or a fatal error, and returns the exit status.
 import { flushCompileCache } from "node:module";
 import { stackOf } from "../base/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { writeLastLinesAtExit } from "./log/last-lines.ts";
 import { type Logger, openLog } from "./log/log.ts";
-import { type ServerNews, startMember } from "./member-server.ts";
+import { type ServerEvents, type StartOptions, startServer } from "./member-server.ts";
 import { collectBuffers } from "./process/collect-buffers.ts";
 import { fitToLimits, memoryBudget } from "./process/memory-limit.ts";
 import { configureV8 } from "./process/v8-settings.ts";
-import { startReadOnly } from "./read-only-server.ts";
+import { startReadOnlyServer } from "./read-only-server.ts";
 import { isDiskFull } from "./storage/disk-full.ts";
 import { startError } from "./storage/start-error.ts";
 
@@ -17,7 +17,7 @@ export interface RunOptions {
   readonly warnings: readonly string[];
   /** The version of this program. */
   readonly version: string;
-  readonly news: ServerNews;
+  readonly events: ServerEvents;
   /** Resolves when the process that started this one has ended: this one then stops as after a signal. */
   readonly ownerGone: Promise<void>;
 }
@@ -29,7 +29,7 @@ export interface RunOptions {
  */
 export async function runServer(
   configured: ServerConfig,
-  { warnings, version, news, ownerGone }: RunOptions,
+  { warnings, version, events, ownerGone }: RunOptions,
 ): Promise<number> {
   const { config, warnings: ofLimits } = fitToLimits(configured);
   const memberLog = openLog(config);
@@ -37,32 +37,28 @@ export async function runServer(
   for (const warning of [...warnings, ...ofLimits]) log.warn(warning);
   writeLastLinesAtExit(memberLog);
   exitAfterBug(config, log);
-  const told = Promise.race([firstSignal(log), ownerGone]).then(() => "stop" as const);
+  const stopRequested = Promise.race([firstSignal(log), ownerGone]).then(() => "stop" as const);
   const status = await run(
     config,
-    { log, droppedLogLines: memberLog.droppedLines, accessed: memberLog.accessed, version, news },
-    told,
+    { log, droppedLogLines: memberLog.droppedLines, accessed: memberLog.accessed, version, events },
+    stopRequested,
   );
   await memberLog.written();
   return status;
 }
 
-async function run(
-  config: ServerConfig,
-  options: Parameters<typeof startMember>[1],
-  told: Promise<"stop">,
-): Promise<number> {
+async function run(config: ServerConfig, options: StartOptions, stopRequested: Promise<"stop">): Promise<number> {
   const { log } = options;
   collectBuffers(memoryBudget().bufferBytes);
-  const starting = startMember(config, options)
+  const starting = startServer(config, options)
     .catch((error: unknown) => {
-      if (isDiskFull(error)) return startReadOnly(config, options);
+      if (isDiskFull(error)) return startReadOnlyServer(config, options);
       throw error;
     })
     .catch((error: unknown) => {
       throw startError(error, config);
     });
-  const server = await Promise.race([starting, told]);
+  const server = await Promise.race([starting, stopRequested]);
   if (server === "stop") {
     log.info("stopped during startup"); // as safe as a crash at this point: the next start repairs or repeats what was begun
     return 0;
@@ -70,8 +66,8 @@ async function run(
   // Node would save compiled code only at a clean exit, and under V8's flags of that time. The next start needs it, also after a crash.
   flushCompileCache();
   configureV8();
-  const end = await Promise.race([told, server.ended]);
-  if (end !== "stop") return end === "removed" ? 0 : 1;
+  const reason = await Promise.race([stopRequested, server.exited]);
+  if (reason !== "stop") return reason === "removed" ? 0 : 1;
   await server.stop();
   log.info("stopped");
   return 0;

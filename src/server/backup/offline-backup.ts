@@ -1,11 +1,13 @@
 // Reads the data directory of a stopped member for a backup. Changes nothing in it.
 import type { EngineDirectory } from "../../db/adapters/index.ts";
+import { replayLog } from "../../db/member/index.ts";
 import { type Backup, Store } from "../../db/mvcc/index.ts";
 import type { Replica } from "../../db/replica/index.ts";
 import { dataLayout, lockDataForReading, readIdentity } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
-import { openReadOnly, readLog, readStores } from "../storage/read-only-files.ts";
+import { memoryBudget } from "../process/memory-limit.ts";
+import { readLog, readStores } from "../storage/read-only-files.ts";
 import { startError } from "../storage/start-error.ts";
 
 export interface OfflineBackup extends Backup {
@@ -43,7 +45,7 @@ async function readBackup<Result>(config: ServerConfig, use: (backup: OfflineBac
   const { store, backup } =
     "error" in log
       ? newestStore(engines)
-      : replayed(openReadOnly(config, identity, { ...log, engines, isWhole: true }));
+      : replayed(replayLog({ ...config, memory: memoryBudget() }, { ...identity, ...log, engines }, { isWhole: true }));
   const { revision, liveKeys: keys } = store;
   return use({ ...backup, revision, keys, logError: "error" in log ? log.error : undefined });
 }

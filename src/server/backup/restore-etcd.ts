@@ -6,6 +6,7 @@ import { closeSync, existsSync, openSync, readdirSync, readSync, rmSync, statSyn
 import path from "node:path";
 import * as z from "zod";
 import { AssertionError, MessageReader } from "../../base/index.ts";
+import { deriveClusterId, idText } from "../../db/member/index.ts";
 import { BoltError, BoltFile } from "../../db/mvcc/index.ts";
 import {
   type AskPeers,
@@ -19,7 +20,6 @@ import {
 } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
-import { clusterIdOf, idText } from "../ids.ts";
 import type { Logger } from "../log/log.ts";
 import { type BackupFile, fillDirectory } from "./restore.ts";
 import {
@@ -105,7 +105,7 @@ function identityIn(backup: BackupFile, { directory, wal, refuse }: EtcdParts): 
   if (!firstMembers.some(({ id }) => id === log.memberId)) throw refuse("the member was removed from its cluster");
   const origin = contentHash(store);
   return {
-    clusterId: clusterIdOf(
+    clusterId: deriveClusterId(
       firstMembers.map(({ id }) => id),
       origin,
     ),

@@ -1,10 +1,10 @@
 // Asks the other first members until a member with an empty data directory knows whether it may start. first-start.ts has the rule.
 import { setTimeout as delay } from "node:timers/promises";
+import { idText } from "../../db/member/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
-import { idText } from "../ids.ts";
 import type { Logger } from "../log/log.ts";
 import { firstIdentity, firstMembersOf } from "./bootstrap.ts";
-import { lostPast } from "./data-loss.ts";
+import { dataLossError } from "./data-loss.ts";
 import { type FirstMember, type Verdict, verdictOn } from "./first-start.ts";
 import { type MemberIdentity, unstarted } from "./identity-file.ts";
 import type { AskPeers, RemoteMember } from "./remote-cluster.ts";
@@ -14,7 +14,7 @@ const ASK_AGAIN_MS = 100;
 const QUIET_MS = 2000;
 const TELL_AGAIN_MS = 60_000;
 
-export interface BeginningOptions {
+export interface FirstStartOptions {
   readonly log: Logger;
   /** Called with what the member waits for. `isLong`: it has waited longer than members that start together. */
   readonly onWaiting: (step: string, wait: { readonly isLong: boolean }) => void;
@@ -24,9 +24,9 @@ export interface BeginningOptions {
  * Resolves with the member's identity when it may start: immediately if it is alone. If the others were restored from a backup, it joins their
  * cluster. Throws ServerConfigError if its id has a past that the data directory has lost.
  */
-export async function awaitBeginning(
+export async function awaitFirstStart(
   config: ServerConfig,
-  options: BeginningOptions,
+  options: FirstStartOptions,
   { ask }: { readonly ask: (member: FirstMember) => Promise<RemoteMember | undefined> },
 ): Promise<MemberIdentity> {
   const identity = firstIdentity(config);
@@ -61,7 +61,7 @@ export async function awaitBeginning(
   const verdict = await decided.promise;
   const restored = [...answers.values()].find((answer) => answer?.backup !== undefined);
   const found = firstIdentity(config, restored?.backup);
-  if (verdict !== "begin") throw lostPast(found, verdict);
+  if (verdict !== "begin") throw dataLossError(found, verdict);
   // Without the backup's data it must not form a majority with others like it. It learns the members from the log that it receives.
   if (restored !== undefined)
     return { ...found, firstMembers: [], foundMembers: restored.members.map(unstarted), catchingUp: true };
@@ -86,11 +86,11 @@ function stepOf(awaited: readonly FirstMember[], foreign: ReadonlyMap<bigint, bi
 
 /** Logs which members are awaited, whenever that changes, and every minute. */
 class Teller {
-  readonly #options: BeginningOptions;
+  readonly #options: FirstStartOptions;
   readonly #sinceMs = performance.now();
   #told: { readonly names: string; readonly atMs: number } | undefined;
 
-  constructor(options: BeginningOptions) {
+  constructor(options: FirstStartOptions) {
     this.#options = options;
   }
 

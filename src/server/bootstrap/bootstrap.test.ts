@@ -4,9 +4,9 @@ import path from "node:path";
 import { test } from "node:test";
 import { pino } from "pino";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
+import { deriveClusterId, deriveMemberId } from "../../db/member/index.ts";
 import { loadConfig, type ServerConfig } from "../config/server-config.ts";
-import { clusterIdOf, memberIdOf } from "../ids.ts";
-import { awaitBeginning } from "./await-beginning.ts";
+import { awaitFirstStart } from "./await-beginning.ts";
 import { bootstrap, dataLayout, firstIdentity } from "./bootstrap.ts";
 import { requireNeverStarted } from "./data-loss.ts";
 import { markRemoved, noteStart, readIdentity, writeIdentity } from "./identity-file.ts";
@@ -21,8 +21,8 @@ function config(dataDir: string, ...words: string[]): ServerConfig {
 }
 
 const ask = (...answers: RemoteMember[]) => ({ ask: () => Promise.resolve(answers) });
-const ids = [memberIdOf([A], "etcd-cluster"), memberIdOf([B], "etcd-cluster")] as const;
-const clusterId = clusterIdOf(ids);
+const ids = [deriveMemberId([A], "etcd-cluster"), deriveMemberId([B], "etcd-cluster")] as const;
+const clusterId = deriveClusterId(ids);
 
 function clusterWith(own: { clientUrls: string[] } | undefined): RemoteMember {
   const common = { name: "", isLearner: false };
@@ -68,10 +68,10 @@ test("a backup is not restored for a member that its cluster knows already", () 
 
 test("a first member without data joins those that were restored from a backup", async () => {
   const backup = "ab".repeat(32);
-  const origin = { clusterId: clusterIdOf(ids, backup), backup, memberId: ids[1], isBlank: true };
+  const origin = { clusterId: deriveClusterId(ids, backup), backup, memberId: ids[1], isBlank: true };
   const options = { log: pino({ enabled: false }), onWaiting: () => undefined };
   const begin = (own: { clientUrls: string[] }) =>
-    awaitBeginning(config("unused"), options, { ask: () => Promise.resolve({ ...clusterWith(own), ...origin }) });
+    awaitFirstStart(config("unused"), options, { ask: () => Promise.resolve({ ...clusterWith(own), ...origin }) });
   const identity = await begin({ clientUrls: [] });
   assert.deepEqual([identity.clusterId, identity.memberId, identity.backup], [origin.clusterId, ids[0], backup]);
   assert.deepEqual(identity.firstMembers, [], "it cannot lead before it has the data");
@@ -86,7 +86,7 @@ test("a first member without data reports that the others belong to another clus
   // Its own cluster in the end, so that it stops asking.
   const ask = () =>
     Promise.resolve(isDone ? { ...clusterWith({ clientUrls: [] }), memberId: ids[1], isBlank: true } : other);
-  const begun = awaitBeginning(config("unused"), options, { ask });
+  const begun = awaitFirstStart(config("unused"), options, { ask });
   assert.match(await line, /\(of cluster abc\).*belong to another cluster\. To join it, run keelson member add/);
   isDone = true;
   await begun;
@@ -102,7 +102,7 @@ test("a blank majority waits for a member of another cluster, even if that falls
   });
   const answersOfC = [{ clusterId: 0xabcn, isBlank: false, members: [] }, undefined, undefined];
   const steps: string[] = [];
-  await awaitBeginning(
+  await awaitFirstStart(
     three,
     { log: pino({ enabled: false }), onWaiting: (step) => steps.push(step) },
     { ask: async ({ id, name }) => (name === "c" && answersOfC.length > 0 ? answersOfC.shift() : blank(id)) },

@@ -2,12 +2,12 @@
 import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { isLockFile } from "../../db/adapters/index.ts";
+import { deriveClusterId, deriveMemberId, idText } from "../../db/member/index.ts";
 import type { ClusterMember } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { InitialMember } from "../config/values.ts";
-import { clusterIdOf, idText, memberIdOf } from "../ids.ts";
-import { lostPast } from "./data-loss.ts";
+import { dataLossError } from "./data-loss.ts";
 import type { FirstMember } from "./first-start.ts";
 import { type MemberIdentity, readIdentity, unstarted } from "./identity-file.ts";
 import { samePlaces } from "./peer-address.ts";
@@ -37,7 +37,7 @@ export interface Bootstrapped {
   readonly identity: MemberIdentity;
   /**
    * "restart": the data directory existed, and the flags about the initial cluster are ignored. Otherwise the identity must still be written;
-   * for a "first" member only after awaitBeginning, which may change it.
+   * for a "first" member only after awaitFirstStart, which may change it.
    */
   readonly start: "restart" | "first" | "join";
 }
@@ -101,9 +101,9 @@ export function firstIdentity(config: ServerConfig, backup?: string): MemberIden
   const firstMembers = firstMembersOf(config).map(unstarted);
   const ids = firstMembers.map(({ id }) => id);
   return {
-    clusterId: clusterIdOf(ids, backup),
+    clusterId: deriveClusterId(ids, backup),
     // The other members compute the same id, from the same text.
-    memberId: memberIdOf(ownEntry(config).peerUrls, config.initialClusterToken),
+    memberId: deriveMemberId(ownEntry(config).peerUrls, config.initialClusterToken),
     firstMembers,
     foundMembers: [],
     logCreated: false,
@@ -115,7 +115,7 @@ export function firstIdentity(config: ServerConfig, backup?: string): MemberIden
 /** The members of --initial-cluster, with the ids that they have in a new cluster. */
 export function firstMembersOf({ initialCluster, initialClusterToken }: ServerConfig): readonly FirstMember[] {
   return initialCluster.map(({ name, peerUrls }) => ({
-    id: memberIdOf(peerUrls, initialClusterToken),
+    id: deriveMemberId(peerUrls, initialClusterToken),
     name,
     peerUrls,
   }));
@@ -156,7 +156,8 @@ async function join(config: ServerConfig, ask: AskPeers): Promise<MemberIdentity
       `cluster ${idText(first.clusterId)} has no member with the peer URLs ${own.join(",")}; add this member first with keelson member add`,
     );
   const { remote, entry } = self;
-  if (entry.clientUrls.length > 0) throw lostPast({ memberId: entry.id, clusterId: remote.clusterId }, "published");
+  if (entry.clientUrls.length > 0)
+    throw dataLossError({ memberId: entry.id, clusterId: remote.clusterId }, "published");
   const foundMembers = remote.members.map(unstarted);
   return {
     clusterId: remote.clusterId,

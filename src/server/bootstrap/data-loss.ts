@@ -1,13 +1,14 @@
 // Refuses to start a member that its cluster knows, but whose data directory is empty: its votes and acknowledgements are lost.
+
+import { idText } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
-import { idText } from "../ids.ts";
 import type { MemberIdentity } from "./identity-file.ts";
 import type { RemoteMember } from "./remote-cluster.ts";
 
 type Ids = Pick<MemberIdentity, "memberId" | "clusterId">;
 
 /** Says what happened to the member, and what to do. */
-export function lostPast({ memberId, clusterId }: Ids, past: "published" | "removed"): ServerConfigError {
+export function dataLossError({ memberId, clusterId }: Ids, past: "published" | "removed"): ServerConfigError {
   const [member, cluster] = [idText(memberId), idText(clusterId)];
   return new ServerConfigError(
     past === "removed"
@@ -20,6 +21,6 @@ export function lostPast({ memberId, clusterId }: Ids, past: "published" | "remo
 export function requireNeverStarted(ids: Ids, remote: RemoteMember): void {
   if (remote.clusterId !== ids.clusterId) return; // the transport refuses such a peer, and says so
   const known = remote.members.find(({ id }) => id === ids.memberId);
-  if (known === undefined) throw lostPast(ids, "removed");
-  if (known.clientUrls.length > 0) throw lostPast(ids, "published");
+  if (known === undefined) throw dataLossError(ids, "removed");
+  if (known.clientUrls.length > 0) throw dataLossError(ids, "published");
 }

@@ -3,7 +3,7 @@
 // Problem: members 1, 2, 3. A power failure empties the disk of 1 while 2 is down for repair. Only 3 still holds what 1 and 3 acknowledged. If
 // 1 started as a new member, 1 and 2 could elect a leader without the data of 3.
 //
-// Idea: 1 neither votes nor acknowledges until the answers of the others decide. This file is a function of those answers; awaitBeginning
+// Idea: 1 neither votes nor acknowledges until the answers of the others decide. This file is a function of those answers; awaitFirstStart
 // collects them.
 //
 // A blank majority isn't enough if a listed member belongs to another cluster. Say 1 runs alone and has data, and 2 and 3 are started with all

@@ -1,7 +1,8 @@
-// Finds out which member is starting.
-export { askMemberBy, awaitBeginning } from "./await-beginning.ts";
+// The bootstrap: it decides which member is starting, from the data directory, the flags and the other members.
+export { askMemberBy, awaitFirstStart } from "./await-beginning.ts";
 export {
   askOthers,
+  type Bootstrapped,
   bootstrap,
   type DataLayout,
   dataLayout,

@@ -6,10 +6,10 @@ import { beginReading } from "./reading-mark.ts";
 
 test("a reading that was cut is noticed at the next start, one that ended is not", () => {
   const member = temporaryDirectory();
-  assert.equal(beginReading({ member }).wasCut, false);
+  assert.equal(beginReading({ member }).wasInterrupted, false);
   const second = beginReading({ member });
-  assert.equal(second.wasCut, true);
+  assert.equal(second.wasInterrupted, true);
   second.end();
   assert.deepEqual(readdirSync(member), []);
-  assert.equal(beginReading({ member }).wasCut, false);
+  assert.equal(beginReading({ member }).wasInterrupted, false);
 });

@@ -8,14 +8,14 @@ import type { DataLayout } from "./bootstrap.ts";
 /** The reading of the data files at a start. */
 export interface Reading {
   /** The process ended during the last reading: by damage, or because it was killed. */
-  readonly wasCut: boolean;
+  readonly wasInterrupted: boolean;
   readonly end: () => void;
 }
 
 /** Call `end` when the files have been read or refused. Throws StorageError. */
 export function beginReading({ member }: Pick<DataLayout, "member">): Reading {
   const mark = path.join(member, "reading");
-  const wasCut = existsSync(mark);
+  const wasInterrupted = existsSync(mark);
   try {
     writeFileSync(mark, "");
   } catch (error) {
@@ -28,5 +28,5 @@ export function beginReading({ member }: Pick<DataLayout, "member">): Reading {
     rmSync(mark, { force: true });
   };
   process.on("exit", end); // an exit that Node knows of, after a signal for example, says nothing about the files
-  return { wasCut, end };
+  return { wasInterrupted, end };
 }

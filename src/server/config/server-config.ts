@@ -2,6 +2,7 @@
 import * as z from "zod";
 import { parseDurationMs } from "../../base/index.ts";
 import type { JwtOptions } from "../../db/api/index.ts";
+import type { AutoCompaction, MemberConfig } from "../../db/member/index.ts";
 import { jwtOf } from "./auth-flags.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { suspiciousValues } from "./doubtful-values.ts";
@@ -11,47 +12,24 @@ import { gatherSettings } from "./sources.ts";
 import { type SecuritySettings, securityOf } from "./tls-flags.ts";
 import { advertisedUrls, type InitialMember, type ParsedUrl } from "./values.ts";
 
-/** The mode of automatic compaction. */
-export type AutoCompaction =
-  | { readonly mode: "off" }
-  | { readonly mode: "periodic"; readonly periodMs: number }
-  | { readonly mode: "revision"; readonly revisions: number };
-
 /** Times in ms, sizes in bytes. */
-export interface ServerConfig {
-  readonly name: string;
+export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimits"> {
   readonly dataDir: string;
   /** Undefined: in the data directory. */
   readonly walDir: string | undefined;
-  readonly snapshotCount: number;
-  readonly heartbeatIntervalMs: number;
-  readonly electionTimeoutMs: number;
   readonly listenPeerUrls: readonly ParsedUrl[];
   readonly listenClientUrls: readonly ParsedUrl[];
   readonly listenMetricsUrls: readonly ParsedUrl[];
   readonly initialAdvertisePeerUrls: readonly string[];
-  readonly advertiseClientUrls: readonly string[];
   readonly initialCluster: readonly InitialMember[];
   readonly initialClusterState: "new" | "existing";
-  readonly initialClusterToken: string;
   readonly forceNewCluster: boolean;
-  readonly strictReconfigCheck: boolean;
-  readonly learnersMax: number;
-  /** 0: only when a member starts. */
-  readonly corruptCheckMs: number;
-  /** Infinity: no quota. */
-  readonly quotaBytes: number;
-  readonly autoCompaction: AutoCompaction;
-  /** 0: never. */
-  readonly startDefragmentBytesMin: number;
   readonly txnOperationsMax: number;
-  readonly requestBytesMax: number;
   /** Per connection. */
   readonly concurrentStreamsMax: number;
   /** As in etcd, --max-concurrent-streams also limits all clients of the JSON gateway together. The default doesn't: one client could fill it. */
   readonly jsonCallsMax: number;
   readonly watchProgressIntervalMs: number;
-  readonly warningApplyMs: number;
   /** Whether the API is served as JSON. */
   readonly jsonGateway: boolean;
   /** What the cluster page may do. */

@@ -1,6 +1,6 @@
 // GET /debug/vars: what Go programs publish there, as far as a program in Node has it. Monitoring agents read it from etcd.
 import type { Member } from "../../db/api/index.ts";
-import { idText } from "../ids.ts";
+import { idText } from "../../db/member/index.ts";
 import { openFilesMax } from "../process/open-files.ts";
 
 /** The part of a member that is shown. */

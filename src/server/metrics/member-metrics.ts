@@ -2,15 +2,15 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import type { Alarm } from "../../base/index.ts";
 import type { MemberStatus } from "../../db/api/index.ts";
+import { idText } from "../../db/member/index.ts";
 import type { OperationCounts, WatchMetrics } from "../../db/mvcc/index.ts";
 import type { CheckReport } from "../http/health.ts";
-import { idText } from "../ids.ts";
 import { openFiles, openFilesMax } from "../process/open-files.ts";
 import { FrequentHistogram } from "./frequent-histogram.ts";
 import { DISK_BUCKETS, ROUND_TRIP_BUCKETS } from "./histograms.ts";
 
 /** The current values of all metrics. Counts are since the start. */
-export interface MemberFigures {
+export interface MemberSample {
   readonly status: MemberStatus;
   /** 0n: no leader is known. */
   readonly leader: bigint;
@@ -34,7 +34,7 @@ export interface MemberFigures {
   readonly alarms: readonly Alarm[];
 }
 
-export interface PeerCounts {
+interface PeerCounts {
   readonly sentBytes: number;
   readonly receivedBytes: number;
   readonly sendFailures: number;
@@ -42,7 +42,7 @@ export interface PeerCounts {
 }
 
 type Kind = "gauge" | "counter";
-type Reading = readonly [name: string, kind: Kind, help: string, read: (figures: MemberFigures) => number];
+type Reading = readonly [name: string, kind: Kind, help: string, read: (sample: MemberSample) => number];
 
 const READINGS: readonly Reading[] = [
   [
@@ -57,7 +57,12 @@ const READINGS: readonly Reading[] = [
     "1 if this member is a learner, otherwise 0.",
     ({ isLearner }) => Number(isLearner),
   ],
-  ["etcd_server_leader_changes_seen_total", "counter", "Leader changes seen by this member.", (f) => f.leaderChanges],
+  [
+    "etcd_server_leader_changes_seen_total",
+    "counter",
+    "Leader changes seen by this member.",
+    (sample) => sample.leaderChanges,
+  ],
   [
     "etcd_server_proposals_committed_total",
     "gauge",
@@ -70,15 +75,20 @@ const READINGS: readonly Reading[] = [
     "Index of the last applied log entry.",
     ({ status }) => status.raftAppliedIndex,
   ],
-  ["etcd_server_proposals_pending", "gauge", "Proposals in flight.", (f) => f.proposalsPending],
-  ["etcd_server_proposals_failed_total", "counter", "Proposals that failed.", (f) => f.proposalsFailed],
+  ["etcd_server_proposals_pending", "gauge", "Proposals in flight.", (sample) => sample.proposalsPending],
+  ["etcd_server_proposals_failed_total", "counter", "Proposals that failed.", (sample) => sample.proposalsFailed],
   [
     "etcd_server_read_indexes_failed_total",
     "counter",
     "Linearizable reads that timed out.",
-    (f) => f.readIndexesFailed,
+    (sample) => sample.readIndexesFailed,
   ],
-  ["etcd_server_slow_read_indexes_total", "counter", "Linearizable reads that timed out.", (f) => f.slowReadIndexes],
+  [
+    "etcd_server_slow_read_indexes_total",
+    "counter",
+    "Linearizable reads that timed out.",
+    (sample) => sample.slowReadIndexes,
+  ],
   ["etcd_server_quota_backend_bytes", "gauge", "Quota of the store in bytes.", ({ status }) => status.quotaBytes],
   [
     "etcd_mvcc_db_total_size_in_bytes",
@@ -98,14 +108,14 @@ const READINGS: readonly Reading[] = [
     "Size of the store's files in bytes, with free space.",
     ({ status }) => status.dbSize,
   ],
-  ["etcd_debugging_mvcc_current_revision", "gauge", "Current revision of the store.", (f) => f.storeRevision],
+  ["etcd_debugging_mvcc_current_revision", "gauge", "Current revision of the store.", (sample) => sample.storeRevision],
   [
     "etcd_debugging_mvcc_compact_revision",
     "gauge",
     "Revision of the last compaction.",
-    (f) => Math.max(0, f.compactRevision),
+    (sample) => Math.max(0, sample.compactRevision),
   ],
-  ["etcd_debugging_mvcc_keys_total", "gauge", "Number of keys.", (f) => f.liveKeys],
+  ["etcd_debugging_mvcc_keys_total", "gauge", "Number of keys.", (sample) => sample.liveKeys],
   ["etcd_debugging_mvcc_watcher_total", "gauge", "Number of watchers.", ({ watching }) => watching.watchers],
   ["etcd_debugging_mvcc_watch_stream_total", "gauge", "Number of watch streams.", ({ watching }) => watching.streams],
   [
@@ -126,7 +136,7 @@ const READINGS: readonly Reading[] = [
     [`${prefix}_txn_total`, "counter", "Transactions applied.", ({ operations }) => operations.txns],
     [`${prefix}_range_total`, "counter", "Range reads.", ({ operations }) => operations.ranges],
   ]),
-  ["etcd_debugging_server_leases", "gauge", "Number of leases.", (f) => f.leases],
+  ["etcd_debugging_server_leases", "gauge", "Number of leases.", (sample) => sample.leases],
   ["os_fd_used", "gauge", "Number of open files.", openFiles],
   ["os_fd_limit", "gauge", "Maximum number of open files.", () => openFilesMax() ?? 0],
 ];
@@ -150,10 +160,10 @@ type LabelledReading = readonly [
   name: string,
   labelNames: readonly string[],
   help: string,
-  read: (figures: MemberFigures) => readonly Labels[],
+  read: (sample: MemberSample) => readonly Labels[],
 ];
 
-/** Gauges of 1 for everything that there is. */
+/** Gauges with the value 1 for each item that exists. */
 const LABELLED_READINGS: readonly LabelledReading[] = [
   [
     "etcd_network_known_peers",
@@ -185,13 +195,13 @@ export interface MetricsText {
   readonly body: string;
 }
 
-/** The metrics of one member. Events are counted in the public fields; everything else is read from the figures of `readFrom`. */
+/** The metrics of one member. Events are counted in the public fields; everything else is read from the samples of `readFrom`. */
 export class MemberMetrics {
   readonly registry = new Registry();
   /** The text that is being written. */
   #text: Promise<MetricsText> | undefined;
   /** Undefined while the member starts. */
-  #figures: (() => MemberFigures) | undefined;
+  #sample: (() => MemberSample) | undefined;
   readonly walSync = new FrequentHistogram(this.registry, {
     name: "etcd_disk_wal_fsync_duration_seconds",
     help: "Time to write and sync the write-ahead log.",
@@ -243,7 +253,7 @@ export class MemberMetrics {
       name: "etcd_server_has_leader",
       help: "1 if the member knows a leader, otherwise 0.",
       registers: [this.registry],
-      collect: () => hasLeader.set(Number((this.#figures?.().leader ?? 0n) !== 0n)),
+      collect: () => hasLeader.set(Number((this.#sample?.().leader ?? 0n) !== 0n)),
     });
     this.#label("etcd_server_version", "server_version", versions.server);
     this.#label("etcd_cluster_version", "cluster_version", versions.cluster);
@@ -256,13 +266,13 @@ export class MemberMetrics {
     collectDefaultMetrics({ register: this.registry });
   }
 
-  /** Adds the figures of the member, once it has started. */
-  readFrom(figures: () => MemberFigures): void {
-    this.#figures = figures;
-    this.#label("etcd_server_id", "server_id", idText(figures().memberId));
-    for (const reading of READINGS) this.#read(reading, figures);
-    for (const reading of PEER_READINGS) this.#readPeers(reading, figures);
-    for (const reading of LABELLED_READINGS) this.#readLabels(reading, figures);
+  /** Adds the metrics of the member, once it has started. */
+  readFrom(sample: () => MemberSample): void {
+    this.#sample = sample;
+    this.#label("etcd_server_id", "server_id", idText(sample().memberId));
+    for (const reading of READINGS) this.#read(reading, sample);
+    for (const reading of PEER_READINGS) this.#readPeers(reading, sample);
+    for (const reading of LABELLED_READINGS) this.#readLabels(reading, sample);
   }
 
   countCheck({ type, name, isHealthy }: Parameters<CheckReport>[0]): void {
@@ -287,12 +297,12 @@ export class MemberMetrics {
     return { type: this.registry.contentType, body: await this.registry.metrics() };
   }
 
-  #read([name, kind, help, read]: Reading, figures: () => MemberFigures): void {
+  #read([name, kind, help, read]: Reading, sample: () => MemberSample): void {
     const registers = [this.registry];
     if (kind === "gauge") {
-      const gauge: Gauge = new Gauge({ name, help, registers, collect: () => gauge.set(read(figures())) });
+      const gauge: Gauge = new Gauge({ name, help, registers, collect: () => gauge.set(read(sample())) });
     } else {
-      this.#count(name, help, () => read(figures()));
+      this.#count(name, help, () => read(sample()));
     }
   }
 
@@ -305,18 +315,18 @@ export class MemberMetrics {
     const counter: Counter = new Counter({ name, help, registers: [this.registry], collect });
   }
 
-  #readPeers([name, label, help, read]: PeerReading, figures: () => MemberFigures): void {
+  #readPeers([name, label, help, read]: PeerReading, sample: () => MemberSample): void {
     const collect = (): void => {
       counter.reset();
-      for (const [peer, counts] of figures().peers) counter.inc({ [label]: peer }, read(counts));
+      for (const [peer, counts] of sample().peers) counter.inc({ [label]: peer }, read(counts));
     };
     const counter: Counter = new Counter({ name, help, labelNames: [label], registers: [this.registry], collect });
   }
 
-  #readLabels([name, labelNames, help, read]: LabelledReading, figures: () => MemberFigures): void {
+  #readLabels([name, labelNames, help, read]: LabelledReading, sample: () => MemberSample): void {
     const collect = (): void => {
       gauge.reset();
-      for (const labels of read(figures())) gauge.set(labels, 1);
+      for (const labels of read(sample())) gauge.set(labels, 1);
     };
     const gauge: Gauge = new Gauge({ name, help, labelNames, registers: [this.registry], collect });
   }

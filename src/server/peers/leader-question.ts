@@ -1,20 +1,19 @@
-// Hands leadership over for a member that isn't the leader: it asks the leader on its peer port, and the leader answers what came of it.
+// A forwarded request to transfer leadership. A member that doesn't lead sends it to the leader's peer port.
 //
 //   POST /leader?to=10501334649042878790
 //   200  {"outcome":"started"}
 import * as z from "zod";
 import { peerAddressOf } from "../../db/adapters/index.ts";
-import type { MemberId, Replica } from "../../db/replica/index.ts";
+import type { TransferOutcome } from "../../db/member/index.ts";
+import type { MemberId } from "../../db/replica/index.ts";
 import { ask, type PeerAccess } from "../bootstrap/index.ts";
 
 const PATH = "/leader";
 const OUTCOMES = ["started", "not-leader", "bad-target"] as const satisfies readonly TransferOutcome[];
 const schema = z.object({ outcome: z.enum(OUTCOMES) });
 
-export type TransferOutcome = ReturnType<Replica["transferLeadership"]>;
-
-/** Resolves with "not-leader" if the member at these URLs doesn't answer, or doesn't know the question. */
-export async function askToHandOver(
+/** Resolves with "not-leader" if the member at these URLs doesn't answer, or doesn't support the request. */
+export async function requestTransfer(
   peerUrls: readonly string[],
   target: MemberId,
   access: PeerAccess,
@@ -27,7 +26,7 @@ export async function askToHandOver(
   return "not-leader";
 }
 
-/** The answer to a POST; undefined: it asks something else. */
+/** The answer to a POST; undefined: it is another request. */
 export function answerToPost(
   { pathname, searchParams }: URL,
   transfer: (to: MemberId) => TransferOutcome | undefined,

@@ -4,7 +4,7 @@ import net from "node:net";
 import { type TestContext, test } from "node:test";
 import { ClusterSecret, TCP_SOCKETS } from "../../db/adapters/index.ts";
 import { askBy, type RemoteMember } from "../bootstrap/index.ts";
-import { answerToPost, askToHandOver } from "./leader-question.ts";
+import { answerToPost, requestTransfer } from "./leader-question.ts";
 import { servePeerHttp } from "./peer-http.ts";
 
 const self: RemoteMember = { clusterId: 1n, memberId: 2n, isBlank: false, members: [] };
@@ -21,8 +21,8 @@ async function listen(
     servePeerHttp(() => self, {
       secret: () => secret,
       refused: (_, reason) => refusals.push(reason),
-      shown: () => undefined,
-      posted: (url) =>
+      answerGet: () => undefined,
+      answerPost: (url) =>
         answerToPost(url, (target) => {
           targets.push(target);
           return "started";
@@ -68,9 +68,9 @@ test("the leader hands over when a member asks for it, and for no web page", asy
   const targets: bigint[] = [];
   const [guarded, open] = [await listen(t, secretOf("a"), { targets }), await listen(t, undefined, { targets })];
   const access = (secret?: ClusterSecret) => ({ sockets: TCP_SOCKETS, secret: () => secret });
-  assert.equal(await askToHandOver([guarded], 5n, access(secretOf("a"))), "started");
-  assert.equal(await askToHandOver([guarded], 6n, access(secretOf("b"))), "not-leader");
-  assert.equal(await askToHandOver([open], 7n, access()), "started");
+  assert.equal(await requestTransfer([guarded], 5n, access(secretOf("a"))), "started");
+  assert.equal(await requestTransfer([guarded], 6n, access(secretOf("b"))), "not-leader");
+  assert.equal(await requestTransfer([open], 7n, access()), "started");
   const page = { method: "POST", headers: { origin: "http://elsewhere" } };
   assert.equal((await fetch(`${open}/leader?to=8`, page)).status, 403);
   assert.equal((await fetch(`${open}/leader?to=9`)).status, 404);

@@ -35,13 +35,13 @@ export function servePeerHttp(self: () => RemoteMember | undefined, options: Gua
 export interface GuardOptions {
   readonly secret: PeerAccess["secret"];
   readonly refused: (address: string, reason: string) => void;
-  /** What the cluster page asks, as JSON; undefined: it asks something else, or this member is still starting. */
-  readonly shown: (url: URL) => Promise<string> | string | undefined;
-  /** Does what another member asks for with a POST, and returns the answer as JSON; undefined as above. */
-  readonly posted: (url: URL) => string | undefined;
+  /** Answers a request of another member's cluster page, as JSON; undefined: the path is unknown, or this member is still starting. */
+  readonly answerGet: (url: URL) => Promise<string> | string | undefined;
+  /** Executes another member's POST, and returns the answer as JSON; undefined as above. */
+  readonly answerPost: (url: URL) => string | undefined;
 }
 
-/** The called side of bootstrap/peer-question.ts. */
+/** The server side of bootstrap/peer-question.ts. */
 class Guard {
   readonly #options: GuardOptions;
   /** Random bytes that the next proof on a connection must cover. */
@@ -77,7 +77,11 @@ class Guard {
 }
 
 function answer(
-  { self, shown, posted }: { readonly self: () => RemoteMember | undefined } & Pick<GuardOptions, "shown" | "posted">,
+  {
+    self,
+    answerGet,
+    answerPost,
+  }: { readonly self: () => RemoteMember | undefined } & Pick<GuardOptions, "answerGet" | "answerPost">,
   { method, url, headers }: IncomingMessage,
   { response, proof }: { readonly response: ServerResponse; readonly proof: Proof },
 ): void {
@@ -87,7 +91,7 @@ function answer(
   }
   const known = self();
   const asked = URL.parse(url ?? "", "http://member");
-  const forMembers = asked && (method === "POST" ? posted(asked) : shown(asked));
+  const forMembers = asked && (method === "POST" ? answerPost(asked) : answerGet(asked));
   const json = (body: string): unknown =>
     response.writeHead(200, { "content-type": "application/json", connection: "close", ...proof(body) }).end(body);
   if (url === MEMBERS_PATH && known === undefined) response.writeHead(503).end("this member is starting; retry\n");

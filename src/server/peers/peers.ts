@@ -1,75 +1,56 @@
-// The connections to the other members.
+// A member's peers over TCP: the transport of Raft's messages, and HTTP requests on the same ports.
 import { ListenError, type PeerStatistics, TcpTransport } from "../../db/adapters/index.ts";
-import { type ClusterMember, memberIdOf, nodeIdOf, type PeerMessage, type StateHash } from "../../db/replica/index.ts";
-import type { AskPeers, MemberIdentity, PeerAccess, RemoteMember } from "../bootstrap/index.ts";
+import { idText, type MemberPeers, type PeerListener, type TransferOutcome } from "../../db/member/index.ts";
+import {
+  type ClusterMember,
+  memberIdOf,
+  nodeIdOf,
+  type PeerMessage,
+  RESTORED,
+  type StateHash,
+} from "../../db/replica/index.ts";
+import { askBy, type MemberIdentity, type PeerAccess, type RemoteMember } from "../bootstrap/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { isSecure } from "../config/values.ts";
-import { idText } from "../ids.ts";
 import type { Logger } from "../log/log.ts";
-import type { Connections } from "../member/cluster-requests.ts";
 import { removeStaleSocket } from "../ports/left-socket.ts";
 import { RefusalLog } from "../tls/index.ts";
 import { KnownMembers } from "./known-members.ts";
-import { answerToPost, askToHandOver, type TransferOutcome } from "./leader-question.ts";
+import { answerToPost, requestTransfer } from "./leader-question.ts";
 import { servePeerHttp } from "./peer-http.ts";
 
-export interface PeerListener {
-  /** See Replica.receive. */
-  readonly received: (message: PeerMessage) => string | undefined;
-  readonly roundTrip: (peer: string, seconds: number) => void;
-  /** As this member has applied it. May be empty or outdated while it catches up. */
-  readonly members: () => readonly ClusterMember[];
-  /** See Replica.clusterVersion. */
-  readonly clusterVersion: () => number;
-  /** See Replica.peerConnected. */
-  readonly connected: (peer: bigint, version: number) => void;
-  /** See Replica.peerDied. */
-  readonly died: (peer: bigint) => void;
-  /** See Replica.wasRemoved. */
-  readonly wasRemoved: (id: bigint) => boolean;
-  /** A peer says that this member was removed. */
-  readonly removed: () => void;
-  /** This member has promised nothing yet: no vote, no entry of the log. */
-  readonly isBlank: () => boolean;
-  /** See GuardOptions.shown. */
-  readonly shown: (url: URL) => Promise<string> | string | undefined;
-  /** See Replica.transferLeadership; undefined: this member has stopped. */
-  readonly handOver: (target: bigint) => TransferOutcome | undefined;
-  /** See Replica.stateHashes. */
-  readonly stateHashes: () => readonly StateHash[];
-}
-
-/** What changes while the member starts. */
-interface Box {
+/** The state that changes while the member starts. */
+interface Self {
   identity: MemberIdentity;
   listener: PeerListener | undefined;
   /** The versions of peers that have connected; some do before `connect` is called. */
   readonly versions: Map<string, number>;
 }
 
-export interface PeersOptions {
+interface PeersOptions {
   readonly identity: MemberIdentity;
   /** The data directory was empty, and the flags describe a new cluster. */
   readonly isFirstStart: boolean;
   readonly access: PeerAccess;
-  readonly ask: AskPeers;
   readonly log: Logger;
+  readonly onRoundTrip: (peer: string, seconds: number) => void;
+  /** See GuardOptions.answerGet. */
+  readonly answerPage: (url: URL) => Promise<string> | string | undefined;
 }
 
-/** Sends and receives messages. */
-export class Peers implements Connections {
+export class Peers implements MemberPeers {
   readonly #transport: TcpTransport;
-  readonly #box: Box;
+  readonly #self: Self;
   readonly #known: KnownMembers;
   readonly #access: PeerAccess;
 
   private constructor(
     transport: TcpTransport,
-    { box, known, access }: { readonly box: Box; readonly known: KnownMembers; readonly access: PeerAccess },
+    { self, known, access }: { readonly self: Self; readonly known: KnownMembers; readonly access: PeerAccess },
   ) {
     this.#transport = transport;
-    this.#box = box;
+    this.#self = self;
     this.#known = known;
     this.#access = access;
   }
@@ -77,15 +58,15 @@ export class Peers implements Connections {
   /** Opens the peer ports. Throws ServerConfigError if one can't be opened. Other members must wait until `connect` is called. */
   static async listen(
     config: ServerConfig,
-    { identity, isFirstStart, access, ask, log }: PeersOptions,
+    { identity, isFirstStart, access, log, onRoundTrip, answerPage }: PeersOptions,
   ): Promise<Peers> {
-    const box: Box = { identity, listener: undefined, versions: new Map() };
+    const self: Self = { identity, listener: undefined, versions: new Map() };
     const known = new KnownMembers({
-      clusterId: () => box.identity.clusterId,
+      clusterId: () => self.identity.clusterId,
       memberId: identity.memberId,
-      members: () => membersOf(box),
-      wasRemoved: (id) => box.listener?.wasRemoved(id) === true,
-      ask,
+      members: () => membersOf(self),
+      wasRemoved: (id) => self.listener?.replica.wasRemoved(id) === true,
+      ask: askBy(access),
       onChange: () => peers?.membersChanged(),
     });
     const refusals = new RefusalLog((address, reason) =>
@@ -97,7 +78,7 @@ export class Peers implements Connections {
     try {
       const transport = await TcpTransport.listen({
         get clusterId() {
-          return box.identity.clusterId;
+          return self.identity.clusterId;
         },
         memberId: nodeIdOf(identity.memberId),
         listen: config.listenPeerUrls.map((endpoint) => ({
@@ -107,25 +88,25 @@ export class Peers implements Connections {
           socketFile: endpoint.socketFile,
         })),
         ...access,
-        onMessage: (message) => box.listener?.received(message),
-        isStarting: () => box.listener === undefined,
+        onMessage: (message) => self.listener?.received(message),
+        isStarting: () => self.listener === undefined,
         refuses: (from) => known.refusalOf(from),
-        onRemoved: () => box.listener?.removed(),
+        onRemoved: () => self.listener?.removed(),
         onVersion: (peer, version) => {
-          box.versions.set(peer, version);
-          box.listener?.connected(memberIdOf(peer), version);
+          self.versions.set(peer, version);
+          self.listener?.connected(memberIdOf(peer), version);
         },
-        onDied: (peer) => box.listener?.died(memberIdOf(peer)),
-        onRoundTrip: (peer, seconds) => box.listener?.roundTrip(peer, seconds),
-        onHttp: servePeerHttp(() => selfOf(box, isFirstStart), {
+        onDied: (peer) => self.listener?.died(memberIdOf(peer)),
+        onRoundTrip,
+        onHttp: servePeerHttp(() => reportOf(self, isFirstStart), {
           secret: access.secret,
           refused: (address, reason) => refusals.refused(address, reason),
-          shown: (url) => box.listener?.shown(url),
-          posted: (url) => answerToPost(url, (target) => box.listener?.handOver(target)),
+          answerGet: (url) => self.listener && answerPage(url),
+          answerPost: (url) => answerToPost(url, (target) => self.listener?.transferLeadership(target)),
         }),
         log: (level, text) => log[level](text),
       });
-      peers = new Peers(transport, { box, known, access });
+      peers = new Peers(transport, { self, known, access });
       return peers;
     } catch (error) {
       if (!(error instanceof ListenError)) throw error;
@@ -133,24 +114,22 @@ export class Peers implements Connections {
     }
   }
 
-  get ports(): readonly number[] {
-    return this.#transport.addresses.map(({ port }) => port);
+  /** Sets the final identity, before `connect`: awaitFirstStart may have changed it. */
+  identify(identity: MemberIdentity): void {
+    this.#self.identity = identity;
   }
 
-  /** Passes messages to `listener`, as the member `identity`: awaitBeginning may have changed it. */
-  connect(identity: MemberIdentity, listener: PeerListener): void {
-    this.#box.identity = identity;
-    this.#box.listener = listener;
-    for (const [peer, version] of this.#box.versions) listener.connected(memberIdOf(peer), version);
+  connect(listener: PeerListener): void {
+    this.#self.listener = listener;
+    for (const [peer, version] of this.#self.versions) listener.connected(memberIdOf(peer), version);
     this.membersChanged();
   }
 
-  /** The members have changed, or the cluster version. */
   membersChanged(): void {
-    const { listener } = this.#box;
+    const { listener } = this.#self;
     if (listener === undefined) return;
-    const known = [...this.#known.introduced, ...membersOf(this.#box)];
-    this.#transport.setClusterVersion(listener.clusterVersion());
+    const known = [...this.#known.introduced, ...membersOf(this.#self)];
+    this.#transport.setClusterVersion(listener.replica.clusterVersion);
     this.#transport.setPeers(new Map(known.map(({ id, peerUrls }) => [nodeIdOf(id), peerUrls])));
   }
 
@@ -158,14 +137,27 @@ export class Peers implements Connections {
     this.#transport.send(messages);
   }
 
-  activeSince(member: bigint): number | undefined {
-    return this.#transport.activeSince(idText(member));
+  activeForMs(member: bigint): number | undefined {
+    const since = this.#transport.activeSince(idText(member));
+    return since === undefined ? undefined : performance.now() - since;
   }
 
-  /** Asks another member, which leads, to hand leadership over. */
-  handOver({ leader, target }: { readonly leader: bigint; readonly target: bigint }): Promise<TransferOutcome> {
-    const urls = membersOf(this.#box).find(({ id }) => id === leader)?.peerUrls ?? [];
-    return askToHandOver(urls, target, this.#access);
+  askToTransfer({ leader, target }: { readonly leader: bigint; readonly target: bigint }): Promise<TransferOutcome> {
+    const urls = membersOf(this.#self).find(({ id }) => id === leader)?.peerUrls ?? [];
+    return requestTransfer(urls, target, this.#access);
+  }
+
+  async askForHashes(): Promise<ReadonlyMap<bigint, readonly StateHash[]>> {
+    const { identity, listener } = this.#self;
+    const others = listener?.replica.members().filter(({ id }) => id !== identity.memberId) ?? [];
+    const answers = await askBy(this.#access)(others.flatMap(({ peerUrls }) => peerUrls));
+    return new Map(
+      answers.flatMap(({ clusterId, memberId, hashes }) =>
+        clusterId === identity.clusterId && memberId !== undefined && hashes !== undefined
+          ? [[memberId, hashes] as const]
+          : [],
+      ),
+    );
   }
 
   /** By member id in hexadecimal. */
@@ -174,25 +166,26 @@ export class Peers implements Connections {
   }
 
   close(): void {
-    this.#box.listener = undefined;
+    this.#self.listener = undefined;
     this.#transport.close();
   }
 }
 
 /** Includes the members found when this one joined, until its log has its own address: a restored store has ids, but no URLs yet. */
-function membersOf({ identity, listener }: Box): readonly Pick<ClusterMember, "id" | "peerUrls">[] {
-  const members = listener?.members() ?? [];
+function membersOf({ identity, listener }: Self): readonly Pick<ClusterMember, "id" | "peerUrls">[] {
+  const members = listener?.replica.members() ?? [];
   const located = members.filter(({ peerUrls }) => peerUrls.length > 0);
   const isUpToDate = located.some(({ id }) => id === identity.memberId);
   return isUpToDate ? members : [...members, ...identity.foundMembers, ...located];
 }
 
-/** What the member reports about itself; undefined: it is still starting. */
-function selfOf({ identity, listener }: Box, isFirstStart: boolean): RemoteMember | undefined {
+/** The member's report about itself; undefined: it is still starting. */
+function reportOf({ identity, listener }: Self, isFirstStart: boolean): RemoteMember | undefined {
   const { clusterId, memberId, backup } = identity;
   if (listener !== undefined) {
-    const isBlank = listener.isBlank();
-    return { clusterId, memberId, backup, isBlank, members: listener.members(), hashes: listener.stateHashes() };
+    const { replica } = listener;
+    const isBlank = replica.term <= (backup === undefined ? 0 : RESTORED.term);
+    return { clusterId, memberId, backup, isBlank, members: replica.members(), hashes: replica.stateHashes() };
   }
   const members = identity.firstMembers.map((member) => ({ ...member, isLearner: false }));
   return isFirstStart ? { clusterId, memberId, backup, isBlank: true, members } : undefined;

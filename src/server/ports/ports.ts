@@ -1,8 +1,13 @@
 // The ports that clients use.
-import type { ClientPorts } from "../client-api.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { Security } from "../tls/index.ts";
 import { Listeners } from "./listeners.ts";
+
+/** The ports for clients, and those of --listen-metrics-urls. */
+export interface ClientPorts {
+  readonly clients: Listeners;
+  readonly metrics: Listeners;
+}
 
 /** They share the descriptors that are left for clients (listeners.ts). */
 const METRICS_CONNECTIONS_MAX = 32;

@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { pino } from "pino";
 import { Client } from "../../../src/client/index.ts";
 import { loadConfig } from "../../../src/server/config/server-config.ts";
-import { startReadOnly } from "../../../src/server/read-only-server.ts";
+import { startReadOnlyServer } from "../../../src/server/read-only-server.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { freePorts } from "../../support/cluster/ports.ts";
@@ -30,10 +30,10 @@ async function startListening(member: MemberProcess): Promise<void> {
   while ((await fetch(`${member.clientUrl}/livez`).catch(() => undefined))?.ok !== true) await delay(20);
 }
 
-function startAsIfDiskFull({ flags }: MemberProcess): ReturnType<typeof startReadOnly> {
-  const news = { started() {}, leader() {}, ready() {} };
-  const options = { news, log: pino({ enabled: false }), droppedLogLines: () => 0, version: "0.0.0" };
-  return startReadOnly(loadConfig(flags, {}).config, options);
+function startAsIfDiskFull({ flags }: MemberProcess): ReturnType<typeof startReadOnlyServer> {
+  const events = { started() {}, leader() {}, ready() {} };
+  const options = { events, log: pino({ enabled: false }), droppedLogLines: () => 0, version: "0.0.0" };
+  return startReadOnlyServer(loadConfig(flags, {}).config, options);
 }
 
 before(async () => {

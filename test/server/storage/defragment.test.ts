@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { ReplicatedMember } from "../../../src/server/member/replicated-member.ts";
+import { systemClock } from "../../../src/db/adapters/index.ts";
+import { ReplicatedMember } from "../../../src/db/member/index.ts";
 import { leaderOf, put, started } from "../../replica/scenario.ts";
 
 test("defragmenting waits for a long command and its commit, instead of doing the rest of them at once", async () => {
@@ -20,14 +21,15 @@ test("defragmenting waits for a long command and its commit, instead of doing th
       clusterId: 1n,
       memberId: 1n,
       replica,
-      engine: { sizes: () => ({ bytesOnDisk: 0, bytesInUse: 0 }), defragment: () => Promise.resolve() },
-      connections: { activeSince: () => undefined, handOver: () => Promise.resolve("not-leader") },
-    },
-    {
-      // It asks how far the cluster is, and then has everything written.
-      handle: () => {
-        seen.push(store.isApplying || store.pendingWrites > 100);
-        return undefined;
+      clock: systemClock,
+      engines: { sizes: () => ({ bytesOnDisk: 0, bytesInUse: 0 }), defragment: () => Promise.resolve() },
+      peers: { activeForMs: () => undefined, askToTransfer: () => Promise.resolve("not-leader") },
+      loop: {
+        // The first event is the read index, the second the flush.
+        handle: () => {
+          seen.push(store.isApplying || store.pendingWrites > 100);
+          return undefined;
+        },
       },
     },
     { electionTimeoutMs: 1000, quotaBytes: 0, initialClusterToken: "", strictReconfigCheck: true },

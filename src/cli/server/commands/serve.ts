@@ -45,8 +45,8 @@ More: ${manualPage("operating")}`;
 async function serve(words: readonly string[]): Promise<void> {
   try {
     const { config, warnings } = loadConfig(words, process.env);
-    const news = tellParent();
-    const status = await runServer(config, { warnings, version: packageVersion(), news, ownerGone: ownerGone() });
+    const events = tellParent();
+    const status = await runServer(config, { warnings, version: packageVersion(), events, ownerGone: ownerGone() });
     // All that must be written is written. Whatever is still open (a connection attempt, a timer) must not keep the process.
     process.exit(status);
   } catch (error) {

@@ -1,6 +1,6 @@
 // Reports a member's news to the process that started it, over the channel of a fork. `keelson dev` prints them, and its members stop with it.
 import * as z from "zod";
-import type { ServerNews } from "../../../server/index.ts";
+import type { ServerEvents } from "../../../server/index.ts";
 
 const newsSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("started"), member: z.string(), clientPorts: z.array(z.number()) }),
@@ -17,7 +17,7 @@ export function parseNews(message: unknown): NewsMessage | undefined {
 }
 
 /** Sends news to the parent process, if it listens. */
-export function tellParent(): ServerNews {
+export function tellParent(): ServerEvents {
   const tell = (message: NewsMessage): void => {
     if (process.connected) process.send?.(message, undefined, {}, () => undefined); // a parent that is gone hears nothing
   };

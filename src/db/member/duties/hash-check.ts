@@ -1,11 +1,10 @@
-// Finds members whose data differs from the cluster's, as etcd's corruption checks do, and raises the alarm CORRUPT for them.
-import { setTimeout as sleep } from "node:timers/promises";
-import { messageOf } from "../../base/index.ts";
-import type { StateHash } from "../../db/replica/index.ts";
-import type { AskPeers } from "../bootstrap/index.ts";
+// The corruption check, as in etcd: it compares the members' state hashes, and raises the alarm CORRUPT for those that differ.
+import { type Clock, messageOf } from "../../../base/index.ts";
+import type { StateHash } from "../../replica/index.ts";
 import { idText } from "../ids.ts";
-import type { Logger } from "../log/log.ts";
-import type { ReplicatedMember } from "./replicated-member.ts";
+import type { EventLog, MemberPeers } from "../ports.ts";
+import type { ReplicatedMember } from "../replicated-member.ts";
+import { sleep } from "../sleep.ts";
 
 /** How long to retry while members have just started, or lag, and can't be compared. */
 const RETRY_MS = 1000;
@@ -35,49 +34,36 @@ function areEqual(some: readonly StateHash[], others: readonly StateHash[]): boo
   return common.length === 0 ? undefined : common.every(({ index, hash }) => expected.get(index) === hash);
 }
 
-export interface HashCheckOptions {
+interface HashCheckOptions {
   /** The interval of the leader's checks; 0: only after the start. */
   readonly everyMs: number;
-  readonly ask: AskPeers;
-  readonly ownHashes: () => readonly StateHash[];
-  readonly log: Logger;
+  readonly peers: Pick<MemberPeers, "askForHashes">;
+  readonly clock: Clock;
+  readonly log: EventLog;
+  readonly signal: AbortSignal;
 }
 
-/** Compares once after the start, and then regularly while this member leads, until `signal`. */
+/** Compares once after the start, and then regularly while this member leads, until `signal` aborts. */
 export async function checkHashes(
   member: ReplicatedMember,
-  { everyMs, ask, ownHashes, log }: HashCheckOptions,
-  signal: AbortSignal,
+  { everyMs, peers, clock, log, signal }: HashCheckOptions,
 ): Promise<void> {
   let isStarting = true;
   while (!signal.aborted && (isStarting || everyMs > 0)) {
     const { leader } = member;
     if (leader !== 0n && (isStarting || leader === member.memberId)) {
-      const others = await hashesOfOthers(member, ask);
-      const own = ownHashes();
+      const others = await peers.askForHashes();
+      const own = member.replica.stateHashes();
       const corrupt = findCorrupt(new Map(others).set(member.memberId, own), member.cluster.members().length);
       for (const id of corrupt) await raiseAlarm(member, id, log);
       isStarting &&= [...others.values()].some((noted) => areEqual(own, noted) === undefined);
     }
-    await sleep(isStarting ? RETRY_MS : everyMs, undefined, { signal, ref: false }).catch(() => undefined);
+    await sleep(clock, isStarting ? RETRY_MS : everyMs, signal);
   }
 }
 
-/** Of the members that respond; those of version 1 have none. */
-async function hashesOfOthers({ clusterId, memberId, cluster }: ReplicatedMember, ask: AskPeers): Promise<Hashes> {
-  const others = cluster.members().filter(({ id }) => id !== memberId);
-  const answers = await ask(others.flatMap(({ peerUrls }) => peerUrls));
-  return new Map(
-    answers.flatMap((answer) =>
-      answer.clusterId === clusterId && answer.memberId !== undefined && answer.hashes !== undefined
-        ? [[answer.memberId, answer.hashes] as const]
-        : [],
-    ),
-  );
-}
-
-/** alarm-log.ts tells the operator what to do. */
-async function raiseAlarm({ alarms }: ReplicatedMember, memberId: bigint, log: Logger): Promise<void> {
+/** alarm-log.ts logs the advice for the operator. */
+async function raiseAlarm({ alarms }: ReplicatedMember, memberId: bigint, log: EventLog): Promise<void> {
   if (alarms.list().some((alarm) => alarm.memberId === memberId && alarm.type === "corrupt")) return;
   try {
     await alarms.activate({ memberId, type: "corrupt" }, "cluster");

@@ -1,7 +1,7 @@
 // A member's refusals and timeouts, with etcd's codes and texts.
 
-import type { EnqueueResult } from "../../db/replica/index.ts";
 import { type RpcCode, RpcError } from "../../protocol/etcd/index.ts";
+import type { EnqueueResult } from "../replica/index.ts";
 
 const TIMED_OUT = "etcdserver: request timed out";
 
@@ -65,7 +65,7 @@ const REFUSALS: Readonly<Record<Refusal, readonly [code: RpcCode, text: string]>
 };
 
 /** A refusal by the cluster; nothing was changed. */
-export function refusalError(reason: Refusal): RpcError {
+export function clusterRefusalError(reason: Refusal): RpcError {
   const [code, text] = REFUSALS[reason];
   return new RpcError(code, text);
 }

@@ -1,9 +1,8 @@
-// Logs which alarms are raised, and what to do about them.
-import type { Alarm, Replica } from "../../db/replica/index.ts";
-import type { ServerConfig } from "../config/server-config.ts";
+// Log lines for alarms that are raised or disarmed, with advice for the operator.
+import type { Alarm, Replica } from "../../replica/index.ts";
+import type { MemberConfig } from "../config.ts";
 import { idText } from "../ids.ts";
-import type { Logger } from "../log/log.ts";
-import { memoryBudget } from "../process/memory-limit.ts";
+import type { EventLog } from "../ports.ts";
 
 const TEXTS: Readonly<Record<Alarm["type"], string>> = {
   nospace:
@@ -15,13 +14,13 @@ const TEXTS: Readonly<Record<Alarm["type"], string>> = {
 };
 
 /** Returns a function that logs the changes since its last call. */
-export function alarmLog(replica: Replica, { quotaBytes }: Pick<ServerConfig, "quotaBytes">, log: Logger): () => void {
+export function alarmLog(replica: Replica, { quotaBytes, memory }: MemberConfig, log: EventLog): () => void {
   let known: readonly Alarm[] = replica.alarms();
   return () => {
     const alarms = replica.alarms();
     for (const alarm of alarms.filter((each) => !includes(known, each))) {
       const { sizeBytes, memoryBytes } = replica.watchable.store;
-      const space = { sizeBytes, quotaBytes, memoryBytes, memoryBytesMax: memoryBudget().storeBytes };
+      const space = { sizeBytes, quotaBytes, memoryBytes, memoryBytesMax: memory.storeBytes };
       const member = idText(alarm.memberId);
       log.warn({ member, ...(alarm.type === "nospace" && space) }, TEXTS[alarm.type]);
     }

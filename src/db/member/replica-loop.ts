@@ -1,34 +1,36 @@
-// Drives a replica from Node's event loop: gathers the events of one turn, then has their effects carried out.
-import { DiskShell, monotonicMs, type NodeDisk } from "../../db/adapters/index.ts";
-import { Driver, type Effects, type PeerMessage, type Replica } from "../../db/replica/index.ts";
+// The event loop of a replica: it collects the events of one turn, then performs their effects together.
+import type { Clock, Timer } from "../../base/index.ts";
+import { Driver, type Effects, type PeerMessage, type Replica } from "../replica/index.ts";
+import type { LogDisk, LogDiskEvents } from "./ports.ts";
+import { nextTurn } from "./sleep.ts";
 
-/** What the effects are carried out on. */
 export interface LoopPorts {
-  /** Delivers messages to peers: at most once, never throws. */
+  readonly clock: Clock;
+  readonly openDisk: (events: LogDiskEvents) => LogDisk;
+  /** Delivers each message to its peer at most once, and never throws. */
   readonly send: (messages: readonly PeerMessage[]) => void;
-  /** Where the log is. */
-  readonly disk: NodeDisk;
-  /** Outcomes, reads, news: everything that others wait for. */
+  /** Receives the outcomes, reads and changes of a turn. */
   readonly deliver: (effects: Effects) => void;
-  /** The replica must not be used any more: a broken invariant, a failed disk. */
+  /** The replica must not be used any more: an invariant is broken, or the disk has failed. */
   readonly fail: (error: unknown) => void;
-  /** A write and sync of the log has taken so long. */
+  /** The duration of a write and sync of the log. */
   readonly observeAppend: (seconds: number) => void;
-  /** An event, or what followed from it, has held everything else up for so long: at least `slowMs`. */
+  /** An event or a turn blocked the event loop for this long, at least `slowMs`. */
   readonly observeSlow: (ms: number) => void;
-  /** A tick came so much too late: at least a tick. */
+  /** A tick was this late, at least `tickMs`. */
   readonly observeLateTick: (ms: number) => void;
 }
 
 /**
- * The event loop of one replica. Events go to the replica through `handle`; the effects of all events of a turn are taken together, after
- * Node has delivered what had arrived: so requests that arrive together share one record of the log and one message per peer.
+ * Events reach the replica through `handle`. Their effects are taken after all events that had already arrived, so requests that arrive
+ * together share one record of the log, and one message per peer.
  */
 export class ReplicaLoop {
   private readonly ports: LoopPorts;
-  private readonly disk: DiskShell;
+  private readonly clock: Clock;
+  private readonly disk: LogDisk;
   private readonly driver: Driver;
-  private readonly timer: NodeJS.Timeout;
+  private readonly timer: Timer;
   private readonly slowMs: number;
   private turnIsDue = false;
   private ended = false;
@@ -40,7 +42,9 @@ export class ReplicaLoop {
   ) {
     this.slowMs = slowMs;
     this.ports = ports;
-    const disk = new DiskShell(ports.disk, {
+    const { clock } = ports;
+    this.clock = clock;
+    const disk = ports.openDisk({
       appended: (ms) => {
         ports.observeAppend(ms / 1000);
         this.handle((now) => replica.appendDone(now));
@@ -50,7 +54,7 @@ export class ReplicaLoop {
     });
     this.disk = disk;
     this.driver = new Driver(replica, {
-      now: monotonicMs,
+      now: () => clock.now(),
       send: ports.send,
       appendNow: (work) => {
         const ms = disk.appendNow(work);
@@ -60,23 +64,23 @@ export class ReplicaLoop {
       append: (append) => disk.perform({ append, background: undefined }),
       background: (background) => disk.perform({ append: undefined, background }),
       deliver: ports.deliver,
-      planMaintenance: () => setImmediate(() => this.handle(() => this.driver.maintain())),
+      planMaintenance: () => clock.nextTurn(() => this.handle(() => this.driver.maintain())),
     });
-    let tickDueAt = monotonicMs() + tickMs;
-    this.timer = setInterval(() => {
-      const lateMs = monotonicMs() - tickDueAt;
+    let tickDueAt = clock.now() + tickMs;
+    this.timer = clock.every(tickMs, () => {
+      const lateMs = clock.now() - tickDueAt;
       if (lateMs >= tickMs) ports.observeLateTick(lateMs);
-      tickDueAt = monotonicMs() + tickMs;
+      tickDueAt = clock.now() + tickMs;
       this.handle((now) => replica.tick(now));
-    }, tickMs);
+    });
     this.schedule();
   }
 
-  /** Lets the replica see an event; its effects follow at the end of the turn. After the end it gives undefined. */
+  /** Passes an event to the replica; its effects follow at the end of the turn. Returns undefined once the loop has ended. */
   handle<Answer>(event: (now: number) => Answer): Answer | undefined {
     if (this.ended) return undefined;
     try {
-      const now = monotonicMs();
+      const now = this.clock.now();
       const answer = event(now);
       this.schedule();
       this.noteTime(now);
@@ -87,25 +91,25 @@ export class ReplicaLoop {
     }
   }
 
-  /** Resolves when no work on the disk is under way, and none is due. */
+  /** Resolves when no work on the disk is in flight, and none is due. */
   async idle(): Promise<void> {
     do {
       await this.disk.idle();
-      await new Promise((resolve) => setImmediate(resolve)); // what that has led to, comes in the turn that is due
+      await nextTurn(this.clock); // finished work has effects, which may start more
     } while (!this.ended && (this.turnIsDue || this.driver.isMaintenancePlanned || this.disk.isWorking));
   }
 
-  /** Takes no more events. Work that is under way ends, and is not heard. */
+  /** Accepts no more events. Work in flight finishes, but its results are ignored. */
   end(): void {
     this.ended = true;
     this.driver.end();
-    clearInterval(this.timer);
+    this.timer.cancel();
   }
 
   private schedule(): void {
     if (this.turnIsDue) return;
     this.turnIsDue = true;
-    setImmediate(() => {
+    this.clock.nextTurn(() => {
       this.turnIsDue = false;
       this.turn();
     });
@@ -114,7 +118,7 @@ export class ReplicaLoop {
   private turn(): void {
     if (this.ended) return;
     try {
-      const now = monotonicMs();
+      const now = this.clock.now();
       this.driver.turn();
       this.noteTime(now);
     } catch (error) {
@@ -123,7 +127,7 @@ export class ReplicaLoop {
   }
 
   private noteTime(began: number): void {
-    const ms = monotonicMs() - began;
+    const ms = this.clock.now() - began;
     if (ms >= this.slowMs) this.ports.observeSlow(ms);
   }
 

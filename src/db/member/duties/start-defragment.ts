@@ -1,10 +1,11 @@
-// Defragments the store once after a start, if that frees enough space: --bootstrap-defrag-threshold-megabytes.
-import type { Member } from "../../db/api/index.ts";
+// One defragmentation after a start, if it frees enough space: --bootstrap-defrag-threshold-megabytes.
+import type { Member } from "../../api/index.ts";
+import type { EventLog } from "../ports.ts";
 
-export interface StartDefragmentOptions {
-  /** Unused bytes in the store's files from which on it is defragmented; 0: never. */
+interface StartDefragmentOptions {
+  /** The store is defragmented if its files have at least this many unused bytes; 0: never. */
   readonly bytesMin: number;
-  readonly log: Readonly<Record<"info" | "warn", (fields: object, message: string) => void>>;
+  readonly log: Pick<EventLog, "info" | "warn">;
 }
 
 /** The member serves clients meanwhile. */

@@ -11,7 +11,10 @@ test("the store is defragmented from the threshold on", async () => {
     const events: string[] = [];
     const status = { raftIndex: 1, raftAppliedIndex: 1, dbSize: 100, dbSizeInUse: 40, quotaBytes: 0 };
     const maintenance = { defragment: async () => void events.push("defragment"), snapshot: assert.fail };
-    const log = { info: (_: object, text: string) => void events.push(text), warn: assert.fail };
+    const log = {
+      info: (...line: unknown[]) => void events.push(String(line.at(-1))),
+      warn: () => assert.fail("a warning"),
+    };
     await defragmentAfterStart({ status: () => status, maintenance }, { bytesMin, log });
     assert.deepEqual(events, expected);
   }

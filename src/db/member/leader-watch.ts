@@ -1,13 +1,13 @@
-// Tracks the leader, and notifies listeners when it changes.
+// The leader that a member knows, with the time of its election, and listeners for changes.
 
-/** The previous leader is assumed lost this many election timeouts before the present one was elected, as in etcd. */
+/** The previous leader is assumed lost this many election timeouts before the current one was elected, as in etcd. */
 const LOST_BEFORE_TIMEOUTS = 2;
 
 export class LeaderWatch {
   private readonly electionTimeoutMs: number;
   private readonly listeners = new Set<(leader: bigint) => void>();
   private _leader = 0n;
-  /** When the present leader became known, in ms of the monotonic clock. */
+  /** When the current leader became known, in ms of the monotonic clock. */
   private electedAt = Number.NEGATIVE_INFINITY;
 
   constructor({ electionTimeoutMs }: { readonly electionTimeoutMs: number }) {
@@ -19,12 +19,12 @@ export class LeaderWatch {
     return this._leader;
   }
 
-  /** How long the present leader has been known; 0 while there is none. */
+  /** How long the current leader has been known; 0 while there is none. */
   knownForMs(now: number): number {
     return this._leader === 0n ? 0 : now - this.electedAt;
   }
 
-  /** To be called with the present leader, 0n for none. True if there is a new one. */
+  /** Records the current leader, 0n for none. Returns true if a new one was elected. */
   changed(leader: bigint, now: number): boolean {
     if (leader === this._leader) return false;
     this._leader = leader;

@@ -4,32 +4,39 @@
 // both, and crashes while its store has only entry 5. After the restart it would serve the secret to every caller until it reaches entry 9 again.
 //
 // So calls wait until the member has applied every entry that its log knows to be committed. That needs no other member.
-import { setTimeout as delay } from "node:timers/promises";
-import { monotonicMs } from "../../db/adapters/index.ts";
-import type { Replica } from "../../db/replica/index.ts";
+import type { Clock } from "../../base/index.ts";
+import type { Replica } from "../replica/index.ts";
+import { sleep } from "./sleep.ts";
 
 const POLL_MS = 2;
 
 type Indexes = Pick<Replica, "commitIndex" | "appliedIndex">;
 
+interface ReplayOptions {
+  readonly clock: Clock;
+  readonly timeoutMs: number;
+  readonly isStopped: () => boolean;
+}
+
 export class LogReplay {
-  /** Resolves when it is done, or when calls have waited for `timeoutMs`. */
+  /** Resolves when it is done, when calls have waited for `timeoutMs`, or when the member stops. */
   readonly awaited: Promise<void>;
   private readonly replica: Indexes;
   private readonly recoveredCommitIndex: number;
 
   /** `replica` has received no message yet. */
-  constructor(replica: Indexes, { timeoutMs }: { readonly timeoutMs: number }) {
+  constructor(replica: Indexes, options: ReplayOptions) {
     this.replica = replica;
     this.recoveredCommitIndex = replica.commitIndex;
-    this.awaited = this.wait(monotonicMs() + timeoutMs);
+    this.awaited = this.wait(options);
   }
 
   get isDone(): boolean {
     return this.replica.appliedIndex >= this.recoveredCommitIndex;
   }
 
-  private async wait(deadlineMs: number): Promise<void> {
-    while (!this.isDone && monotonicMs() < deadlineMs) await delay(POLL_MS, undefined, { ref: false });
+  private async wait({ clock, timeoutMs, isStopped }: ReplayOptions): Promise<void> {
+    const deadline = clock.now() + timeoutMs;
+    while (!this.isDone && !isStopped() && clock.now() < deadline) await sleep(clock, POLL_MS);
   }
 }

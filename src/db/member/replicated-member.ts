@@ -1,9 +1,9 @@
 // The member that the API's services use: requests become events of the replica, outcomes become answers with etcd's texts.
-import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
-import { monotonicMs } from "../../db/adapters/index.ts";
-import { authError, isAuthRefusal, type Member, type MemberStatus } from "../../db/api/index.ts";
-import type { Attributed, AuthCommand, AuthState } from "../../db/auth/index.ts";
-import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableStore } from "../../db/mvcc/index.ts";
+import type { Clock, Timer } from "../../base/index.ts";
+import type { RpcError } from "../../protocol/etcd/index.ts";
+import { authError, isAuthRefusal, type Member, type MemberStatus } from "../api/index.ts";
+import type { Attributed, AuthCommand, AuthState } from "../auth/index.ts";
+import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableStore } from "../mvcc/index.ts";
 import {
   type Effects,
   type LeaseOutcome,
@@ -12,50 +12,46 @@ import {
   memberIdOf,
   type ProposalOutcome,
   type Replica,
-} from "../../db/replica/index.ts";
-import type { RpcError } from "../../protocol/etcd/index.ts";
-import { ClusterRequests, type ClusterSettings, type Connections } from "./cluster-requests.ts";
+} from "../replica/index.ts";
+import { ClusterRequests, type ClusterSettings } from "./cluster-requests.ts";
+import type { FirstCatchUp } from "./duties/first-catch-up.ts";
 import {
+  clusterRefusalError,
   diskFull,
   isClusterRefusal,
   noLeader,
   onlySerializable,
-  refusalError,
   stopped,
   timedOut,
   tooManyRequests,
 } from "./errors.ts";
-import type { FirstCatchUp } from "./first-catch-up.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import { LogReplay } from "./log-replay.ts";
+import type { EngineMaintenance, PeerLinks } from "./ports.ts";
 import type { ReplicaLoop } from "./replica-loop.ts";
+import { nextTurn, sleep } from "./sleep.ts";
 import { Waiters } from "./waiters.ts";
 
-/** The storage engine in use. */
-export interface EngineMaintenance {
-  sizes(): { readonly bytesOnDisk: number; readonly bytesInUse: number };
-  defragment(): Promise<void>;
-}
-
-export interface MemberParts {
+interface MemberParts {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly replica: Replica;
-  readonly engine: EngineMaintenance;
-  readonly connections: Connections;
+  readonly loop: Pick<ReplicaLoop, "handle">;
+  readonly clock: Clock;
+  readonly engines: EngineMaintenance;
+  readonly peers: PeerLinks;
   /** Undefined: the member caught up before this start. */
   readonly firstCatchUp?: Pick<FirstCatchUp, "isDone" | "awaited"> | undefined;
 }
 
-export interface MemberSettings extends ClusterSettings {
-  readonly electionTimeoutMs: number;
+interface MemberSettings extends ClusterSettings {
   readonly quotaBytes: number;
   /** Set for a member that only serves its data. `isAlone`: no other member has a vote, so its data is complete. */
   readonly readOnly?: { readonly isAlone: boolean };
 }
 
 /** Counted for the metrics. */
-export interface MemberCounts {
+interface MemberCounts {
   proposalsFailed: number;
   readIndexesFailed: number;
   slowReadIndexes: number;
@@ -78,11 +74,13 @@ export class ReplicatedMember implements Member {
   readonly maintenance: Member["maintenance"];
   readonly counts: MemberCounts = { proposalsFailed: 0, readIndexesFailed: 0, slowReadIndexes: 0, leaderChanges: 0 };
   readonly requestTimeoutMs: number;
-  private readonly replica: Replica;
+  /** For reading its state. Events go through the loop. */
+  readonly replica: Replica;
+  private readonly clock: Clock;
   private readonly loop: Pick<ReplicaLoop, "handle">;
   private readonly settings: MemberSettings;
-  private readonly engine: EngineMaintenance;
-  private readonly connections: Connections;
+  private readonly engines: EngineMaintenance;
+  private readonly peers: PeerLinks;
   private readonly firstCatchUp: MemberParts["firstCatchUp"];
   private readonly replay: LogReplay;
   private readonly proposals: Waiters<MemberCommandResult>;
@@ -91,34 +89,38 @@ export class ReplicatedMember implements Member {
   private readBatch: { readonly id: number; readonly done: Promise<void> } | undefined;
   private readonly leaseRequests: Waiters<LeaseOutcome>;
   private readonly _leader: LeaderWatch;
-  private readonly sweep: NodeJS.Timeout;
+  private readonly sweep: Timer;
   private compactionWaiters: (() => void)[] = [];
   private readonly usersListeners = new Set<() => void>();
   /** The revision of users and permissions that the listeners know, negative while authentication is off. */
   private usersState = 0;
   private stopped = false;
 
-  constructor(parts: MemberParts, loop: Pick<ReplicaLoop, "handle">, settings: MemberSettings) {
+  constructor(parts: MemberParts, settings: MemberSettings) {
     this.clusterId = parts.clusterId;
     this.memberId = parts.memberId;
     this.watchable = parts.replica.watchable;
     this.replica = parts.replica;
-    this.engine = parts.engine;
-    this.connections = parts.connections;
+    this.clock = parts.clock;
+    this.engines = parts.engines;
+    this.peers = parts.peers;
     this.firstCatchUp = parts.firstCatchUp;
-    this.loop = loop;
+    this.loop = parts.loop;
     this.settings = settings;
     this.requestTimeoutMs = REQUEST_TIMEOUT_MS + 2 * settings.electionTimeoutMs;
-    this.replay = new LogReplay(parts.replica, { timeoutMs: this.requestTimeoutMs });
+    this.replay = new LogReplay(parts.replica, {
+      clock: parts.clock,
+      timeoutMs: this.requestTimeoutMs,
+      isStopped: () => this.stopped,
+    });
     this.proposals = new Waiters(this.requestTimeoutMs);
     this.reads = new Waiters(this.requestTimeoutMs);
     this.leaseRequests = new Waiters(this.requestTimeoutMs);
     this._leader = new LeaderWatch({ electionTimeoutMs: settings.electionTimeoutMs });
-    this.sweep = setInterval(() => this.expire(), SWEEP_INTERVAL_MS);
+    this.sweep = parts.clock.every(SWEEP_INTERVAL_MS, () => this.expire());
     this.leases = { keepAlive: (id) => this.keepAlive(id), timeToLive: (id) => this.timeToLive(id) };
     this.cluster = new ClusterRequests((command) => this.execute(command), {
       ...parts,
-      loop,
       settings,
       leader: this._leader,
     });
@@ -167,7 +169,7 @@ export class ReplicatedMember implements Member {
   }
 
   status(): MemberStatus {
-    const { bytesOnDisk: dbSize, bytesInUse: dbSizeInUse } = this.engine.sizes();
+    const { bytesOnDisk: dbSize, bytesInUse: dbSizeInUse } = this.engines.sizes();
     const { commitIndex: raftIndex, appliedIndex: raftAppliedIndex } = this.replica;
     const { quotaBytes } = this.settings;
     return {
@@ -189,7 +191,7 @@ export class ReplicatedMember implements Member {
     const { now, answer } = proposed;
     if (answer.accepted) return this.proposals.wait(answer.id, now);
     this.counts.proposalsFailed++;
-    return Promise.reject(refusalError(answer.reason));
+    return Promise.reject(clusterRefusalError(answer.reason));
   }
 
   async changeUsers(command: AuthCommand & Attributed): Promise<void> {
@@ -219,7 +221,7 @@ export class ReplicatedMember implements Member {
     await this.flush();
     while (this.watchable.store.durableAppliedIndex < appliedIndex) {
       if (this.stopped) throw stopped();
-      await delay(DURABLE_POLL_MS);
+      await sleep(this.clock, DURABLE_POLL_MS);
     }
   }
 
@@ -239,7 +241,7 @@ export class ReplicatedMember implements Member {
     for (const outcome of effects.leases) this.leaseRequests.resolve(outcome.id, outcome);
     if (effects.leaderChange !== undefined) {
       const { leader } = effects.leaderChange;
-      if (this._leader.changed(leader === undefined ? 0n : memberIdOf(leader), monotonicMs()))
+      if (this._leader.changed(leader === undefined ? 0n : memberIdOf(leader), this.clock.now()))
         this.counts.leaderChanges++;
     }
     if (effects.compacted) this.releaseCompaction();
@@ -253,7 +255,7 @@ export class ReplicatedMember implements Member {
   /** Rejects all pending and future requests. */
   stop(): void {
     this.stopped = true;
-    clearInterval(this.sweep);
+    this.sweep.cancel();
     this.proposals.rejectAll(stopped());
     this.reads.rejectAll(stopped());
     this.leaseRequests.rejectAll(stopped());
@@ -273,7 +275,7 @@ export class ReplicatedMember implements Member {
       return;
     }
     this.counts.proposalsFailed++;
-    const error = outcome.type === "refused" ? refusalError(outcome.reason) : timedOut();
+    const error = outcome.type === "refused" ? clusterRefusalError(outcome.reason) : timedOut();
     this.proposals.reject(outcome.id, error);
   }
 
@@ -301,18 +303,18 @@ export class ReplicatedMember implements Member {
     if (this.replica.leader !== undefined) await this.linearize().catch(() => undefined);
     await this.compacted();
     await this.flush();
-    await this.engine.defragment();
+    await this.engines.defragment();
   }
 
   private async flush(): Promise<void> {
     // `flush` would do the rest of a long command, or of its commit, in one turn.
     const isBusy = ({ store }: WatchableStore): boolean => store.isApplying || store.isCommitting || store.isReplaced;
-    while (isBusy(this.watchable) && !this.stopped) await nextTurn();
+    while (isBusy(this.watchable) && !this.stopped) await nextTurn(this.clock);
     this.loop.handle((now) => this.replica.flush(now));
   }
 
   private expire(): void {
-    const now = monotonicMs();
+    const now = this.clock.now();
     this.proposals.expire(now, (id, startedAt) => {
       this.counts.proposalsFailed++;
       return this.replica.abandon(id) === "withdrawn" ? noLeader() : this.timeout(startedAt);
@@ -335,10 +337,8 @@ export class ReplicatedMember implements Member {
     const { leader } = this;
     if (leader === 0n) return timedOut();
     const asked = leader === this.memberId ? this.others() : [leader];
-    const ageMs = monotonicMs() - startedAt;
-    const connected = asked.filter(
-      (id) => performance.now() - (this.connections.activeSince(id) ?? Number.POSITIVE_INFINITY) >= ageMs,
-    );
+    const ageMs = this.clock.now() - startedAt;
+    const connected = asked.filter((id) => (this.peers.activeForMs(id) ?? -1) >= ageMs);
     const needed = leader === this.memberId ? Math.floor((this.others().length + 1) / 2) : 1;
     return timedOut(connected.length < needed ? "connection-lost" : "unknown");
   }
@@ -357,6 +357,6 @@ export class ReplicatedMember implements Member {
 /** The datastore's own refusals are results. */
 function errorOf(result: MemberCommandResult): RpcError | undefined {
   if (!("refused" in result)) return undefined;
-  if (isClusterRefusal(result.refused)) return refusalError(result.refused);
+  if (isClusterRefusal(result.refused)) return clusterRefusalError(result.refused);
   return isAuthRefusal(result.refused) ? authError(result.refused) : undefined;
 }

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { systemClock } from "../../adapters/index.ts";
 import { FirstCatchUp } from "./first-catch-up.ts";
 
 test("a catch-up is recorded only when the store is durable, and counts only when it is recorded", async () => {
-  const catchUp = new FirstCatchUp({ electionTimeoutMs: 60_000 });
+  const catchUp = new FirstCatchUp(systemClock, { electionTimeoutMs: 60_000 });
   const durable = Promise.withResolvers<void>();
   const doneWhenRecorded: boolean[] = [];
   const member = { linearize: () => Promise.resolve(), persist: () => durable.promise };
@@ -17,7 +18,7 @@ test("a catch-up is recorded only when the store is durable, and counts only whe
 });
 
 test("a member that stops before it has caught up records nothing", async () => {
-  const catchUp = new FirstCatchUp({ electionTimeoutMs: 60_000 });
+  const catchUp = new FirstCatchUp(systemClock, { electionTimeoutMs: 60_000 });
   const abort = new AbortController();
   const member = { linearize: async () => abort.abort(), persist: () => Promise.resolve() };
   await catchUp.run(member, () => assert.fail("recorded"), abort.signal);

@@ -1,11 +1,11 @@
-// The first election needs no wait for an existing leader: neither in a member that is alone, nor in a new cluster.
-import type { Replica } from "../../db/replica/index.ts";
-import type { ReplicaLoop } from "./replica-loop.ts";
+// An early first election. A member that is alone, or in a new cluster, has no existing leader to wait for.
+import type { Replica } from "../../replica/index.ts";
+import type { ReplicaLoop } from "../replica-loop.ts";
 
-export interface FirstElectionOptions {
+interface FirstElectionOptions {
   /** The shortest election timeout; each timeout is drawn from one to two times this. */
   readonly electionTicks: number;
-  /** This member starts for the first time, in a cluster that is new according to its flags. */
+  /** This member starts for the first time, in a cluster that is new according to its settings. */
   readonly isFirstStart: boolean;
 }
 

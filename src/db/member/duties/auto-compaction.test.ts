@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryMember } from "../../../test/api/memory-member.ts";
+import { MemoryMember } from "../../../../test/api/memory-member.ts";
+import { systemClock } from "../../adapters/index.ts";
 import { byPeriod, byRevisions, startAutoCompaction } from "./auto-compaction.ts";
 
 test("by revisions: the last ones are kept", () => {
@@ -24,10 +25,12 @@ test("the history is compacted while authentication is on", async (context) => {
   const put = { type: "put", request: { key: Buffer.from("a"), value: Buffer.from("") }, by: "cluster" } as const;
   for (let puts = 0; puts < 3; puts++) await member.execute(put);
   context.mock.timers.enable({ apis: ["setInterval"] });
-  const reported = new Promise<readonly unknown[]>((resolve) => {
-    startAutoCompaction({ mode: "revision", revisions: 1 }, member, (...report) => resolve(report));
+  const logged = new Promise<readonly unknown[]>((resolve) => {
+    const write = (...line: unknown[]): void => resolve(line);
+    const setting = { mode: "revision", revisions: 1 } as const;
+    startAutoCompaction(member, { setting, clock: systemClock, log: { info: write, warn: write } });
   });
   context.mock.timers.tick(300_000);
-  assert.deepEqual(await reported, [3, undefined]);
+  assert.deepEqual(await logged, [{ revision: 3 }, "compacted the revision history"]);
   assert.equal(member.watchable.store.compactRevision, 3);
 });

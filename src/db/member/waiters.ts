@@ -1,4 +1,4 @@
-// Pending promises by id, all with the same timeout: so the oldest expire first.
+// Pending promises by id, all with the same timeout, so the oldest expire first.
 import { TransientMap } from "../../base/index.ts";
 
 interface Waiter<Value> {

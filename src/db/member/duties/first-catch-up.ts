@@ -3,9 +3,10 @@
 // Problem: the member replays the cluster's history. Entry 5 writes a secret, and entry 900 turns authentication on. Between the two, the
 // member has the secret and no users, and would serve it to every caller.
 //
-// So it serves no calls until it has applied everything that the leader had committed at some moment after its start. The identity file
+// So it serves no calls until it has applied everything that the leader had committed at some moment after its start. Its storage
 // records that, but only once the store is durable up to there: a crash must not take a member that counts as caught up back to entry 5.
-import { setTimeout as delay } from "node:timers/promises";
+import type { Clock, Timer } from "../../../base/index.ts";
+import { sleep } from "../sleep.ts";
 
 /** Calls wait for the catch-up during this many election timeouts after the start. Later ones are refused at once, so that clients move on. */
 const WAIT_TIMEOUTS = 3;
@@ -19,11 +20,14 @@ interface CatchUpSteps {
 }
 
 export class FirstCatchUp {
-  private _isDone = false;
+  private readonly clock: Clock;
   private readonly wait = Promise.withResolvers<void>();
+  private readonly waitTimeout: Timer;
+  private _isDone = false;
 
-  constructor({ electionTimeoutMs }: { readonly electionTimeoutMs: number }) {
-    setTimeout(this.wait.resolve, WAIT_TIMEOUTS * electionTimeoutMs).unref();
+  constructor(clock: Clock, { electionTimeoutMs }: { readonly electionTimeoutMs: number }) {
+    this.clock = clock;
+    this.waitTimeout = clock.after(WAIT_TIMEOUTS * electionTimeoutMs, this.wait.resolve);
   }
 
   get isDone(): boolean {
@@ -43,13 +47,14 @@ export class FirstCatchUp {
         await member.persist();
         break;
       } catch {
-        await delay(RETRY_MS, undefined, { ref: false }); // no leader, or the member is still far behind
+        await sleep(this.clock, RETRY_MS, signal); // no leader, or the member is still far behind
       }
     }
     if (!signal.aborted) {
       record();
       this._isDone = true;
     }
+    this.waitTimeout.cancel();
     this.wait.resolve();
   }
 }

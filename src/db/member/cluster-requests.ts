@@ -1,34 +1,25 @@
 // Changes of the cluster's members, with etcd's checks: no change may cost the quorum, unless --strict-reconfig-check=false.
 
-import { monotonicMs } from "../../db/adapters/index.ts";
-import type { Member } from "../../db/api/index.ts";
-import type { Attributed, Principal } from "../../db/auth/index.ts";
-import type { ClusterCommand, ClusterMember, Replica } from "../../db/replica/index.ts";
-import { memberIdOf as idOfNewMember } from "../ids.ts";
-import type { TransferOutcome } from "../peers/leader-question.ts";
+import type { Clock } from "../../base/index.ts";
+import type { Member } from "../api/index.ts";
+import type { Attributed, Principal } from "../auth/index.ts";
+import type { ClusterCommand, ClusterMember, Replica } from "../replica/index.ts";
+import type { MemberConfig } from "./config.ts";
 import { badTransferee, notLeader, timedOut, unhealthy } from "./errors.ts";
+import { deriveMemberId } from "./ids.ts";
 import type { LeaderWatch } from "./leader-watch.ts";
+import type { PeerLinks } from "./ports.ts";
 import type { ReplicaLoop } from "./replica-loop.ts";
 
-/** The connections to other members. */
-export interface Connections {
-  /** Since when (performance.now()) a member has responded without interruption; undefined: it doesn't respond. */
-  activeSince(member: bigint): number | undefined;
-  /** Asks another member, which leads, to hand leadership over. */
-  handOver(options: { readonly leader: bigint; readonly target: bigint }): Promise<TransferOutcome>;
-}
-
-export interface ClusterSettings {
-  readonly initialClusterToken: string;
-  readonly strictReconfigCheck: boolean;
-}
+export type ClusterSettings = Pick<MemberConfig, "initialClusterToken" | "strictReconfigCheck" | "electionTimeoutMs">;
 
 interface Parts {
   readonly memberId: bigint;
   readonly replica: Replica;
   readonly loop: Pick<ReplicaLoop, "handle">;
-  readonly connections: Connections;
-  readonly settings: ClusterSettings & { readonly electionTimeoutMs: number };
+  readonly clock: Clock;
+  readonly peers: PeerLinks;
+  readonly settings: ClusterSettings;
   readonly leader: LeaderWatch;
 }
 
@@ -55,9 +46,9 @@ export class ClusterRequests {
     { peerUrls, isLearner }: Parameters<Member["cluster"]["add"]>[0],
     by: Principal | undefined,
   ): Promise<ClusterMember> {
-    const { settings } = this.parts;
-    const addedAtSeconds = Math.floor(Date.now() / 1000);
-    const id = idOfNewMember(peerUrls, settings.initialClusterToken, addedAtSeconds);
+    const { settings, clock } = this.parts;
+    const addedAtSeconds = Math.floor(clock.wallMs() / 1000);
+    const id = deriveMemberId(peerUrls, settings.initialClusterToken, addedAtSeconds);
     if (settings.strictReconfigCheck) this.requireSafeToAdd();
     await this.execute({ type: "member-add", id, peerUrls, isLearner, by });
     return this.members().find((member) => member.id === id) ?? { id, name: "", peerUrls, clientUrls: [], isLearner };
@@ -76,32 +67,32 @@ export class ClusterRequests {
     await this.execute({ type: "member-promote", id, by });
   }
 
-  /** Resolves when `target` leads. Any member may be asked: the leader hands over. */
+  /** Resolves when `target` leads. Any member may be asked: it forwards the request to the leader. */
   async moveLeader(target: bigint): Promise<void> {
-    const { replica, loop, connections, memberId, leader, settings } = this.parts;
+    const { replica, loop, peers, memberId, leader, settings } = this.parts;
     const { leader: current } = leader;
     if (replica.leader === undefined) throw notLeader();
     if (target === current) return;
     const started =
       current === memberId
         ? loop.handle((now) => replica.transferLeadership(target, now))
-        : await connections.handOver({ leader: current, target });
+        : await peers.askToTransfer({ leader: current, target });
     if (started === "not-leader") throw notLeader();
     if (started !== "started") throw badTransferee();
     await this.leads(target, settings.electionTimeoutMs);
   }
 
   private leads(target: bigint, timeoutMs: number): Promise<void> {
-    const { leader } = this.parts;
+    const { leader, clock } = this.parts;
     return new Promise((resolve, reject) => {
       const done = (settle: () => void): void => {
-        clearTimeout(timer);
+        timer.cancel();
         stopListening();
         settle();
       };
-      const timer = setTimeout(() => done(() => reject(timedOut())), timeoutMs);
-      const stopListening = leader.listen((now) => {
-        if (now === target) done(resolve);
+      const timer = clock.after(timeoutMs, () => done(() => reject(timedOut())));
+      const stopListening = leader.listen((elected) => {
+        if (elected === target) done(resolve);
       });
       if (leader.leader === target) done(resolve);
     });
@@ -112,11 +103,11 @@ export class ClusterRequests {
    * voters must be healthy.
    */
   private requireSafeToAdd(): void {
-    const { replica, leader } = this.parts;
+    const { replica, leader, clock } = this.parts;
     const voters = replica.voters();
     const isSafe =
       replica.clusterVersion >= 2
-        ? voters.length === 1 || leader.knownForMs(monotonicMs()) >= HEALTHY_MS
+        ? voters.length === 1 || leader.knownForMs(clock.now()) >= HEALTHY_MS
         : voters.every((id) => this.isHealthy(id));
     if (!isSafe) throw unhealthy();
   }
@@ -124,16 +115,14 @@ export class ClusterRequests {
   /** Removing a healthy member must leave a quorum of healthy ones. */
   private requireSafeToRemove(id: bigint): void {
     const voters = this.parts.replica.voters();
-    if (voters.length === 1 || !voters.includes(id)) return; // the leader knows what to say to that
-    if (id !== this.parts.memberId && this.parts.connections.activeSince(id) === undefined) return;
+    if (voters.length === 1 || !voters.includes(id)) return; // the leader checks these cases
+    if (id !== this.parts.memberId && this.parts.peers.activeForMs(id) === undefined) return;
     const healthy = voters.filter((voter) => this.isHealthy(voter)).length;
     if (healthy - 1 < quorumOf(voters.length - 1)) throw unhealthy();
   }
 
   private isHealthy(id: bigint): boolean {
-    if (id === this.parts.memberId) return true;
-    const since = this.parts.connections.activeSince(id);
-    return since !== undefined && performance.now() - since >= HEALTHY_MS;
+    return id === this.parts.memberId || (this.parts.peers.activeForMs(id) ?? 0) >= HEALTHY_MS;
   }
 }
 

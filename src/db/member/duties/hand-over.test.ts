@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { nodeIdOf } from "../../db/replica/index.ts";
+import { systemClock } from "../../adapters/index.ts";
+import { nodeIdOf } from "../../replica/index.ts";
 import { handOver } from "./hand-over.ts";
 
 /** A leader, 1, with two followers, of which 3 has less of the log; `connected` are those that answer. */
@@ -11,10 +12,11 @@ function leaderOfThree(connected: ReadonlySet<bigint>) {
   ]);
   const membership = { voters: [1n, 2n, 3n].map(nodeIdOf) };
   const lines: string[] = [];
-  const note = (_: object, message: string): void => void lines.push(message);
+  const note = (...line: unknown[]): void => void lines.push(String(line.at(-1)));
   return {
     replica: { role: "leader", raftStatus: () => ({ progress, membership }) },
-    connections: { activeSince: (member: bigint) => (connected.has(member) ? 0 : undefined) },
+    clock: systemClock,
+    peers: { activeForMs: (member: bigint) => (connected.has(member) ? 0 : undefined) },
     log: { info: note, warn: note },
     lines,
   };

@@ -1,0 +1,78 @@
+// The settings of a member, and the options of its replica that follow from them.
+import type { MemberId, Prng } from "../../base/index.ts";
+import { nodeIdOf, type ReplicaLimits, type ReplicaOptions } from "../replica/index.ts";
+
+/** The mode of automatic compaction. */
+export type AutoCompaction =
+  | { readonly mode: "off" }
+  | { readonly mode: "periodic"; readonly periodMs: number }
+  | { readonly mode: "revision"; readonly revisions: number };
+
+/** The settings that don't depend on the host. Times in ms, sizes in bytes. */
+export interface MemberConfig {
+  readonly name: string;
+  readonly advertiseClientUrls: readonly string[];
+  /** Part of the ids of added members. */
+  readonly initialClusterToken: string;
+  readonly heartbeatIntervalMs: number;
+  readonly electionTimeoutMs: number;
+  readonly snapshotCount: number;
+  readonly strictReconfigCheck: boolean;
+  readonly learnersMax: number;
+  /** Infinity: no quota. */
+  readonly quotaBytes: number;
+  readonly requestBytesMax: number;
+  readonly autoCompaction: AutoCompaction;
+  /** The interval of the leader's hash checks; 0: only when a member starts. */
+  readonly corruptCheckMs: number;
+  /** The store is defragmented after the start if it has this many unused bytes; 0: never. */
+  readonly startDefragmentBytesMin: number;
+  /** A turn that takes this long is logged. */
+  readonly warningApplyMs: number;
+  readonly memory: {
+    /** SpaceLimits.memoryBytesMax. */
+    readonly storeBytes: number;
+    /** For each of the pending proposals, the log, and the rows that aren't durable. */
+    readonly writeBytes: number;
+  };
+  /** Overrides the replica's limits. Small ones let a short test reach rare paths. */
+  readonly replicaLimits?: Partial<ReplicaLimits>;
+}
+
+/** Bytes around a request in the log. */
+const COMMAND_OVERHEAD_BYTES = 64 * 1024;
+
+/** The shortest election timeout in ticks. Each timeout is drawn from one to two times this. */
+export function electionTicksOf({ electionTimeoutMs, heartbeatIntervalMs }: MemberConfig): number {
+  return Math.ceil(electionTimeoutMs / heartbeatIntervalMs);
+}
+
+/** Draws the seed of the election timeouts, and the incarnation, from `random`. */
+export function replicaOptions(config: MemberConfig, memberId: MemberId, random: Pick<Prng, "uint32">): ReplicaOptions {
+  const { quotaBytes, snapshotCount, learnersMax, strictReconfigCheck } = config;
+  const { storeBytes, writeBytes } = config.memory;
+  const commandBytesMax = config.requestBytesMax + COMMAND_OVERHEAD_BYTES;
+  return {
+    raft: {
+      id: nodeIdOf(memberId),
+      seed: `${random.uint32()}/${random.uint32()}`,
+      tickMs: config.heartbeatIntervalMs,
+      heartbeatTicks: 1,
+      transport: "stream",
+      electionTimeoutTicks: electionTicksOf(config),
+      commandBytesMax,
+    },
+    incarnation: random.uint32(),
+    limits: {
+      quotaBytes: Number.isFinite(quotaBytes) ? quotaBytes : 0,
+      memoryBytesMax: storeBytes,
+      logBytesMax: writeBytes,
+      unflushedBytesMax: writeBytes,
+      pendingBytesMax: Math.max(writeBytes, commandBytesMax),
+      snapshotCount,
+      learnersMax,
+      strictReconfigCheck,
+      ...config.replicaLimits,
+    },
+  };
+}

@@ -1,0 +1,60 @@
+// The work that a member does without being asked, from its start until it stops.
+import type { Clock } from "../../../base/index.ts";
+import type { MemberConfig } from "../config.ts";
+import { idText } from "../ids.ts";
+import type { EventLog, MemberObserver, MemberPeers, MemberStorage } from "../ports.ts";
+import type { ReplicatedMember } from "../replicated-member.ts";
+import type { Termination } from "../termination.ts";
+import { startAutoCompaction } from "./auto-compaction.ts";
+import type { FirstCatchUp } from "./first-catch-up.ts";
+import { checkHashes } from "./hash-check.ts";
+import { publish } from "./publish.ts";
+import { defragmentAfterStart } from "./start-defragment.ts";
+
+interface DutyParts {
+  readonly config: MemberConfig;
+  readonly clock: Clock;
+  readonly storage: Pick<MemberStorage, "markCaughtUp">;
+  readonly peers: Pick<MemberPeers, "askForHashes">;
+  readonly log: EventLog;
+  readonly observer: MemberObserver;
+  readonly termination: Termination;
+  /** Undefined: the member caught up before this start. */
+  readonly firstCatchUp: FirstCatchUp | undefined;
+}
+
+/** Returns a function that stops them. */
+export function startDuties(member: ReplicatedMember, parts: DutyParts): () => void {
+  const { config, clock, peers, log, observer } = parts;
+  const abort = new AbortController();
+  const { signal } = abort;
+  becomeReady(member, parts, signal).catch((error) => parts.termination.fail(error));
+  void checkHashes(member, { everyMs: config.corruptCheckMs, peers, clock, log, signal });
+  void defragmentAfterStart(member, { bytesMin: config.startDefragmentBytesMin, log });
+  const compaction = startAutoCompaction(member, { setting: config.autoCompaction, clock, log });
+  const stopReporting = member.onLeaderChange((leader) => {
+    observer.leaderChanged?.(leader, member.raftTerm);
+    if (leader === 0n) log.warn("no leader: requests wait until one is elected");
+    else if (leader === member.memberId) log.info({ term: member.raftTerm }, `${idText(leader)} became leader`);
+    else log.info({ leader: idText(leader), term: member.raftTerm }, "found the leader");
+  });
+  return () => {
+    abort.abort();
+    compaction?.cancel();
+    stopReporting();
+  };
+}
+
+/** Catches up if the member never has, publishes it, and reports that it is ready. */
+async function becomeReady(member: ReplicatedMember, parts: DutyParts, signal: AbortSignal): Promise<void> {
+  const { config, clock, storage, log, observer, firstCatchUp } = parts;
+  if (firstCatchUp !== undefined) {
+    log.info("catching up with the cluster for the first time; client requests are refused until then");
+    await firstCatchUp.run(member, () => storage.markCaughtUp(), signal);
+  }
+  const attributes = { name: config.name, clientUrls: config.advertiseClientUrls };
+  await publish(member, attributes, { clock, signal });
+  if (signal.aborted) return;
+  log.info(attributes, "ready to serve client requests");
+  observer.ready?.();
+}

@@ -1,0 +1,16 @@
+// A member of the database, assembled on the clock, storage and peers of its host. Begin with start-member.ts.
+export type { AutoCompaction, MemberConfig } from "./config.ts";
+export { deriveClusterId, deriveMemberId, idText } from "./ids.ts";
+export type {
+  LogDisk,
+  LogDiskEvents,
+  MemberObserver,
+  MemberPeers,
+  MemberStorage,
+  PeerListener,
+  TransferOutcome,
+} from "./ports.ts";
+export { replayLog, startReadOnlyMember } from "./read-only-member.ts";
+export { ReplicatedMember } from "./replicated-member.ts";
+export { type MemberHost, type RunningMember, startMember } from "./start-member.ts";
+export type { ExitReason } from "./termination.ts";

@@ -1,0 +1,115 @@
+// The ports between a member and its host. A member reaches disks, networks and its log only through them.
+//
+// src/server implements them with Node's timers, files and TCP; test/support/memory-host.ts does so in memory.
+import type { MemberId } from "../../base/index.ts";
+import type { Engines, PeerMessage, RecoveredStore, Replica, ReplicaStorage, StateHash } from "../replica/index.ts";
+import type { StorageError, Work } from "../wal/index.ts";
+
+/** The member's log for operators, not Raft's. pino's Logger is one. */
+export type EventLog = Readonly<Record<"info" | "warn" | "error" | "fatal", LogMethod>>;
+
+interface LogMethod {
+  (message: string): void;
+  (fields: object, message: string): void;
+}
+
+/** The data of a member. The host has opened the log, and performed its repairs. */
+export interface MemberStorage extends ReplicaStorage {
+  readonly clusterId: bigint;
+  readonly memberId: MemberId;
+  readonly engines: Engines & EngineMaintenance;
+  /** The result of `recoveringStore`, if the host has opened the store in steps. Default: it is opened in one step. */
+  readonly opened?: RecoveredStore;
+  /** The storage was empty, and the cluster is new according to the settings. */
+  readonly isFirstStart: boolean;
+  /** The member began empty in a cluster that had data, and has never caught up: see duties/first-catch-up.ts. */
+  readonly needsCatchUp: boolean;
+  /** Resolves when a write to an engine has failed. */
+  readonly engineFailure?: Promise<StorageError>;
+  openDisk(events: LogDiskEvents): LogDisk;
+  /** Durably resets `needsCatchUp`. */
+  markCaughtUp(): void;
+  /** Durably records that the cluster has removed this member. */
+  markRemoved(): void;
+}
+
+export interface EngineMaintenance {
+  sizes(): { readonly bytesOnDisk: number; readonly bytesInUse: number };
+  /** Returns unused space to the file system. */
+  defragment(): Promise<void>;
+}
+
+/** Performs the log's operations in two lanes: appends, and background work. Each lane has at most one piece of work in flight. */
+export interface LogDisk {
+  /** Starts the work, and returns. The replica calls its `done`, not the disk. */
+  perform(work: { readonly append: Work | undefined; readonly background: Work | undefined }): void;
+  /** Finishes an append before it returns, if that is quick, and returns how many ms it took. Undefined: nothing was done. */
+  appendNow(work: Work): number | undefined;
+  readonly isWorking: boolean;
+  /** Resolves when no work is in flight. */
+  idle(): Promise<void>;
+}
+
+/** The results of LogDisk.perform. They arrive in a later turn. */
+export interface LogDiskEvents {
+  readonly appended: (ms: number) => void;
+  readonly backgroundDone: () => void;
+  /** It isn't known what is durable. No event follows. */
+  readonly failed: (error: StorageError) => void;
+}
+
+export type TransferOutcome = ReturnType<Replica["transferLeadership"]>;
+
+/** The state of the connections to other members, and requests to them outside of Raft. */
+export interface PeerLinks {
+  /** For how many ms a member has responded without interruption; undefined: it doesn't respond. */
+  activeForMs(member: MemberId): number | undefined;
+  /** Asks the leader, which is another member, to transfer leadership. */
+  askToTransfer(transfer: { readonly leader: MemberId; readonly target: MemberId }): Promise<TransferOutcome>;
+}
+
+/** The network between members. */
+export interface MemberPeers extends PeerLinks {
+  /** Starts delivering to `listener`. */
+  connect(listener: PeerListener): void;
+  /** Delivers each message at most once, and never throws. */
+  send(messages: readonly PeerMessage[]): void;
+  /** The replica's members or its cluster version have changed. */
+  membersChanged(): void;
+  /** The state hashes of the other members that respond. Members of version 1 have none. */
+  askForHashes(): Promise<ReadonlyMap<MemberId, readonly StateHash[]>>;
+  close(): void;
+}
+
+/** A member as its peers see it. */
+export interface PeerListener {
+  readonly replica: Pick<Replica, "members" | "clusterVersion" | "wasRemoved" | "stateHashes" | "term">;
+  /** See Replica.receive. */
+  received(message: PeerMessage): string | undefined;
+  /** See Replica.peerConnected. */
+  connected(peer: MemberId, version: number): void;
+  /** See Replica.peerDied. */
+  died(peer: MemberId): void;
+  /** A peer reports that this member was removed. */
+  removed(): void;
+  /** See Replica.transferLeadership; undefined: this member has stopped. */
+  transferLeadership(target: MemberId): TransferOutcome | undefined;
+}
+
+/** Events for metrics and displays. The first four are as frequent as turns, so they must be cheap. */
+export interface MemberObserver {
+  sent?(messages: readonly PeerMessage[]): void;
+  received?(message: PeerMessage): void;
+  /** The replica's role, term and indexes may have changed. */
+  turnEnded?(): void;
+  /** An append to the log became durable after this time. */
+  appended?(seconds: number): void;
+  /** A turn took at least `warningApplyMs`. */
+  slowTurn?(): void;
+  /** This leader's tick was late by at least one interval. */
+  lateHeartbeat?(): void;
+  /** 0n: no leader is known. */
+  leaderChanged?(leader: MemberId, term: number): void;
+  /** The cluster has a leader, and knows this member's name and client URLs. */
+  ready?(): void;
+}

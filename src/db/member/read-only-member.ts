@@ -1,0 +1,58 @@
+// A member that serves its data without changing it. It has no loop and no peers, so it takes no part in its cluster.
+import { type MemberId, Prng } from "../../base/index.ts";
+import { isOnlyVoter, nodeIdOf, Replica, type ReplicaStorage, withAllCommitted } from "../replica/index.ts";
+import { type MemberConfig, replicaOptions } from "./config.ts";
+import type { MemberStorage, PeerLinks } from "./ports.ts";
+import { ReplicatedMember } from "./replicated-member.ts";
+import type { MemberHost, RunningMember } from "./start-member.ts";
+
+interface ReadOnlyHost extends Pick<MemberHost, "clock" | "api"> {
+  readonly storage: ReplicaStorage & Pick<MemberStorage, "clusterId" | "memberId" | "engines" | "needsCatchUp">;
+}
+
+const NO_PEERS: PeerLinks = { activeForMs: () => undefined, askToTransfer: () => Promise.resolve("not-leader") };
+
+/** Linearizable reads are possible only if no other member has a vote: then this member's log has every acknowledged write. */
+export function startReadOnlyMember(config: MemberConfig, { clock, storage, api }: ReadOnlyHost): RunningMember {
+  const { clusterId, memberId, engines } = storage;
+  const { replica, isAlone } = replayLog(config, storage);
+  // Without its peers it can never catch up.
+  const firstCatchUp = storage.needsCatchUp ? { isDone: isAlone, awaited: Promise.resolve() } : undefined;
+  const loop = { handle: () => undefined };
+  const member = new ReplicatedMember(
+    { clusterId, memberId, replica, loop, clock, peers: NO_PEERS, engines, firstCatchUp },
+    { ...config, readOnly: { isAlone } },
+  );
+  api.serve(member);
+  const never = new Promise<never>(() => undefined);
+  return {
+    member,
+    exited: never,
+    failed: never,
+    async stop() {
+      await api.close({ graceMs: 0 });
+      member.stop();
+    },
+  };
+}
+
+/**
+ * A replica that has applied the entries known to be committed. It applies all entries if `isWhole`, or if it `isAlone`: no other member has a
+ * vote. It must receive no events.
+ */
+export function replayLog(
+  config: MemberConfig,
+  storage: ReplicaStorage & { readonly memberId: MemberId },
+  { isWhole = false } = {},
+): { readonly replica: Replica; readonly isAlone: boolean } {
+  const { memberId } = storage;
+  const isAlone = isOnlyVoter(nodeIdOf(memberId), storage);
+  const recovered = isAlone || isWhole ? withAllCommitted(storage.recovered) : storage.recovered;
+  // It starts no election and sends nothing, so any seed will do.
+  const replica = new Replica(replicaOptions(config, memberId, new Prng(0)), { ...storage, recovered }, 0);
+  while (replica.appliedIndex < replica.commitIndex) {
+    replica.takeEffects(0);
+    replica.flush(0); // finishes a command that is applied in chunks
+  }
+  return { replica, isAlone };
+}

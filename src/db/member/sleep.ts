@@ -1,0 +1,21 @@
+// Promises for a given clock, in place of node:timers/promises.
+import type { Clock } from "../../base/index.ts";
+
+/** Resolves after `ms`, or as soon as `signal` aborts. It never rejects, and leaves no timer behind. */
+export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
+  if (signal?.aborted === true) return Promise.resolve();
+  return new Promise((resolve) => {
+    const wake = (): void => {
+      timer.cancel();
+      signal?.removeEventListener("abort", wake);
+      resolve();
+    };
+    const timer = clock.after(ms, wake);
+    signal?.addEventListener("abort", wake);
+  });
+}
+
+/** Resolves after the events that have already arrived. */
+export function nextTurn(clock: Clock): Promise<void> {
+  return new Promise((resolve) => clock.nextTurn(resolve));
+}

@@ -1,0 +1,160 @@
+// The assembly of a member: its replica, the loop that drives it, the member that the API serves, and its duties in the background.
+//
+//   clients ── api ──> ReplicatedMember ──> ReplicaLoop ──> Replica
+//                            ^                │   │   ^
+//                            └─── outcomes ───┘   v   │
+//                                             storage, peers
+//
+// Everything outside comes from the host, so a process and a simulation run the same code.
+import { type Clock, messageOf, type Prng } from "../../base/index.ts";
+import { type Effects, Replica } from "../replica/index.ts";
+import { electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
+import { alarmLog } from "./duties/alarm-log.ts";
+import { startDuties } from "./duties/duties.ts";
+import { FirstCatchUp } from "./duties/first-catch-up.ts";
+import { hastenFirstElection } from "./duties/first-election.ts";
+import { handOver } from "./duties/hand-over.ts";
+import type { EventLog, MemberObserver, MemberPeers, MemberStorage, PeerListener } from "./ports.ts";
+import { type LoopPorts, ReplicaLoop } from "./replica-loop.ts";
+import { ReplicatedMember } from "./replicated-member.ts";
+import { type ExitReason, Termination } from "./termination.ts";
+
+export interface MemberHost {
+  readonly clock: Clock;
+  readonly random: Pick<Prng, "uint32">;
+  readonly storage: MemberStorage;
+  readonly peers: MemberPeers;
+  /** The server of the API. It exists before its member, so that it can answer probes during a long start. */
+  readonly api: {
+    /** Binds the services to the member. Called before the member has handled an event or logged a line. */
+    serve(member: ReplicatedMember): void;
+    close(options: { readonly graceMs: number }): Promise<void>;
+  };
+  readonly log: EventLog;
+  readonly observer?: MemberObserver;
+  /** The text of a fatal error, to which a host may add advice. Default: its message. */
+  readonly explain?: (error: unknown) => string;
+}
+
+export interface RunningMember {
+  readonly member: ReplicatedMember;
+  /** Resolves when the member can't continue. After a removal, call `stop`. After a failure, nothing more may be written. */
+  readonly exited: Promise<ExitReason>;
+  /** Resolves at a failure, also at one that follows a removal. */
+  readonly failed: Promise<void>;
+  /** Transfers leadership, answers the calls in flight, writes everything to disk, and closes the API and the peers. Call it once. */
+  stop(): Promise<void>;
+}
+
+/** How long calls in flight may take when the member stops. */
+const DRAIN_MS = 500;
+/** A member whose files are missing waits this many election timeouts to learn of its removal. */
+const REMOVAL_TIMEOUTS = 3;
+
+/** Starts a member. It serves clients when this returns, which is before there is a leader. Throws what Replica's constructor throws. */
+export function startMember(config: MemberConfig, host: MemberHost): RunningMember {
+  const { clock, storage, peers, api, log, observer = {} } = host;
+  const { clusterId, memberId, engines } = storage;
+  const replica = new Replica(replicaOptions(config, memberId, host.random), storage, clock.now(), storage.opened);
+  const termination = new Termination({ clock, log, explain: host.explain ?? messageOf });
+  void storage.engineFailure?.then((error) => termination.fail(error));
+  const parts = { ...host, observer, config, replica, termination };
+  const loop = new ReplicaLoop(
+    replica,
+    loopPorts(parts, (effects) => member.deliver(effects)),
+    { tickMs: config.heartbeatIntervalMs, slowMs: config.warningApplyMs },
+  );
+  const firstCatchUp = storage.needsCatchUp ? new FirstCatchUp(clock, config) : undefined;
+  const member: ReplicatedMember = new ReplicatedMember(
+    { clusterId, memberId, replica, loop, clock, peers, engines, firstCatchUp },
+    config,
+  );
+  api.serve(member);
+  peers.connect(peerListener(parts, loop));
+  const stopDuties = startDuties(member, { ...parts, firstCatchUp });
+  hastenFirstElection(replica, loop, { electionTicks: electionTicksOf(config), isFirstStart: storage.isFirstStart });
+  return {
+    member,
+    exited: termination.exited,
+    failed: termination.failed,
+    async stop() {
+      stopDuties();
+      await handOver({ replica, peers, clock, log, moveLeader: (to) => member.cluster.moveLeader(to) });
+      await api.close({ graceMs: DRAIN_MS });
+      member.stop();
+      loop.handle((now) => replica.flush(now));
+      await loop.idle();
+      loop.end();
+      peers.close();
+    },
+  };
+}
+
+interface Parts extends MemberHost {
+  readonly observer: MemberObserver;
+  readonly config: MemberConfig;
+  readonly replica: Replica;
+  readonly termination: Termination;
+}
+
+/** Routes the replica's effects. `answer` passes them to the requests that wait. */
+function loopPorts(parts: Parts, answer: (effects: Effects) => void): LoopPorts {
+  const { config, replica, termination, clock, storage, peers, log, observer } = parts;
+  const logAlarms = alarmLog(replica, config, log);
+  let isRemovalRecorded = false;
+  return {
+    clock,
+    openDisk: (events) => storage.openDisk(events),
+    send(messages) {
+      observer.sent?.(messages);
+      peers.send(messages);
+    },
+    deliver(effects) {
+      if (effects.membersChanged) peers.membersChanged();
+      if (effects.alarmsChanged) logAlarms();
+      answer(effects);
+      observer.turnEnded?.();
+      if (effects.storeReplaced)
+        log.info({ revision: replica.watchable.store.revision }, "installed a snapshot from the leader");
+      if (!effects.removed || isRemovalRecorded) return;
+      isRemovalRecorded = true;
+      termination.removed();
+      storage.markRemoved();
+    },
+    fail(error) {
+      const hasPeers = replica.members().some(({ id }) => id !== storage.memberId);
+      termination.failUnlessRemoved(error, { removalMs: hasPeers ? REMOVAL_TIMEOUTS * config.electionTimeoutMs : 0 });
+    },
+    observeAppend: (seconds) => observer.appended?.(seconds),
+    observeSlow(ms) {
+      observer.slowTurn?.();
+      log.warn({ ms: Math.round(ms) }, "applying requests took too long; other requests had to wait");
+    },
+    observeLateTick(ms) {
+      if (replica.role !== "leader") return;
+      observer.lateHeartbeat?.();
+      log.warn(
+        { ms: Math.round(ms) },
+        "a heartbeat was late: the machine, or this process, is overloaded or was suspended",
+      );
+    },
+  };
+}
+
+/** Turns the events of the network into events of the replica. */
+function peerListener({ replica, termination, observer }: Parts, loop: ReplicaLoop): PeerListener {
+  return {
+    replica,
+    received(message) {
+      observer.received?.(message);
+      return loop.handle((now) => replica.receive(message, now));
+    },
+    connected: (peer, version) => void loop.handle((now) => replica.peerConnected(peer, version, now)),
+    died: (peer) => void loop.handle((now) => replica.peerDied(peer, now)),
+    // A peer's report counts only if no leader can confirm it. Nothing is written to disk for it.
+    removed() {
+      if (replica.leader === undefined || termination.awaitsRemoval) termination.removed();
+    },
+    transferLeadership: (target) => loop.handle((now) => replica.transferLeadership(target, now)),
+  };
+}

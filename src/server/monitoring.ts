@@ -1,0 +1,123 @@
+// The observer of a member in a process. It feeds the Prometheus metrics, and the history and trace of the cluster page.
+import { CLUSTER_VERSION, ETCD_VERSION, type Method } from "../db/api/index.ts";
+import { idText, type MemberObserver, type ReplicatedMember } from "../db/member/index.ts";
+import type { ServerConfig } from "./config/server-config.ts";
+import { MemberMetrics, type MemberSample } from "./metrics/member-metrics.ts";
+import type { Peers } from "./peers/peers.ts";
+import { measureSecurity, type Security } from "./tls/index.ts";
+import { Activity } from "./ui/activity.ts";
+import { ClusterView } from "./ui/cluster-view.ts";
+import { Recorder } from "./ui/recorder.ts";
+
+export interface MonitoringOptions {
+  readonly security: Security;
+  /** The version of Keelson. */
+  readonly version: string;
+  /** Log lines dropped since the start. */
+  readonly droppedLogLines: () => number;
+}
+
+type PeerStates = Pick<Peers, "statistics" | "activeForMs">;
+
+const NO_PEERS: PeerStates = { statistics: () => new Map(), activeForMs: () => undefined };
+
+/** A member that has finished starting, with the state of its page. */
+interface Observed {
+  readonly member: ReplicatedMember;
+  readonly peers: PeerStates;
+  readonly activity: Activity;
+  readonly recorder: Recorder;
+  readonly view: ClusterView;
+}
+
+/** It exists before its member, so that /metrics is served during the start. */
+export class Monitoring {
+  readonly metrics: MemberMetrics;
+  /** For startMember. */
+  readonly observer: MemberObserver;
+  readonly #config: ServerConfig;
+  readonly #options: MonitoringOptions;
+  #observed: Observed | undefined;
+
+  constructor(config: ServerConfig, options: MonitoringOptions) {
+    const versions = { server: ETCD_VERSION, cluster: CLUSTER_VERSION, keelson: options.version };
+    const metrics = new MemberMetrics({ versions, droppedLogLines: options.droppedLogLines });
+    measureSecurity(metrics.registry, options.security);
+    this.metrics = metrics;
+    this.#config = config;
+    this.#options = options;
+    this.observer = {
+      sent: (messages) => this.#observed?.recorder.sent(messages),
+      received: (message) => this.#observed?.recorder.received(message),
+      turnEnded: () => {
+        if (this.#observed === undefined) return;
+        const { member, activity, recorder } = this.#observed;
+        activity.look(member.replica);
+        recorder.look(member.replica);
+      },
+      appended: (seconds) => {
+        metrics.walSync.observe(seconds);
+        this.#observed?.activity.synced(seconds);
+      },
+      slowTurn: () => metrics.slowApplies.inc(),
+      lateHeartbeat: () => metrics.heartbeatFailures.inc(),
+    };
+  }
+
+  /** Undefined until `attach`. */
+  get view(): ClusterView | undefined {
+    return this.#observed?.view;
+  }
+
+  attach(member: ReplicatedMember, peers = NO_PEERS): void {
+    const { security, version } = this.#options;
+    const page = { member, activity: new Activity(), recorder: new Recorder() };
+    const view = new ClusterView({
+      ...page,
+      config: this.#config,
+      replica: member.replica,
+      access: security.peers,
+      version,
+    });
+    this.#observed = { ...page, peers, view };
+    this.metrics.readFrom(() => sampleOf(member, peers));
+  }
+
+  /** A client's call has ended with this gRPC status. */
+  handled(method: Method, status: number, ms: number): void {
+    if (status === 0) this.#observed?.activity.handled(method, ms);
+    this.#observed?.recorder.called(method, status, ms);
+  }
+
+  /** Call it once per second. */
+  endSecond(): void {
+    if (this.#observed === undefined) return;
+    const { member, peers, activity } = this.#observed;
+    const connected = member.cluster.members().filter(({ id }) => peers.activeForMs(id) !== undefined);
+    activity.endSecond(connected.map(({ id }) => idText(id)));
+  }
+}
+
+function sampleOf(member: ReplicatedMember, peers: PeerStates): MemberSample {
+  const { store } = member.watchable;
+  return {
+    status: member.status(),
+    leader: member.leader,
+    isLearner: member.isLearner,
+    memberId: member.memberId,
+    proposalsPending: member.replica.pendingProposals,
+    ...member.counts,
+    storeRevision: store.revision,
+    compactRevision: store.compactRevision,
+    liveKeys: store.liveKeys,
+    leases: store.leases().length,
+    watching: member.watchable.metrics(),
+    operations: store.operations,
+    peers: peers.statistics(),
+    get others() {
+      const others = member.cluster.members().filter(({ id }) => id !== member.memberId);
+      return others.map(({ id }) => ({ id, isConnected: peers.activeForMs(id) !== undefined }));
+    },
+    alarms: member.alarms.list(),
+  };
+}
