@@ -3,8 +3,8 @@
 //        node scripts/reliability.ts --check    fails when the page does not show what the reports hold
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { mergeReports, reliabilityRows } from "../src/cli/lab/simulate/reliability.ts";
 import { parseReport } from "../src/lab/campaign/report.ts";
+import { campaignTable, mergeReports } from "./reliability-table.ts";
 
 const ROOT = path.dirname(import.meta.dirname);
 const PAGE = path.join(ROOT, "docs", "reliability.md");
@@ -17,7 +17,7 @@ const page = readFileSync(PAGE, "utf8");
 const [before, rest] = page.split(BEGIN);
 const after = rest?.split(END)[1];
 if (before === undefined || after === undefined) throw new Error(`${PAGE} has no marked part`);
-const rows = reliabilityRows(mergeReports(reports));
+const rows = campaignTable(mergeReports(reports));
 const written = `${before}${BEGIN}\n\n${rows}\n\n${END}${after}`;
 if (!process.argv.includes("--check")) writeFileSync(PAGE, written);
 else if (written !== page) {

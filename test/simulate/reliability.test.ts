@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { mergeReports, reliabilityRows } from "../../src/cli/lab/simulate/reliability.ts";
+import { campaignTable, mergeReports } from "../../scripts/reliability-table.ts";
 import type { CampaignReport } from "../../src/lab/campaign/report.ts";
 import { NO_TOTALS, Tally } from "../../src/lab/campaign/tally.ts";
 
@@ -57,15 +57,12 @@ test("a seed is never counted twice, and different code is never added up", () =
   assert.equal(mergeReports([report({ from: 1, to: 9 }), report({ from: 1, to: 9, commit: "other" })]).length, 2);
 });
 
-test("the tables tell the seeds, the violations, the least that each seed had, and the counters that stand at zero", () => {
-  const rows = reliabilityRows(mergeReports([report({ from: 1, to: 12 })]));
-  assert.match(rows, /^### 12 seeds\n/);
-  assert.match(rows, /\| violations \| \*\*0\*\* in 12 seeds; fewer than 1 in 4 of all seeds fail, 95 % sure/);
-  assert.match(rows, /\| each seed \| at least 20\.0 virtual seconds and 201 operations /);
-  assert.match(rows, /\| elections won \| 24 \|/);
-  assert.match(rows, /\| torn tails cut off \| \*\*0: nothing is claimed about it\*\* \|/);
-  const failed = reliabilityRows(mergeReports([report({ from: 13, to: 14 })]));
-  assert.match(failed, /\| violations \| \*\*1\*\* in 2 seeds \|/);
+test("the table has each campaign's seeds and violations, and the situations that it never reached", () => {
+  const [, , sound, failed] = campaignTable(
+    mergeReports([report({ from: 1, to: 12 }), report({ from: 13, to: 14, commit: "abcdef012345+" })]),
+  ).split("\n");
+  assert.equal(sound, "| `--seeds 1..12` | 0 | 0 | 2,478 | never reached: torn tails cut off | 0123456 |");
+  assert.equal(failed, "| `--seeds 13..14` | 1 | 0 | 427 | never reached: torn tails cut off | abcdef0+ |");
 });
 
 test("docs/reliability.md shows what docs/reliability/ holds", () => {
