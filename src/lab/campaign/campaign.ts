@@ -1,4 +1,4 @@
-// A campaign: many seeds on all cores, added up as they come in. Any end but a crash of this process leaves a result.
+// The campaign engine: runs many seeds on all cores and sums up their reports. It leaves a result unless this process crashes.
 import type { RunSample } from "../../course/distribution/index.ts";
 import { memberSituations, situations } from "../simulator/index.ts";
 import type { Job, Task, TaskReport } from "./job.ts";
@@ -6,7 +6,7 @@ import { type SeedRange, SeedSet } from "./seed-ranges.ts";
 import { type FailedSeed, NO_TOTALS, Tally, type Totals } from "./tally.ts";
 import { WorkerPool } from "./worker-pool.ts";
 
-/** A campaign before it runs. */
+/** Options of a campaign. */
 export interface CampaignOptions {
   readonly job: Job;
   readonly seeds: SeedRange;
@@ -14,33 +14,33 @@ export interface CampaignOptions {
   readonly jobs: number;
   /** No run begins later than this. */
   readonly limitMs?: number;
-  /** A run that takes longer than this hangs. */
+  /** A run that takes longer counts as hung. */
   readonly taskLimitMs: number;
   /** End at the first failure; otherwise failures are collected. */
   readonly stopOnFailure: boolean;
-  /** What an earlier part of the campaign has done. */
+  /** The state to resume from. */
   readonly earlier?: CampaignState;
   /** Called for each failing seed, as soon as it has failed. */
   readonly onFailure: (failed: FailedSeed) => void;
-  /** Called now and then, so that what is done survives whatever happens. */
+  /** Called periodically, so that the results so far survive a crash. */
   readonly checkpoint?: (state: CampaignState) => void;
-  /** Another worker program than ours. */
+  /** Replaces the worker program, for tests. */
   readonly program?: string;
 }
 
-/** What a campaign has so far. */
+/** The results of a campaign so far. */
 export interface CampaignState {
   readonly totals: Totals;
   /** Seeds that ran; of a course job, those that ran with every config. */
   readonly done: SeedSet;
   readonly wallMs: number;
-  /** Whether seeds that were asked for did not run, other than because the time was up. */
+  /** Whether requested seeds were left out, for a reason other than the time limit. */
   readonly isInterrupted: boolean;
   /** Of a course job, one for each run. */
   readonly samples: readonly RunSample[];
 }
 
-/** How far a campaign is. */
+/** The progress of a campaign, without the part that it resumed from. */
 export interface CampaignProgress {
   readonly runs: number;
   /** undefined: only time limits it. */
@@ -54,7 +54,7 @@ export interface CampaignProgress {
 
 const CHECKPOINT_MS = 20_000;
 
-/** What each kind of job counts, so that what never happened shows, too. */
+/** The coverage counters of each kind of job. They are reported even if they stay zero. */
 const COUNTERS: Readonly<Record<Job["kind"], readonly string[]>> = {
   cluster: situations,
   members: memberSituations,
@@ -67,15 +67,15 @@ export class Campaign {
   readonly #pool: WorkerPool;
   readonly #tally: Tally;
   readonly #done: SeedSet;
-  /** How many configs are still to come for a seed, where not all or none have run. */
+  /** The number of configs left for each partly finished seed. */
   readonly #partlyDone = new Map<string, number>();
-  /** Runs to come at the start; undefined where time ends the campaign first, most likely. */
+  /** The number of runs to do; undefined if the time limit is likely to end the campaign. */
   readonly #total: number | undefined;
   readonly #earlierRuns: number;
   readonly #earlierVirtualMs: number;
   readonly #earlierMs: number;
   #startedAt = 0;
-  /** The first one early: it shows that there will be others. */
+  /** The first checkpoint follows the first run. */
   #checkpointAt = 0;
   #isInterrupted = false;
 
@@ -119,13 +119,13 @@ export class Campaign {
     return this.#state();
   }
 
-  /** Ends the campaign at once; `run` then gives what there is. */
+  /** Stops the campaign immediately. `run` then returns the results so far. */
   interrupt(): void {
     this.#isInterrupted = true;
     this.#pool.stop();
   }
 
-  /** Ranges of billions stand for "until the time is up". */
+  /** A huge range means "until the time is up". */
   #runsToCome(): number | undefined {
     const { seeds } = this.#options;
     const asked = seeds.to - seeds.from + 1;
@@ -183,7 +183,7 @@ export class Campaign {
     };
   }
 
-  /** Runs come in any order; a reader wants the configs in the order that was asked for. */
+  /** Runs finish in any order; the report lists configs in the requested order. */
   #samplesByConfig(): readonly RunSample[] {
     const { job } = this.#options;
     if (job.kind !== "course") return [];

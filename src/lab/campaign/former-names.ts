@@ -1,4 +1,4 @@
-// Version 0.1.0 counted what happens to members under other names. Programs that read its reports find them in today's as well.
+// The names of the members' coverage counters in version 0.1.0. Reports include them, so that tools written for that version keep working.
 import type { Situation } from "../simulator/index.ts";
 
 const FORMER_NAMES: Readonly<Record<string, Situation>> = {
@@ -15,7 +15,7 @@ const FORMER_NAMES: Readonly<Record<string, Situation>> = {
   "write refused for certain": "operations that failed for certain",
 };
 
-/** The counters, and those that had other names, under these. */
+/** Adds each renamed counter under its former name. */
 export function withFormerNames(coverage: Readonly<Record<string, number>>): Readonly<Record<string, number>> {
   const former = Object.entries(FORMER_NAMES).map(([name, today]) => [name, coverage[today] ?? 0] as const);
   return { ...coverage, ...Object.fromEntries(former) };

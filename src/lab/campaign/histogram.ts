@@ -1,4 +1,4 @@
-// Times as counts in buckets: quantiles of millions of runs in a few hundred numbers, which can be added up and continued. Pure.
+// Histograms of durations. They give quantiles of millions of runs from a few hundred counts, and can be merged and resumed.
 import { histogramQuantile } from "../../base/index.ts";
 
 /** Upper bounds of buckets in ms -> how many times fell into them. Plain JSON. */
@@ -20,7 +20,7 @@ export function addHistograms(one: Histogram, other: Histogram): Histogram {
   return sum;
 }
 
-/** The time in ms that this share (0 .. 1) of all did not exceed; undefined of nothing. */
+/** The quantile `share` (0 to 1) in ms; undefined for an empty histogram. */
 export function timeAtShare(histogram: Histogram, share: number): number | undefined {
   const buckets = Object.entries(histogram).map(([bound, count]) => [Number(bound), count] as const);
   buckets.sort(([one], [other]) => one - other);

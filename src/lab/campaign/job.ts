@@ -1,4 +1,4 @@
-// What passes between the command and its workers, all of it plain JSON: the job once, then tasks and their reports.
+// The protocol between a campaign and its workers, all plain JSON: the job once, then tasks and their reports.
 import type { RunSample } from "../../course/distribution/index.ts";
 import type { LoadedCourseConfig } from "../../course/runner/index.ts";
 
@@ -30,7 +30,7 @@ export interface Task {
 
 /** Why a seed failed. */
 export interface SeedFailure {
-  /** Who noticed: an oracle of the simulator, "checks" of the course, "determinism", or what ended the run: "exception", "died", "hung". */
+  /** An oracle of the simulator, "checks" of the course, "determinism", or the cause of an aborted run: "exception", "died", "hung". */
   readonly oracle: string;
   /** The rule that was broken, by its short name. */
   readonly rule: string;
@@ -40,7 +40,7 @@ export interface SeedFailure {
   readonly at?: number;
 }
 
-/** What came of a task. */
+/** The result of a task. */
 export interface TaskReport {
   readonly failure?: SeedFailure;
   readonly virtualMs: number;
@@ -59,7 +59,7 @@ export interface TaskReport {
   readonly sample?: RunSample;
 }
 
-/** Runs one task, to its end and without pause. */
+/** Runs one task synchronously. */
 export type RunTask = (task: Task) => TaskReport;
 
 /** To a worker. */
@@ -72,7 +72,7 @@ export type WorkerResponse =
   | { readonly type: "ready" }
   | { readonly type: "report"; readonly report: TaskReport; readonly busyMs: number };
 
-/** The report of a task that gave none. */
+/** The report for a task that ended without one. */
 export function failedReport(failure: SeedFailure): TaskReport {
   return { failure, virtualMs: 0, safetyMs: 0, events: 0, operations: 0, coverage: {}, traceHash: "" };
 }

@@ -1,4 +1,4 @@
-// What produced a result: the program's version and commit, Node, the machine's size, and the command.
+// The provenance of a result: version, commit, Node version and machine.
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import os from "node:os";
@@ -26,7 +26,7 @@ export function provenanceOf({ root, version }: { readonly root: string; readonl
   };
 }
 
-/** Only a clone has one; a project that the package is installed in may have commits of its own. */
+/** Only a clone has a commit. For an installed package, git would report that of the enclosing project. */
 function commitOfSources(root: string): string | undefined {
   if (!existsSync(path.join(root, ".git"))) return undefined;
   const commit = git(root, "rev-parse", "--short=12", "HEAD");

@@ -1,4 +1,4 @@
-// The result of a campaign as one JSON file: written now and then and in the end, read again to continue. docs/simulator.md describes it.
+// The campaign report: one JSON file, written periodically and at the end, and read back to resume. The types here define its format.
 import { existsSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { messageOf } from "../../base/index.ts";
 import { type ConfigDistribution, distributionsOf } from "../../course/distribution/index.ts";
@@ -17,6 +17,7 @@ export interface CampaignReport {
   readonly passed: boolean;
   /** Whether it ended before all seeds had run, other than because its time was up. */
   readonly interrupted: boolean;
+  /** The command line of the latest part. */
   readonly command: string;
   readonly provenance: Provenance;
   /** When the campaign began, in ISO 8601; a resumed one keeps it. */
@@ -28,12 +29,13 @@ export interface CampaignReport {
   /** The seeds that ran, as ranges without gaps. */
   readonly seeds: readonly SeedRange[];
   readonly totals: Totals;
+  /** The key is part of the format. */
   readonly figures: CampaignRates;
   /** Of a course job, for each config. */
   readonly distributions?: readonly ConfigDistribution[];
 }
 
-/** What a job is, without the configs' contents. */
+/** A job without the contents of its configs. */
 export interface ReportedJob {
   readonly kind: Job["kind"];
   readonly replicas?: number;
@@ -95,14 +97,14 @@ export function reportedJob(job: Job): ReportedJob {
   return { kind, twice, ...(job.replicas !== undefined && { replicas: job.replicas }) };
 }
 
-/** Writes a report in one step: whoever reads the file finds the old one or the new one, whole. */
+/** Writes a report atomically: a reader finds either the old or the new one, complete. */
 export function writeReport(file: string, report: CampaignReport): void {
   const unfinished = `${file}.part`;
   writeFileSync(unfinished, `${JSON.stringify(report, null, 2)}\n`);
   renameSync(unfinished, file);
 }
 
-/** Reads the report that a campaign is to continue; undefined if there is none yet. Throws ReportError if it is of something else. */
+/** Reads the report to resume from; undefined if there is none yet. Throws ReportError if its job, commit or Node version differs. */
 export function readEarlier(
   file: string,
   wanted: Pick<CampaignReport, "job" | "provenance">,
@@ -120,7 +122,7 @@ export function readEarlier(
   return report;
 }
 
-/** What an earlier report has done, to go on from. */
+/** The state to resume an earlier report from. */
 export function stateOf({ totals, seeds, wallMs }: CampaignReport): CampaignState {
   return { totals, done: new SeedSet(seeds), wallMs, isInterrupted: true, samples: [] };
 }

@@ -1,4 +1,4 @@
-// Runs one seed: of the cluster simulator, or of a config of the course.
+// The execution of one task: a seed of the simulator, or of a config of the course.
 import { createHash } from "node:crypto";
 import { runOwnReplica, sampleOf } from "../../course/distribution/index.ts";
 import type { CourseConfig, RunResult } from "../../course/runner/index.ts";
@@ -7,7 +7,7 @@ import { encodeTraceEvent, type TraceEvent } from "../trace/index.ts";
 import { withFormerNames } from "./former-names.ts";
 import type { ClusterJob, CourseJob, Job, RunTask, SeedFailure, Task, TaskReport } from "./job.ts";
 
-/** Is told every event of a run. */
+/** Receives every event of a run. */
 export type Observe = (event: TraceEvent) => void;
 
 /** Makes a job ready to run. */
@@ -74,7 +74,7 @@ function courseReport(run: RunResult, traceHash: string): TaskReport {
   };
 }
 
-/** The first report of a seed, which fails when the second execution was another one. */
+/** The first report of a seed, marked as failed if the second execution differed. */
 export function compareExecutions(first: TaskReport, second: TaskReport): TaskReport {
   if (first.traceHash === second.traceHash && second.failure === undefined) return first;
   const detail = `two executions of one seed differ: trace hash ${first.traceHash}, then ${second.traceHash}`;

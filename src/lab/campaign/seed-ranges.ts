@@ -1,4 +1,4 @@
-// Sets of seeds that are mostly whole ranges: which to run, and which are done.
+// Sets of seeds, stored as ranges.
 
 /** Seeds `from` .. `to`, both included. */
 export interface SeedRange {

@@ -1,4 +1,4 @@
-// A worker's loop: takes tasks from the process that started it, and ends when that process does.
+// A worker's loop. It runs the tasks that its parent process sends, and exits with that process.
 
 import { stackOf } from "../../base/index.ts";
 import {
@@ -31,7 +31,7 @@ export function serve(prepare: (job: Job) => RunTask): void {
   process.on("disconnect", () => process.exit());
 }
 
-/** A run that throws is a finding about that seed, not the end of the worker. */
+/** An exception fails the seed, not the worker. */
 function runSafely(run: () => TaskReport): TaskReport {
   try {
     return run();

@@ -1,4 +1,4 @@
-// What a campaign adds up while its seeds come in. Its size does not grow with the number of seeds, but for failures and samples.
+// The running totals of a campaign. Apart from failures and samples, their size doesn't grow with the number of seeds.
 import { createHash } from "node:crypto";
 import type { RunSample } from "../../course/distribution/index.ts";
 import { addHistograms, addTime, type Histogram } from "./histogram.ts";
@@ -15,11 +15,12 @@ export interface FailedSeed extends SeedFailure {
 export interface Totals {
   readonly runs: number;
   readonly failing: number;
-  /** The first FAILURES_KEPT of them. */
+  /** The first 1,000 failures. */
   readonly failures: readonly FailedSeed[];
+  /** How often each situation was reached, including zeros. */
   readonly coverage: Readonly<Record<string, number>>;
   readonly virtualMs: number;
-  /** The least that any run that did not fail had, under faults and load; absent before the first. */
+  /** The minimum time and operations under faults of any passing run; absent before the first. */
   readonly leastSafetyMs?: number;
   readonly leastOperations?: number;
   readonly events: number;
@@ -29,7 +30,7 @@ export interface Totals {
   /** After healing, the times to the first committed write, and until all agreed; virtual ms. */
   readonly firstWrite: Histogram;
   readonly converged: Histogram;
-  /** Sum of the seeds' trace hashes: equal when every seed ran equally, in whatever order. 16 hex digits. */
+  /** The sum of hashes of all traces modulo 2^64, as 16 hex digits. Equal for equal seeds and behaviour, in any order. */
   readonly traceDigest: string;
 }
 

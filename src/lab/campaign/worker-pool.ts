@@ -1,11 +1,11 @@
-// Worker processes that share the tasks of a campaign. A worker that dies or hangs costs the one task that it had in hand.
+// The pool of worker processes. A worker that crashes or hangs is replaced, and only its current task fails.
 import { type ChildProcess, fork } from "node:child_process";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { asError } from "../../base/index.ts";
 import { failedReport, type Job, type Task, type TaskReport, type WorkerRequest, type WorkerResponse } from "./job.ts";
 
-/** Beside the task in hand a worker has one waiting, so that it never waits itself. */
+/** A worker has one task queued behind the current one, so that it is never idle. */
 const TASKS_PER_WORKER = 2;
 
 /** A busy machine may need long to start a process; one that needs longer has a problem. */
@@ -13,16 +13,16 @@ const START_LIMIT_MS = 60_000;
 
 const STDERR_KEPT = 2_000;
 
-/** A pool before it runs. */
+/** Options of a pool. */
 export interface PoolOptions {
   readonly job: Job;
   /** Worker processes. */
   readonly jobs: number;
   /** Taken from as workers become free. */
   readonly tasks: Iterator<Task>;
-  /** A worker that works longer than this on one task hangs; counted while this process runs, so suspending both is no hang. */
+  /** The timeout per task. It is counted in timer ticks of this process, so suspending both processes doesn't cause a timeout. */
   readonly taskLimitMs: number;
-  /** Told of every task once, in order of completion. */
+  /** Called once per task, in order of completion. */
   readonly onReport: (task: Task, report: TaskReport, busyMs: number) => void;
   /** The worker's program; ours by default. */
   readonly program?: string;
@@ -37,7 +37,7 @@ const OWN_PROGRAM = fileURLToPath(
 export class WorkerPool {
   readonly #options: PoolOptions;
   readonly #workers = new Set<Worker>();
-  /** Tasks that a worker left behind. */
+  /** The queued tasks of workers that died. */
   readonly #returned: Task[] = [];
   #isStopped = false;
   #problem: Error | undefined;
@@ -62,7 +62,7 @@ export class WorkerPool {
     }
   }
 
-  /** Ends all workers at once; tasks in hand are given up, without a report. */
+  /** Kills all workers. Their current tasks get no report. */
   stop(): void {
     this.#isStopped = true;
     for (const worker of this.#workers) worker.kill();
@@ -162,13 +162,13 @@ interface WorkerListener {
 }
 
 class Worker {
-  /** Given and not yet answered, the one in hand first. */
+  /** Sent and not yet answered; the current one first. */
   readonly tasks: Task[] = [];
   isReady = false;
   isHung = false;
-  /** How long it has not been heard of. */
+  /** The time since its last message. */
   silentMs = 0;
-  /** The end of what it wrote there. */
+  /** The tail of its standard error. */
   stderr = "";
   readonly #child: ChildProcess;
 
@@ -181,7 +181,7 @@ class Worker {
     this.#child.on("error", (error) => {
       if (this.#child.pid === undefined) onExit(error.message);
     });
-    // Not "close": Node does not emit it after `disconnect`. Its last words may come after its end.
+    // Node doesn't emit "close" after `disconnect`. Standard error may still deliver data after "exit".
     this.#child.on("exit", (status, signal) => {
       const how = signal ?? `exit status ${status}`;
       if (this.#child.stderr?.closed === false) this.#child.stderr.once("close", () => onExit(how));
@@ -194,7 +194,7 @@ class Worker {
     this.send({ type: "task", task });
   }
 
-  /** What cannot be sent was lost with the worker, and its end tells so. */
+  /** A send fails only if the worker has died, which its exit reports. */
   send(order: WorkerRequest): void {
     this.#child.send(order, () => {});
   }

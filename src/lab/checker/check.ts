@@ -1,4 +1,4 @@
-// Whether a history is linearizable: partitions it, searches each part, and says in words what went wrong.
+// The checker's entry point. It partitions a history, tries the shortcuts and then the search on each part, and explains violations.
 
 import { provesClaim } from "./claimed-order.ts";
 import { type Operation, requireKnownFields, requireTimes } from "./history.ts";
@@ -7,7 +7,7 @@ import { checkRevisions, type RevisionResult } from "./revisions.ts";
 import type { SearchStop } from "./search/prefix-search.ts";
 import { type PlacedOperation, type SearchResult, search } from "./search/search.ts";
 
-/** What to check, and how much work it may cost. */
+/** A history, its model, and the budget of the check. */
 export interface CheckRequest<Input, Output> {
   readonly model: Model<Input, Output>;
   readonly history: readonly Operation<Input, Output>[];
@@ -15,18 +15,18 @@ export interface CheckRequest<Input, Output> {
   readonly stepsMax?: number;
   /** Memory for the search of one part, in bytes; when it is spent the verdict is "unknown". */
   readonly bytesMax?: number;
-  /** Asked every few thousand model steps, with their number so far: true ends the check, whose verdict is then "unknown". */
+  /** Called every few thousand model steps, with their number so far. Returning true stops the check with the verdict "unknown". */
   readonly shouldStop?: (steps: number) => boolean;
-  /** Where somebody says that each operation took effect. It is checked, not believed; a part that it does not prove is searched. */
+  /** A claimed order of the operations. It is verified, not trusted; a part that it doesn't prove is searched. */
   readonly placeOf?: PlaceOf<Input, Output>;
-  /** Whether a linearizable history shall come with a legal order of each part. */
+  /** Adds a legal order of each part to a "linearizable" result. */
   readonly withOrders?: boolean;
 }
 
-/** Model steps unless said otherwise: some ten seconds of one core. */
+/** The default limit on model steps: about ten seconds of one core. */
 export const DEFAULT_STEPS_MAX = 50_000_000;
 
-/** Memory unless said otherwise. */
+/** The default memory limit. */
 export const DEFAULT_BYTES_MAX = 512 * 1024 * 1024;
 
 /** One operation of a legal order, and the state that it led to in words. */

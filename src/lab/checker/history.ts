@@ -1,18 +1,18 @@
-// What clients did and saw: the operations of a history, and the order of their beginnings and ends.
+// Histories: the operations of clients, and the order of their calls and returns.
 
 import { HistoryFormatError } from "./formats/format-error.ts";
 import { UnknownFields } from "./formats/unknown-fields.ts";
 
 /** One operation of one client, as the client saw it. An operation that certainly took no effect is left out of a history. */
 export interface Operation<Input, Output> {
-  /** Who called it; only for explanations. */
+  /** The caller; used only in explanations. */
   readonly process: string;
   readonly input: Input;
   /** When it was called. Any clock and unit, the same for the whole history. */
   readonly invokedAt: number;
   /**
-   * When and with what it returned, `at >= invokedAt`. Undefined: nobody knows its outcome, so it may take effect at any time after
-   * its call, or never. `revision`: the store's revision after it took effect, where the answer carried it; a mutation makes a new one.
+   * The time and output of the return, `at >= invokedAt`. Undefined: the outcome is unknown, so it may take effect at any time after its
+   * call, or never. `revision` is the store's revision after the operation, if the response carried it; a mutation creates a new one.
    */
   readonly returned:
     | { readonly at: number; readonly output: Output; readonly revision?: number | undefined }

@@ -1,4 +1,4 @@
-// Linearizability: checks what clients saw against a model of what they should have seen.
+// The linearizability checker: checks a history of client operations against a sequential model. See docs/checker.md.
 export {
   type CheckRequest,
   type CheckResult,

@@ -1,8 +1,9 @@
-// What a history is checked against: a sequential object, compiled for the search into a machine over small integers.
+// Models: the sequential objects that histories are checked against. For the search, a model is compiled into a machine over small
+// integers.
 
 import type { Operation } from "./history.ts";
 
-/** The step of a machine that the object does not allow. */
+/** The result of a step that the object doesn't allow. */
 export const ILLEGAL = -1;
 
 /**
@@ -48,8 +49,8 @@ export interface Machine {
   /** Where operations build upon the state, as appends do, so that `makes` does not tell all of them. Left out: none does. */
   readonly growth?: StateGrowth | undefined;
   /**
-   * A state that is of use to nobody: what is possible in it is possible in every state, and only blind operations lead out of it.
-   * Left out or ILLEGAL: there is none.
+   * A useless state: what is possible in it is possible in every state, and only blind operations lead out of it. Left out or ILLEGAL:
+   * there is none.
    */
   readonly deadState?: number;
   /** About how many bytes the states met so far hold; left out: they do not grow. */
@@ -65,14 +66,14 @@ export interface SearchedTimes {
   dueAt(operation: number): number;
 }
 
-/** What is so in a state, in numbers: for a store, that a key holds a value. */
+/** The facts that hold in a state, as numbers. For a store, a fact is that a key holds a value. */
 export interface StateFacts {
   of(state: number): readonly number[];
-  /** What is so in `before` and no longer in `after`. */
+  /** The facts that hold in `before` but not in `after`. */
   lost(before: number, after: number): readonly number[];
-  /** What must be so for an operation of known outcome to take effect; fewer are always right. */
+  /** The facts that an operation of known outcome requires; a subset is always right. */
   needs(operation: number): readonly number[];
-  /** All that an operation may make so. */
+  /** All facts that an operation may establish. */
   makes(operation: number): readonly number[];
 }
 
@@ -80,7 +81,7 @@ export interface StateFacts {
 export interface StateGrowth {
   /** Whether such operations may lead from one state to another; true is always right. */
   into(state: number, later: number): boolean;
-  /** The states that operations make anew, by `makes`, and that may grow into this one. */
+  /** The states that operations write from scratch, by `makes`, and that may grow into this one. */
   beginningsOf(state: number): readonly number[];
 }
 

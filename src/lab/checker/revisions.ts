@@ -1,5 +1,6 @@
-// The fast path for stores that number their states, as etcd does: every mutation makes a new revision, and every answer carries the one
-// that it saw. Then the order is known, and replaying it costs one step an operation.
+// The fast path for stores that number their states, as etcd does. Every mutation creates a revision, and every response carries the one
+// that it saw. That determines the order, and replaying it costs one step per operation: mutations by revision, each followed by its
+// reads.
 
 import type { Operation } from "./history.ts";
 import { ILLEGAL, type Machine, type Part } from "./model.ts";
@@ -44,9 +45,9 @@ interface RevisedPart<Input, Output> {
 }
 
 /**
- * Replays every part in which all answers carry a revision. Such a part is linearizable when its replay is legal and no answer is older
- * than one that was given before it was asked for, in any of these parts: revisions count for the whole store. An operation of unknown
- * outcome may have made a revision that nobody else names; a part that fails and has one is left to the search.
+ * Replays every part in which all responses carry a revision. Such a part is linearizable if its replay is legal, and no response has an
+ * older revision than one that was returned before its call. That comparison spans all parts, because revisions count for the whole store.
+ * An operation of unknown outcome may have created a revision that no response names, so a failing part with one is left to the search.
  */
 export function checkRevisions<Input, Output>(
   parts: readonly Part<Input, Output>[],
@@ -102,8 +103,7 @@ function revisedPart<Input, Output>(part: Part<Input, Output>, machine: Machine)
 type Failure = Pick<RevisionViolation<unknown, unknown>, "blocked" | "reason">;
 
 /**
- * The first answer of each part that is older than one which somebody had before it was asked for. A mutation must be newer than all of
- * those.
+ * The first response of each part whose revision is older than one that was returned before its call. A mutation's must be strictly newer.
  */
 function firstLateAnswers<Input, Output>(
   parts: readonly RevisedPart<Input, Output>[],

@@ -1,4 +1,4 @@
-// Text as bytes and back, for commands and snapshots; a pure folder has neither TextEncoder nor Buffer.
+// ASCII encoding for commands and snapshots. Pure folders have neither TextEncoder nor Buffer.
 
 /** The bytes of a text whose characters are all ASCII. */
 export function encodeAscii(text: string): Uint8Array {

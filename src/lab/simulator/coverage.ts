@@ -1,6 +1,6 @@
-// How often the interesting things happened: a run that never reached one of them has not tested it.
+// Coverage counters: how often runs reached each interesting situation. A run says nothing about a situation that it never reached.
 
-/** What must happen at least once over the seeds of a campaign: a claim about a situation that never came about is no claim. */
+/** Situations that a campaign should reach at least once. */
 export const situations = [
   "elections won",
   "elections won by transfer",
@@ -69,7 +69,7 @@ export const situations = [
   "histories too hard to check",
 ] as const;
 
-/** Of these a database never comes to: it changes one member at a time, sends stores in its own way, and knows no sessions. */
+/** Unreachable for whole members: they change one member at a time, transfer stores in their own way, and have no client sessions. */
 const ofCoreAlone: readonly string[] = [
   "commits by a joint configuration",
   "snapshots installed",
@@ -129,7 +129,7 @@ export type Situation = (typeof situations)[number] | (typeof ofDatabase)[number
 /** How often each situation came about; those that did not are absent. */
 export type Coverage = Readonly<Partial<Record<Situation, number>>>;
 
-/** Situations that a campaign is better off without: that they never came about says nothing bad. */
+/** Undesirable situations. A count of zero is not a gap in coverage. */
 export const unwanted: readonly Situation[] = ["histories too hard to check"];
 
 /** Counts the situations of one run. */

@@ -1,5 +1,5 @@
-// The settings of a seed. Each family of faults is on in about half of the seeds, and its amount is drawn over orders of magnitude, so
-// that combinations differ, not only amounts (swarm testing, Groce et al. 2012).
+// The settings that a seed draws. Each family of faults is enabled in about half of the seeds, and its intensity is drawn over orders of
+// magnitude. So seeds differ in their combinations of faults, not only in their amounts (swarm testing, Groce et al. 2012).
 import { Prng } from "../../base/index.ts";
 import { NEWEST_VERSION } from "../../db/replica/index.ts";
 import { logUniform } from "./faults/distributions.ts";
@@ -20,11 +20,11 @@ const TICK_MS = 50;
 const ELECTION_TICKS = 10;
 const ELECTION_MS = TICK_MS * ELECTION_TICKS;
 
-/** What a seed need not draw. */
+/** Settings that the caller fixes instead of drawing them. */
 export interface FixedSettings {
   /** Default: the bare core. */
   readonly system?: SystemName | undefined;
-  /** So many begin; those that may join later stay as many. */
+  /** The number of initial voters. The number of spare machines doesn't change. */
   readonly voters?: number | undefined;
 }
 
@@ -36,7 +36,7 @@ export function drawSettings(seed: string, { system, voters }: FixedSettings = {
   return voters === undefined ? settings : resized(settings, voters);
 }
 
-/** Nodes that serve reads by lease must not believe them. */
+/** Adds death notices to some seeds. Nodes that serve reads by lease must ignore them. */
 function withDeathNotices(prng: Prng, settings: RunSettings): RunSettings {
   if (!prng.chance(settings.raft.leaseReads === true ? 0.1 : 0.3)) return settings;
   const deathNotice = logUniform(prng, { from: ELECTION_MS, to: 20 * ELECTION_MS });
@@ -91,7 +91,7 @@ function drawGeneral(prng: Prng): RunSettings {
   };
 }
 
-/** Quick worlds with leaders cut off and clocks as far apart as is allowed: they tempt a leader to trust its lease too long. */
+/** Fast clusters with isolated leaders and the maximum clock drift. They expose a leader that trusts its lease too long. */
 function stressingLeases(prng: Prng, general: RunSettings): RunSettings {
   const nodes = namesOf("n", prng.integer({ from: 3, to: 5 }));
   const { rates, network, farApart } = prng.pick(leaseStresses);
@@ -108,7 +108,7 @@ function stressingLeases(prng: Prng, general: RunSettings): RunSettings {
     },
     network: { ...general.network, delayMs: 5, loss: 0, duplication: 0, holding: 0.01, ...network },
     process: { ...general.process, gatherMs: 0, syncMs: 1, applyMs: 0, crashAtBoundary: 0, downMaxMs: ELECTION_MS / 2 },
-    // They give up soon, so that somebody is always there to read.
+    // A short timeout keeps some client idle and ready to read.
     clients: { ...general.clients, count: 10, reads: 0.6, giveUpMs: ELECTION_MS },
     rates: {
       operation: 40,
@@ -118,11 +118,14 @@ function stressingLeases(prng: Prng, general: RunSettings): RunSettings {
   };
 }
 
-/** What goes together in a seed that tempts leases. Few at a time: all together they keep each other from succeeding. */
+/** Combinations of faults that stress leases. Each has few faults, because many at once mask each other. */
 const leaseStresses: readonly {
   readonly rates: Partial<Rates>;
   readonly network?: Partial<NetworkSettings>;
-  /** A minority's clocks are at one end of a wide bound, the others at the other. Who is slow wins no election, but is handed the leadership. */
+  /**
+   * A minority's clocks are at one end of a wide drift bound, the rest at the other. A slow node wins no election, but can lead by
+   * transfer.
+   */
   readonly farApart?: true;
 }[] = [
   { rates: { transfer: 3 * ELECTION_MS, campaign: ELECTION_MS / 4 }, farApart: true },
@@ -143,7 +146,7 @@ function drawMembers(prng: Prng): RunSettings {
   return prng.chance(0.5) ? outOfStep(prng, settings) : settings;
 }
 
-/** Logs that are compacted while a follower still needs them, queues that are full at once, and messages that come when all has gone on. */
+/** Provokes logs that are compacted while a follower needs them, full queues, and very late messages. */
 function outOfStep(prng: Prng, { raft, network, database, ...others }: DatabaseRun): RunSettings {
   const heldType = prng.chance(0.25) ? { heldType: prng.pick(heldTypesOfMembers) } : {};
   const limits = {
@@ -168,7 +171,7 @@ function outOfStep(prng: Prng, { raft, network, database, ...others }: DatabaseR
 
 type DatabaseRun = RunSettings & Required<Pick<RunSettings, "database">>;
 
-/** Whole members: Raft as the database sets it, and limits so small that what happens rarely happens often. */
+/** Whole members: Raft as the database configures it, with limits so small that rare events become frequent. */
 function drawDatabase(prng: Prng): DatabaseRun {
   const nodes = namesOf("a", prng.pick([3, 3, 3, 5]) + SPARES);
   const general = drawGeneral(prng);
@@ -191,7 +194,7 @@ function drawDatabase(prng: Prng): DatabaseRun {
       uncommittedBytesMax: prng.pick([1000, 1_000_000]),
     },
     clocks: drawClocks(prng, { nodes, drift: clockDriftMax, shares: prng.pick([[0], [0, 1, prng.float()]]) }),
-    // They send a write only once, and wait in vain for the answers that got lost.
+    // These clients don't retry writes, so a lost response blocks them until their timeout. More clients keep the load up.
     clients: { ...general.clients, count: 3 * general.clients.count },
     safetyMs: 12_000,
     process: { ...general.process, gatherMs: prng.pick([0, 0, 1, 5]) },

@@ -1,4 +1,4 @@
-// The simulator: clusters of real replicas in virtual time, under faults drawn from a seed, watched by three oracles.
+// The simulator: clusters of real replicas in virtual time, under faults drawn from a seed, checked by oracles. See docs/simulator.md.
 export { addCoverage, type Coverage, memberSituations, type Situation, situations, unwanted } from "./coverage.ts";
 export type { DatabaseSystem } from "./database/database-system.ts";
 export type { SimulatedMember, Waiting } from "./database/member.ts";

@@ -1,5 +1,5 @@
-// The second phase of a seed: a core of the cluster heals, and must prove that it lives. A leader, a committed write, the same log
-// everywhere, and then no more elections, each within a stated bound.
+// The liveness phase of a run. A quorum of the cluster, the core, is healed; the other nodes, the outsiders, may stay faulty. The core
+// must then elect a leader, commit a write, converge on one log and keep its leader, each within a bound.
 
 import { Prng } from "../../base/index.ts";
 import { isJoint } from "../../raft/index.ts";
@@ -14,15 +14,18 @@ import { partition } from "./tracing/trace-events.ts";
 import { RuleBroken } from "./violation.ts";
 import { canDoWithout, type World } from "./world.ts";
 
-/** How long a healed core may take to commit something and to converge, in election timeouts; and for each entry that it must move. */
+/** Bounds for the first commit and for convergence, in election timeouts. */
 const PROBE_WITHIN = 20;
 const CONVERGED_WITHIN = 60;
-/** With the smallest limits, an entry a round trip is what eager followers get, and an entry a heartbeat what thrifty ones get. */
+/**
+ * The allowance per entry to replicate. With the smallest limits, eager replication moves one entry per round trip, thrifty one per
+ * heartbeat.
+ */
 const ENTRY_BY_ROUND_TRIP = 0.1;
 const ENTRY_BY_HEARTBEAT = 0.6;
-/** What was under way when the core healed arrives within this long, a TimeoutNow perhaps. */
+/** Messages in flight at the time of healing, such as a TimeoutNow, arrive within this many election timeouts. */
 const LATE_ARRIVALS = 2;
-/** After such a time nothing may disturb the leader. */
+/** After SETTLED_AFTER election timeouts, the leader must stay for CALM more. */
 const SETTLED_AFTER = 4;
 const CALM = 5;
 /** With limited bandwidth: the election timeouts that a large value needs on a link, and the most that may be sent for it, as a factor. */
@@ -32,13 +35,13 @@ const LARGE_WRITE_SENT_MAX = 1.2;
 /** No other operation touches it. */
 const PROBE_KEY = 65_535;
 
-/** How quickly a healed core came back, virtual ms after healing. */
+/** Recovery times of a healed core, in virtual ms since healing. */
 export interface Recovery {
   readonly probeAfterMs: number;
   readonly convergedAfterMs: number;
 }
 
-/** Heals a core and demands that it lives. Throws RuleBroken. */
+/** Heals a core and checks that it makes progress. Throws RuleBroken. */
 export function checkLiveness(world: World, outsiders: Outsiders | undefined): Recovery {
   let healedAt = world.queue.now;
   let cut = heal(world, outsiders);
@@ -88,8 +91,10 @@ function probeWithinMs(world: World): number {
 }
 
 /**
- * Whether a member of the core has a log for which a quorum may vote. A promoted learner that doesn't know of its vote yet can't be elected,
- * and if a later leader, now an outsider, gave it an entry, it refuses all others. Raft has no remedy until such an outsider is back.
+ * Whether a quorum may vote for the log of some node of the core.
+ *
+ * Example: n3 was promoted from learner to voter, but doesn't know that yet, so it never campaigns. A later leader, now an outsider, gave
+ * it an entry that the others lack, so it refuses them its vote. Raft has no remedy until that outsider returns.
  */
 function hasElectableNode(core: readonly SimulatedMachine[]): boolean {
   const nodes = core.flatMap(({ id, running }) => (running === undefined ? [] : [{ id, ...running }]));
@@ -126,7 +131,7 @@ function writeLargeValue(world: World, core: readonly SimulatedMachine[]): void 
   }
 }
 
-/** R20: a follower that cannot reach the leader, but all others, deposes nobody, for they hear the leader. */
+/** R20: a follower that reaches all nodes but the leader doesn't depose it, because the others still hear the leader. */
 function cutOffOneFollower(world: World, core: readonly SimulatedMachine[], cut: readonly string[]): void {
   const { leader } = world;
   const membership = committedMembership(world.invariants.truth);
@@ -141,14 +146,14 @@ function cutOffOneFollower(world: World, core: readonly SimulatedMachine[], cut:
   staysCalm(world, "R20 no leader deposed without need", `${other} had merely lost touch with the leader ${one}`);
 }
 
-/** How far the log of the core's most backward voter goes: a quorum may need it, and must wait until it has caught up. */
+/** The last index of the core's shortest voter log. A quorum may need that voter, and then waits until it has caught up. */
 function shortestVoterLog(world: World, core: readonly SimulatedMachine[]): number {
   const { voters } = committedMembership(world.invariants.truth);
   const logs = core.filter(({ id }) => voters.includes(id)).map(({ running }) => running?.node.lastIndex ?? 0);
   return logs.length === 0 ? 0 : Math.min(...logs);
 }
 
-/** Draws who stays out: nobody in every second seed, else so many that the others are just still a quorum of everything in use. */
+/** Draws the outsiders: none in half of the seeds, otherwise as many as leave a quorum of every configuration in use. */
 export function drawOutsiders(
   world: World,
   { seed, record }: { seed: string; record: Decision[] | undefined },

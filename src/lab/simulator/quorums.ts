@@ -1,4 +1,4 @@
-// Quorums by brute force: no arithmetic in common with src/raft, so that one can check the other.
+// Quorums by brute force. They share no arithmetic with src/raft, so that each checks the other.
 import type { Membership } from "../../raft/index.ts";
 
 /** Whether `ids` hold more than half of the voters, of both halves if the configuration is joint. */

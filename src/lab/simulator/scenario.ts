@@ -1,4 +1,4 @@
-// A scenario: everything that determines one run, small enough to be read and edited.
+// Scenarios: the seed, settings and decisions that determine one run, in a form that can be read and edited.
 import { NEWEST_VERSION } from "../../db/replica/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
 import type { Decision } from "./faults/decisions.ts";
@@ -12,7 +12,7 @@ export interface Scenario {
   readonly settings: RunSettings;
   /** Whether the cluster heals after the safety phase and must prove that it lives. */
   readonly liveness: boolean;
-  /** In the order in which they come about. */
+  /** In order of occurrence. */
   readonly decisions: readonly Decision[];
 }
 
@@ -76,7 +76,7 @@ export const defaultSettings: RunSettings = {
   operationsMin: 0,
 };
 
-/** The same for whole members: everything at once, nobody watches, and the limits that the database has by default. */
+/** The defaults for whole members: instant disk work, no watchers, and the database's default limits. */
 export const defaultDatabase: DatabaseSettings = {
   limits: {},
   segmentBytes: 65_536,
@@ -88,7 +88,7 @@ export const defaultDatabase: DatabaseSettings = {
   version: NEWEST_VERSION,
 };
 
-/** The same run with what only draws use at its default. */
+/** Resets the settings that only affect random draws. A replay doesn't read them. */
 function withoutDraws(settings: RunSettings): RunSettings {
   const { network, process, clients, rates, operationsMin } = defaultSettings;
   const { delayMs, bytesPerMs } = settings.network;

@@ -1,11 +1,10 @@
-// What differs from seed to seed before anything happens: sizes, limits, speeds, and which faults come how often. Plain JSON, so that a
-// scenario file can hold it.
+// The settings of a run: sizes, limits, speeds and fault rates. They are plain JSON, so that a scenario file can hold them.
 
 import type { PeerMessage, ReplicaLimits } from "../../db/replica/index.ts";
 import type { Message, RaftOptions } from "../../raft/index.ts";
 import type { TimedStep } from "./faults/decisions.ts";
 
-/** Messages without which a cluster still has a leader that commits, so that there is something to be late for. */
+/** Message types that can be held back entirely while the cluster still elects a leader and commits. */
 export const heldTypes = [
   "TimeoutNow",
   "InstallSnapshot",
@@ -13,7 +12,7 @@ export const heldTypes = [
   "ReadIndexRequest",
   "ReadIndexResponse",
 ] as const satisfies readonly Message["type"][];
-/** The same, with what members say besides. */
+/** The same, plus the messages that only members exchange. */
 export const heldTypesOfMembers = [
   ...heldTypes,
   "StoreChunk",
@@ -27,7 +26,7 @@ export type HeldType = (typeof heldTypesOfMembers)[number];
 
 /** How the network treats messages, between replicas and between clients and replicas. Shares 0 .. 1, times in virtual ms. */
 export interface NetworkSettings {
-  /** What a message takes that nothing happens to. */
+  /** The delay of a message without a fault. */
   readonly delayMs: number;
   /** The bandwidth of each link between replicas; absent: unlimited. Delays and faults apply once a message has been sent at this rate. */
   readonly bytesPerMs?: number;
@@ -38,10 +37,10 @@ export interface NetworkSettings {
   /** This share of messages takes a random time around `jitterMs`, one in a hundred of them twenty times that: they overtake. */
   readonly jitter: number;
   readonly jitterMs: number;
-  /** This share is held for up to `heldMaxMs`, or until the next change of leader: they arrive in a world that has gone on. */
+  /** This share is held for up to `heldMaxMs`, or until the next change of leader, and so arrives stale. */
   readonly holding: number;
   readonly heldMaxMs: number;
-  /** All messages of this type are held that long, or until they are let go. */
+  /** All messages of this type are held for `heldMaxMs`, or until they are released. */
   readonly heldType?: HeldType;
 }
 
@@ -54,7 +53,7 @@ export interface ProcessSettings {
   /** This share of syncs and applies takes a random time up to `slowMaxMs`. */
   readonly slowness: number;
   readonly slowMaxMs: number;
-  /** Readys under way at once. */
+  /** The maximum number of Readys in progress. */
   readonly pipelineMax: number;
   /** Chance of a crash at each boundary between two steps of a Ready. */
   readonly crashAtBoundary: number;
@@ -77,7 +76,7 @@ export interface DatabaseSettings {
   readonly ownLimits?: Readonly<Record<string, Partial<ReplicaLimits>>>;
   /** Of a segment of the log. */
   readonly segmentBytes: number;
-  /** What work on the disk takes that nobody waits for. */
+  /** The duration of background work on the disk. */
   readonly backgroundMs: number;
   /** How long a commit of the storage engine takes to become durable. */
   readonly flushMs: number;
@@ -85,9 +84,9 @@ export interface DatabaseSettings {
   readonly misreading: number;
   /** Clients that watch keys. */
   readonly watchers: number;
-  /** How long it takes until somebody starts a member that was added. */
+  /** The delay between the addition of a member and its first start. */
   readonly installMs: number;
-  /** The version of the program that members begin with. */
+  /** The version that members start with. */
   readonly version: number;
 }
 
@@ -119,12 +118,14 @@ export interface Rates {
 /** What clients do. */
 export interface ClientSettings {
   readonly count: number;
-  /** Keys in use at one time; after some operations on each come new ones, so that what stays unknown does not pile up. */
+  /**
+   * Keys in use at a time. They are replaced after `operationsPerKey` operations each, so that unknown outcomes don't pile up on one key.
+   */
   readonly keys: number;
   readonly operationsPerKey: number;
   /** Share of operations that read. */
   readonly reads: number;
-  /** A client turns to another replica after this long, and gives up after `giveUpMs`: then the outcome is unknown. Virtual ms. */
+  /** A client tries another replica after `attemptMs`. After `giveUpMs` it gives up, and the outcome is unknown. Virtual ms. */
   readonly attemptMs: number;
   readonly giveUpMs: number;
 }
@@ -159,7 +160,7 @@ export function electionMs({ raft }: Pick<RunSettings, "raft">): number {
   return (raft.tickMs ?? 1) * (raft.electionTimeoutTicks ?? 1);
 }
 
-/** What a step takes when nothing happens to it, virtual ms. */
+/** The duration of a step without a fault, in virtual ms. */
 export function usualMs({ process, database }: Pick<RunSettings, "process" | "database">, step: TimedStep): number {
   switch (step) {
     case "sync":

@@ -1,4 +1,4 @@
-// One seed from beginning to end: faults and load, then healing and the proof that the cluster lives, then the clients' history.
+// The run of one seed: a safety phase with faults and load, a liveness phase after healing, and a check of the clients' history.
 
 import { AssertionError } from "../../base/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
@@ -13,7 +13,7 @@ import { electionMs, type RunSettings } from "./settings.ts";
 import { RuleBroken, type RuleViolation } from "./violation.ts";
 import { World } from "./world.ts";
 
-/** How to run a seed; nothing of it need be given. */
+/** Options of `simulateSeed`. */
 export interface SimulateOptions {
   /** Gets every event of the run. */
   readonly trace?: (event: TraceEvent) => void;
@@ -33,7 +33,7 @@ export interface SimulateOptions {
   readonly safetyOnly?: boolean;
 }
 
-/** What one seed gave. */
+/** The result of one seed. */
 export interface SeedReport {
   readonly seed: string;
   readonly violation?: RuleViolation;
@@ -41,20 +41,20 @@ export interface SeedReport {
   /** Virtual time of the whole run, and of its safety phase as far as it came. */
   readonly virtualMs: number;
   readonly safetyMs: number;
-  /** Things that happened: timers, arrivals, ends of writes. */
+  /** The number of events: timers, arrivals, completed writes. */
   readonly events: number;
   /** Client operations that began. */
   readonly operations: number;
   /** Equal for equal runs, on every machine. */
   readonly traceHash: string;
-  /** How quickly the healed core came back; absent when it did not come to that. */
+  /** Absent if the run did not complete its liveness phase. */
   readonly recovery?: Recovery;
   /** What the run was made of; with `record` or `schedule`. */
   readonly settings: RunSettings;
   readonly decisions?: readonly Decision[];
 }
 
-/** A safety phase without enough operations ends at this multiple of its length all the same. */
+/** A safety phase that lacks operations is extended to at most this multiple of its length. */
 const SAFETY_STRETCH = 6;
 
 /** Runs one seed. A violation is in the report, never thrown. */
@@ -79,7 +79,7 @@ export function simulateSeed(seed: string, options: SimulateOptions = {}): SeedR
   };
 }
 
-/** A world before anything has happened in it. What befalls it is drawn from the seed or, if there is one, taken from the schedule. */
+/** A world that has not started. Its faults come from `schedule` if that is given, otherwise from the seed. */
 export function createWorld({
   seed,
   settings,
@@ -108,7 +108,7 @@ interface Run {
   readonly options: SimulateOptions;
 }
 
-/** What a run came to; a violation ends it early. */
+/** The results of a run so far. A violation ends it early. */
 interface Outcome {
   safetyMs?: number;
   recovery?: Recovery;
@@ -162,7 +162,7 @@ function attempt(world: World, run: Run): Outcome {
   return outcome;
 }
 
-/** What an oracle has thrown, as a violation; the trace and the hash tell of it. Throws what no oracle throws. */
+/** Converts an oracle's error to a violation, and records that in the trace and the hash. Rethrows anything that is not an Error. */
 export function noteViolation(world: World, error: unknown): RuleViolation {
   const violation = { ...violationOf(error), at: world.journal.at };
   world.journal.noteText(violation.rule);

@@ -1,4 +1,4 @@
-// A scenario that runs in portions, as the playground needs it.
+// A scenario that runs incrementally, for the playground.
 import type { TraceEvent } from "../trace/index.ts";
 import type { Decision } from "./faults/decisions.ts";
 import type { Scenario } from "./scenario.ts";
@@ -7,7 +7,7 @@ import { type GaugeReading, Gauges } from "./tracing/gauges.ts";
 import type { RuleViolation } from "./violation.ts";
 import type { World } from "./world.ts";
 
-/** The safety phase of a scenario. Its events are those of `runScenario`, in whatever portions they are asked for. */
+/** The safety phase of a scenario. It yields the same events as `runScenario`, however the time is divided into steps. */
 export class SteppedRun {
   readonly #world: World;
   readonly #decisions: readonly Decision[];

@@ -1,4 +1,4 @@
-// What runs on the machines of a world. There are two: the bare core, and the whole database.
+// The interface between the world and the system under test. There are two systems: the bare Raft core, and the whole database.
 import type { Prng } from "../../base/index.ts";
 import type { Entry, LogIndex, Term } from "../../raft/index.ts";
 import type { TraceEntry } from "../trace/index.ts";
@@ -7,27 +7,27 @@ import type { Action, UntimedAction } from "./faults/decisions.ts";
 import type { MachineIdentity, SimulatedMachine } from "./machine/machine.ts";
 import type { Rates } from "./settings.ts";
 
-/** All that a world does not know of what runs on its machines. */
+/** The parts of a run that depend on the system under test. */
 export interface System {
-  /** Whom somebody has asked to add, to promote or to remove; that may still happen, and a learner may get its vote. */
+  /** Nodes whose addition, promotion or removal was requested. Each change may still take effect. */
   readonly changing?: { readonly joining: ReadonlySet<string>; readonly leaving: ReadonlySet<string> };
   /** A machine that has never run. */
   machineAt(place: MachineIdentity): SimulatedMachine;
   /** The machines have been started for the first time. */
   begin?(): void;
-  /** Some leader has committed an entry, the first to do so. */
+  /** Called when an entry is committed for the first time. */
   committed(entry: Entry): void;
-  /** Compares machines with each other and with what should be: too much work for every event. Throws RuleBroken. */
+  /** Runs the checks that are too expensive for every event. Throws RuleBroken. */
   sweep(): void;
   /** A command of the log, for traces. */
   commandText(command: Uint8Array): Pick<TraceEntry, "text" | "key" | "operation">;
   /** What a running machine stores; `before` is the previous answer for the same process. Undefined: it can't be read now. */
   contentsOf(machine: SimulatedMachine, before: StoreContents | undefined): StoreContents | undefined;
-  /** Does what only this system knows; passes over everything else. */
+  /** Performs the actions that are specific to this system, and ignores all others. */
   perform?(action: Action): void;
-  /** What befalls this system at random times, in place of or besides what befalls any. */
+  /** This system's own random actions. They extend or override the common ones. */
   chaos?(ports: ChaosPorts): SystemFaults;
-  /** After the liveness phase: brings everything to its end, and judges it. Throws RuleBroken. */
+  /** After the liveness phase: quiesces the system and runs its final checks. Throws RuleBroken. */
   end?(world: QuiescingWorld, history: ClientHistory): void;
 }
 
@@ -47,13 +47,13 @@ export interface StoreContents {
 }
 
 export interface SystemFaults {
-  /** By the rate that says how often each is done. */
+  /** The actions, by the name of their rate. */
   readonly atRates: Readonly<Partial<Record<keyof Rates, () => void>>>;
-  /** Asks a leader that the others have taken for dead about something that its successor may have done. */
+  /** Sends a request to a leader that was wrongly reported dead, about a change that its successor may have made. */
   readonly askReplaced?: (leader: SimulatedMachine) => void;
 }
 
-/** What a system's own deeds are done with. */
+/** The means by which a system performs its own random actions. */
 export interface ChaosPorts {
   readonly prng: Prng;
   readonly do: (untimed: UntimedAction) => void;
@@ -62,10 +62,10 @@ export interface ChaosPorts {
   readonly leader: () => SimulatedMachine | undefined;
 }
 
-/** The world at its end. */
+/** The world, as the final checks use it. */
 export interface QuiescingWorld {
   readonly leader: SimulatedMachine | undefined;
-  /** Nobody stays out any longer, and no link is cut. */
+  /** Restarts all outsiders and heals all links. */
   restoreAll(): void;
   /** Lets `duration` virtual ms pass, or less if `done` holds before; returns whether it did. */
   run(duration: number, done?: () => boolean): boolean;

@@ -1,9 +1,12 @@
-// A rule that was broken: who noticed, which rule, and what happened, in words.
+// Violations: a broken rule, the oracle that detected it, and a description.
 
-/** Who noticed: the ghost that knows everything, the clients' history, the replicas' state hashes, the liveness phase, or an assertion. */
+/**
+ * The detector of a violation. "ghost" stands for the invariants of invariants/, after the ghost variables of program verification;
+ * reports, traces and scenario files store that word.
+ */
 export type Oracle = "ghost" | "linearizability" | "state-hash" | "liveness" | "assertion";
 
-/** A broken rule, as a report tells it. */
+/** A broken rule, as reported. */
 export interface RuleViolation {
   readonly oracle: Oracle;
   /** Short and stable, for example "R9 own-term commit". */

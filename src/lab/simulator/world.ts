@@ -1,4 +1,4 @@
-// One run's world: machines, their network, clients, and the watch over them.
+// The world of one run: machines, network, clients and oracles, wired together.
 
 import type { PeerMessage } from "../../db/replica/index.ts";
 import type { Batch } from "../../db/wal/index.ts";
@@ -37,7 +37,7 @@ import * as replicaTrace from "./tracing/replica-trace.ts";
 import type { Carried } from "./tracing/trace-events.ts";
 import * as trace from "./tracing/trace-events.ts";
 
-/** What is noted in the journal, by number. */
+/** The codes of events in the journal's hash. */
 export const NOTED = {
   sent: 1,
   delivered: 2,
@@ -123,7 +123,7 @@ export class World
 
   /** Lets `duration` virtual ms pass, or less if `done` holds before; returns whether it did. */
   run(duration: number, done: () => boolean = never): boolean {
-    // Asked at once, not after the next event: a replay lacks those events that only drew something.
+    // Check before the next event: a replay lacks the events that only drew a random number.
     if (done()) return true;
     const until = this.queue.now + duration;
     while (this.queue.step(until)) {
@@ -150,7 +150,7 @@ export class World
     return this.clients[this.names.indexOf(name) - this.machines.length];
   }
 
-  /** After the liveness phase: what the system has to end, and what it is held to then. */
+  /** After the liveness phase: quiesces the system and runs its final checks. */
   end(): void {
     this.system.end?.(this, this.#history);
   }
@@ -163,7 +163,7 @@ export class World
     }
   }
 
-  /** Ends all operations that are under way, and holds the clients' history against the model of a store. */
+  /** Abandons all pending operations, and checks that the clients' history is linearizable. */
   judgeHistory(): void {
     for (const client of this.clients) client.abandon();
     this.#history.judge();
@@ -326,7 +326,7 @@ export class World
   }
 }
 
-/** Every configuration that somebody who is not lost for good may use now, and the committed one. */
+/** The committed configuration, and every one that a surviving machine may be using. */
 function configurationsInUse({ machines, invariants }: World): Membership[] {
   const inUse = new Set([committedMembership(invariants.truth)]);
   for (const { retired, running, durable } of machines) {
@@ -337,7 +337,7 @@ function configurationsInUse({ machines, invariants }: World): Membership[] {
   return [...inUse];
 }
 
-/** Whether the others could go on if these machines were gone, however the changes of members end that are under way. */
+/** Whether the cluster keeps a quorum without these machines, whatever becomes of the pending membership changes. */
 export function canDoWithout(world: World, gone: readonly string[]): boolean {
   const { changing } = world.system;
   const isThere = ({ id, retired }: SimulatedMachine) =>

@@ -1,5 +1,4 @@
-// What can happen in a run, one event per line. The families of events are in the files beside this one; docs/trace-format.md tells
-// everything that a producer in another language needs.
+// The events of a trace, one per line. Their families are in the neighbouring files; docs/trace-format.md specifies the format.
 import type {
   ClientInvokeEvent,
   ClientReturnEvent,
@@ -105,7 +104,7 @@ export interface ViolationEvent {
   /** What happened, in words. */
   readonly detail: string;
   readonly replica?: TraceNodeId;
-  /** Who noticed: "ghost", "linearizability", "state-hash", ... */
+  /** The oracle that detected it: "ghost", "linearizability", "state-hash", ... */
   readonly oracle?: string;
   /** The client operations that show it. */
   readonly operations?: readonly number[];

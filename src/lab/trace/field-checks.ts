@@ -1,4 +1,4 @@
-// What the fields of each kind of line must be. Pure.
+// The schema of trace lines: the fields of each kind, with their types.
 import type { TraceEventType } from "./event.ts";
 
 /** Whether a field's value is of its type. */

@@ -1,4 +1,4 @@
-// Which messages say nothing new.
+// The detection of heartbeats, which viewers fold.
 import type { SendEvent } from "./message-events.ts";
 
 const HEARTBEAT = /^heart[-_]?beat/i;
@@ -6,9 +6,9 @@ const APPEND = /^append/i;
 const ANSWER = /(?:response|reply|result|ack|resp)$/i;
 
 /**
- * Tells heartbeats, and the answers to them, from other messages: by what their producer says, or, where it says nothing, by the
- * message's name (Heartbeat...), by an empty list of entries in an append's body, and by an answer's name (...Response, ...Reply)
- * after a heartbeat on the same link. It is given every send of a run in order.
+ * Classifies heartbeats and their responses. The producer's `heartbeat` field takes precedence. Without it, a heartbeat is named
+ * Heartbeat... or is an append with empty `entries`; its response is named ...Response or ...Reply and follows on the same link. Pass it
+ * every send of a run, in order.
  */
 export class Heartbeats {
   /** Links, as "from/to", on which the last message but for answers was a heartbeat. */

@@ -14,7 +14,7 @@ export interface LogView {
 /** One replica; what the trace has not told yet is absent. */
 export interface ReplicaView extends Omit<StateFields, "progress"> {
   readonly status: "up" | "paused" | "dead";
-  /** Absent where nobody leads. */
+  /** Absent unless the replica leads. */
   readonly progress?: NonNullable<StateFields["progress"]>;
   readonly log?: LogView;
   /** What its disk holds for certain. */
@@ -23,7 +23,7 @@ export interface ReplicaView extends Omit<StateFields, "progress"> {
   readonly timers?: { readonly [timer: string]: number };
 }
 
-/** A message that was sent and has met no fate yet. */
+/** A message in flight. */
 export interface MessageView {
   readonly id: number;
   readonly from: TraceNodeId;

@@ -1,4 +1,4 @@
-// A replica's log as a trace's changes make it.
+// A replica's log, reconstructed from a trace's log changes.
 import type { LogView } from "./keyframe.ts";
 import type { LogChange, TraceEntry } from "./replica-events.ts";
 

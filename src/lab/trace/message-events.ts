@@ -72,7 +72,7 @@ export interface ClientInvokeEvent {
   readonly value?: JsonValue;
 }
 
-/** "unknown": nobody answered, so the operation may or may not have taken effect, now or later. */
+/** "unknown": there was no response, so the operation may or may not take effect, now or later. */
 export type ClientOutcome = "ok" | "fail" | "unknown";
 
 /** A client's operation ends. An operation without this event has an unknown outcome too. */
@@ -84,7 +84,7 @@ export interface ClientReturnEvent {
   readonly outcome: ClientOutcome;
   /** What was read, where something was. */
   readonly value?: JsonValue;
-  /** Who answered. */
+  /** The replica that answered. */
   readonly replica?: TraceNodeId;
   /** What was wrong about the answer, or why there was none. */
   readonly detail?: string;
@@ -100,7 +100,7 @@ export interface CutLink {
 export interface PartitionEvent {
   readonly type: "partition";
   readonly at: number;
-  /** Replicas of one group talk with each other, and with nobody of another group. Every replica is in one group. */
+  /** Replicas reach only those of their own group. Every replica is in one group. */
   readonly groups: readonly (readonly TraceNodeId[])[];
   /** Further links that are cut in one direction only. */
   readonly oneWay?: readonly CutLink[];

@@ -1,4 +1,4 @@
-// Reads trace lines back; unknown kinds of events are kept out, so that a newer trace still shows what is understood.
+// The parser of one trace line. It skips unknown kinds of events, so that an older reader can show a newer trace.
 import { READABLE_VERSIONS, TRACE_FORMAT, type TraceEvent } from "./event.ts";
 import { FIELD_RULES, isFields, type LineFields } from "./field-checks.ts";
 import type { Keyframe, TraceIndex } from "./keyframe.ts";

@@ -1,4 +1,4 @@
-// Events of one replica: its life, its timers, its inner state, its disk, its output.
+// Events of one replica: its process, timers, state, disk and output.
 import type { JsonValue, TraceNodeId } from "./values.ts";
 
 /** The part a replica plays. "paused" and "dead" are what an onlooker sees; pause, kill and crash events say so better. */
@@ -30,7 +30,7 @@ export type LogChange =
   | { readonly kind: "truncate"; readonly from: number }
   | { readonly kind: "compact"; readonly to: number; readonly term: number };
 
-/** Who takes part in elections and commits. */
+/** A configuration of the cluster. */
 export interface TraceMembership {
   readonly voters: readonly TraceNodeId[];
   /** In a joint configuration: the voters before. */
@@ -44,7 +44,7 @@ export interface TraceProgress {
   readonly next: number;
 }
 
-/** What a replica tells of its inner state. Absent: unchanged, or never known; null: known to be nobody, or meaningless by now. */
+/** The state that a replica reports. Absent: unchanged, or never known. Null: none, or no longer meaningful. */
 export interface StateFields {
   readonly role?: TraceRole;
   readonly leader?: TraceNodeId | null;
@@ -116,7 +116,7 @@ export interface KillEvent {
   readonly detail?: string;
 }
 
-/** A replica ended although nobody ended it. */
+/** A replica exited by itself. */
 export interface CrashEvent {
   readonly type: "crash";
   readonly at: number;
@@ -126,8 +126,8 @@ export interface CrashEvent {
 }
 
 /**
- * A killed or crashed replica starts anew. Its term, vote, log and membership are what it had when it ended, unless state events say
- * otherwise; role, leader, commit and applied index, progress and timers are forgotten.
+ * A killed or crashed replica restarts. It keeps its term, vote, log and membership, unless state events say otherwise. Its role, leader,
+ * commit and applied index, progress and timers are forgotten.
  */
 export interface RestartEvent {
   readonly type: "restart";
@@ -137,14 +137,14 @@ export interface RestartEvent {
   readonly wiped?: boolean;
 }
 
-/** A replica stands still without noticing. */
+/** A replica is suspended. */
 export interface PauseEvent {
   readonly type: "pause";
   readonly at: number;
   readonly replica: TraceNodeId;
 }
 
-/** A paused replica goes on. */
+/** A paused replica resumes. */
 export interface ResumeEvent {
   readonly type: "resume";
   readonly at: number;

@@ -1,18 +1,18 @@
-// The lines by which a replica in any language tells its inner state: JSON on its standard output or error, with "keelson" first.
+// The lines by which a replica in any language reports its state: JSON on standard output or error, with "keelson" as the first key.
 import type { TraceEvent } from "./event.ts";
 import { parseTraceLine } from "./reader.ts";
 
-/** The kinds of events that a replica may tell of itself. */
+/** The kinds of events that a replica may print. */
 const PRINTABLE_TYPES = ["state", "timer", "persist", "annotation", "violation"] as const;
 
-/** The event that a line tells; or why it tells none although it means to; undefined for any other line. */
+/** The event in a line, or the reason why the line is malformed. */
 export type ReplicaLine =
   | { readonly kind: "event"; readonly event: TraceEvent }
   | { readonly kind: "error"; readonly reason: string };
 
 const BEGINNING = /^\s*\{\s*"keelson"\s*:/;
 
-/** Reads a line that a replica printed; who and when come from whoever read it. Never throws. */
+/** Parses a line that a replica printed; the caller supplies the replica and the time. Undefined for ordinary output. Never throws. */
 export function parseReplicaLine(
   text: string,
   { replica, at }: { readonly replica: string; readonly at: number },

@@ -1,4 +1,4 @@
-// One replica's visible state as a trace's events make it.
+// One replica's visible state, reconstructed from a trace's events.
 import type { ReplicaView } from "./keyframe.ts";
 import { LogState } from "./log-state.ts";
 import type { DiskFields, PersistEvent, StateEvent, StateFields, TimerEvent, TraceRole } from "./replica-events.ts";
@@ -42,7 +42,7 @@ export class ReplicaState {
     this.#replace(view);
   }
 
-  /** Its part as an onlooker sees it: what it is, unless it does not live or stands still. */
+  /** Its role, or "paused" or "dead". */
   get role(): TraceRole | undefined {
     return this.#status === "up" ? (this.#fields.role ?? undefined) : this.#status;
   }
@@ -51,7 +51,7 @@ export class ReplicaState {
     return this.#fields.term ?? undefined;
   }
 
-  /** Whom it follows; undefined when nobody is known. */
+  /** The leader that it follows, if one is known. */
   get leader(): string | undefined {
     return this.#fields.leader ?? undefined;
   }
@@ -76,15 +76,15 @@ export class ReplicaState {
     this.#timers.clear();
   }
 
-  /** It stands still, or goes on. Of a dead one that means nothing: whoever stopped it need not have seen it die. */
+  /** Suspends or resumes it. Ignored if it is dead: the producer may not have noticed that yet. */
   setPaused(paused: boolean): void {
     if (this.#status !== "dead") this.#status = paused ? "paused" : "up";
   }
 
-  /** Takes what the replica tells of itself. */
+  /** Applies a state event. */
   update(event: StateEvent): void {
     const { role, progress, extra, log = [] } = event;
-    // Whoever tells of itself lives: a producer may leave out that it was started anew.
+    // A replica that reports its state is alive: a producer may omit the restart.
     if (this.#status === "dead" && role !== "dead") this.restart({});
     if (role === "paused" || role === "dead") this.#status = role;
     this.#replace(event);

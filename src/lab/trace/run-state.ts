@@ -1,4 +1,4 @@
-// Everything that can be seen of a run, event by event: what keyframes hold, and what viewers show beside an event.
+// The visible state of a run, reconstructed event by event. Keyframes store it, and viewers show it.
 import type { TraceEvent } from "./event.ts";
 import type { MessageView, OperationView, PartitionView, RunView } from "./keyframe.ts";
 import type { TraceRole } from "./replica-events.ts";
@@ -20,12 +20,12 @@ export class RunState {
     for (const operation of view.operations) this.#operations.set(operation.operation, operation);
   }
 
-  /** A replica's part; undefined while nobody has told it. */
+  /** A replica's role; undefined until the trace reports it. */
   roleOf(replica: TraceNodeId): TraceRole | undefined {
     return this.#replicas.get(replica)?.role;
   }
 
-  /** A replica's term; undefined while nobody has told it. */
+  /** A replica's term; undefined until the trace reports it. */
   termOf(replica: TraceNodeId): number | undefined {
     return this.#replicas.get(replica)?.term;
   }
@@ -40,7 +40,7 @@ export class RunState {
     return this.#replicas.get(replica);
   }
 
-  /** The message that was sent with this id and has met no fate yet. */
+  /** The message with this id, while it is in flight. */
   messageUnderway(id: number): MessageView | undefined {
     return this.#underway.get(id);
   }

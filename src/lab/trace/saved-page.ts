@@ -1,5 +1,4 @@
-// A trace as one HTML file that needs no other and asks for none: the viewer's script, and the trace as text inside it. The violation of a
-// recorded history is saved in the same way.
+// A self-contained HTML page: the viewer's script, with a trace or a checker's violation embedded in it.
 import { escapeHtml } from "../../base/index.ts";
 
 export interface SavedPage {

@@ -1,4 +1,4 @@
-// Reads a whole trace line by line: parses each, and checks that together they are a trace.
+// The reader of a whole trace. It parses line by line, numbers the events, and checks the run line and the order of times.
 import type { RunEvent, TraceEvent } from "./event.ts";
 import type { Keyframe, TraceIndex } from "./keyframe.ts";
 import { parseTraceLine } from "./reader.ts";
@@ -33,7 +33,7 @@ export class TraceReader {
     return this.#number;
   }
 
-  /** Goes on behind a keyframe: its line is the next one to be read, `line` its number where that is known. */
+  /** Continues at a keyframe, whose line is the next one to be read. */
   seek({ at, events }: { readonly at: number; readonly events: number }): void {
     this.#at = at;
     this.#number = events;

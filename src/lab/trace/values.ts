@@ -1,4 +1,4 @@
-// What the fields of events hold.
+// The types of values in events.
 
 /** A replica's or a client's id as the run's messages spell it, for example "0000" or "0015". */
 export type TraceNodeId = string;

@@ -1,4 +1,4 @@
-// Writes trace events as JSON lines to wherever the caller wants them, with keyframes among them.
+// The trace writer: encodes events as JSON lines, and inserts keyframes.
 import type { TraceEvent } from "./event.ts";
 import type { Keyframe } from "./keyframe.ts";
 import { RunState } from "./run-state.ts";

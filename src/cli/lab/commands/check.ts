@@ -1,4 +1,4 @@
-// `keelson check`: whether recorded histories are linearizable.
+// `keelson check`: the linearizability check of recorded histories.
 import path from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { printable, printableLines } from "../../../base/index.ts";
@@ -199,7 +199,7 @@ function indent(text: string): string {
 
 function jsonOf(result: RecordedCheckResult): object {
   if (result.verdict !== "not-linearizable") return result;
-  // All operations of a part would say the history again.
+  // The operations of a part would only repeat the history.
   return {
     ...result,
     violations: result.violations.map(({ operations: _, ...violation }: RecordedViolation) => violation),

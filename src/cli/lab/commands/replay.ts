@@ -1,4 +1,4 @@
-// The command `keelson replay`: runs scenario files, tells what happens, and says whether each ends as it is to end.
+// `keelson replay`: runs scenario files, prints their events, and checks their outcomes.
 import path from "node:path";
 import { Command } from "commander";
 import { messageOf } from "../../../base/index.ts";

@@ -1,4 +1,4 @@
-// The command `keelson shrink`: makes of a failing seed a scenario file with the little that the failure needs.
+// `keelson shrink`: minimizes a failing seed to a scenario file.
 import { writeFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Command } from "commander";
@@ -83,7 +83,7 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
 
 type Ending = "nothing more can go" | "time is up" | "interrupted";
 
-/** Gives signals a turn between replays. */
+/** Yields to the event loop between replays, for signals and the progress line. */
 async function shrinkUntil(
   start: Scenario,
   { oracle, seconds }: ShrinkFlags,

@@ -1,4 +1,4 @@
-// `keelson simulate`: many seeds in virtual time, of the cluster simulator or of configs of the course; or one seed, to see what happened.
+// `keelson simulate`: a campaign of many seeds, a single seed, or an exhaustive search.
 import { randomInt } from "node:crypto";
 import { closeSync, mkdirSync, openSync } from "node:fs";
 import os from "node:os";
@@ -233,7 +233,7 @@ function reportToResume(file: string, wanted: Pick<CampaignReport, "job" | "prov
   }
 }
 
-/** Without a range, `--minutes` explores: it begins where nobody has been. */
+/** Without a range, `--minutes` starts at a random seed, so that each campaign explores new ones. */
 function seedsOf({ seeds, minutes: limit }: SimulateFlags): SeedRange {
   if (seeds !== undefined) return seeds;
   if (limit === undefined) return DEFAULT_SEEDS;
@@ -242,7 +242,7 @@ function seedsOf({ seeds, minutes: limit }: SimulateFlags): SeedRange {
   return { from, to: SEED_MAX };
 }
 
-/** The first signal ends the campaign and leaves its result; a second one ends the program. */
+/** The first signal stops the campaign and keeps its result; a second one kills the process. */
 function interruptOnSignals(campaign: Campaign): { readonly status: number } {
   const ended = { status: 0 };
   for (const [signal, number] of [
@@ -263,7 +263,7 @@ function finish(text: string, failed: boolean, interrupted = 0): void {
   process.exitCode = failed ? 1 : interrupted;
 }
 
-/** A report that cannot be written is to show before the campaign, not after it. */
+/** Fails on an unwritable report before the campaign, not after it. */
 function requireWritable(file: string): void {
   try {
     mkdirSync(path.dirname(path.resolve(file)), { recursive: true });

@@ -1,4 +1,4 @@
-// `keelson simulate --exhaustive`: shows the search, and ends it when its time is up or the user has seen enough.
+// `keelson simulate --exhaustive`: its bounds flag, progress line, time limit and output.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { InvalidArgumentError } from "commander";
 import {
@@ -15,7 +15,7 @@ import { formatElapsed } from "./progress.ts";
 export const DEFAULT_BOUNDS: SearchBounds = { timeouts: 2, proposals: 1, crashes: 1 };
 const REDRAW_MS = 1000;
 
-/** What a search came to. */
+/** The result of a search. */
 export interface ExhaustiveReport extends ExhaustiveResult {
   readonly bounds: SearchBounds;
   /** Every state within the bounds was visited, or a rule is broken. */

@@ -1,4 +1,4 @@
-// One seed in this process: everything that happened in it, and its trace if one is wanted.
+// `keelson simulate --seed`: one run in this process, with its counters and an optional trace.
 import { runOwnReplica } from "../../../course/distribution/index.ts";
 import { formatRun } from "../../../course/report/index.ts";
 import { type LoadedCourseConfig, type RunResult, runEventOf } from "../../../course/runner/index.ts";
@@ -14,7 +14,7 @@ export function runClusterSeed(job: ClusterJob, seed: string, traceFile: string 
   return traced(traceFile, (trace) => runClusterTask(job, { seed, config: 0 }, trace));
 }
 
-/** What a failure comes down to, in words; the seed runs once more for it. Undefined when the trace doesn't tell. */
+/** Runs the seed again to explain its failure. Undefined if the trace gives no explanation. */
 export function explainClusterSeed(job: ClusterJob, seed: string): string | undefined {
   return storyOfRun((observe) => runClusterTask(job, { seed, config: 0 }, observe));
 }

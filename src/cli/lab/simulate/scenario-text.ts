@@ -1,9 +1,9 @@
-// Tells what happens in a scenario: its decisions in the order of time, and what changed around the violation. Pure.
+// The transcript that `keelson replay` prints: a scenario's decisions in order of time, and the state changes before the violation.
 import { invokeText, returnText, stateText } from "../../../lab/analysis/index.ts";
 import type { Decision, Scenario, SeedReport } from "../../../lab/simulator/index.ts";
 import type { SendEvent, TraceEvent } from "../../../lab/trace/index.ts";
 
-/** Beside decisions, roles and the ends of processes only the last rows are shown. */
+/** Decisions, role changes and crashes are always shown; of all other rows only this many at the end. */
 const LAST_ROWS = 40;
 
 interface Row {
@@ -14,7 +14,7 @@ interface Row {
   readonly matters: boolean;
 }
 
-/** Listens to a run, then tells of it. */
+/** Collects the events of a run and formats them. */
 export class ScenarioTranscript {
   readonly #rows: Row[] = [];
   readonly #fates = new Map<string, string>();
@@ -38,7 +38,7 @@ export class ScenarioTranscript {
     if (row !== undefined) this.#rows.push({ at: event.at, ...row });
   }
 
-  /** The account as lines. */
+  /** The transcript as lines. */
   lines(): readonly string[] {
     const from = this.#rows.length - LAST_ROWS;
     const shown = this.#rows.filter(({ matters }, place) => matters || place >= from);

@@ -1,4 +1,4 @@
-// A campaign's result for people. Pure: a report in, text out.
+// The text summary of a campaign report.
 
 import { formatDistributions } from "../../../course/distribution/index.ts";
 import {

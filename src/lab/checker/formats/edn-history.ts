@@ -172,7 +172,7 @@ export function cellValueOfEdn(value: EdnValue | undefined): CellValue {
   }
 }
 
-/** A value in EDN, which numbers, texts in quotes, lists, `nil`, `true` and `false` of JSON are, too; undefined for what is none. */
+/** Parses a single EDN value, as given on a command line; undefined if it is invalid. JSON's scalars and lists are valid, too. */
 export function readValue(text: string): { readonly value: CellValue } | undefined {
   try {
     const reader = new EdnReader(text);

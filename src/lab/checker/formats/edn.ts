@@ -1,5 +1,5 @@
-// Reads EDN, the notation of Clojure's values: https://github.com/edn-format/edn. Tolerant where histories are: a tag, a record's
-// name or metadata is read over, and what stands for no plain value (a symbol, a regular expression) becomes its text.
+// A reader of EDN, the notation of Clojure's values: https://github.com/edn-format/edn. It skips tags, record names and metadata, which
+// histories contain. Symbols, regular expressions and similar values become their text.
 
 import { exactNumber } from "./exact-numbers.ts";
 import { excerpt, HistoryFormatError } from "./format-error.ts";
@@ -11,7 +11,7 @@ export type EdnValue =
   | { readonly kind: "number"; readonly value: number }
   | { readonly kind: "string"; readonly value: string }
   | { readonly kind: "keyword"; readonly name: string }
-  /** A symbol, character, ratio, big or special number: told apart by its text. */
+  /** A symbol, character, ratio, big or special number, identified by its text. */
   | { readonly kind: "token"; readonly text: string }
   | { readonly kind: "vector" | "list" | "set"; readonly items: readonly EdnValue[]; readonly line: number }
   | { readonly kind: "map"; readonly entries: readonly (readonly [EdnValue, EdnValue])[]; readonly line: number };

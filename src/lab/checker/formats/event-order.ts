@@ -1,11 +1,11 @@
-// In which order the events of a file happened. Usually as they stand there; but files of several clients, joined by `cat`, stand one after
-// another, and then the events themselves say it: by `:index`, or by `:time`.
+// The order of a file's events. Usually it is the order of the lines. If the files of several clients were concatenated, `:index` or
+// `:time` determines it.
 
 import { HistoryFormatError } from "./format-error.ts";
 import type { HistoryEvent } from "./history-event.ts";
 import { clockOf, compareTimes, type Time } from "./times.ts";
 
-/** What an event says of its place in the history. */
+/** The fields that order an event. */
 export type Stamp = Pick<HistoryEvent, "index" | "time" | "line">;
 
 /**

@@ -1,4 +1,4 @@
-// Numbers that a double would round stay the text that they were written as: two ids of 64 bits must not become one value.
+// Exact numbers. A number that a double would round is kept as its text, so that two 64-bit ids never become one value.
 
 /** No double rounds a decimal number of at most so many digits. */
 const EXACT_DIGITS = 15;

@@ -1,4 +1,4 @@
-// What is wrong with a history that cannot be read, and where.
+// The error for a malformed history, with its line.
 
 /** A history that does not follow its format. Caught by `readHistory`, which gives it back as a value. */
 export class HistoryFormatError extends Error {

@@ -1,9 +1,9 @@
-// What every format tells: events, one client beginning or ending one operation, in the order in which they happened.
+// The common form of all formats: events, each the call or the end of one operation, and the operations that they pair into.
 
 import type { CellValue } from "../models/cell-value.ts";
 import type { Time } from "./times.ts";
 
-/** How an event ends what it is about; "invoke" begins it. In "info" nobody knows whether the operation took effect. */
+/** "invoke" starts an operation, the others end it. After "info" its outcome is unknown. */
 export type EventType = "invoke" | "ok" | "fail" | "info";
 
 /** One event of a history. */
@@ -37,7 +37,7 @@ export interface RecordedOperation {
   readonly output: CellValue;
   readonly outcome: "ok" | "fail" | "unknown";
   readonly invokedAt: number;
-  /** Undefined: it never returned, or without telling its fate. */
+  /** Undefined if the outcome is unknown. */
   readonly returnedAt: number | undefined;
   readonly revision: number | undefined;
   /** Lines of the file where it begins and ends. */

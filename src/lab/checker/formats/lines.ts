@@ -1,4 +1,4 @@
-// The lines of a text, one after another: a long history is never held as a list of them.
+// An iterator over the lines of a text, so that a long history is never held as a list of lines.
 
 /** The lines of a text without what ends them, "\n" or "\r\n". */
 export function* linesOf(text: string): Generator<string> {

@@ -1,4 +1,4 @@
-// The fields that a record's meaning depends on, by what its operation does.
+// The fields that a record needs, depending on its operation.
 
 import type { CellValue } from "../models/cell-value.ts";
 import { type Verb, verbOf } from "../recorded/verbs.ts";

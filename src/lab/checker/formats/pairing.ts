@@ -1,4 +1,4 @@
-// Joins the events of a history into operations: every process does one thing after another.
+// The pairing of events into operations. Each process runs one operation at a time.
 
 import type { CellValue } from "../models/cell-value.ts";
 import { clockOfEvents, type Stamp } from "./event-order.ts";
@@ -6,7 +6,7 @@ import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { HistoryEvent, RecordedOperation } from "./history-event.ts";
 import { clockOf } from "./times.ts";
 
-/** Results that mean that nobody knows, whatever the event's type says. */
+/** Results that mean an unknown outcome, even in a "fail" event. */
 const TIMEOUTS: ReadonlySet<CellValue> = new Set([":timed-out", ":timeout"]);
 
 /**

@@ -1,4 +1,4 @@
-// Reads a history of any format that we know into recorded operations; what is malformed is told with its line.
+// The entry point for reading histories: detects the format, and reports malformed input with its line.
 
 import { ednFieldName, readEdnHistory } from "./edn-history.ts";
 import { excerpt, HistoryFormatError } from "./format-error.ts";
@@ -49,7 +49,7 @@ export function readHistory(text: string): ReadHistoryResult {
 function plainText(text: string): string {
   const unmarked = text.startsWith("\uFEFF") ? text.slice(1) : text;
   const [first = "", ...others] = unmarked.replaceAll(/\r(?![\r\n])/g, "\n").split("\u001B");
-  // What a terminal is told begins with this character: ESC [ 1;31 m.
+  // Terminal control sequences start with this character: ESC [ 1;31 m.
   return others.length === 0 ? first : first + others.map((piece) => piece.replace(/^\[[\d;]*[A-Za-z]/, "")).join("");
 }
 
@@ -114,7 +114,7 @@ function* contentLines(text: string): Generator<string> {
   }
 }
 
-/** Tells JSON from EDN, whose brackets are the same: behind them an EDN map begins with a keyword, a JSON object with a string. */
+/** Distinguishes JSON from EDN. After the opening brackets, an EDN map starts with a keyword and a JSON object with a string. */
 function isJson(text: string): boolean {
   for (const line of contentLines(text)) {
     const behind = /[^\s[({,]/.exec(line)?.[0];

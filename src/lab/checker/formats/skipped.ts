@@ -1,4 +1,4 @@
-// What the reader of a format reports besides the operations.
+// The record of input that a format's reader skips.
 
 import type { UnknownFields } from "./unknown-fields.ts";
 import type { Warnings } from "./warnings.ts";

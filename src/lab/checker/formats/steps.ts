@@ -1,4 +1,4 @@
-// Transactions are known by their value, a list of steps like [:r :x nil]: Elle's histories leave out what they do (`:f`).
+// The recognition of transactions by their value, a list of steps like [:r :x nil]. Elle's histories have no `:f`.
 
 import type { CellValue } from "../models/cell-value.ts";
 

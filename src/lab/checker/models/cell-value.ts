@@ -1,4 +1,4 @@
-// The values that cells hold, and how they read as text.
+// The values of cells, and their text forms.
 
 /** A value that a cell can hold; undefined is the value of a cell that was never written, where the model says so. */
 export type CellValue = string | number | boolean | null | undefined | readonly CellValue[];

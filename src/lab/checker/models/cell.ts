@@ -5,7 +5,7 @@ import { ILLEGAL, type Machine, type StateGrowth } from "../model.ts";
 import { appendableText, type CellValue, describeValue } from "./cell-value.ts";
 import { SeenTexts, WrittenTexts } from "./seen-texts.ts";
 
-/** What an operation does to a cell; "any" as an outcome: nobody knows it. */
+/** An operation on a cell. "any" stands for an unknown outcome. */
 export type CellOperation =
   | { readonly kind: "read"; readonly seen: CellValue }
   | { readonly kind: "read-any" }
@@ -43,7 +43,7 @@ class CellMachine implements Machine {
   readonly #appended = new Map<number, number>();
   /** What reads saw and compare-and-sets expected. */
   readonly #seen: SeenTexts;
-  /** The state of all texts that appends build and nobody saw: no operation can tell them apart. */
+  /** The one state for all appended texts that no operation saw: they are indistinguishable. */
   readonly #unseen: number;
   readonly #effects = new Map<string, number>();
   #bytesAppended = 0;

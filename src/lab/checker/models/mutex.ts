@@ -1,5 +1,4 @@
-// A lock that one process at a time can hold: nobody acquires a held lock, and nobody releases a free one or, where owners are checked,
-// one that another process holds.
+// The mutex model. A held lock can't be acquired, and a free one can't be released. With owners, only the holder can release it.
 
 import type { Operation } from "../history.ts";
 import type { Model } from "../model.ts";

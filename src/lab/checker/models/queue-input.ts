@@ -1,4 +1,4 @@
-// What clients of a queue call and see.
+// The inputs and outputs of queue operations.
 
 import type { CellValue } from "./cell-value.ts";
 

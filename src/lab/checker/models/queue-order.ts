@@ -9,7 +9,7 @@ import type { QueueInput, QueueOutput } from "./queue-input.ts";
 
 type QueueOperation = Operation<QueueInput, QueueOutput>;
 
-/** A value's enqueue and the dequeue that took it, if anybody is known to have. */
+/** A value's enqueue, and the dequeue that returned it, if any. */
 interface Passage {
   readonly put: QueueOperation;
   readonly taken: QueueOperation | undefined;
@@ -66,7 +66,7 @@ function orderOf(passages: readonly Passage[]): readonly Passage[] | undefined {
       if (passage === undefined) break;
       called.push(passage);
     }
-    // What nobody took comes as late as it can.
+    // A value that was never dequeued comes as late as possible.
     const next = called
       .filter(({ taken }) => taken === undefined || taken.invokedAt <= takenLimit)
       .reduce<Passage | undefined>((best, each) => (best && takenBy(best) <= takenBy(each) ? best : each), undefined);
@@ -103,7 +103,7 @@ function placesOf(
     const rank = ranks.get(operation) ?? 0;
     for (; put <= rank; put++) place(order[put]?.put);
     if (operation.input.kind === "enqueue") continue;
-    // What stands before it and was never seen again went to somebody of unknown outcome.
+    // An earlier value that was never seen again went to a dequeue of unknown outcome.
     for (; taken <= rank; taken++) place(order[taken]?.taken ?? lost[lostTaken++]);
   }
   return places;

@@ -27,7 +27,7 @@ export function queueModel({
   };
 }
 
-/** Leaves out enqueues of unknown outcome whose value nobody is known to have taken: a history with one is as good without it. */
+/** Drops enqueues of unknown outcome whose value no dequeue returned. That doesn't change the verdict. */
 function withoutUntaken(
   history: readonly Operation<QueueInput, QueueOutput>[],
 ): readonly Operation<QueueInput, QueueOutput>[] {
@@ -46,7 +46,7 @@ const DEQUEUE = 1;
 const DEQUEUE_ANY = 2;
 const FIND_EMPTY = 3;
 
-/** Stands in an unordered queue for a value that was taken, nobody knows which. */
+/** In an unordered queue, a marker for the removal of an unknown value. */
 const TAKEN = -1;
 
 /** States are what the queue holds, as numbers of values; sorted where they have no order. */
@@ -123,8 +123,8 @@ class QueueMachine implements Machine {
   }
 
   /**
-   * What is taken later must stand behind: without this, a wrong order of enqueues would show only when the queue is emptied. Told by
-   * values that are enqueued once.
+   * Requires values to be queued in the order of their dequeues. Otherwise a wrong order of enqueues would show only when the queue is
+   * emptied. It considers only values that are enqueued once.
    */
   outlook(times: SearchedTimes): (state: number) => boolean {
     if (!this.#isOrdered) return () => true;
@@ -143,7 +143,7 @@ class QueueMachine implements Machine {
   }
 
   #fates({ calledAt, dueAt }: SearchedTimes): readonly Fate[] {
-    // What nobody is known to take stays for ever, unless somebody of unknown outcome took it.
+    // A value that no dequeue returned stays forever, unless a dequeue of unknown outcome took it.
     const takenFrom = this.#codes.includes(DEQUEUE_ANY) ? Number.NEGATIVE_INFINITY : Infinity;
     const fates = this.#values.map((): Fate => {
       return { enqueued: 0, taken: 0, putFrom: 0, putBy: Infinity, takenFrom, takenBy: Infinity };

@@ -1,4 +1,4 @@
-// Texts that grow by appends, and those that somebody saw: a text that begins none of these can only be overwritten.
+// Prefix lookups for texts that grow by appends. A text that is a prefix of no observed one can only be overwritten.
 
 import { countWhile } from "../../../base/index.ts";
 import { appendableText, type CellValue } from "./cell-value.ts";

@@ -1,7 +1,7 @@
-// The values that somebody saw in one key of a store, and the lists that lead to them. All others are one to the search: whatever
-// follows, no operation can tell them apart.
+// The observed values of one key, and their prefixes. The search treats all other values as one, because no operation can distinguish
+// them.
 
-/** A value that nobody saw, or can see any more. */
+/** A value that no operation saw, and that can't grow into one that was seen. */
 export const UNSEEN = -1;
 
 /** What a value is, in numbers of the store's elements: a list of them, or one alone. */
@@ -24,7 +24,7 @@ export class SeenValues {
     return this.#beginnings.length;
   }
 
-  /** The number of a value that somebody saw, and of all beginnings of it. */
+  /** Numbers an observed value and all its prefixes. Returns the value's number. */
   add(value: NumberedValue): number {
     if (typeof value === "number") return this.#alone.get(value) ?? this.#addAlone(value);
     let list = 0;

@@ -88,7 +88,7 @@ export class StoreMachine implements Machine {
     return this.#effects[operation] ?? operation;
   }
 
-  /** Lists that only grow tell their order: each must lead to those that are yet to be read. */
+  /** A list that only grows must be consistent with every value of it that is read. */
   outlook({ dueAt }: SearchedTimes): (state: number) => boolean {
     const hopeful = this.#keys.map(({ values }) => new Uint8Array(values.size).fill(1));
     const hopefulLost = this.#keys.map(({ values }) => new Uint8Array(values.size).fill(1));
@@ -115,7 +115,7 @@ export class StoreMachine implements Machine {
       });
   }
 
-  /** That a key holds a value, for keys that are written and never appended to: there each value needs somebody who writes it. */
+  /** The facts "key holds value", for keys that are written and never appended to. There, each value needs an operation that writes it. */
   #factsOfRegisters(): StateFacts {
     const isRegister = this.#keys.map(({ isWritten, isAppended }) => isWritten && !isAppended);
     const begins = [0];
@@ -274,7 +274,7 @@ export class StoreMachine implements Machine {
   }
 }
 
-/** A list that grew out of sight, by the last value that somebody saw of it; UNSEEN is another number. */
+/** The number for a list that grew beyond all observed values, from its last observed prefix. It never equals UNSEEN. */
 function lostAfter(value: number): number {
   return -2 - value;
 }

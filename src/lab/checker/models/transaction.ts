@@ -1,4 +1,4 @@
-// What a transaction is: steps on several keys that take effect together.
+// The inputs and outputs of transactions: steps on several keys that take effect atomically.
 
 import type { CellValue } from "./cell-value.ts";
 

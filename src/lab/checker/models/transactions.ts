@@ -24,8 +24,8 @@ export function transactionsModel({
 type Transaction = Operation<TransactionInput, TransactionOutput>;
 
 /**
- * Parts that no transaction joins. Whatever crashed and wrote only what nobody saw is left out: a history that is linearizable with it is
- * so without it.
+ * Splits a history into groups of keys that no transaction joins. Drops transactions of unknown outcome whose writes were never seen,
+ * which doesn't change the verdict.
  */
 function partition(history: readonly Transaction[]): readonly Part<TransactionInput, TransactionOutput>[] {
   const needed = history.filter(isNeededIn(history));
@@ -39,7 +39,7 @@ function partition(history: readonly Transaction[]): readonly Part<TransactionIn
   return parts.length === 1 ? parts.map((part) => ({ ...part, name: "" })) : parts;
 }
 
-/** Tells the transactions that returned, or wrote a value that somebody saw or expected. */
+/** Selects the transactions that returned, or wrote a value that another one saw or expected. */
 function isNeededIn(history: readonly Transaction[]): (transaction: Transaction) => boolean {
   const seen = new Map<string, Set<CellValue>>();
   const see = (key: CellValue, value: CellValue): void => {
@@ -80,7 +80,7 @@ class KeyGroups {
       above !== undefined && above !== group;
       above = this.#parents.get(group)
     ) {
-      // Every second one is skipped from now on, so that the way stays short.
+      // Path splitting keeps the trees shallow.
       this.#parents.set(group, this.#parents.get(above) ?? above);
       group = above;
     }

@@ -1,4 +1,4 @@
-// From a recorded history to a verdict: what its operations mean, which model they are checked against, and what that found.
+// The check of a recorded history: interprets its operations, selects a model and an initial value, and maps the result back to the file.
 
 import { type CheckRequest, type CheckResult, checkHistory, type OrderedOperation, type Violation } from "../check.ts";
 import { HistoryFormatError } from "../formats/format-error.ts";

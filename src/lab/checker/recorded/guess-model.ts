@@ -1,9 +1,9 @@
-// Which model a history is about, where nobody says it.
+// The inference of a history's model from its operations.
 
 import type { KeyedOperation } from "./keys.ts";
 import { isList, type ModelName, type Verb } from "./verbs.ts";
 
-/** What only one kind of object does; the first that occurs decides. */
+/** Operations that identify a model. The first match decides. */
 const TELLING: readonly (readonly [Verb, ModelName])[] = [
   ["txn", "transactions"],
   ["acquire", "mutex"],

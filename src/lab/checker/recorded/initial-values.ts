@@ -1,13 +1,13 @@
-// What a store holds before a history begins, where nobody says: tools begin with nothing (nil), some with 0.
+// The inference of a history's initial value. Most tools start with nil, some with 0.
 
 import type { CellValue } from "../models/cell-value.ts";
 import type { KeyedOperation } from "./keys.ts";
 import { isList, type ModelName, pairOf } from "./verbs.ts";
 
 /**
- * The first values to check a history with; it is linearizable if it is with one of them. Nothing, unless one is given. A history of
- * registers that never reads nothing may have begun with 0 if some operation makes use of one, even one of unknown outcome: certainly
- * where somebody has seen a 0 before anybody could have written one.
+ * The initial values to try; the history is linearizable if it is with one of them. The default is nil. A register history that never
+ * reads nil may have started with 0 if some operation uses a 0, even one of unknown outcome. It certainly did if a 0 was seen before any
+ * operation could have written one.
  */
 export function initialValues(
   operations: readonly KeyedOperation[],
@@ -62,7 +62,7 @@ function seenBy({ recorded, verb, key, input, output }: KeyedOperation): readonl
   });
 }
 
-/** When somebody first called an operation that writes 0, by key. */
+/** The time of the first call that writes 0, by key. */
 function zerosWritten(operations: readonly KeyedOperation[]): ReadonlyMap<string, number> {
   const written = new Map<string, number>();
   for (const operation of operations) {

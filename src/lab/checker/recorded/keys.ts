@@ -1,4 +1,4 @@
-// Which key an operation is about: its own field, or the first half of Jepsen's independent [key value] pairs.
+// The keys of recorded operations: a `key` field, or the first half of Jepsen's independent [key value] pairs.
 
 import { HistoryFormatError } from "../formats/format-error.ts";
 import { isStepList } from "../formats/steps.ts";

@@ -1,4 +1,4 @@
-// What recorded operations mean: the names that tools give to reads, writes and the rest, and the models that know them.
+// The vocabulary of recorded histories: the names that tools give to operations, and the models that support each.
 
 import { excerpt, HistoryFormatError } from "../formats/format-error.ts";
 import type { RecordedOperation } from "../formats/history-event.ts";

@@ -1,13 +1,13 @@
-// The configurations that a search has been in: which operations have taken effect, and the state that they led to. A search that
-// comes to one again need not go on, since whatever follows was tried (Lowe's memoization).
+// The set of visited configurations (Lowe's memoization). A configuration is the set of operations that have taken effect, and the
+// resulting state. A search that reaches one again can backtrack, because all its continuations were tried.
 
 const INITIAL_WORDS = 1 << 10;
 const INITIAL_SLOTS = 1 << 8;
 
 /**
- * A growing set of configurations, with the current one to compare against it. Operations of known outcome take effect roughly in
- * the order of their calls, so a configuration is stored as the length of the prefix that has taken effect (in words of 32) and
- * the few words after it; those of unknown outcome are kept apart, because they may stay behind for ever.
+ * The visited configurations, and the current one. Operations of known outcome ("closed") take effect roughly in the order of their calls.
+ * So a configuration is stored as the length of the prefix that has taken effect, in words of 32 bits, and the few words after it.
+ * Operations of unknown outcome ("open") have separate bits, because they may stay pending forever.
  */
 export class ConfigurationSet {
   readonly #closed: Int32Array;

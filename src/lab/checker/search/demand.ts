@@ -1,5 +1,7 @@
-// What the future asks for: an operation that is yet to see a state needs an operation that is yet to make it. Knowing that, a search
-// turns back at once where it would only fail much later.
+// Lookahead: an operation that has yet to see a state needs one that has yet to produce it.
+//
+// Example: write(1) has taken effect, and a much later read returns 1. If the search now places write(2), and no other write(1) is called
+// before that read returns, the path is hopeless. The search backtracks at once, instead of failing only when it reaches the read.
 
 import type { Machine, StateFacts } from "../model.ts";
 import { END, type EntryList } from "./entry-list.ts";
@@ -16,7 +18,7 @@ export class Demand {
   readonly #makes: Chains;
   readonly #isAbsorbed: (operation: number) => boolean;
 
-  /** `isAbsorbed`: whether an operation had its moment already, and so needs nothing any more. */
+  /** `isAbsorbed`: whether an operation already has a point at which it took effect, and so needs nothing. */
   constructor(
     entries: EntryList,
     {
@@ -51,12 +53,12 @@ export class Demand {
     this.#needs.restore(operation);
   }
 
-  /** Whether an operation needs what `state` had and `now` has not, and nobody can make it before that operation returns. */
+  /** Whether an operation needs a fact that `state` has and `now` lacks, and no operation can restore it before that one returns. */
   isHopelessWithout(state: number, now: number): boolean {
     return this.#facts.lost(state, now).some((fact) => this.#isUnsatisfiable(fact));
   }
 
-  /** Whether an operation needs what nobody can make in time, if the first state is `state`. */
+  /** Whether, starting from `state`, an operation needs a fact that no operation can establish in time. */
   isHopelessFrom(state: number): boolean {
     const held = new Set(this.#facts.of(state));
     return this.#needs.facts().some((needed) => !held.has(needed) && this.#isUnsatisfiable(needed));

@@ -1,5 +1,5 @@
-// The calls and returns that a search has not passed yet, as linked lists: placing an operation takes its entries out, going back
-// puts them in again, both in constant time.
+// The calls and returns that the search has not passed yet, as linked lists. Placing an operation unlinks its entries and backtracking
+// relinks them, both in constant time.
 
 import type { Timeline } from "../history.ts";
 

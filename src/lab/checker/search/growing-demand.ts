@@ -1,11 +1,11 @@
-// What the future asks of values that grow: a text that somebody is yet to read has to begin with what the cell holds, or with something
-// that is yet to be written. The counterpart of demand.ts for machines whose states are built upon.
+// Lookahead for values that grow by appends; the counterpart of demand.ts. A text that is yet to be read must start with the cell's
+// current value, or with one that is yet to be written. If a read returns "ab", appending "b" to the empty text is hopeless.
 
 import type { Machine, StateGrowth } from "../model.ts";
 import { byCall, Chains } from "./demand.ts";
 import { END, type EntryList } from "./entry-list.ts";
 
-/** How many of the next operations are asked after each choice for what they need. */
+/** The number of entries that are examined after each choice. */
 const ASKED = 64;
 
 /** Knows which operations have taken effect, and what the others need. Operations that return after `end` need nothing. */
@@ -44,7 +44,7 @@ export class GrowingDemand {
     this.#makes.restore(operation);
   }
 
-  /** Whether one of the next operations needs what can no longer come about once the cell is in `state`. */
+  /** Whether one of the next operations needs a value that is unreachable from `state`. */
   isHopeless(state: number): boolean {
     const { event } = this.#entries;
     let entry = this.#entries.first();
@@ -57,7 +57,7 @@ export class GrowingDemand {
     return false;
   }
 
-  /** Whether somebody can still make a state that grows into `needed`, before the operation that needs it returns. */
+  /** Whether some operation can still write a state that grows into `needed`, before `operation` returns. */
   #canBeRewritten(operation: number, needed: number): boolean {
     const end = this.#entries.returnPositionOf(operation);
     return this.#growth.beginningsOf(needed).some((beginning) => {

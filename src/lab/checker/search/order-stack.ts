@@ -1,4 +1,4 @@
-// The order that a search has built: operations that took effect one after another, and absorbed ones that fit in between.
+// The order that a search has built so far: a stack of placed operations, with the absorbed ones sorted in between.
 
 /** Operations in the order in which they take effect, in the search's numbering. */
 export type OperationOrder = Int32Array;

@@ -1,4 +1,4 @@
-// Where a search stands: which operations have taken effect, in which order, and the state that they led to. It goes forth and back.
+// The current position of a search: the operations that have taken effect, their order, and the resulting state, with undo.
 
 import type { Timeline } from "../history.ts";
 import type { Machine, SearchedTimes } from "../model.ts";
@@ -9,14 +9,17 @@ import { GrowingDemand } from "./growing-demand.ts";
 import { OrderStack } from "./order-stack.ts";
 
 /**
- * An operation is absorbed when there was a moment since its call at which it could have taken effect without a trace: it would have
- * left the state as it was, or a blind one took effect then and would have overwritten it. It still may take effect with a trace until
- * it returns; when it returns without, that moment was its own.
+ * A pending operation is "absorbed" if it could have taken effect unobserved at some moment since its call: it would have left the state
+ * unchanged, or a blind write took effect then and would have overwritten it.
+ *
+ * Example: write(1) and write(2) overlap, and the search places write(2). Then write(1) is absorbed, since it may have come just before.
+ * It can still take effect visibly until it returns, if a read needs the 1. If it returns without that, the earlier moment was its
+ * linearization point. So the search never has to try the order write(1), write(2) separately.
  */
 export class Position {
   readonly entries: EntryList;
   readonly machine: Machine;
-  /** By operation, in the numbering of Entries. */
+  /** By operation, in the numbering of EntryList. */
   readonly isRead: Uint8Array;
   readonly isBlind: Uint8Array;
   readonly isAlwaysPossible: Uint8Array;
@@ -70,14 +73,14 @@ export class Position {
     return this.machine.step(state, this.entries.historyIndex[operation] ?? 0);
   }
 
-  /** Whether, before anything took effect, somebody needs a state that nobody can make in time. */
+  /** Whether, in the initial state, some operation needs a state that can't be produced in time. */
   isHopelessFromStart(): boolean {
     const demand = this.#demand;
     if (this.#isHopeful?.(this.state) === false) return true;
     return demand instanceof Demand ? demand.isHopelessFrom(this.state) : demand.isHopeless(this.state);
   }
 
-  /** Whether somebody waits in vain, now that `left` is no longer the state, or that one operation fewer can make it. */
+  /** Whether some operation can no longer succeed, now that `left` is no longer the state, or has one producer fewer. */
   isHopelessWithout(left: number): boolean {
     const demand = this.#demand;
     if (this.#isHopeful?.(this.state) === false) return true;
@@ -108,7 +111,7 @@ export class Position {
     this.seen.absorb(operation);
   }
 
-  /** What is blind and called may have taken effect just before the blind `operation`. */
+  /** Absorbs the pending operations that the blind `operation` would have overwritten. */
   absorbOverwritten(operation: number): void {
     const { event } = this.entries;
     for (let entry = this.entries.first(); ; entry = this.entries.after(entry)) {

@@ -1,4 +1,4 @@
-// The search itself, up to one entry of a history: settling, choosing, and going back; iterative, with a bound on its work.
+// The backtracking search over a prefix of a history. It is iterative, and bounded in steps, memory and time.
 
 import type { Timeline } from "../history.ts";
 import { ILLEGAL, type Machine } from "../model.ts";
@@ -27,7 +27,7 @@ export type PrefixResult = { readonly steps: number; readonly configurations: nu
   | { readonly kind: "stopped"; readonly reason: SearchStop }
 );
 
-/** Steps between two questions whether to stop. */
+/** Steps between two calls of `shouldStop`. */
 const STOP_INTERVAL = 16_384;
 
 /** What `#settle` found: all operations placed, a return that blocks, or a limit. */
@@ -172,7 +172,7 @@ export class PrefixSearch {
     });
   }
 
-  /** Lets a choice take effect; false when somebody then waits in vain for a state. */
+  /** Applies a choice. Returns false if a later operation can then no longer get the state that it needs. */
   #choose(choice: number): boolean {
     const position = this.#position;
     if (choice < 0) {

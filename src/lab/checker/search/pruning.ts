@@ -1,10 +1,10 @@
-// Which operations are worth trying next: the rules that keep the number of orders small.
+// The pruning rules: they skip an operation as the next choice if another order does at least as well.
 
 import { ILLEGAL } from "../model.ts";
 import { END } from "./entry-list.ts";
 import type { Position } from "./position.ts";
 
-/** Where a search must choose. */
+/** A point at which the search must choose. */
 export interface ChoicePoint {
   /** The entry of the return that blocks: one of the operations called before it takes effect next. */
   readonly blocking: number;
@@ -32,10 +32,7 @@ export class Pruning {
     this.#openDependents = isBlind.subarray(entries.closedCount).reduce((count, blind) => count + 1 - blind, 0);
   }
 
-  /**
-   * Whether the order matters of what can take effect before the return that blocks. Where only reads can tell it, one of them must have
-   * been called.
-   */
+  /** Whether the order of the pending operations matters. In a commutative machine it does only if one of them is a read. */
   hasChoice(blocking: number): boolean {
     const { machine, entries, isRead } = this.#position;
     if (machine.isCommutative !== true) return true;

@@ -1,7 +1,14 @@
-// Looks for an order in which the operations of one part of a history could have taken effect one at a time: the search of Wing and
-// Gong (1993) with the memoization of Lowe (2017). Three things keep the number of orders small:
-// what changes nothing takes effect as soon as it can; a write waits until it must take effect or somebody makes use of it; and a write
-// that was overwritten at once, or that wrote what was there, need not be tried at all (it is "absorbed", see position.ts).
+// The search for a legal order of one part of a history: the algorithm of Wing and Gong (1993), with Lowe's memoization (2017).
+//
+// Four rules keep the number of orders small:
+// 1. An operation that leaves the state unchanged takes effect at once (prefix-search.ts).
+// 2. A write waits until its return, or until a pending operation can use its value (pruning.ts). If another write took effect meanwhile,
+// or the value was there anyway, it may have taken effect unseen at that moment: it is "absorbed" (position.ts).
+// 3. A path ends as soon as a later operation needs a value that no remaining operation can produce in time (demand.ts). Lists, texts and
+// sets that only grow must lead to every value that is yet to be read (growing-demand.ts, `Machine.outlook`).
+// 4. Values that no operation saw are one state. A crashed transaction or enqueue whose values were never seen is left out (models/).
+//
+// test/checker/ compares every model with a checker that tries all orders, on small random histories.
 
 import { type Operation, timelineOf } from "../history.ts";
 import { ILLEGAL, type Machine } from "../model.ts";
@@ -71,8 +78,8 @@ export function search(
 }
 
 /**
- * The return with which a history ceases to have a legal order, and the order before it. A beginning of a linearizable history is
- * linearizable, so halving finds it; when a limit ends that early, the return is a later one.
+ * The first return with which the history has no legal order, and the order before it. Every prefix of a linearizable history is
+ * linearizable, so bisection finds it. If a limit ends the bisection early, the result is a later return.
  */
 function firstFailure(
   entries: EntryList,
@@ -109,7 +116,7 @@ function statesAlong(order: OperationOrder, { historyIndex }: EntryList, machine
   });
 }
 
-/** An order with whatever else was called before a return and fits behind it: the search itself places only what it must. */
+/** Extends an order with the other operations that were called before a return and fit. The search itself places only what it must. */
 function extended(
   order: readonly PlacedOperation[],
   { entries, machine, blocking }: { readonly entries: EntryList; readonly machine: Machine; readonly blocking: number },

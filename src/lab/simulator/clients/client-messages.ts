@@ -1,4 +1,4 @@
-// What clients and replicas say to each other.
+// The messages between simulated clients and replicas.
 import type { LogIndex } from "../../../raft/index.ts";
 import type { WriteResult } from "../core/key-value-store.ts";
 import type { OperationRequest } from "../faults/decisions.ts";
@@ -23,7 +23,7 @@ export type ClientAnswer =
     }
   /** "refused": it found another value than it expected, or nothing to delete, and changed nothing. */
   | { readonly type: "written"; readonly result: WriteResult; readonly revision?: number }
-  /** This attempt certainly has no effect; perhaps `leader` knows better. */
+  /** This attempt certainly has no effect. `leader` is a hint for the retry. */
   | { readonly type: "refused"; readonly leader: string | undefined };
 
 export interface ClientResponse {

@@ -1,4 +1,4 @@
-// A client: one operation at a time, asked again elsewhere when no answer comes, and in the end given up, its outcome unknown.
+// A simulated client. It runs one operation at a time, retries at other replicas, and gives up after a timeout.
 
 import type { EventQueue } from "../event-queue.ts";
 import type { OperationRequest } from "../faults/decisions.ts";
@@ -23,7 +23,7 @@ export interface PendingOperation {
   open: number;
 }
 
-/** What a client tells about itself, and what it sends. */
+/** A client's connection to the world. */
 export interface ClientPort {
   send(request: ClientRequest, target: number): void;
   invoked(client: SimulatedClient, pending: PendingOperation): void;
@@ -33,18 +33,18 @@ export interface ClientPort {
   readonly replicaCount: number;
 }
 
-/** After a refusal a client waits this share of its patience, so that it does not run in circles. */
+/** The backoff after a refusal, as a share of the attempt timeout. */
 const BACKOFF_SHARE = 0.1;
 
 export class SimulatedClient {
   readonly number: number;
   readonly name: string;
-  /** What it last saw, by key: what a cas may expect. */
+  /** The last value seen, by key. A cas uses it as the expected value. */
   readonly lastSeen = new Map<number, string>();
   readonly #settings: ClientSettings;
   readonly #queue: EventQueue;
   readonly #port: ClientPort;
-  /** The store knows a write that comes again; otherwise it is sent once, and again only when it was refused for certain. */
+  /** Whether the store deduplicates writes. If not, a write is retried only after a definite refusal. */
   readonly #repeatsWrites: boolean;
   #pending: PendingOperation | undefined;
   #seq = 0;
@@ -65,7 +65,7 @@ export class SimulatedClient {
     return this.#pending === undefined;
   }
 
-  /** Begins an operation at a replica, unless one is under way; returns whether it did. */
+  /** Starts an operation at a replica and returns true, unless one is pending. */
   invoke(request: OperationRequest, target: number): boolean {
     if (this.#pending !== undefined) return false;
     const seq = ++this.#seq;
@@ -93,7 +93,7 @@ export class SimulatedClient {
     this.#retry(pending, { after: backoff, target: hinted ?? this.#next(pending.target) });
   }
 
-  /** The operation under way will never be answered: the run is over. */
+  /** Gives up the pending operation at the end of the run. */
   abandon(): void {
     if (this.#pending !== undefined) this.#giveUp(this.#pending);
   }
@@ -104,7 +104,7 @@ export class SimulatedClient {
     pending.open++;
     this.#port.send({ type: "ClientRequest", client: this.number, seq, attempt, request }, target);
     if (request.kind !== "get" && !this.#repeatsWrites) return;
-    // Twice as long each time: who repeats too eagerly fills the log with repetitions.
+    // Exponential backoff: eager retries would fill the log with duplicates.
     const timeoutMs = this.#settings.attemptMs * 2 ** Math.min(attempt - 1, 4);
     this.#retry(pending, { after: timeoutMs, target: this.#next(target) });
   }

@@ -1,4 +1,4 @@
-// What clients saw, and the oracle that has nothing else to go by: is there an order in which it could have happened?
+// The clients' history, and the linearizability oracle, which judges by that history alone.
 
 import type { LogIndex } from "../../../raft/index.ts";
 import {
@@ -31,15 +31,15 @@ const STEPS_MAX = 1_000_000;
 /** What all clients saw. */
 export interface ClientHistory {
   readonly operations: readonly ClientOperation[];
-  /** What was certainly not written, as its client was told. */
+  /** The values of writes that definitely failed. */
   readonly refused: readonly string[];
 }
 
-/** All operations of a run, as their clients saw them; held against the ghost at once, and against a model in the end. */
+/** Collects all operations. Each is checked against the ground truth when it returns, and the whole history against a model at the end. */
 export class History implements ClientHistory {
   readonly operations: ClientOperation[] = [];
   readonly refused: string[] = [];
-  /** What the ghost knows of them. */
+  /** The ground truth about each operation. */
   readonly #factsOf = new Map<ClientOperation, OperationFacts>();
   readonly #queue: EventQueue;
   readonly #coverage: CoverageCounter;
@@ -95,7 +95,7 @@ export class History implements ClientHistory {
   }
 }
 
-/** The store that clients believe to talk to, one key at a time. */
+/** The sequential specification of the store, partitioned by key. */
 const MODEL: Model<OperationRequest, ClientAnswer> = {
   name: "key-value",
   partition: (history) => partitionBy(history, { keyOf: ({ key }) => String(key), nameOf: (key) => `key ${key}` }),
@@ -104,8 +104,8 @@ const MODEL: Model<OperationRequest, ClientAnswer> = {
 };
 
 /**
- * Checks a history. Returns false when it is too hard to tell; throws RuleBroken when no order explains it. `placeOf`: where the ghost saw
- * operations take effect, which is only a hint: an order counts when what clients saw fits it.
+ * Throws RuleBroken if a history is not linearizable. Returns false if the check ran out of steps. `placeOf` gives the log index at which
+ * an operation took effect. It is only a hint, which the checker verifies.
  */
 export function checkLinearizable(
   history: readonly ClientOperation[],
@@ -130,7 +130,7 @@ function cellOperation({ input, returned }: ClientOperation): CellOperation {
     case "append":
       return { kind: "append", value };
     case "delete":
-      // What was not there tells as much as a read.
+      // A delete that found nothing acts as a read.
       return answer?.type === "written" && answer.result === "refused"
         ? { kind: "read", seen: undefined }
         : { kind: "delete", absent: undefined };

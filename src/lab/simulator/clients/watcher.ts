@@ -1,4 +1,4 @@
-// A client that watches keys at one member, and goes on at another when that goes down; nothing that it asked for may be missing, doubled or
+// A simulated watcher. It watches at one member and resumes at another after a crash. It checks that no event is missing, duplicated or
 // out of order.
 import { decodeText, encodeText } from "../../../base/index.ts";
 import type { KeyEvent, WatcherEvent, WatchRequest, WatchStream } from "../../../db/mvcc/index.ts";
@@ -11,7 +11,7 @@ import type { Environment } from "../machine/machine.ts";
 /** Revision, kind, key and value, as one line. */
 type EventLine = string;
 
-/** What watchers ask for: everything, one key, and no deletions. */
+/** The watch requests in use: all keys, one key, and all keys without deletions. */
 const WATCH_REQUESTS: readonly WatchRequest[] = [
   { ...ALL_KEYS, prevKv: true },
   { key: encodeText("k0"), prevKv: true },
@@ -25,7 +25,7 @@ export class SimulatedWatcher {
   readonly #name: string;
   readonly #learnt: Environment["learnt"];
   readonly #events: EventLine[] = [];
-  /** Versions that came as the ones before, of events that the ledger may not know yet. */
+  /** Events with their previous versions. They are checked at the end, because the ledger may not know them yet. */
   readonly #previous: { readonly event: WatcherEvent; readonly isGone: boolean }[] = [];
   #next = 2;
   /** Revisions that were compacted before it saw them. */
@@ -34,7 +34,7 @@ export class SimulatedWatcher {
   #member: SimulatedMember | undefined;
   #process: MemberProcess | undefined;
 
-  /** `number` chooses what it asks for. */
+  /** `number` selects the watch request. */
   constructor(
     number: number,
     { ledger, coverage, learnt }: Pick<Environment, "coverage" | "learnt"> & { readonly ledger: Ledger },
@@ -56,7 +56,7 @@ export class SimulatedWatcher {
     return this.#next > revision;
   }
 
-  /** Goes on at this member, if it runs. */
+  /** Resumes at this member, if it is running. */
   open(member: SimulatedMember): void {
     const { running } = member;
     if (running === undefined) return;
@@ -68,11 +68,11 @@ export class SimulatedWatcher {
     this.#stream.watch({ ...this.#request, startRevision: this.#next });
   }
 
-  /** Takes what has come. */
+  /** Consumes the pending responses. */
   take(): void {
     const [stream, running] = [this.#stream, this.#process];
     if (stream === undefined || running === undefined || !this.isConnected) return;
-    // Asked for before what waits is taken: progress comes after all that it speaks for.
+    // Requested first: a progress notification must follow all events that it covers.
     stream.progress();
     const { compactRevision } = running.replica.watchable.store;
     for (const response of stream.take()) {
@@ -83,7 +83,7 @@ export class SimulatedWatcher {
       if (response.revision < this.#next - (response.type === "progress" ? 1 : 0)) {
         missed(`${response.type} of revision ${response.revision} after all before ${this.#next}`);
       }
-      // Whoever goes on after this revision must miss nothing.
+      // Resuming after this revision must miss nothing.
       this.#next = response.revision + 1;
       if (response.type === "progress") {
         this.#coverage.note("progress of a watcher");
@@ -139,7 +139,7 @@ export class SimulatedWatcher {
     violated("a watcher is told the version before", detail);
   }
 
-  /** What it wants next is gone, and it was told so: it goes on with what is there. */
+  /** The next revision was compacted: records the gap, and resumes at the oldest one left. */
   #skip(compactRevision: number): void {
     if (compactRevision <= this.#next) missed("compacted, though nothing that it needs was");
     this.#coverage.note("watcher ended by compaction");

@@ -1,4 +1,4 @@
-// What clients write, as the bytes of a log entry and back.
+// The commands of the core's key-value store, and their encoding as log entries.
 import { decodeAscii, encodeAscii } from "../ascii.ts";
 
 /** What can be done to a key. */

@@ -1,4 +1,4 @@
-// The durable log of one replica of the bare core over all its lives: the log that ships, on a disk that can lose power.
+// The durable log of a core replica across restarts: the real write-ahead log, on a simulated disk.
 
 import { type Batch, type Recovered, Wal, type Work } from "../../../db/wal/index.ts";
 import type { Snapshot } from "../../../raft/index.ts";
@@ -12,7 +12,7 @@ const SEGMENT_BYTES = 4096;
 export class CoreLog {
   readonly #disk = new MachineDisk();
   #wal: Wal | undefined;
-  /** Drawn anew for each opening, as the log wants it. */
+  /** The log needs a fresh nonce for each opening. */
   #nonce = 0;
 
   /** Whether a crash now could lose what a Ready or a snapshot said. */
@@ -20,7 +20,7 @@ export class CoreLog {
     return this.#disk.isAppending;
   }
 
-  /** A new life reads the disk. Throws CorruptionError when something that was synced is missing. */
+  /** Recovers from the disk. Throws CorruptionError if synced data is missing. */
   open(): Recovered {
     const options = { identity: IDENTITY, nonce: ++this.#nonce, segmentBytes: SEGMENT_BYTES };
     const { wal, recovered, repairs } = Wal.open(this.#disk.files, options);
@@ -38,7 +38,7 @@ export class CoreLog {
     this.#begin(this.#wal?.saveSnapshot(snapshot));
   }
 
-  /** With `fails`, the first sync does; then it returns false. */
+  /** Completes the write. With `fails`, its first sync fails and the result is false. */
   finish({ fails }: { readonly fails: boolean }): boolean {
     if (fails) {
       this.#disk.failAppend();
@@ -63,7 +63,7 @@ export class CoreLog {
     if (work !== undefined) this.#disk.beginAppend(work);
   }
 
-  /** Beside the appends the log removes what it no longer needs, and prepares what comes; a crash can find it half done. */
+  /** In the background the log removes old segments and prepares new ones. A crash may leave that half done. */
   #workInBackground(): void {
     this.#disk.finishBackground()?.done();
     const work = this.#wal?.background({ isMarkDue: true });

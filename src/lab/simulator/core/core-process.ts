@@ -1,4 +1,4 @@
-// What a crash takes from a replica of the bare core.
+// The volatile state of a replica of the bare core.
 
 import type { Ready, Term } from "../../../raft/index.ts";
 import type { Process, SimulatedMachine } from "../machine/machine.ts";
@@ -14,7 +14,7 @@ export interface CoreProcess extends Process {
   compactionWanted: boolean;
 }
 
-/** A Ready that is being done. */
+/** A Ready in progress. */
 export interface PendingReady {
   readonly ready: Ready;
   stage: "handed" | "persisted" | "sent";

@@ -1,5 +1,4 @@
-// The side of the core's replicas that clients talk to: writes go into the log, reads wait for their index, and answers come from the state
-// machine.
+// The client service of the core's replicas. Writes go into the log, reads wait for their read index, and the state machine answers both.
 import type { Entry, ReadState, Term } from "../../../raft/index.ts";
 import type { ClientAnswer, ClientRequest } from "../clients/client-messages.ts";
 import type { Environment } from "../machine/machine.ts";
@@ -7,7 +6,7 @@ import { encodeCommand, isWriteKind } from "./command.ts";
 import type { CoreMachine, CoreProcess } from "./core-process.ts";
 import type { WriteResult } from "./key-value-store.ts";
 
-/** What a running replica owes to clients; a crash forgets it. */
+/** The pending requests of one process. */
 class Waiting {
   /** By log index: the write that was proposed there, in that term. */
   readonly writes = new Map<number, { readonly term: Term; readonly request: ClientRequest }>();

@@ -1,10 +1,10 @@
-// The state machine of the simulated replicas: a small key-value store that remembers what it answered each client, so that a retry is
-// applied once (dissertation §6.3), with a hash of everything it holds.
+// The state machine of the core's replicas: a small key-value store with an incremental hash. It keeps each client's last result, so that
+// a retry is applied once (dissertation §6.3).
 import { decodeAscii, encodeAscii } from "../ascii.ts";
 import { HASH_START, hashText, mix } from "../hash.ts";
 import type { CoreCommand } from "./command.ts";
 
-/** What a write answers: "ok" for put and append, whether it wrote for a cas, "old" for what its client has long given up. */
+/** The result of a write: "ok" for put and append, "swapped" or "refused" for a cas, "old" for a write that its client has given up. */
 export type WriteResult = "ok" | "swapped" | "refused" | "old";
 
 interface Cell {
@@ -37,7 +37,7 @@ export class KeyValueStore {
     return [...this.#cells.keys()].sort((one, other) => one - other);
   }
 
-  /** Applies a write, once; a repetition is answered as the first time. */
+  /** Applies a write once. A duplicate gets the first result. */
   apply(command: CoreCommand): WriteResult {
     const { client, seq } = command;
     const session = this.#sessions.get(client);

@@ -1,5 +1,5 @@
-// Does what the Readys of a replica's node say, in their order: hands out, writes, sends, applies, compacts. Each step takes its time, so
-// Readys overlap, and between two steps the process may die.
+// The Ready loop of a core replica: take, persist, send, apply, compact. Each step takes virtual time, so Readys overlap, and the process
+// may crash between any two steps.
 import { assert } from "../../../base/index.ts";
 import type { Entry, ReadState, Ready, Snapshot } from "../../../raft/index.ts";
 import type { Environment } from "../machine/machine.ts";
@@ -8,7 +8,7 @@ import type { CoreLog } from "./core-log.ts";
 import type { CoreMachine, CoreProcess, PendingReady } from "./core-process.ts";
 import { KeyValueStore, type WriteResult } from "./key-value-store.ts";
 
-/** What a state machine tells about itself, when it has just happened. */
+/** Observes a state machine. Each method is called right after its event. */
 export interface StateMachineListener {
   /** It begins from the snapshot of its disk. */
   restored(replica: CoreMachine, running: CoreProcess, snapshot: Snapshot): void;
@@ -20,7 +20,7 @@ export interface StateMachineListener {
   readable(replica: CoreMachine, running: CoreProcess, read: ReadState): void;
 }
 
-/** One for each replica, over all its incarnations; what a crash loses is in `running`. */
+/** One per replica, across restarts. The volatile state is in `running`. */
 export class CorePipeline {
   readonly #replica: CoreMachine;
   readonly #world: Environment;
@@ -38,7 +38,7 @@ export class CorePipeline {
     this.#listener = listener;
   }
 
-  /** Takes the next Ready now, after a while, or when there is room for it. */
+  /** Takes the next Ready, after `gatherMs` and only if the pipeline is not full. */
   planHandOut(running: CoreProcess): void {
     if (running.handOutPlanned || running.underway.length >= this.#world.settings.process.pipelineMax) return;
     const gatherMs = this.#replica.isCalm ? 0 : this.#world.settings.process.gatherMs;
@@ -88,13 +88,13 @@ export class CorePipeline {
     });
   }
 
-  /** Waits as long as a sync takes, and ends what was being written; a disk that failed stops the process (it is never tried again). */
+  /** Completes the current write after the duration of a sync. A failed sync stops the process; it is never retried. */
   #sync(running: CoreProcess, done: () => void): void {
     const n = ++this.#counts.sync;
     const failure = this.#world.choices.syncError(this.#replica.number, n);
     this.#replica.later(running, this.#world.choices.duration(this.#replica.number, "sync", n), () => {
       running.writing = false;
-      // A disk that was to fail has healed meanwhile with all the rest.
+      // Healing cancels a planned failure.
       if (this.#log.finish({ fails: failure !== undefined && !this.#replica.isCalm })) {
         done();
         this.#writeNext(running);
@@ -150,7 +150,7 @@ export class CorePipeline {
     if (running.appliedIndex - this.#replica.durable.log.baseIndex >= snapshotEvery) running.compactionWanted = true;
   }
 
-  /** Writes the state machine down and the log after it, then forgets the log before it (§7). */
+  /** Persists a snapshot, then discards the log before it (§7). */
   #compact(running: CoreProcess): void {
     running.compactionWanted = false;
     const { appliedIndex: index, appliedTerm: term, store, node } = running;

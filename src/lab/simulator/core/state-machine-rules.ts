@@ -1,4 +1,4 @@
-// The rules of the core's state machines (§5.4.3), and the oracle that compares state hashes.
+// The invariants of the core's state machines (§5.4.3), and the state-hash oracle.
 import type { LogIndex } from "../../../raft/index.ts";
 import { type GroundTruth, violated } from "../invariants/ground-truth.ts";
 import type { WatchedReplica } from "../invariants/watched-replica.ts";
@@ -32,7 +32,7 @@ export function statesAreEqual(
   }
 }
 
-/** S7, S8: the state that a snapshot gives back, and the hash kept in passing, are those of the state itself. */
+/** S7, S8: a snapshot restores the same state, and the incremental hash equals the recomputed one. */
 export function snapshotGivesStateBack(id: string, { store }: CoreProcess): void {
   if (KeyValueStore.decode(store.encode()).hash !== store.hash) {
     throw new RuleBroken(

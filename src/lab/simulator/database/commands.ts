@@ -1,4 +1,4 @@
-// What is asked of a member in a simulated run, as a command of the database; and commands in words, for traces.
+// Simulated requests as commands of the database, and descriptions of commands for traces.
 
 import { decodeText, encodeText } from "../../../base/index.ts";
 import { type AuthChange, type Permission, ROOT } from "../../../db/auth/index.ts";
@@ -11,12 +11,12 @@ export const ROLE = "writer";
 export const GUARDED_KEY = encodeText("guarded");
 const GUARDED_WRITES: Permission = { type: "write", key: GUARDED_KEY, rangeEnd: new Uint8Array(0) };
 
-/** How a member that nobody has named yet is known. */
+/** The attributes of a member that has not published its name yet. */
 export function attributesOf(id: string): MemberAttributes {
   return { id: memberIdOf(id), name: "", peerUrls: [`http://peer-${id}`], clientUrls: [] };
 }
 
-/** What the request proposes. `lockRevision`: the revision with which its lease got the lock that it names; 0: it never got it. */
+/** The command for a request. `lockRevision` is the revision at which its lease acquired its lock, or 0 if it never did. */
 export function commandOf(
   request: Exclude<MemberRequest, { kind: "lease-keep-alive" | "users" | "put-as-ann" }>,
   lockRevision = 0,
@@ -64,7 +64,7 @@ export function commandOf(
 function changesOf({ keys, value, lease, pastRevision }: Extract<MemberRequest, { kind: "put-held" }>): RequestOp[] {
   const held = lease === undefined ? {} : lease === "same" ? { ignoreLease: true } : { lease: BigInt(lease) };
   const puts = keys.map((key): RequestOp => {
-    // Every value is another one, so that what was written twice shows.
+    // Values are unique, so that a duplicate write is detected.
     return { type: "put", request: { key: encodeText(key), value: encodeText(`${value} ${key}`), ...held } };
   });
   if (pastRevision === undefined) return puts;

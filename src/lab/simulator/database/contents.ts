@@ -1,4 +1,4 @@
-// The contents of a member's store, for readings.
+// The contents of a member's store, for the playground's gauges.
 import { decodeText } from "../../../base/index.ts";
 import { decodeProposal, type Replica } from "../../../db/replica/index.ts";
 import type { Entry } from "../../../raft/index.ts";

@@ -1,4 +1,4 @@
-// What is done to whole members at random times, besides what is done to any machine: by holders of leases, by watchers and by an operator.
+// Random actions that are specific to whole members: those of lease holders, watchers and an operator.
 import { memberIdOf } from "../../../db/replica/index.ts";
 import type { MemberRequest } from "../faults/decisions.ts";
 import type { ChaosPorts, SystemFaults } from "../system.ts";
@@ -8,7 +8,7 @@ import type { MemberProcess, SimulatedMember } from "./member.ts";
 const HELD_KEYS = ["held a", "held b", "held c", "held d", "held e"];
 const TTL_SECONDS = 4;
 
-/** Whom it is done to. */
+/** The targets of the actions. */
 export interface Population {
   readonly members: readonly SimulatedMember[];
   readonly watchers: readonly unknown[];
@@ -53,7 +53,7 @@ export class DatabaseChaos {
     );
   }
 
-  /** Takes a lease, brings keys to it, keeps it alive for a while, and then forgets it or gives it back. */
+  /** Grants a lease, attaches keys, and then revokes it, or renews it a few times and lets it expire. */
   #holdLease(): void {
     const { prng, after } = this.#ports;
     const lease = ++this.#leases;
@@ -85,7 +85,7 @@ export class DatabaseChaos {
     return { kind: "put-held", keys, value, ...holding, ...past };
   }
 
-  /** Often everything but the present: watchers that are behind have to cope. */
+  /** Half of the compactions remove all history, which lagging watchers must cope with. */
   #compact(): void {
     const { prng } = this.#ports;
     const revision = this.#leader()?.replica.watchable.store.revision;

@@ -1,4 +1,4 @@
-// The whole database as what runs on the machines of a world: its members, those who watch keys and hold leases, and its rules.
+// The whole database as a system under test: its members, watchers, lease holders and invariants.
 import { encodeText, Prng } from "../../../base/index.ts";
 import {
   decodeProposal,
@@ -31,15 +31,15 @@ import { type MemberListener, type MemberProcess, SimulatedMember } from "./memb
 import { MemberService, proposalName } from "./member-service.ts";
 import { quiesce } from "./quiesce.ts";
 
-/** Watchers take what has come, and holders of leases look at them, this often. */
+/** The intervals at which watchers poll, and at which leases are checked. */
 const WATCH_EVERY_MS = 60;
 const LOOK_EVERY_MS = 200;
-/** A member tells the cluster who it is until the cluster knows. */
+/** A member retries publishing its attributes at this interval. */
 const PUBLISH_EVERY_MS = 500;
 const CAUGHT_UP_WITHIN_MS = 60_000;
-/** Who finds that its program is too old tries again after so long. */
+/** A member whose version is too old restarts after this time. */
 const OUTDATED_MS = 3000;
-/** A new program takes so long to start. */
+/** The downtime of an upgrade. */
 const UPGRADE_MS = 100;
 
 export class DatabaseSystem implements System, MemberListener {
@@ -52,11 +52,11 @@ export class DatabaseSystem implements System, MemberListener {
   readonly #service: MemberService;
   readonly #leases: LeasePromises;
   readonly #permissions = new Permissions();
-  /** With which revision a lease got a lock, by "lock/lease". */
+  /** The revision at which a lease acquired a lock, by "lock/lease". */
   readonly #lockRevisions = new Map<string, number>();
   /** When authentication was known to be on. */
   #usersSince: number | undefined;
-  /** Draws of its own: what is looked at must not change what happens. */
+  /** A separate generator, so that checks don't change the run. */
   readonly #looks: Prng;
   readonly firstMembers: readonly MemberAttributes[];
 
@@ -179,12 +179,12 @@ export class DatabaseSystem implements System, MemberListener {
     if (replica.watchable.store.isApplying) coverage.note("command carried out in several turns");
     if (effects.removed) member.retire();
     else if (replica.clusterVersion > member.version) {
-      // An old program stops at commands that it does not know.
+      // An old version exits at commands that it doesn't know.
       member.crash("meets a newer version", { downMs: OUTDATED_MS, damage: undefined, processOnly: true });
     }
   }
 
-  /** Who was added gets a machine, even if whoever asked for it has heard of no outcome: the others may need its vote. */
+  /** Starts added members, even if the outcome of the request is unknown: the others may need their votes. */
   #install(): void {
     const added = new Set(runningMembers(this.members).flatMap(({ running }) => members(running.node.membership)));
     for (const member of this.members) {
@@ -212,7 +212,7 @@ export class DatabaseSystem implements System, MemberListener {
     });
   }
 
-  /** Who watched at a member that is down goes on at the next one that runs. */
+  /** Polls the watchers. One whose member is down resumes at a running member. */
   #watch(): void {
     for (const [number, watcher] of this.watchers.entries()) {
       if (watcher.isConnected) watcher.take();
@@ -240,7 +240,7 @@ export class DatabaseSystem implements System, MemberListener {
 
   #ask(member: SimulatedMember | undefined, request: MemberRequest): void {
     const askedAt = this.#world.queue.now;
-    // A member that stands still takes the request when it goes on.
+    // Noted now, because a paused member handles the request only when it resumes.
     if (request.kind === "member-remove") this.changing.leaving.add(request.id);
     if (request.kind === "member-add" || request.kind === "member-promote") this.changing.joining.add(request.id);
     member?.turn((running) => {
@@ -288,7 +288,7 @@ export class DatabaseSystem implements System, MemberListener {
     }
   }
 
-  /** She signs in at this member, as far as that knows her. */
+  /** Writes as the user ann, if this member knows her. */
   #putAsAnn(
     member: SimulatedMember,
     running: MemberProcess,
@@ -296,7 +296,7 @@ export class DatabaseSystem implements System, MemberListener {
   ): void {
     const { replica } = running;
     const ann = replica.auth.user("ann");
-    // Without her role, whose grant may be lost as any proposal may, no permission of the role counts.
+    // The grant of her role may have been lost like any proposal. Then the role's permissions don't apply.
     if (!ann?.roles.includes(ROLE) || (this.#usersSince ?? askedAt) >= askedAt) return;
     const { since } = ann;
     const request = { key: GUARDED_KEY, value: encodeText(value) };
@@ -337,8 +337,8 @@ export class DatabaseSystem implements System, MemberListener {
   }
 
   /**
-   * No operator removes a member when the others need disks that are lost for good: nothing would bring the cluster back. Other removals may be
-   * under way: at worst, those of living members succeed, and those of lost ones don't.
+   * Rules out a removal after which the quorum needs lost disks: the cluster could never recover. Other removals may be pending. In the
+   * worst case those of live members succeed, and those of lost ones don't.
    */
   #canSpare(id: string, { membership }: MemberProcess["node"]): boolean {
     const alive = new Set(this.members.filter(({ retired }) => !retired).map((member) => member.id));

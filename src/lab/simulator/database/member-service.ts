@@ -1,4 +1,4 @@
-// The side of a member that clients talk to: their requests become commands and reads, and what comes of these their answers.
+// The client service of a simulated member. It turns requests into commands and reads, and their outcomes into responses.
 import { decodeText, encodeText } from "../../../base/index.ts";
 import type { MemberCommand, MemberCommandResult } from "../../../db/replica/index.ts";
 import type { ClientAnswer, ClientRequest } from "../clients/client-messages.ts";
@@ -7,21 +7,21 @@ import { readSeesCommitted } from "../invariants/client-rules.ts";
 import type { Environment } from "../machine/machine.ts";
 import type { MemberProcess, SimulatedMember } from "./member.ts";
 
-/** A member gives a write up after this share of its client's patience: early enough to say that it will not happen. */
+/** A member abandons a write after this share of its client's timeout, in time to report a definite failure. */
 const TIMEOUT_SHARE = 0.8;
 
 export class MemberService {
-  /** Somebody has asked to turn authentication on: commands need a signature from now on. */
+  /** Set once enabling authentication was requested: from then on commands must name their principal. */
   signs = false;
   readonly #world: Environment;
-  /** Who asked for a proposal, by the name that it has in the log. */
+  /** The request behind each proposal, by the proposal's name in the log. */
   readonly #askedFor = new Map<string, ClientRequest>();
 
   constructor(world: Environment) {
     this.#world = world;
   }
 
-  /** Which client's write a command of the log is; undefined: nobody's. */
+  /** The client request behind a command of the log, if there is one. */
   requestOf(proposal: string): ClientRequest | undefined {
     return this.#askedFor.get(proposal);
   }
@@ -65,7 +65,7 @@ export class MemberService {
     const { proposals } = running.waiting;
     this.#askedFor.set(proposalName({ member: member.memberId, incarnation, number: id }), message);
     proposals.set(id, (outcome) => {
-      // Nobody knows what became of an indeterminate one: its client waits in vain.
+      // An indeterminate write gets no response, so its client times out.
       if (outcome.type === "indeterminate" || (outcome.type === "applied" && isUnsigned(outcome.result))) return;
       this.#answer(member, message, outcome.type === "refused" ? REFUSED : answerTo(outcome.result));
     });

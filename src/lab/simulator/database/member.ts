@@ -1,4 +1,4 @@
-// A whole member of the database on a machine: the replica that ships, on its log and its storage engine, driven as the server drives it.
+// A whole member on a simulated machine: the real replica, log and store, driven as the server drives them.
 import { AssertionError, Prng } from "../../../base/index.ts";
 import {
   Driver,
@@ -33,7 +33,7 @@ import { MemoryEngines } from "../machine/memory-engines.ts";
 import { misread } from "../machine/misread.ts";
 import type { DatabaseSettings } from "../settings.ts";
 
-/** Who waits for a replica's answers, by the number of the request. */
+/** The callbacks of pending requests, by request id. */
 export interface Waiting {
   readonly proposals: Map<RequestId, (outcome: ProposalOutcome) => void>;
   /** Reads that wait for the same round of messages share a number. */
@@ -41,12 +41,12 @@ export interface Waiting {
   readonly leases: Map<RequestId, (outcome: LeaseOutcome) => void>;
 }
 
-/** What a crash takes from a member. */
+/** The volatile state of a member. */
 export interface MemberProcess extends Process {
   readonly replica: Replica;
   readonly waiting: Waiting;
   readonly driver: Driver;
-  /** Drawn anew at each start; its proposals are named by it. */
+  /** Random for each start; part of the names of its proposals. */
   readonly incarnation: number;
   /** The latest life of each peer that it has heard from, by number. */
   readonly heardFrom: Map<number, number>;
@@ -58,25 +58,25 @@ export interface MemberProcess extends Process {
 export interface MemberListener {
   /** A client's request has arrived. */
   asked(member: SimulatedMember, request: ClientRequest): void;
-  /** All that was waited for has been answered. */
+  /** The effects have been delivered to the pending requests. */
   delivered(member: SimulatedMember, running: MemberProcess, effects: Effects): void;
 }
 
 export interface MemberSetup extends MachineIdentity {
-  /** Those that the cluster begins with; none for who joins later. */
+  /** The initial members; empty for a member that joins later. */
   readonly firstMembers: readonly MemberAttributes[];
   readonly settings: DatabaseSettings;
 }
 
 const CLUSTER_ID = 7n;
-/** The server gives a proposal up after 5 s and two election timeouts. */
+/** As in the server, a proposal times out after 5 s plus two election timeouts, which are 500 ms here. */
 const PROPOSAL_TIMEOUT_MS = 6000;
-/** Work that nobody waits for comes this much after what else there is to do. */
+/** The delay of background work. */
 const MAINTENANCE_MS = 1;
 
 export class SimulatedMember extends SimulatedMachine<MemberProcess> {
   readonly memberId: MemberId;
-  /** The newest version that its program supports. */
+  /** The newest cluster version that it supports. */
   version: number;
   /** It belongs to the cluster, and may start. */
   isInvited: boolean;
@@ -111,7 +111,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     if (this.isInvited) super.start();
   }
 
-  /** Everything heals, and every member gets the newest program. */
+  /** Healing also upgrades the member to the newest version. */
   override calm(): void {
     super.calm();
     if (this.version === NEWEST_VERSION) return;
@@ -119,18 +119,18 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     this.crash("is upgraded", { downMs: 0, damage: undefined, processOnly: true });
   }
 
-  /** It was removed from the cluster: its process ends for good. */
+  /** Stops a removed member for good. */
   retire(): void {
     this.retired = true;
     this.crash("was removed", { downMs: 0, damage: undefined, processOnly: true });
   }
 
-  /** Somebody changes by hand what is on the disk of a member that is down. */
+  /** Lets a test modify the disk of a member that is down. */
   changeByHand(change: (disk: MachineDisk, engines: MemoryEngines) => void): void {
     change(this.#disk, this.#engines);
   }
 
-  /** A learner that is down gets an empty disk: nobody has counted on what it promised. */
+  /** Gives a stopped learner an empty disk. That is safe, because no quorum counted its promises. */
   replaceDisk(): void {
     this.loseDisk();
     this.world.invariants.forget(this.number);
@@ -138,7 +138,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     Object.assign(this.durable, { hardState: undefined, snapshot: undefined, log, writing: [] });
   }
 
-  /** Each process connects anew, and whoever accepts that hears no more of the one before. */
+  /** Each process opens a new connection. Once that is accepted, messages of the sender's earlier processes are dropped. */
   receive(message: PeerMessage, { from, life }: MessageOrigin<SimulatedMember>): void {
     this.turn(({ replica, heardFrom }) => {
       const known = heardFrom.get(from.number) ?? 0;
@@ -154,7 +154,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     this.#listener.asked(this, request);
   }
 
-  /** Somebody waits for what becomes of a proposal; after a while the server gives it up. */
+  /** Waits for the outcome of a proposal, and abandons it after the server's timeout. */
   awaitOutcome(
     running: MemberProcess,
     id: RequestId,
@@ -225,7 +225,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     replica.tick(this.clock);
   }
 
-  /** A timer of Node's that comes late comes once. */
+  /** Like a late timer in Node, a late tick fires only once. */
   protected nextTick(due: number): number {
     return Math.max(due, this.clock) + this.tickMs;
   }
@@ -244,7 +244,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     });
   }
 
-  /** undefined: what it reads is damaged. It stays down, and nothing has changed. */
+  /** Returns undefined if the log reads as corrupt. The member then stays down, and the disk is unchanged. */
   #openLog(nonce: number): OpenedWal | undefined {
     const { segmentBytes } = this.#settings;
     const options = { identity: { clusterId: CLUSTER_ID, memberId: this.memberId }, nonce, segmentBytes };
@@ -287,7 +287,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     if (this.running === running && effects.storeReplaced) this.diesAt("after installing");
   }
 
-  /** The server waits for a disk that is quick. */
+  /** Appends synchronously if the disk is fast, as the server does. */
   #appendNow(running: MemberProcess, work: Work): boolean {
     const sync = this.#drawSync();
     this.#nextSync = sync;
@@ -301,7 +301,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     const sync = this.#nextSync ?? this.#drawSync();
     this.#nextSync = sync;
     this.#beginAppend(work);
-    // The disk goes on while the process stands still; only the news of it waits.
+    // The disk keeps working while the process is paused; only the notification waits.
     this.world.queue.after(sync.ms, () => {
       if (this.running === running && this.#endAppend(running, work)) {
         this.turn(({ replica }) => replica.appendDone(this.clock));
@@ -346,7 +346,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     });
   }
 
-  /** What the storage engine has committed becomes durable, by and by. */
+  /** Makes the storage engine's commits durable after a delay. */
   #flushEngines(): void {
     const ms = this.world.choices.duration(this.number, "flush", ++this.#counts.flush);
     const flush = this.#engines.flushing();

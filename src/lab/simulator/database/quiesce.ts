@@ -1,18 +1,18 @@
-// The end of a run of the database: everybody comes back, leases end, watchers catch up, and then all must agree.
+// The end of a database run: all members return, leases expire, and the cluster becomes idle, so that its members can be compared.
 import { Prng } from "../../../base/index.ts";
 import { runningMembers } from "../invariants/store-rules.ts";
 import type { QuiescingWorld } from "../system.ts";
 import { RuleBroken } from "../violation.ts";
 import type { MemberProcess, SimulatedMember } from "./member.ts";
 
-/** For every lease to end, the longest on its way there. */
+/** The time within which all leases must expire. */
 const LEASES_WITHIN_MS = 60_000;
-/** For so long leaders still change meanwhile. */
+/** Leadership transfers continue for this long meanwhile. */
 const HANDING_OVER_MS = 5000;
 const STEP_MS = 250;
 const AGREED_WITHIN_MS = 60_000;
 
-/** Brings the members to where all have applied the same, and nothing is under way. Throws RuleBroken. */
+/** Runs until all members have applied the same log and nothing is pending. Throws RuleBroken. */
 export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember[], seed: string): void {
   const prng = new Prng(`${seed}/ending`);
   world.restoreAll();
@@ -39,8 +39,8 @@ export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember
 }
 
 /**
- * What an operator tidies up: who was removed while it was down or cut off doesn't learn of it, for nobody speaks to it any more, and who lost
- * its disk still counts as a member.
+ * An operator's cleanup. It stops members that missed their own removal while they were down or cut off, since no peer contacts them any
+ * more. It removes members that lost their disks.
  */
 function tidyUp(world: QuiescingWorld, members: readonly SimulatedMember[]): void {
   const leader = members.find((member) => member === world.leader);
@@ -61,7 +61,7 @@ function handOver(world: QuiescingWorld, target: SimulatedMember): void {
   leader?.turn(({ node }) => node.transferLeadership(target.id, leader.clock));
 }
 
-/** Whoever belongs to the cluster runs, has applied all that is committed, and is known by its name; new voters have their vote. */
+/** Whether every member is running, has applied all committed entries and has published its name, and every new voter has its vote. */
 function isQuiescent({ leader }: QuiescingWorld, members: readonly SimulatedMember[]): boolean {
   const committed = leader?.running?.node.commitIndex;
   if (committed === undefined || leader?.running?.node.lastIndex !== committed) return false;

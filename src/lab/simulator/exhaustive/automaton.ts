@@ -1,4 +1,4 @@
-// A replica of the core as an automaton: each of its steps is computed once, by running the node that ships.
+// A replica of the core as an automaton. Each transition is computed once, by running the real node.
 import { assert } from "../../../base/index.ts";
 import {
   type Entry,

@@ -1,10 +1,10 @@
-// All messages that were ever sent in a search, each with a number. A set of them is a bigint with these bits.
+// Sets of messages as bit masks. Each message that is sent during a search gets a number, which is its bit in a bigint.
 import type { Message } from "../../../raft/index.ts";
 
 export class MessageSets {
   readonly #messages: Message[] = [];
   readonly #numbers = new Map<string, number>();
-  /** By receiver, and by what shows that a node led a term. */
+  /** The messages to each receiver, and those that prove that a node led a term. */
   readonly #sets = new Map<string, bigint>();
 
   get size(): number {

@@ -1,4 +1,4 @@
-// The rules of Raft, for one state of a cluster and the step that led there. They share no code with src/raft.
+// Raft's safety properties for one state of the exhaustive search. They share no code with src/raft.
 import { violated } from "../invariants/ground-truth.ts";
 import type { LocalState } from "./automaton.ts";
 import type { MessageSets } from "./message-sets.ts";

@@ -1,8 +1,8 @@
-// Every order in which a few things can happen to three replicas: elections, proposals, crashes, and messages that are lost, late or doubled.
+// Exhaustive search: every interleaving of a few timeouts, proposals, crashes and message deliveries among three replicas.
 //
-// The search visits states, not runs, so what several runs have in common is visited once. Messages are never taken away: each that was ever sent
-// may arrive at any time, repeatedly, or never. That covers all faults of the network, and makes many states superfluous: if two differ only in
-// their messages, whatever can happen with the smaller set can happen with the larger one.
+// The search visits states, not runs, so a state that several runs share is visited once. Messages are never consumed: each one that was
+// sent may arrive at any time, repeatedly, or never. That covers all network faults, and it lets one state subsume another: if two differ
+// only in their messages, everything that is possible with the smaller set is possible with the larger one.
 import { assert } from "../../../base/index.ts";
 import { membershipOf } from "../../../raft/index.ts";
 import { RuleBroken, type RuleViolation } from "../violation.ts";
@@ -10,7 +10,7 @@ import { Automaton, type AutomatonInput, type LocalState, TIMEOUT_MS, type Trans
 import { MessageSets } from "./message-sets.ts";
 import { type CommittedLine, requireRules } from "./rules.ts";
 
-/** How often something happens in one run, at most. */
+/** The maximum number of each kind of event in one run. */
 export interface SearchBounds {
   readonly timeouts: number;
   readonly proposals: number;
@@ -22,7 +22,7 @@ export interface ExhaustiveProgress {
   readonly states: number;
   /** Steps that were tried from them. */
   readonly steps: number;
-  /** States that the search has yet to go on from. */
+  /** States that are not expanded yet. */
   readonly open: number;
 }
 
@@ -129,7 +129,7 @@ class Search {
       const inputs: AutomatonInput[] = [];
       for (const { bit, input } of this.#transitionsOf(replica, state).moves)
         if ((bit & messages) !== 0n) inputs.push(input);
-      // All replicas are alike until something has happened to one of them.
+      // The replicas are symmetric until the first timeout.
       if (left.timeouts > 0 && (at > 0 || place === 0)) inputs.push(TIMEOUT);
       if (left.proposals > 0 && replica.isLeader) inputs.push(PROPOSAL);
       for (const input of inputs) yield { place, input, dies: false };
@@ -233,7 +233,7 @@ function textOf({ place, input, dies }: Event): string {
   }
 }
 
-/** A mistake of the node may also end in an exception of the language. */
+/** A bug in the node may also surface as a TypeError or similar. */
 function violationOf(error: unknown): NonNullable<ExhaustiveResult["violation"]> {
   if (error instanceof RuleBroken) return { oracle: error.oracle, rule: error.rule, detail: error.message };
   if (!(error instanceof Error)) throw error;

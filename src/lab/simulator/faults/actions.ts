@@ -1,4 +1,4 @@
-// Everything that can be done to a world at a time of its own: operations, faults, an operator's wishes.
+// The execution of timed actions: client operations, faults and operator requests.
 import { changeMembership, isJoint, type Membership, type MembershipChange } from "../../../raft/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
 import { isQuorumOf } from "../quorums.ts";
@@ -6,7 +6,7 @@ import * as trace from "../tracing/trace-events.ts";
 import { canDoWithout, NOTED, type World } from "../world.ts";
 import type { Action } from "./decisions.ts";
 
-/** Does what a decision says; one that makes no sense here and now does nothing. */
+/** Performs an action. One that is not applicable in the current state is skipped. */
 export function perform(world: World, action: Action): void {
   const { journal, network, coverage } = world;
   if (action.type !== "operation") {
@@ -50,7 +50,7 @@ function operate(world: World, { client, node, request }: Extract<Action, { type
   if (begun === true) world.operations++;
 }
 
-/** Passed over when the others would not be a quorum of every configuration in use: nothing survives that. */
+/** Skipped if the others would not be a quorum of every configuration in use: no cluster survives that. */
 function wipe(world: World, node: string): void {
   const victim = world.machineOf(node);
   if (victim === undefined || victim.retired || !canDoWithout(world, [node])) return;
@@ -96,7 +96,7 @@ function ask(
     case "membership":
       machine?.turn(({ node }) => {
         const before = node.membership;
-        // A member has its own way. And the core that must live has been chosen for the configurations of before.
+        // Members change membership by requests. After healing, a change would invalidate the choice of the core.
         if (world.settings.database !== undefined || machine.isCalm || !keepsLiveQuorum(world, before, action.changes))
           return;
         const result = node.proposeMembership(action.changes, machine.clock);
@@ -113,7 +113,7 @@ function noteChange(coverage: CoverageCounter, before: Membership, after: Member
   if (after.voters.some((id) => before.learners.includes(id))) coverage.note("learners promoted");
 }
 
-/** No operator asks for a configuration whose quorum needs disks that are lost for good: nothing would bring it back. */
+/** Rules out a configuration whose quorum needs lost disks: the cluster could never recover. */
 function keepsLiveQuorum({ machines }: World, before: Membership, changes: readonly MembershipChange[]): boolean {
   const result = changeMembership(before, changes);
   const alive = new Set(machines.filter(({ retired }) => !retired).map(({ id }) => id));

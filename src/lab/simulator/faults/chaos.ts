@@ -1,4 +1,4 @@
-// What is done to a cluster in the safety phase of a seed: load and faults at random times, as actions that a list could replay.
+// The fault injector of the safety phase. It draws load and faults at random times, and records them as replayable actions.
 
 import { Prng } from "../../../base/index.ts";
 import type { MembershipChange } from "../../../raft/index.ts";
@@ -85,13 +85,13 @@ export class Chaos {
     return this.#prng.pick(this.#world.machines.filter(({ isPresent }) => isPresent));
   }
 
-  /** Mostly a replica that believes to lead: the others only refuse. */
+  /** Usually a replica that considers itself the leader, because the others only refuse. */
   #likely(): SimulatedMachine {
     const leaders = this.#world.machines.filter(({ running }) => running?.node.role === "leader");
     return leaders.length > 0 && this.#prng.chance(0.8) ? this.#prng.pick(leaders) : this.#anyMachine();
   }
 
-  /** Ten times as likely one that is writing. */
+  /** A machine to crash. One that is writing is ten times as likely. */
   #victim(): SimulatedMachine {
     const writing = this.#world.machines.filter(({ isWriting }) => isWriting);
     const others = this.#world.machines.length - writing.length;
@@ -154,7 +154,9 @@ export class Chaos {
     }
   }
 
-  /** A leader loses its followers in two steps, and clients go on reading from it: does it notice when another one is elected? */
+  /**
+   * Cuts a leader off from its followers in two steps while clients read from it. It must not serve stale reads once it has a successor.
+   */
   #cutOffLeader(): void {
     const { leader, coverage, settings } = this.#world;
     if (leader === undefined) return;
@@ -171,14 +173,14 @@ export class Chaos {
     const cutOff = () => {
       this.#do({ type: "partition", cut: cutFrom(new Set(nodes)) });
       if (settings.rates.deathNotice !== undefined) this.#takeForDead(leader);
-      // Those that still stood by the leader may forget it in a crash.
+      // The followers that stayed longest may crash, and so forget the leader.
       if (settings.rates.crash === undefined) return;
       for (const replica of this.#world.machines) {
         if (replica !== leader && !lostFirst.has(replica.id)) this.#crash(replica);
       }
     };
     this.#after(this.#prng.float() * 1.5 * this.#election, () => {
-      // What the leader said long ago arrives just before it hears nothing any more.
+      // Old messages of the leader arrive just before it is isolated.
       this.#world.network.releaseHeld();
       this.#after(1.5 * RELEASED_AFTER_MS, cutOff);
     });
@@ -186,7 +188,7 @@ export class Chaos {
       this.#after(after, () => this.#readAt(leader));
   }
 
-  /** To be cut off isn't to be dead: for a while it leads beside its successor, and clients talk to both. */
+  /** Reports an isolated leader as dead. For a while it leads beside its successor, and clients use both. */
   #takeForDead(leader: SimulatedMachine): void {
     this.#announceDeath(leader.id);
     const ask = this.#ofSystem?.askReplaced;
@@ -219,12 +221,12 @@ export class Chaos {
     if (this.#world.settings.rates.deathNotice !== undefined) this.#announceDeath(id);
   }
 
-  /** Whom somebody takes for the leader. It may have died since. */
+  /** The leader that a random machine follows. It may have died since. */
   #followed(): string {
     return this.#anyMachine().running?.node.leader ?? this.#likely().id;
   }
 
-  /** Most of the others hear of it, each in its own time. */
+  /** Notifies most other machines, each after a delay of its own. */
   #announceDeath(dead: string): void {
     for (const { id } of this.#world.machines) {
       if (id === dead || this.#prng.chance(0.2)) continue;

@@ -1,5 +1,5 @@
-// Where every choice of a run comes from: drawn from the seed, or replayed from a list of decisions. The engine asks this port and
-// nothing else. Without `record` a choice costs a few draws and no memory.
+// The source of all choices about messages and processes: drawn from the seed, or replayed from a list of decisions. The network and the
+// machines use only the `Choices` interface, so they can't distinguish the two. Without `record`, a choice takes no memory.
 import { Prng } from "../../../base/index.ts";
 import { electionMs, type RunSettings, usualMs } from "../settings.ts";
 import type { Boundary, Decision, Incident, TimedStep } from "./decisions.ts";
@@ -15,13 +15,13 @@ export interface Death {
 }
 
 export interface Choices {
-  /** After how many ms the n-th message on a link, of this type, arrives, once for each; none: it is lost. Links and nodes by number. */
+  /** The delay of each copy of the n-th message on a link, in ms. Empty: the message is lost. Links and nodes are given by number. */
   arrivals(link: number, n: number, type: string): readonly number[];
   /** Whether the message just decided upon is held until the next change of leader, if that comes before it arrives. */
   readonly isHeld: boolean;
-  /** A held message arrives now, after so many ms. */
+  /** Records that a held message was released, and its total delay. */
   released(link: number, n: number, arrivesAfter: number): void;
-  /** What the node's n-th step of a kind takes, ms. */
+  /** The duration of the node's n-th step of a kind, in ms. */
   duration(node: number, step: TimedStep, n: number): number;
   /** Whether the node's n-th sync fails. */
   syncError(node: number, n: number): Death | undefined;
@@ -29,20 +29,20 @@ export interface Choices {
   misread(node: number, n: number): Death | undefined;
   /** Whether the process dies when it passes the boundary for the n-th time. */
   death(node: number, boundary: Boundary, n: number): Death | undefined;
-  /** From now on everything takes its default, and a quick one. */
+  /** Ends all faults, and caps all delays. */
   calm(): void;
 }
 
 /** Names of the endpoints by number: the replicas, then the clients. A link's number is from * names.length + to. */
 export type EndpointNames = readonly string[];
 
-/** How the default of everything is when all has healed: quick, so that liveness does not depend on slow settings. */
+/** The caps on delays after healing, so that the liveness bounds don't depend on slow settings. */
 const CALM_DELAY_MS = 5;
 const CALM_STEP_MS = 1;
 
 /**
- * How much likelier a crash is where it does most: a write can be torn there, what is removed from the log can still be needed, and a new store may
- * not be durable.
+ * Crashes are more likely at the most dangerous boundaries: where a write can be torn, where removed entries may still be needed, and
+ * where a new store may not be durable yet.
  */
 const WEIGHTS: Partial<Record<Boundary, number>> = {
   "before persisting": 10,
@@ -58,7 +58,7 @@ export class DrawnChoices implements Choices {
   readonly #network: Prng;
   readonly #process: Prng;
   readonly #record: Decision[] | undefined;
-  /** Where held messages stand in the record, by link and number: when they arrive is known only later. */
+  /** The positions of held messages in the record, by link and number. Their arrival times are filled in later. */
   readonly #heldAt = new Map<string, number>();
   #usual: readonly number[];
   #calm = false;
@@ -176,7 +176,7 @@ export function drawDeath(prng: Prng, settings: RunSettings): Death {
   return { downMs: prng.float() * downMaxMs + atLeast, damage: tornWrites ? prng.uint32() : undefined };
 }
 
-/** As a decision writes it. */
+/** The fields of a death in a decision. */
 export function deathFields({ downMs, damage }: Death): { downMs: number; damage?: number } {
   return damage === undefined ? { downMs } : { downMs, damage };
 }

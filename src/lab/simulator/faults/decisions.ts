@@ -1,15 +1,15 @@
-// A run as a list of decisions: everything that the seed chose after the settings, as plain JSON.
+// Decisions: everything that a seed chooses after the settings, as plain JSON.
 //
-// A run is determined by its settings, its seed (election timeouts come from each node's own generator) and its decisions. Every
-// decision departs from a default: without decisions nobody asks anything, nothing fails, and every message takes `delayMs`. So any list
-// can be replayed, with any of its decisions left out: what has no decision takes the default, and a decision about something that
-// does not come about (the 90th message on a link that carries 50) is passed over.
+// A run is determined by its settings, its seed (each node draws its own election timeouts) and its decisions. Every decision is a
+// departure from a default: without decisions there are no requests and no faults, and every message takes `delayMs`. So any subset of a
+// recorded list is a valid run, which is what shrinking relies on. A decision about an event that doesn't occur, such as the 90th message
+// on a link that carries 50, is skipped.
 import type { MembershipChange } from "../../../raft/index.ts";
 import type { WriteKind } from "../core/command.ts";
 
 /**
- * What a client asks. A cas writes `value` if the key holds `expected`, a create if there is no such key. The core knows no delete and no
- * create, the database no append: who doesn't know a request passes it over.
+ * A client's request. A cas writes `value` if the key holds `expected`; a create, if the key doesn't exist. The core has no delete and no
+ * create, the database no append.
  */
 export interface OperationRequest {
   readonly kind: "get" | WriteKind | "delete" | "create";
@@ -18,14 +18,14 @@ export interface OperationRequest {
   readonly expected?: string;
 }
 
-/** What is asked of a member of the database besides: by holders of leases, and by its operator. Members by name. */
+/** A request of a lease holder or an operator to a member. Members are given by name. */
 export type MemberRequest =
   | { readonly kind: "lease-grant"; readonly lease: number; readonly ttlSeconds: number }
   | { readonly kind: "lease-keep-alive"; readonly lease: number }
   | { readonly kind: "lease-revoke"; readonly lease: number }
   /**
-   * Puts all keys in one revision. They come to `lease`, stay with the one they have ("same"), or lose it. With `pastRevision` it also reads
-   * the first key as it was then.
+   * Puts all keys in one revision. They are attached to `lease`, keep their lease ("same"), or are detached (absent). With `pastRevision`
+   * it also reads the first key at that revision.
    */
   | {
       readonly kind: "put-held";
@@ -35,9 +35,9 @@ export type MemberRequest =
       readonly pastRevision?: number;
     }
   | { readonly kind: "delete-held"; readonly from: string; readonly to: string }
-  /** Takes a lock for the holder of a lease, if nobody has it: puts the key `lock`, which ends with the lease. */
+  /** Acquires a free lock: creates the key `lock`, attached to the lease. */
   | { readonly kind: "lock"; readonly lock: string; readonly lease: number }
-  /** Puts a key if the lock still has the revision with which this lease got it: what a careful holder asks, however late. */
+  /** A fenced write: puts a key only if the lock still has the revision at which this lease acquired it. */
   | {
       readonly kind: "put-locked";
       readonly lock: string;
@@ -75,16 +75,16 @@ export type Action = { readonly at: number } & (
   /** The kernel of `dead` tells the node that this process has ended. It may be late, or wrong. */
   | { readonly type: "death-notice"; readonly node: string; readonly dead: string }
   | { readonly type: "request"; readonly node: string; readonly request: MemberRequest }
-  /** A watcher ("w1") goes on at this member. */
+  /** A watcher ("w1") moves to this member. */
   | { readonly type: "watch"; readonly watcher: string; readonly node: string }
-  /** The member's process ends, and starts again as the newest program. */
+  /** The member restarts with the newest version. */
   | { readonly type: "upgrade"; readonly node: string }
 );
 
 /** An action without its time. */
 export type UntimedAction = Action extends infer Each ? (Each extends Action ? Omit<Each, "at"> : never) : never;
 
-/** The places between two steps of its work at which a process can die. Only the database does something in the background, and installs stores. */
+/** The boundaries between two steps at which a process can crash. Only the database has background work and installs stores. */
 export const boundaries = [
   "before sending",
   "before persisting",
@@ -103,13 +103,13 @@ export function isBoundary(why: string): why is Boundary {
 /** The steps of a machine that take time: of the core "sync" and "apply", of the database all but "apply". */
 export type TimedStep = "sync" | "apply" | "background" | "flush";
 
-/** Something that befalls the n-th thing of its kind, counted from 1 over the whole run. */
+/** A fault of the n-th event of its kind, counted from 1 over the whole run. */
 export type Incident =
   /** The n-th message on a link arrives after these many ms, once for each; the empty list: it is lost. */
   | { readonly type: "message"; readonly link: string; readonly n: number; readonly arrivesAfter: readonly number[] }
   /** The node's n-th step of a kind takes this long. */
   | { readonly type: "slow"; readonly node: string; readonly step: TimedStep; readonly n: number; readonly ms: number }
-  /** The node's n-th sync fails, and the process stops; the machine goes on. */
+  /** The node's n-th sync fails. The process exits; the machine keeps its power. */
   | {
       readonly type: "sync-error";
       readonly node: string;
@@ -117,7 +117,7 @@ export type Incident =
       readonly downMs: number;
       readonly damage?: number;
     }
-  /** At the node's n-th start a bit reads wrong; `damage` tells which. It stays down for so long, and finds the disk whole again. */
+  /** At the node's n-th start one bit is misread; `damage` seeds which. The next start, after `downMs`, reads the disk correctly. */
   | {
       readonly type: "misread";
       readonly node: string;
@@ -135,10 +135,7 @@ export type Incident =
       readonly damage?: number;
     };
 
-/**
- * How the liveness phase begins: these nodes stay out of it, the others are healed. It is passed over when the others would not be a
- * quorum of every configuration in use.
- */
+/** The nodes that stay faulty in the liveness phase. Skipped if the others would not be a quorum of every configuration in use. */
 export interface Outsiders {
   readonly type: "outsiders";
   /** down: does not run. isolated: neither heard nor hearing. deaf: heard, not hearing. mute: hearing, not heard. */

@@ -1,4 +1,4 @@
-// Random amounts from basic arithmetic only: Math.log and its kin may differ in the last digit from one engine to the next, and one
+// Random distributions from basic arithmetic only. Math.log and similar functions may differ in the last digit between engines, and one
 // digit changes a run.
 import type { Prng } from "../../../base/index.ts";
 
@@ -19,7 +19,7 @@ export function logUniform(prng: Prng, { from, to }: { from: number; to: number 
   return Math.min(to, amount * (1 + place - whole));
 }
 
-/** A waiting time with this mean that does not remember how long it has waited, so that some events come in bursts. */
+/** An exponentially distributed waiting time with this mean. Being memoryless, it lets some events come in bursts. */
 export function exponential(prng: Prng, mean: number): number {
   return -naturalLogarithm(1 - prng.float()) * mean;
 }

@@ -1,25 +1,25 @@
-// What clients may rely on, checked at once against the ghost: durability, no phantoms, exactly once, fresh reads.
+// The clients' guarantees, checked against the ground truth as operations complete: durability, no phantoms, exactly once, fresh reads.
 import type { LogIndex } from "../../../raft/index.ts";
 import type { CoreCommand } from "../core/command.ts";
 import type { WriteResult } from "../core/key-value-store.ts";
 import type { OperationRequest } from "../faults/decisions.ts";
 import { type GroundTruth, keyOf, violated } from "./ground-truth.ts";
 
-/** What the ghost knows of one client operation. */
+/** The ground truth about one client operation. */
 export interface OperationFacts {
-  /** How much was committed when it began. */
+  /** The commit index when it began. */
   readonly floor: LogIndex;
   /** Where it was committed first; of a read, the state that its client was answered from. */
   committedAt?: LogIndex;
-  /** What the first replica answered that applied it. */
+  /** The result at the first replica that applied it. */
   result?: WriteResult;
   /** The client was told that it has no effect. */
   failed?: boolean;
 }
 
 /**
- * Where an operation took effect. Undefined: nowhere, even if it was committed: its client had gone on to the next one by then, or no state
- * machine has come to it.
+ * The index at which an operation took effect. Undefined if it had none, even though it may be committed: its client had moved on to the
+ * next operation, or no state machine has applied it.
  */
 export function tookEffectAt(
   { committedAt, result }: OperationFacts,
@@ -64,7 +64,7 @@ export function noteCommand(
   return isRepeated;
 }
 
-/** L4: a repetition gets the answer of the first time, at every replica. "old": its client had gone on, and nobody hears it. */
+/** L4: a duplicate gets the first result, at every replica. "old" is exempt: the client had moved on and never sees it. */
 export function answersAlike(
   operationTable: OperationTable,
   { command, result, id }: { command: CoreCommand; result: WriteResult; id: string },

@@ -1,4 +1,4 @@
-// The rules of terms, votes and leaders (§5.2, §5.4.1), and of what a message may promise.
+// The invariants of terms, votes and leaders (§5.2, §5.4.1), and of the promises in messages.
 import { durabilityPromisedBy, type HardState, type Message } from "../../../raft/index.ts";
 import { isQuorumOf } from "../quorums.ts";
 import { type GroundTruth, keyOf, violated, votersText } from "./ground-truth.ts";
@@ -11,7 +11,7 @@ export function electionSafety(truth: GroundTruth, { id }: WatchedReplica, { nod
   else if (first !== id) violated("R1 election safety", `${first} and ${id} both led term ${node.term}`);
 }
 
-/** R1, M4, §5.2, §6: a leader has the votes of a quorum of its configuration; nobody else's vote counts. */
+/** R1, M4, §5.2, §6: a leader has the votes of a quorum of its configuration; votes of other nodes don't count. */
 export function electedByQuorum(
   { votes, numbers }: GroundTruth,
   { id }: WatchedReplica,
@@ -53,7 +53,7 @@ export function termsGrow({ id }: WatchedReplica, { node, seen }: ObservedNode):
   }
 }
 
-/** R3, R2, R8: a restarted replica knows its term and its vote, and takes nothing for committed that nobody committed. */
+/** R3, R2, R8: a restarted replica has its term and its vote, and its commit index covers only committed entries. */
 export function remembersAcrossRestart(
   truth: GroundTruth,
   { id, durable }: WatchedReplica,
@@ -116,7 +116,7 @@ export function votesForUpToDateLogs(
   }
 }
 
-/** R2, §5.1: who asks again for the vote that it was given gets it again, for the answer may have been lost. */
+/** R2, §5.1: a candidate that retries gets the same vote again, because the response may have been lost. */
 export function repeatsItsVote(
   { id }: WatchedReplica,
   { running, message, request }: { running: ObservedNode; message: Message; request: Message | undefined },
@@ -138,7 +138,7 @@ export function noteCandidate(truth: GroundTruth, { number }: WatchedReplica, me
   truth.candidateLogs.set(keyOf(term, number), { lastIndex, lastTerm });
 }
 
-/** R18: a message of an older term changes nothing but that its sender is told. */
+/** R18: a message of an older term changes no state; it is only answered. */
 export function staleMessagesChangeNothing(
   { matches, numbers }: GroundTruth,
   { id }: WatchedReplica,
@@ -175,12 +175,12 @@ export function promisesAreDurable({ id, durable, running }: WatchedReplica, mes
   if (promise === undefined) return;
   const { currentTerm = 0, votedFor } = durable.hardState ?? {};
   if (currentTerm < promise.term) broken(message, `its durable term is ${currentTerm}`);
-  // What was promised in an earlier term has been overtaken: a later leader may have replaced those entries before they were written.
+  // A promise of an earlier term is void: a later leader may have replaced those entries before they were written.
   if (currentTerm > promise.term) return;
   if (promise.votedFor !== undefined && promise.votedFor !== votedFor) {
     broken(message, `its durable vote is for ${votedFor ?? "nobody"}`);
   }
-  // Nor can a candidate win that has met its term's leader meanwhile, and may have lost entries to it.
+  // So is that of a former candidate: it can't win any more, and its term's leader may have truncated its log.
   const campaigns = running?.node.role === "candidate" && term === message.term;
   if (message.type === "RequestVote" && !campaigns) return;
   if ((promise.lastIndex ?? 0) > durable.log.lastIndex) {

@@ -1,16 +1,19 @@
-// The ghost: all that ever happened in a run, as nobody in the cluster can know it. The rules compare the replicas with it.
+// The ground truth: the global history of a run, which no single replica can know. The invariants compare each replica with it.
+//
+// For example, `leaderOf` keeps the leader of term 3 after that node has crashed and forgotten it. If another node ever leads term 3,
+// election safety is violated, although the two never led at the same time.
 import type { HardState, LogIndex, Membership, Term } from "../../../raft/index.ts";
 import { HASH_START } from "../hash.ts";
 import { RuleBroken } from "../violation.ts";
 
-/** What was committed first at an index; it must never change. */
+/** The first entry that was committed at an index. It must never change. */
 export interface CommittedEntry {
   readonly term: Term;
   /** Hash of the whole log up to here. */
   readonly hash: number;
   /** The term of the leader that committed it: leaders of later terms must have it. */
   readonly committedIn: Term;
-  /** The hash of the state machine after this entry, as the first replica had it that applied it. */
+  /** The state hash after this entry, from the first replica that applied it. */
   stateHash: number | undefined;
 }
 
@@ -75,7 +78,7 @@ export function votersText({ voters, votersOutgoing }: Membership): string {
   return `${voters.join(" ")}${votersOutgoing.length > 0 ? ` and ${votersOutgoing.join(" ")}` : ""}`;
 }
 
-/** A rule that the ghost found broken. */
+/** Reports a violated invariant. */
 export function violated(rule: string, detail: string): never {
   throw new RuleBroken("ghost", rule, detail);
 }

@@ -1,4 +1,4 @@
-// The rules of leases: none ends before what its holder was promised, and one that nobody keeps alive does end.
+// The invariant of leases: none expires before the time that its holder was promised.
 import type { CoverageCounter } from "../coverage.ts";
 import { violated } from "./ground-truth.ts";
 import type { RunningMember } from "./store-rules.ts";
@@ -8,11 +8,11 @@ interface Promised {
   readonly since: number;
   /** Virtual ms, as its holder counts them from the moment of asking. */
   until: number;
-  /** Processes that had it: who has it no more has applied its end. */
+  /** The processes that have had it. If one of them lacks it now, it has applied the lease's end. */
   readonly seenAt: WeakSet<object>;
 }
 
-/** What the holders of leases were promised. */
+/** The expiry times that lease holders may rely on. */
 export class LeasePromises {
   readonly #promises = new Map<number, Promised>();
   readonly #givenBack = new Set<number>();
@@ -37,13 +37,13 @@ export class LeasePromises {
     else known.until = Math.max(known.until, until);
   }
 
-  /** Its holder gives it back: from now on nothing is promised. */
+  /** The holder revokes the lease, which voids all promises. */
   givenBack(lease: number): void {
     this.#promises.delete(lease);
     this.#givenBack.add(lease);
   }
 
-  /** A renewal that was asked for at `askedAt` is answered that there is no such lease. */
+  /** A renewal that was requested at `askedAt` found no such lease. */
   missing(lease: number, { askedAt, now }: { readonly askedAt: number; readonly now: number }): void {
     const promise = this.#promises.get(lease);
     if (promise !== undefined && promise.since <= askedAt && now < promise.until) {
@@ -51,7 +51,7 @@ export class LeasePromises {
     }
   }
 
-  /** Looks at all members whether somebody took a lease away that was promised. */
+  /** Checks that no member has ended a lease before its promised time. */
   requireKept(members: readonly RunningMember[], now: number): void {
     for (const [lease, { until, seenAt }] of this.#promises) {
       for (const { id, running } of members) {

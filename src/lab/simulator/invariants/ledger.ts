@@ -1,4 +1,5 @@
-// What every revision did, as the first member told it that had it: all others must tell the same, and reads of the past must agree with it.
+// The ledger: the changes of every revision, as reported by the first member that had it. All other members must report the same, and
+// reads of past revisions must agree with it.
 import { countWhile, decodeText, type Prng } from "../../../base/index.ts";
 import type { KeyEvent, Store, StoredKeyValue } from "../../../db/mvcc/index.ts";
 import { RuleBroken } from "../violation.ts";
@@ -48,7 +49,7 @@ export class Ledger {
     return this.at(revision).some(({ kv }) => decodeText(kv.key) === key);
   }
 
-  /** Every value that was ever put. Each put has its own: what was proposed once is not carried out twice. Throws RuleBroken. */
+  /** Every value that was ever put. Values are unique, so a repeated one means that a proposal was applied twice. Throws RuleBroken. */
   values(): ReadonlySet<string> {
     const seen = new Set<string>();
     for (const [revision, events] of this.#events) {
@@ -61,7 +62,7 @@ export class Ledger {
     return seen;
   }
 
-  /** Reads what came to a member's history, or all of it: takes down what is new, compares what is known. Throws RuleBroken. */
+  /** Reads a member's new revisions, or all of them. Records unknown revisions and compares known ones. Throws RuleBroken. */
   take(store: Store, { isWhole = false } = {}): void {
     let expected = Math.max(2, store.compactRevision, isWhole ? 0 : (this.#compared.get(store) ?? 0));
     this.#compared.set(store, store.revision + 1);
@@ -74,7 +75,7 @@ export class Ledger {
     if (expected <= store.revision) broken("revisions have no gaps", `there is nothing from ${expected} on`);
   }
 
-  /** Reads a member's present and a revision of its past; what was compacted and what is to come it must refuse. Throws RuleBroken. */
+  /** Checks reads of the current revision and of past ones, and that compacted and future ones are refused. Throws RuleBroken. */
   requireReads(store: Store, prng: Prng): void {
     const { revision, compactRevision } = store;
     const oldest = Math.max(1, compactRevision);
@@ -136,7 +137,7 @@ function versionAt(versions: readonly Version[], revision: number): Version | un
   return versions[countWhile(versions, (version) => version.revision <= revision) - 1];
 }
 
-/** Keys belong to leases that exist, and these know them. Throws RuleBroken. */
+/** Every key's lease exists and lists that key. Throws RuleBroken. */
 export function requireLeasesOfKeys(store: Store): void {
   const found = store.range(ALL_KEYS);
   const attached = new Map<bigint, string[]>();
@@ -176,7 +177,7 @@ export function isSameKv(one: StoredKeyValue, other: StoredKeyValue): boolean {
   );
 }
 
-/** Its own, so that a mistake in the code under test can't hide a difference. */
+/** Not shared with the code under test, so that a bug there can't hide a difference. */
 function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {
   if (one.length !== other.length) return false;
   for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false;

@@ -1,4 +1,4 @@
-// A replica's log as seen from outside, through its Readys: every entry with a hash of everything up to it.
+// A replica's log, reconstructed from its Readys. Each entry has a hash of the whole prefix, so two logs are compared in constant time.
 import type { Entry, LogIndex, Membership, Snapshot, Term } from "../../../raft/index.ts";
 import { HASH_START, hashBytes, hashText, mix } from "../hash.ts";
 
@@ -9,7 +9,7 @@ interface Base {
   readonly membership: Membership;
 }
 
-/** Either what a node has handed out of its log, or what of that is durable. */
+/** The log that a node has handed out, or the durable part of it. */
 export class LogImage {
   #base: Base;
   #entries: Entry[] = [];

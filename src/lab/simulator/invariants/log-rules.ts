@@ -1,4 +1,4 @@
-// The rules of the log and of commitment (§5.3, §5.4).
+// The invariants of the log and of commitment (§5.3, §5.4).
 import {
   isVoter,
   type LogIndex,
@@ -90,7 +90,7 @@ export function leaderCompleteness(
   }
 }
 
-/** R6 seen from the commit: who leads a later term already must have the entry. */
+/** R6 at commit time: a node that already leads a later term must have the entry. */
 export function laterLeadersHave(
   { committed }: GroundTruth,
   index: LogIndex,
@@ -157,7 +157,7 @@ export function matchGrows(
   matches.set(key, match);
 }
 
-/** A follower that is added anew begins anew. */
+/** A follower that is added again starts without a matchIndex. */
 export function forgetMatches(
   { matches }: GroundTruth,
   { node, seen }: ObservedNode,
@@ -167,7 +167,7 @@ export function forgetMatches(
   for (const { id, number } of replicas) if (!before.includes(id)) matches.delete(keyOf(node.term, number));
 }
 
-/** A learner that restarts may do so with an empty disk, and begins anew. */
+/** A learner may restart with an empty disk, so its matchIndex is reset. */
 export function forgetMatchOfLearner({ matches, numbers }: GroundTruth, { node }: ObservedNode, id: string): void {
   const number = numbers.get(id);
   if (number !== undefined && !isVoter(node.membership, id)) matches.delete(keyOf(node.term, number));
@@ -225,7 +225,7 @@ export function noteCommitted(
   truth.committed.push({ term, hash, committedIn, stateHash: undefined });
 }
 
-/** R5, R7: what a replica takes for committed is the committed log, all of it: the hash covers everything before. */
+/** R5, R7: a replica's committed prefix equals the committed log. One hash covers the whole prefix. */
 export function committedPrefixIsEqual(truth: GroundTruth, { id, running }: WatchedReplica): void {
   if (running === undefined) return;
   const { handed, handedCommit } = running;

@@ -1,4 +1,4 @@
-// The rules of configurations (§6; dissertation §4).
+// The invariants of configurations (§6; dissertation §4).
 import { isJoint, isVoter, type Ready, sameMembership } from "../../../raft/index.ts";
 import { haveDisjointQuorums } from "../quorums.ts";
 import { committedMembership, type GroundTruth, violated } from "./ground-truth.ts";
@@ -12,7 +12,7 @@ export function configurationsOverlap(truth: GroundTruth, replicas: readonly Wat
   const last = truth.committed.length;
   const inUse = [committedMembership(truth)];
   for (const { running } of replicas) {
-    // Who joined later knows of no voters until its log names some, and elects nobody.
+    // A node that joined later knows no voters until its log names some, so it can't campaign.
     if (running === undefined || running.node.membership.voters.length === 0) continue;
     const { handed, node } = running;
     const complete = handed.lastIndex >= last && (last <= handed.baseIndex || isSame(truth, running, last));
@@ -80,7 +80,7 @@ export function removedLeaderStepsDown({ id }: WatchedReplica, { node, handed }:
   }
 }
 
-/** M8, dissertation §3.10: a leader that hands over takes nothing new into its log, or its successor is never up to date. */
+/** M8, dissertation §3.10: a leader accepts no proposals during a transfer; otherwise its successor might never catch up. */
 export function transferringTakesNothing({ id }: WatchedReplica, { node, seen }: ObservedNode): void {
   if (node.lastIndex <= seen.lastIndex) return;
   const { transferTarget } = node.status();

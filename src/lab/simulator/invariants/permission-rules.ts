@@ -1,4 +1,4 @@
-// The rule of permissions: once a change of them is answered, the old one counts nowhere any more, whatever member gets the request.
+// The invariant of permissions: once a change is acknowledged, no member applies the old permission.
 import { violated } from "./ground-truth.ts";
 
 /** Times in virtual ms. Undefined: it was never answered, and may happen at any later time. */
@@ -12,7 +12,7 @@ interface Change {
 export class Permissions {
   readonly #changes = new Set<Change>([{ isAllowed: false, askedAt: -1, answeredAt: -1 }]);
 
-  /** Gives what is to be called when the change is answered, or refused. */
+  /** Records a requested change. Call the result when the change is acknowledged or refused. */
   changing(isAllowed: boolean, askedAt: number): (answer: { readonly now: number; readonly isDone: boolean }) => void {
     const change: Change = { isAllowed, askedAt, answeredAt: undefined };
     this.#changes.add(change);

@@ -1,5 +1,5 @@
-// Watches Raft nodes: holds the rules of elections, logs and configurations against every event, and counts what came about. It doesn't know
-// what the entries mean, nor what runs the nodes.
+// The Raft invariant checker. It checks the rules of elections, logs and configurations after every event of a node, and counts coverage.
+// It is independent of what the entries mean and of what drives the nodes.
 
 import type { Batch, Recovered } from "../../../db/wal/index.ts";
 import {
@@ -20,10 +20,10 @@ import * as memberships from "./membership-rules.ts";
 import * as snapshots from "./snapshot-rules.ts";
 import type { NodeInput, ObservedNode, WatchedReplica } from "./watched-replica.ts";
 
-/** What the watch passes on. */
+/** Receives the events of nodes after they have been checked. */
 export interface RaftInvariantsListener {
   leaderChanged(): void;
-  /** Some leader has committed an entry, the first to do so. */
+  /** An entry was committed for the first time. */
   committed(entry: Entry): void;
   /** A new process runs; `replica.previous` shows the one before. */
   started(replica: WatchedReplica): void;
@@ -32,7 +32,7 @@ export interface RaftInvariantsListener {
   handedOut(replica: WatchedReplica, running: ObservedNode, ready: Ready): void;
   persisted(replica: WatchedReplica, batches: readonly Batch[]): void;
   compacted(replica: WatchedReplica, snapshot: Snapshot): void;
-  /** Time for what is too much work for every event. */
+  /** Time for the checks that are too expensive for every event. */
   sweepIsDue(): void;
 }
 
@@ -41,7 +41,7 @@ const SWEEP_EVERY = 4096;
 
 export class RaftInvariants {
   readonly truth: GroundTruth;
-  /** In a run: set once, when they exist. */
+  /** Set once, when the machines exist. */
   replicas: readonly WatchedReplica[] = [];
   readonly #coverage: CoverageCounter;
   readonly #listener: RaftInvariantsListener;
@@ -62,7 +62,7 @@ export class RaftInvariants {
     this.#listener = options.listener;
   }
 
-  /** The number of a replica, a new one for who was never heard of. */
+  /** The number of a replica. An unknown id gets the next one. */
   numberOf(id: string): number {
     const { numbers } = this.truth;
     const number = numbers.get(id) ?? numbers.size;
@@ -70,7 +70,7 @@ export class RaftInvariants {
     return number;
   }
 
-  /** A learner's disk was lost and replaced: nothing was counted on what it had promised. */
+  /** Forgets the promises of a learner whose disk was replaced. No quorum counted them. */
   forget(number: number): void {
     const { hardStates, votes } = this.truth;
     hardStates.delete(number);
@@ -107,7 +107,7 @@ export class RaftInvariants {
     elections.termsGrow(replica, running);
     logs.commitGrows(replica, running);
     if (input.type === "message") this.#checkMessage(replica, running, input.message);
-    // A follower hears of it, too, but may still take a voter for a learner.
+    // Followers get this input too, but may still consider a voter a learner.
     if (input.type === "learner-restarted" && node.role === "leader")
       logs.forgetMatchOfLearner(this.truth, running, input.id);
     if (input.type === "propose" || input.type === "membership") memberships.transferringTakesNothing(replica, running);
@@ -281,7 +281,7 @@ const RAFT_TYPES: ReadonlySet<string> = new Set<Message["type"]>([
   "TimeoutNow",
 ]);
 
-/** Whether Raft itself says this, and not what members say besides. */
+/** Whether a peer message belongs to Raft, and not to the members' own protocol. */
 export function isRaftMessage(message: { readonly type: string }): message is Message {
   return RAFT_TYPES.has(message.type);
 }

@@ -1,4 +1,4 @@
-// The rules of snapshots (§7).
+// The invariants of snapshots (§7).
 import { type LogIndex, type Snapshot, sameMembership } from "../../../raft/index.ts";
 import { committedMembership, type GroundTruth, violated } from "./ground-truth.ts";
 import type { WatchedReplica } from "./watched-replica.ts";

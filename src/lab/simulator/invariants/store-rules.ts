@@ -1,4 +1,4 @@
-// What must hold of the stores of members, and of the answers that their clients got.
+// The invariants of members' stores, and of the responses that their clients got.
 import { finish } from "../../../base/index.ts";
 import type { ClientOperation } from "../clients/history.ts";
 import type { MemberProcess, SimulatedMember } from "../database/member.ts";
@@ -16,10 +16,10 @@ export function runningMembers(members: readonly SimulatedMember[]): readonly Ru
   return members.flatMap(({ id, running }) => (running === undefined ? [] : [{ id, running }]));
 }
 
-/** Hashing every record takes long when the history does: up to so many revisions at each sweep, beyond them only at the end. */
+/** Hashing a long history is slow. Sweeps hash up to this many revisions; a longer history is hashed only at the end. */
 const HASHED_REVISIONS_MAX = 1000;
 
-/** Members that have applied the same log hold the same, and think the same of who belongs to the cluster. */
+/** Members at the same applied index have the same store and the same member list. */
 export function storesAreEqual(members: readonly RunningMember[], { isWhole }: { readonly isWhole: boolean }): void {
   const states = new Map<string, string>();
   for (const { id, running } of members) {
@@ -30,7 +30,7 @@ export function storesAreEqual(members: readonly RunningMember[], { isWhole }: {
     const state = [store.hash(), isHashed && finish(store.hashKv(0))];
     requireEqual(states, { id, at: `index ${replica.appliedIndex}`, state });
     const list = replica.members().map((member) => [`${member.id}`, member.name, member.peerUrls, member.isLearner]);
-    // Until the log says who the first members are, only they know; and who joined later knows of none before the first change.
+    // Until the log names the initial members, only they know the list. A later member knows none before the first change.
     if (store.getMeta("bootstrapped") === undefined || list.length === 0) continue;
     requireEqual(states, { id, at: `index ${replica.appliedIndex}, members`, state: list });
   }
@@ -49,7 +49,7 @@ function requireEqual(states: Map<string, string>, own: { id: string; at: string
   states.set(own.at, state);
 }
 
-/** What members compare while they run: a difference would raise the alarm CORRUPT. */
+/** Compares the hashes that members exchange at run time. A difference would raise the CORRUPT alarm. */
 export function hashesAreEqual(members: readonly RunningMember[]): void {
   const hashes = new Map<number, number>();
   for (const { id, running } of members)

@@ -1,8 +1,8 @@
-// A Raft node that tells of every input and every Ready, so that the rules can be held against it whatever runs it.
+// A RaftNode that reports every input and every Ready, so that the invariants can be checked whatever drives it.
 import { type LogIndex, type Message, RaftNode, type Ready } from "../../../raft/index.ts";
 import type { NodeInput } from "./watched-replica.ts";
 
-/** Every method is called when the thing has just happened. */
+/** Each method is called right after its event. */
 export interface NodeListener {
   handled(input: NodeInput): void;
   /** Nothing of the Ready has been done. */

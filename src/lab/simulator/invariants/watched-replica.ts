@@ -1,26 +1,26 @@
-// What the rules know of a replica, whatever runs its node.
+// The view of a replica that the invariants work on.
 
 import type { Batch } from "../../../db/wal/index.ts";
 import type { HardState, LogIndex, Membership, Message, RaftNode, Role, Snapshot, Term } from "../../../raft/index.ts";
 import type { LogImage } from "./log-image.ts";
 
-/** What a node was given, and what it was given it with. */
+/** An input of a node. */
 export type NodeInput =
   | { readonly type: "tick" | "advance" | "propose" | "read" | "membership" | "transfer" | "campaign" | "death" }
   /** A learner may have lost its disk: what it acknowledged counts no more. */
   | { readonly type: "learner-restarted"; readonly id: string }
   | { readonly type: "message"; readonly message: Message };
 
-/** What is on the disk for certain, as the ghost knows it. */
+/** The state that syncs have confirmed. */
 export interface SyncedState {
   hardState: HardState | undefined;
   snapshot: Snapshot | undefined;
   log: LogImage;
-  /** What is being written, all of it or nothing: a crash may keep it. */
+  /** The write in progress. A crash keeps all of it or none. */
   writing: readonly Batch[];
 }
 
-/** What was last seen of a node: the rules compare it with what is. */
+/** The state of a node before its latest input. The invariants compare it with the current one. */
 export interface ObservedState {
   role: Role;
   term: Term;
@@ -33,7 +33,7 @@ export interface ObservedState {
   membership: Membership;
 }
 
-/** What a node has shown since its process started. */
+/** A running node, and the observations of it since its process started. */
 export interface ObservedNode {
   readonly node: RaftNode;
   readonly seen: ObservedState;
@@ -56,7 +56,7 @@ export interface WatchedReplica {
   readonly previous: ObservedNode | undefined;
 }
 
-/** What a new process of a replica has shown: nothing but where it begins. */
+/** Starts observing the node of a new process. */
 export function observeNode(node: RaftNode, { log }: SyncedState, appliedIndex: LogIndex): ObservedNode {
   return {
     node,

@@ -1,11 +1,11 @@
-// A disk in memory that can lose power: what was synced stays, of the rest any part survives, as the worst of disks would have it.
+// An in-memory disk with power loss. Synced data survives; of the rest any part may, as on the worst real disks.
 import type { Prng } from "../../../base/index.ts";
 import { type DiskOperation, type DiskReader, StorageError } from "../../../db/wal/index.ts";
 
 export const DISK_SECTOR_BYTES = 512;
 
 interface File {
-  /** As a reader sees it, and as it survives for certain. */
+  /** The contents that reads return, and the contents that are certain to survive. */
   bytes: Uint8Array;
   durable: Uint8Array;
   /** First bytes of the sectors that have been written since the last sync. */
@@ -19,7 +19,7 @@ interface NameChange {
   readonly file: File | undefined;
 }
 
-/** What survives of that which no sync confirmed. */
+/** The part of the unsynced data that survives a power loss. */
 export type CrashClass =
   | "nothing"
   | "everything"
@@ -77,7 +77,7 @@ export class CrashDisk implements DiskReader {
     }
   }
 
-  /** Fails as told, after what it does before it fails. */
+  /** Fails with `fault`, after any partial effect. */
   runWithFault(operation: DiskOperation, fault: OperationFault): never {
     if (fault === "short write" && operation.type === "write") {
       const bytes = operation.bytes.subarray(0, Math.floor(operation.bytes.length / 2));
@@ -86,13 +86,13 @@ export class CrashDisk implements DiskReader {
     throw new StorageError(`${operation.type}: ${fault}`);
   }
 
-  /** A sync fails, and what it should have written passes for clean from now on, as on Linux. Throws StorageError. */
+  /** Fails a sync. As on Linux, the unwritten sectors are marked clean nonetheless. Throws StorageError. */
   failSync(name: string): never {
     this.#file(name).dirty.clear();
     throw new StorageError(`sync of ${name}: EIO`);
   }
 
-  /** What a machine finds that lost its power now; this disk itself goes on. */
+  /** A copy of the disk as a power loss now would leave it. This disk is unchanged. */
   crashed(kind: CrashClass, prng: Prng): CrashDisk {
     const survivor = new CrashDisk();
     const names = new Map(this.#durableNames);

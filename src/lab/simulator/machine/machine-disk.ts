@@ -1,4 +1,4 @@
-// The disk of one machine over all its lives, with what the log wants done to it.
+// The disk of one machine across restarts. It executes the write-ahead log's work in steps that a crash can interrupt.
 import { Prng } from "../../../base/index.ts";
 import { type DiskOperation, StorageError, type Work } from "../../../db/wal/index.ts";
 import { CrashDisk } from "./crash-disk.ts";
@@ -16,7 +16,7 @@ export interface CrashDamage {
 /** How a process ends: `damage` seeds what becomes of un-synced writes; without it they are lost. */
 export interface CrashFate {
   readonly damage: number | undefined;
-  /** The machine goes on and keeps them. */
+  /** The machine keeps its power, so unsynced writes survive. */
   readonly processOnly: boolean;
 }
 
@@ -42,7 +42,7 @@ export class MachineDisk {
     return this.#append !== undefined;
   }
 
-  /** Does work to its end at once, as a process that starts waits for its repairs. */
+  /** Runs work to completion, as a starting process does with its repairs. */
   run(work: Work): void {
     for (const operation of work.operations) this.#disk.run(operation);
     work.done();
@@ -52,14 +52,14 @@ export class MachineDisk {
     this.#append = new UnfinishedWork(work, this.#disk);
   }
 
-  /** Gives the work that is done now; none was under way: undefined. */
+  /** Completes the pending append and returns it; undefined if there is none. */
   finishAppend(): Work | undefined {
     const work = this.#append?.finish();
     this.#append = undefined;
     return work;
   }
 
-  /** The first sync of the append fails: what it should have written passes for clean from now on (CrashDisk.failSync). */
+  /** Fails the first sync of the pending append (see CrashDisk.failSync). */
   failAppend(): void {
     this.#append?.failSync();
   }
@@ -117,7 +117,7 @@ class UnfinishedWork {
     return this.#work;
   }
 
-  /** Some more is done before the power goes. */
+  /** Executes a random number of further operations before the power fails. */
   doSome(prng: Prng): void {
     while (this.#next !== undefined && prng.chance(0.3)) this.#step();
   }

@@ -1,4 +1,4 @@
-// One computer of a run: a process that starts, stands still and dies, and a clock of its own. What the process is, its subclasses say.
+// A simulated machine: a clock, and a process that starts, pauses and crashes. Subclasses define the process.
 
 import type { PeerMessage } from "../../../db/replica/index.ts";
 import type { Recovered } from "../../../db/wal/index.ts";
@@ -17,7 +17,7 @@ import type { ObservedNode, SyncedState, WatchedReplica } from "../invariants/wa
 import type { ClockSettings, RunSettings } from "../settings.ts";
 import type { CrashDamage, CrashFate } from "./machine-disk.ts";
 
-/** What a crash takes from any machine. */
+/** The volatile state that all processes have. */
 export interface Process extends ObservedNode {
   /** How far the state machine has come. */
   appliedIndex: LogIndex;
@@ -38,19 +38,19 @@ export interface Environment {
   sent(from: SimulatedMachine, message: PeerMessage): void;
   respond(from: SimulatedMachine, response: ClientResponse): void;
   crashed(machine: SimulatedMachine, why: string, damage: CrashDamage): void;
-  /** A client has learnt something at a machine, in words: only the trace tells it. */
+  /** Adds a client's observation to the trace. It has no other effect. */
   learnt(machine: SimulatedMachine, what: () => string): void;
 }
 
-/** Where a machine stands in its world. */
+/** The identity of a machine in its world. */
 export interface MachineIdentity {
   readonly id: string;
   readonly number: number;
-  /** What its log begins from. */
+  /** The membership before the first log entry. */
   readonly membership: Membership;
 }
 
-/** Who sent a message. */
+/** The sender of a message. */
 export interface MessageOrigin<From = SimulatedMachine> {
   readonly from: From;
   /** Which of its processes, counted from 1. */
@@ -76,7 +76,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   protected readonly world: Environment;
   protected readonly membership: Membership;
   protected readonly tickMs: number;
-  /** What the node of the process tells. */
+  /** Receives the events of the process's node. */
   protected readonly nodeListener: NodeListener;
   readonly #clock: ClockSettings;
   /** How often its processes have passed each boundary. */
@@ -84,7 +84,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   /** When the next tick is planned, virtual ms. */
   #tickAt = 0;
   #pausedUntil = 0;
-  /** What came while it was paused, in order. */
+  /** Events that arrived during a pause, in order. */
   #deferred: (() => void)[] = [];
   #isCalm = false;
 
@@ -109,7 +109,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     return this.#clock.offsetMs + this.world.queue.now * this.#clock.speed;
   }
 
-  /** Everything has healed, and the machine is quick. */
+  /** True after healing: no more faults, and short delays. */
   get isCalm(): boolean {
     return this.#isCalm;
   }
@@ -134,17 +134,17 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   /** A client's request arrives. */
   abstract serve(request: ClientRequest): void;
 
-  /** A new process begins with what is on the disk; it draws from `seed`. undefined: it refuses what it finds. */
+  /** Starts a process from the disk, with `seed` for its generator. Returns undefined if the disk is corrupt. */
   protected abstract boot(seed: string): { readonly running: Running; readonly recovered: Recovered } | undefined;
 
-  /** The process is no more, and the machine has perhaps lost its power. */
+  /** Cleans up after a crash, in which the machine may have lost power. */
   protected abstract shutDown(fate: CrashFate): CrashDamage;
 
   protected abstract loseDisk(): void;
 
   protected abstract tick(running: Running): void;
 
-  /** Something has happened to the process: does what follows. */
+  /** Performs the effects of the latest event. */
   protected abstract settle(running: Running): void;
 
   /** When the next tick comes after one that was due at `due`. */
@@ -185,8 +185,8 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   }
 
   /**
-   * The process dies and its disk with it: the id is never used again, for it has forgotten what it promised. `durable` remembers, for
-   * what it had acknowledged still counts.
+   * Kills the process and loses the disk. The id is never reused, because its promises are forgotten. `durable` stays, because earlier
+   * acknowledgements still count.
    */
   wipe(): void {
     this.retired = true;
@@ -195,7 +195,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     this.loseDisk();
   }
 
-  /** The process stands still without noticing; what comes meanwhile it gets when it goes on. */
+  /** Suspends the process. It handles the events of that time when it resumes. */
   pause(ms: number): void {
     if (this.running === undefined) return;
     const { queue } = this.world;
@@ -203,14 +203,14 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     queue.at(this.#pausedUntil, () => this.#resume());
   }
 
-  /** From now on the machine is quick. */
+  /** Ends pauses, and caps all further delays. */
   calm(): void {
     this.#isCalm = true;
     this.#pausedUntil = 0;
     this.#resume();
   }
 
-  /** Something happens to the process, if it runs; a paused one learns of it when it goes on. */
+  /** Runs an event on the process, if there is one. A paused process defers it. */
   turn(event: (running: Running) => void): void {
     const { running } = this;
     if (running === undefined) return;
@@ -222,7 +222,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     this.settle(running);
   }
 
-  /** Does something later unless the process has died by then; a paused process does it when it goes on. */
+  /** Runs `act` after `delay`, unless the process has crashed by then. A paused process defers it. */
   later(running: Running, delay: number, act: () => void): void {
     if (delay <= 0 && !this.#isPaused) {
       act();

@@ -1,4 +1,4 @@
-// The engines of one member in memory: a crash loses what was not flushed, a removed name is gone.
+// The in-memory storage engines of one member. A power loss may discard unflushed commits; removals are durable at once.
 import type { Prng } from "../../../base/index.ts";
 import { MemoryEngine } from "../../../db/mvcc/index.ts";
 import type { Engines } from "../../../db/replica/index.ts";
@@ -20,7 +20,7 @@ export class MemoryEngines implements Engines {
     this.#engines.delete(name);
   }
 
-  /** Makes all that is committed now durable, when it is called; what was lost by then stays lost. */
+  /** Returns a function that makes the commits so far durable. Commits that are lost before its call stay lost. */
   flushing(): () => void {
     const commits = [...this.#engines.values()].map((engine) => [engine, engine.commits] as const);
     return () => {
@@ -28,7 +28,7 @@ export class MemoryEngines implements Engines {
     };
   }
 
-  /** What is found after the machine lost its power; these must not be used any more. */
+  /** The engines after a power loss. The old ones must not be used afterwards. */
   crashed(prng: Prng): MemoryEngines {
     const found = new MemoryEngines();
     for (const [name, engine] of this.#engines) {

@@ -1,4 +1,4 @@
-// Carries messages between replicas and clients: late, out of order, twice or never.
+// The simulated network. It delivers messages late, out of order, twice or never.
 
 import type { CoverageCounter } from "../coverage.ts";
 import type { EventQueue } from "../event-queue.ts";
@@ -7,7 +7,7 @@ import { type Choices, type EndpointNames, linkNumber } from "../faults/choices.
 /** Why a message does not arrive. */
 export type LossReason = "loss" | "partition";
 
-/** What the network tells about itself. */
+/** Observes the fate of each message. */
 export interface NetworkObserver<Message> {
   /** Arrives now. */
   delivered(message: Message, sent: Sent): void;
@@ -24,7 +24,7 @@ export interface Sent {
   readonly id: number;
 }
 
-/** How long a message that was held for a change of leader still takes: a time that nothing else is likely to fall on. */
+/** The remaining delay of a released message. The odd value avoids ties with other events. */
 export const RELEASED_AFTER_MS = 1.0037;
 
 interface Held {
@@ -48,7 +48,7 @@ export class SimulatedNetwork<Message extends { readonly type: string }> {
   readonly #cloggedUntil: Float64Array;
   #held: Held[] = [];
   #ids = 0;
-  /** What was sent up to this number is lost if it arrives after that time. */
+  /** Messages up to this id are dropped if they arrive after `#lateAfter`. */
   #lastBeforeHealing = 0;
   #lateAfter = Number.POSITIVE_INFINITY;
 
@@ -112,7 +112,7 @@ export class SimulatedNetwork<Message extends { readonly type: string }> {
     if (number !== undefined) this.#cloggedUntil[number] = this.#queue.now + ms;
   }
 
-  /** No clog, no cut but these; what was sent before arrives within `withinMs`, or never. */
+  /** Ends all clogs, and all cuts but `cut`. Messages in flight arrive within `withinMs`, or never. */
   heal(cut: readonly string[], withinMs: number): void {
     this.#cloggedUntil.fill(0);
     this.partition(cut);
@@ -120,14 +120,14 @@ export class SimulatedNetwork<Message extends { readonly type: string }> {
     this.#lateAfter = this.#queue.now + withinMs;
   }
 
-  /** Another leader, or a moment before one is cut off: what was held for it is let go, and arrives within `RELEASED_AFTER_MS`. */
+  /** Releases the held messages, which then arrive within `RELEASED_AFTER_MS`. Called when the leader changes or is about to be cut off. */
   releaseHeld(): void {
     const held = this.#held;
     this.#held = [];
     for (const { release } of held) release();
   }
 
-  /** Between clients and replicas lie connections, which double nothing. */
+  /** Clients use connections, which never duplicate a message. */
   #onceForClients({ from, to }: Sent, arrivals: readonly number[]): readonly number[] {
     const doubled = arrivals.length > 1 && (from >= this.#replicas || to >= this.#replicas);
     return doubled ? arrivals.slice(0, 1) : arrivals;
@@ -158,7 +158,7 @@ export class SimulatedNetwork<Message extends { readonly type: string }> {
     };
     const due = sentAt + Math.max(delay, clogged);
     const release = () => {
-      // A moment later, and just so that a replay, which adds this to the time of sending, comes to the same time.
+      // Computed relative to `sentAt`, as a replay does, so that both round to the same time.
       const arrivesAfter = Math.max(this.#queue.now - sentAt, clogged) + RELEASED_AFTER_MS;
       if (!waiting || sentAt + arrivesAfter >= due) return;
       this.#coverage.note("held messages released by a change of leader");

@@ -1,4 +1,4 @@
-// The shapes in which a network breaks, as lists of cut links ("n1>n2").
+// The shapes of network partitions, as lists of cut links ("n1>n2").
 import type { Prng } from "../../../base/index.ts";
 import type { Situation } from "../coverage.ts";
 

@@ -1,4 +1,4 @@
-// Scenario files, read and written. They have an index of their own: only who needs them loads what checks them.
+// Scenario files. They have a separate index, so that the schema library is loaded only where they are used.
 export {
   type ExpectedOutcome,
   formatScenarioFile,

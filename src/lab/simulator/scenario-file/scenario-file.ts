@@ -7,15 +7,15 @@ import type { RunSettings } from "../settings.ts";
 import type { RuleViolation } from "../violation.ts";
 import { type ScenarioText, scenarioSchema } from "./scenario-schema.ts";
 
-/** What is wrong with a file: where, and what is allowed there. */
+/** An invalid scenario file. The message names the place and what is allowed there. */
 export class ScenarioFileError extends Error {
   override readonly name = "ScenarioFileError";
 }
 
-/** How a run is to end. */
+/** The expected outcome of a run. */
 export type ExpectedOutcome = "passes" | Pick<RuleViolation, "oracle" | "rule">;
 
-/** A scenario, and how it is to end. */
+/** A scenario with its expected outcome. */
 export interface ScenarioFile {
   readonly scenario: Scenario;
   readonly expect: ExpectedOutcome;
@@ -71,7 +71,7 @@ export function parseScenarioFile(text: string, file: string): ScenarioFile {
   return { expect, scenario: { seed, liveness, settings, decisions: decisions.map(withoutAbsent) } };
 }
 
-/** Whether a run ended as it was to end. */
+/** Whether a run had the expected outcome. */
 export function isExpected(expect: ExpectedOutcome, violation: RuleViolation | undefined): boolean {
   if (expect === "passes" || violation === undefined) return expect === "passes" && violation === undefined;
   return expect.oracle === violation.oracle && expect.rule === violation.rule;
@@ -142,7 +142,7 @@ function settingsOf({ settings, system }: ScenarioText, file: string): RunSettin
   };
 }
 
-/** A typing error in a name would pass over the decision in silence. */
+/** Rejects unknown names: a typo would otherwise skip the decision silently. */
 function requireNames(
   decision: ScenarioText["decisions"][number],
   { settings, place }: { settings: RunSettings; place: string },

@@ -1,4 +1,4 @@
-// The shape of a scenario file: every field with its type and range. Anything else in a file is an error.
+// The schema of scenario files: every field with its type and range. Unknown fields are errors.
 import * as z from "zod";
 import { boundaries } from "../faults/decisions.ts";
 import { defaultDatabase } from "../scenario.ts";
@@ -210,5 +210,5 @@ export const scenarioSchema = z.strictObject({
   decisions: z.array(decision).default([]),
 });
 
-/** Its content. */
+/** The parsed content of a scenario file. */
 export type ScenarioText = z.infer<typeof scenarioSchema>;

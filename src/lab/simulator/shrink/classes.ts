@@ -1,12 +1,12 @@
-// Removes decisions: whole classes at once, then whatever else is not needed.
+// The shrinking stages that remove decisions: whole classes first, then single ones.
 import type { Decision } from "../faults/decisions.ts";
 import { removeParts } from "./remove-parts.ts";
 import type { Search, ShrinkSteps } from "./search.ts";
 
-/** Decisions of one kind, by the first words of their description. */
+/** Selects a class of decisions. */
 type Selects = (decision: Decision) => boolean;
 
-/** The largest classes first: all that goes with them need not be tried again. */
+/** Largest first: decisions that are removed with a class need no further attempts. */
 const CLASSES: readonly Selects[] = [
   () => true,
   ({ type }) => type === "message" || type === "slow",
@@ -34,7 +34,7 @@ const CLASSES: readonly Selects[] = [
   ({ type }) => type === "outsiders",
 ];
 
-/** So many at once, or such a share of all, are worth trying harder. */
+/** Removing more than MANY decisions, or more than this SHARE, is worth retries with other seeds. */
 const MANY = 30;
 const SHARE = 0.1;
 

@@ -1,4 +1,4 @@
-// Makes the cluster smaller: fewer replicas, fewer clients, fewer cut links.
+// The shrinking stages that reduce the cluster: fewer replicas, clients and cut links.
 import type { Decision } from "../faults/decisions.ts";
 import type { Scenario } from "../scenario.ts";
 import { removeParts } from "./remove-parts.ts";
@@ -96,7 +96,7 @@ function withoutNodeIn(decision: Decision, gone: string, other: string): readonl
   }
 }
 
-/** The liveness phase needs a client even where nobody asks. */
+/** The clients that have operations, in order of their numbers. */
 function clientsAsking({ decisions }: Scenario): readonly string[] {
   const asking = decisions.flatMap((decision) => (decision.type === "operation" ? [decision.client] : []));
   const numberOf = (client: string) => Number(client.slice(1));

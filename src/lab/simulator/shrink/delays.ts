@@ -1,4 +1,4 @@
-// Finds the network's usual delay: where nearly every message has a delay of its own, few of them matter.
+// The shrinking stage that replaces many individual message delays with one default delay.
 import type { Decision } from "../faults/decisions.ts";
 import type { Scenario } from "../scenario.ts";
 import type { Search, ShrinkSteps } from "./search.ts";

@@ -1,4 +1,4 @@
-// Makes the settings plainer: every one that the failure does not need gets its default.
+// The shrinking stage that resets each setting to its default unless the failure needs it.
 
 import { defaultDatabase, defaultSettings } from "../scenario.ts";
 import type { DatabaseSettings, RunSettings } from "../settings.ts";

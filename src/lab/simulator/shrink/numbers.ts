@@ -1,4 +1,4 @@
-// Makes single decisions plainer: round and small numbers, no damage, messages lost rather than late.
+// The shrinking stage that simplifies single decisions: round and small numbers, no disk damage, lost messages instead of late ones.
 import type { Decision } from "../faults/decisions.ts";
 import type { Search, ShrinkSteps } from "./search.ts";
 

@@ -1,10 +1,9 @@
-// Removes whatever is not needed from a list: first large chunks, then smaller ones, in the end one by one (delta debugging, Zeller and
-// Hildebrandt 2002).
+// Delta debugging (Zeller and Hildebrandt 2002): removal of large chunks from a list, then of smaller ones, down to single items.
 import type { ShrinkSteps } from "./search.ts";
 
 /**
- * Removes chunks of the list that `current` gives as long as `keep` accepts what is left; then `current` must give that, or less. Later
- * chunks go first: what comes after the failure matters least. Ends when no single item can go.
+ * Offers `keep` the list `current()` without one chunk at a time. If `keep` accepts, `current` must return that rest, or less, from then
+ * on. Later chunks are tried first, because events after the failure matter least. Ends when no single item can be removed.
  */
 export function* removeParts<Item>(
   current: () => readonly Item[],

@@ -1,4 +1,4 @@
-// The state of a shrinking: the smallest scenario that still fails the same way, and what trying costs.
+// The state of the shrinker: the smallest scenario that still fails the same way, and the number of replays so far.
 import { type Decision, isAction } from "../faults/decisions.ts";
 import { runScenario, type Scenario } from "../scenario.ts";
 import type { RuleViolation } from "../violation.ts";
@@ -6,10 +6,10 @@ import type { RuleViolation } from "../violation.ts";
 /** What counts as the same failure: the same oracle with the same rule, or only the same oracle. */
 export type Sameness = "rule" | "oracle";
 
-/** Yields after every replay, so that whoever drives a shrinking can show it, and end it. */
+/** Yields after every replay, so that the caller can show progress or stop. */
 export type ShrinkSteps<Result> = Generator<void, Result, void>;
 
-/** After a violation nothing matters; this much later the run may end. Virtual ms. */
+/** A scenario is cut off this many virtual ms after its violation. */
 const AFTERMATH_MS = 1;
 
 /** Seeds of election timeouts that are tried in place of the first one. */
@@ -43,9 +43,7 @@ export class Search {
     return fails;
   }
 
-  /**
-   * The same, and if it does not fail, with other election timeouts: where much is left out at once, the failure may need another leader.
-   */
+  /** Like `attempt`, but retries with other election timeouts: after a large removal the failure may need another leader. */
   *attemptLike(candidate: Scenario): ShrinkSteps<boolean> {
     if (yield* this.attempt(candidate)) return true;
     for (let other = 1; other <= OTHER_SEEDS; other++) {
@@ -64,7 +62,7 @@ export class Search {
   }
 }
 
-/** The run ends at its violation; the history is judged later than everything else, so nothing can be said of when it went wrong. */
+/** Ends the scenario at its violation. Linearizability is checked only at the end of a run, so such a violation has no useful time. */
 function withoutAftermath(scenario: Scenario, { oracle, at }: RuleViolation): Scenario {
   const safetyMs = Math.ceil(at) + AFTERMATH_MS;
   if (scenario.liveness || oracle === "linearizability" || safetyMs >= scenario.settings.safetyMs) return scenario;

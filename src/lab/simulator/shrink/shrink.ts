@@ -1,4 +1,4 @@
-// Shrinks a failing run: from everything that a seed chose to the little that the failure needs.
+// The shrinker: minimizes a failing run to the few decisions that the failure needs.
 
 import { runScenario, type Scenario } from "../scenario.ts";
 import type { RuleViolation } from "../violation.ts";
@@ -19,7 +19,7 @@ export interface ShrinkOptions {
 
 /** How far a shrinking is. */
 export interface ShrinkProgress {
-  /** What is being tried, for people. */
+  /** The name of the current stage. */
   readonly stage: string;
   readonly replays: number;
   /** The smallest that still fails. */
@@ -27,7 +27,7 @@ export interface ShrinkProgress {
   readonly violation: RuleViolation;
 }
 
-/** Its end. */
+/** The final state of the shrinker. */
 export interface ShrinkResult extends ShrinkProgress {
   /** Nothing is left to try; false: the budget was spent. */
   readonly complete: boolean;
@@ -48,7 +48,7 @@ const STAGES: readonly (readonly [string, (search: Search) => ShrinkSteps<void>]
   ["round numbers", plainDecisions],
 ];
 
-/** The stages are gone through at most so often: each may make room for the others. */
+/** The stages repeat at most this often, since each may enable the others. */
 const ROUNDS_MAX = 4;
 
 /**

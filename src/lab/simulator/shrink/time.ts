@@ -1,4 +1,4 @@
-// Makes the run shorter: it ends sooner, and less time passes between what happens in it.
+// The shrinking stages that shorten a run: an earlier end, and smaller gaps between actions.
 import { type Decision, isAction } from "../faults/decisions.ts";
 import type { Scenario } from "../scenario.ts";
 import { endingAt, type Search, type ShrinkSteps } from "./search.ts";

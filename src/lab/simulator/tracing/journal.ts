@@ -1,4 +1,4 @@
-// What happened in a run, twice: as a hash, always, so that two runs can be compared, and as trace events, when somebody wants them.
+// The journal of a run: always a hash, so that two runs can be compared, and optionally trace events.
 
 import type { TraceEvent } from "../../trace/index.ts";
 import { encodeAscii } from "../ascii.ts";
@@ -15,34 +15,34 @@ export class Journal {
     this.#now = now;
   }
 
-  /** Whether anybody reads trace events: making them costs. */
+  /** Whether a trace is recorded. Building events is expensive, so hot paths check this first. */
   get isTraced(): boolean {
     return this.#trace !== undefined;
   }
 
-  /** The moment, as trace events tell it: ms with at most three decimals. */
+  /** The current time as in trace events: ms with at most three decimals. */
   get at(): number {
     return Math.round(this.#now() * 1000) / 1000;
   }
 
-  /** Something happened; `what` and the others are small numbers that tell it from everything else that could have. */
+  /** Adds an event to the hash. The arguments are small integers that identify it. */
   note(what: number, one: number, other: number, third: number): void {
     const at = Math.round(this.#now() * 64);
     this.#one = mix(mix(this.#one, at), what * 0x10001 + one);
     this.#other = mix(mix(this.#other, other), third ^ at);
   }
 
-  /** Something was read or written. */
+  /** Adds a text to the hash. */
   noteText(text: string): void {
     this.#one = hashBytes(this.#one, encodeAscii(text));
   }
 
-  /** Gives an event to the trace; `make` is called only if there is one. */
+  /** Emits a trace event. `make` is called only if a trace is recorded. */
   emit(make: () => TraceEvent): void {
     this.#trace?.(make());
   }
 
-  /** Gives events to the trace, in their order; for callers that have asked whether there is one. */
+  /** Emits trace events in order; for callers that have checked `isTraced`. */
   emitAll(events: readonly TraceEvent[]): void {
     for (const event of events) this.#trace?.(event);
   }

@@ -1,4 +1,4 @@
-// What happens in a replica of a simulated run, as events of the trace format.
+// Trace events for the inner life of simulated replicas: starts, crashes, state changes and disk writes.
 
 import type { Batch } from "../../../db/wal/index.ts";
 import type { Entry, HardState, Ready } from "../../../raft/index.ts";
@@ -8,7 +8,7 @@ import type { NodeInput, ObservedNode, SyncedState, WatchedReplica } from "../in
 import type { CrashDamage } from "../machine/machine-disk.ts";
 import type { System } from "../system.ts";
 
-/** What can read the log's commands. */
+/** Describes the log's commands. */
 type Commands = Pick<System, "commandText">;
 
 /** A replica starts; with what it found on its disk, if that is not the first time. */
@@ -75,14 +75,14 @@ export function observed(
   return events;
 }
 
-/** What follows from a Ready that is done needs no words. */
+/** The cause of a state change. Advancing a Ready needs none. */
 function reasonOf(input: NodeInput, timer: string | undefined): string | undefined {
   if (timer !== undefined) return `${timer} timer`;
   if (input.type === "advance") return undefined;
   return input.type === "message" ? `${input.message.type} of ${input.message.from}` : input.type;
 }
 
-/** A tick that begins the election timeout anew has ended the one before; a leader that steps down by a tick has no quorum any more. */
+/** The timer that a tick fired. A reset election timer means that it expired; a leader that steps down on a tick has lost its quorum. */
 function firedTimer({ node, seen }: ObservedNode): string | undefined {
   if (seen.role === "leader") return node.role === "leader" ? undefined : "check quorum";
   return node.electionElapsedTicks <= seen.electionElapsedTicks ? "election" : undefined;
@@ -150,7 +150,7 @@ function vote(hardState: HardState | undefined): { term?: number; votedFor?: str
   return hardState === undefined ? {} : { term: hardState.currentTerm, votedFor: hardState.votedFor ?? null };
 }
 
-/** How the log that was told becomes the one that was found: a crash may have taken its end, or a snapshot that was to replace it. */
+/** The changes from the traced log to the recovered one. A crash may have lost its tail, or a snapshot that was to replace it. */
 function changesOf(told: LogImage, found: LogImage, commands: Commands): LogChange[] {
   const { baseIndex, lastIndex } = found;
   const changes: LogChange[] = [];

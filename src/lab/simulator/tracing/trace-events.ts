@@ -1,4 +1,4 @@
-// What happens between the endpoints of a simulated run, and to them, as events of the trace format.
+// Trace events for the messages, client operations and faults of a simulated run.
 import type { PeerMessage } from "../../../db/replica/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../trace/index.ts";
 import type { OperationOutcome } from "../clients/client.ts";
@@ -67,7 +67,7 @@ export function invoked(
   const { kind, key, value, expected = "" } = request;
   const base = { type: "client-invoke", at, operation, client, key: `k${key}` } as const;
   if (value === undefined) return { ...base, name: kind };
-  // To create a key is to exchange nothing for a value; so `keelson check` knows it.
+  // A create is a cas from null, which is the form that `keelson check` reads.
   if (kind === "create") return { ...base, name: "cas", value: [null, value] };
   return { ...base, name: kind, value: kind === "cas" ? [expected, value] : value };
 }
