@@ -4,7 +4,7 @@ import { printable } from "../../base/index.ts";
 import { type Connection, RpcError } from "../../client/index.ts";
 import { Cluster } from "../../protocol/etcd/proto/index.ts";
 import { connectTo } from "./connect.ts";
-import { hintLine } from "./cures.ts";
+import { hintLine } from "./hints.ts";
 import type { DatabaseFlags, Session } from "./session.ts";
 
 /** What one endpoint answered, or why it did not. */

@@ -3,7 +3,6 @@ import { Command } from "commander";
 import { Leadership, observeLeader } from "../../../client/index.ts";
 import { KV } from "../../../protocol/etcd/proto/index.ts";
 import { ConfigError } from "../../flags.ts";
-import { grantLease } from "../grant-lease.ts";
 import { rangeRendering } from "../output/kv-renderings.ts";
 import {
   CommandFailure,
@@ -13,6 +12,7 @@ import {
   untilInterrupted,
   withDatabaseFlags,
 } from "../session.ts";
+import { grantLease } from "../session-lease.ts";
 
 /** As etcd's clients have it for sessions. */
 const TTL_SECONDS = 60;

@@ -2,8 +2,8 @@
 import { Command } from "commander";
 import { KV, Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { integer } from "../../flags.ts";
-import { hintLine } from "../cures.ts";
 import { answersOrComplaints, askEach, endpointsToAsk } from "../each-endpoint.ts";
+import { hintLine } from "../hints.ts";
 import {
   type EndpointHealth,
   hashesRendering,

@@ -3,7 +3,6 @@ import { Command } from "commander";
 import { Lock } from "../../../client/index.ts";
 import { KV } from "../../../protocol/etcd/proto/index.ts";
 import { integer } from "../../flags.ts";
-import { grantLease } from "../grant-lease.ts";
 import { rangeRendering } from "../output/kv-renderings.ts";
 import { runProgram } from "../run-program.ts";
 import {
@@ -14,6 +13,7 @@ import {
   untilInterrupted,
   withDatabaseFlags,
 } from "../session.ts";
+import { grantLease } from "../session-lease.ts";
 
 const HELP = `
 Examples:

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { cureOfUnreachable, hintLine } from "./cures.ts";
+import { cureOfUnreachable, hintLine } from "./hints.ts";
 
 const cureOf = (reason: string): string => cureOfUnreachable(`no endpoint can be reached; h:1: ${reason}`) ?? "none";
 
