@@ -1,4 +1,4 @@
-// The commands that ask a database, for the main program's list: those on keys first, then those for operators.
+// The list of database commands: those on keys first, then those for operators.
 import type { CommandEntry } from "../command-entry.ts";
 
 export const DATABASE_COMMANDS: readonly CommandEntry[] = [

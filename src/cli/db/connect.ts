@@ -1,4 +1,4 @@
-// The client of a command.
+// A connection made from a command's flags.
 import { Connection, type Credentials, TlsOptionsError } from "../../client/index.ts";
 import { flagError, type TlsFlags, tlsFor } from "./tls-flags.ts";
 

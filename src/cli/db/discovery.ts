@@ -1,4 +1,4 @@
-// Finds the members of a cluster by the SRV records of a domain, as etcdctl does.
+// Discovery of a cluster's members by the SRV records of a domain, as in etcdctl.
 import { resolveSrv } from "node:dns/promises";
 import { Option } from "commander";
 import { messageOf } from "../../base/index.ts";
@@ -16,7 +16,7 @@ export interface DiscoveryFlags {
 
 export interface Discovered {
   readonly endpoints: readonly string[];
-  /** What members' certificates must hold for: whoever answers DNS queries chooses their names. Undefined: for those. */
+  /** The name that members' certificates must be valid for. Undefined: their own names, which a forged DNS answer could choose. */
   readonly serverName: string | undefined;
 }
 

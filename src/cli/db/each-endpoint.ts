@@ -1,4 +1,4 @@
-// Commands that ask each endpoint for itself.
+// Requests that go to each endpoint separately.
 
 import { printable } from "../../base/index.ts";
 import { type Connection, RpcError } from "../../client/index.ts";
@@ -7,7 +7,7 @@ import { connectTo } from "./connect.ts";
 import { hintLine } from "./hints.ts";
 import type { DatabaseFlags, Session } from "./session.ts";
 
-/** What one endpoint answered, or why it did not. */
+/** One endpoint's answer, or its error. */
 export type EndpointAnswer<T> = { readonly endpoint: string } & ({ readonly answer: T } | { readonly error: RpcError });
 
 /** The endpoints to ask: those of the flags, or with `cluster` the client URLs of all members. */
@@ -42,7 +42,7 @@ export async function askEach<T>(
 }
 
 /** Returns the answers. Prints each failure to standard error, and sets the exit status. */
-export function answersOrComplaints<T>(
+export function reportFailedEndpoints<T>(
   answers: readonly EndpointAnswer<T>[],
   complain: (endpoint: string, reason: string) => string,
 ): readonly { readonly endpoint: string; readonly answer: T }[] {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { cureOfUnreachable, hintLine } from "./hints.ts";
+import { hintLine, unreachableHint } from "./hints.ts";
 
-const cureOf = (reason: string): string => cureOfUnreachable(`no endpoint can be reached; h:1: ${reason}`) ?? "none";
+const cureOf = (reason: string): string => unreachableHint(`no endpoint can be reached; h:1: ${reason}`) ?? "none";
 
-test("the cure for an unreachable member depends on the reason", () => {
+test("the hint for an unreachable member depends on the reason", () => {
   assert.match(cureOf("connect ECONNREFUSED 127.0.0.1:1"), /`npm start`/);
   assert.match(cureOf("connect ECONNREFUSED ::1:1"), /`npm start`/);
   assert.match(cureOf("connect ECONNREFUSED 192.0.2.1:1"), /--listen-client-urls/);

@@ -1,8 +1,8 @@
-// What to do about a request that failed, in the words of the command line.
+// Hints for failed requests, in terms of commands and flags.
 import { isInClone, programName } from "../package.ts";
 
-/** By etcd's errors, without their prefix. */
-const CURES_OF_ERRORS: ReadonlyMap<string, string> = new Map([
+/** By the text of etcd's error, without its prefix. */
+const HINT_BY_ERROR: ReadonlyMap<string, string> = new Map([
   ["user name is empty", "authentication is on: sign in with --user NAME, or set ETCDCTL_USER"],
   [
     "authentication failed, invalid user ID or password",
@@ -25,8 +25,8 @@ const CURES_OF_ERRORS: ReadonlyMap<string, string> = new Map([
 
 const UNREACHABLE = "no endpoint can be reached; ";
 
-/** For an error that no member could be reached. Undefined for other errors, and for reasons that name their own cure, as those of TLS do. */
-export function cureOfUnreachable(message: string): string | undefined {
+/** The hint for "no endpoint can be reached". Undefined for other errors, and for reasons that include their remedy, as those of TLS do. */
+export function unreachableHint(message: string): string | undefined {
   if (!message.startsWith(UNREACHABLE)) return undefined;
   if (message.includes("does not speak HTTP/2"))
     return "this may be a peer port (2380 by default) or another service: give a client port (2379) in --endpoints";
@@ -47,6 +47,6 @@ export function cureOfUnreachable(message: string): string | undefined {
  * terminal gets the line.
  */
 export function hintLine(message: string, { isTTY }: { readonly isTTY?: boolean }): string {
-  const cure = CURES_OF_ERRORS.get(message.replace(/^etcdserver: /, "")) ?? cureOfUnreachable(message);
-  return isTTY === true && cure !== undefined ? `Hint: ${cure}\n` : "";
+  const hint = HINT_BY_ERROR.get(message.replace(/^etcdserver: /, "")) ?? unreachableHint(message);
+  return isTTY === true && hint !== undefined ? `Hint: ${hint}\n` : "";
 }

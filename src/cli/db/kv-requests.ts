@@ -1,4 +1,4 @@
-// get, put and del: their words and the requests that these make. The commands use them, and so do the lines of a transaction.
+// The arguments and flags of get, put and del, and their requests. The commands share them with the lines of a transaction.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Command, Option } from "commander";
 import { type KeySelection, keyRange } from "../../client/index.ts";
@@ -131,7 +131,7 @@ export function deleteRequestOf(
   return { ...keyRange(key, selectionOf(rangeEnd, flags)), prevKv: flags.prevKv ?? false };
 }
 
-/** The way in which keys are selected; throws ConfigError when there is more than one. */
+/** The key selection of the flags. Throws ConfigError if they have more than one. */
 export function selectionOf(rangeEnd: Uint8Array | undefined, { prefix, fromKey }: SelectionFlags): KeySelection {
   if (prefix === true && fromKey === true) throw new ConfigError("--prefix and --from-key exclude each other");
   if (rangeEnd !== undefined && (prefix === true || fromKey === true)) {

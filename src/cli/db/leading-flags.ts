@@ -1,6 +1,6 @@
-// Where etcdctl takes its shared flags: also before the command, as in `etcdctl --endpoints=h:1 get k`. And how: `--flag` is `--flag=true`.
+// etcdctl's flag syntax. Shared flags may precede the command, as in `etcdctl --endpoints=h:1 get k`, and `--flag` means `--flag=true`.
 
-/** A word behind one of these is never its value. */
+/** The argument after one of these is never its value. */
 const BOOLEANS = ["--insecure-skip-tls-verify", "--insecure-transport", "--insecure-discovery"];
 const WITH_VALUE = [
   ...["--endpoints", "--write-out", "-w", "--dial-timeout", "--command-timeout"],
@@ -36,7 +36,7 @@ function withLeadingFlagsBehind(words: readonly string[]): readonly string[] {
   return [...words.slice(leading, end), ...words.slice(0, leading), ...words.slice(end)];
 }
 
-/** How many words a shared flag takes; 0: it is none. */
+/** The number of arguments that a shared flag occupies; 0 if this isn't one. */
 function flagLength(word: string): number {
   if (WITH_VALUE.includes(word)) return 2;
   const [name = ""] = word.split("=");

@@ -1,4 +1,4 @@
-// Passwords that are typed: without an echo, and twice if they are new.
+// Password prompts: without echo, and with confirmation for a new password.
 import { Writable } from "node:stream";
 import type { Credentials } from "../../client/index.ts";
 import { nextLine } from "../../platform/input/index.ts";
@@ -9,7 +9,7 @@ export interface CredentialFlags {
   readonly password?: string;
 }
 
-/** Whom a command signs in as. Asks for the password if the flags lack it; undefined: nobody. */
+/** The user and password to sign in with, or undefined without --user. Prompts for the password if the flags lack it. */
 export async function credentialsOf(flags: CredentialFlags): Promise<Credentials | undefined> {
   if (flags.user === undefined || flags.user === "") return undefined;
   const { user, password } = splitCredentials(flags.user);
@@ -34,7 +34,7 @@ async function typedPassword(question: string): Promise<string> {
 /** Undefined: closed by Ctrl-C or Ctrl-D. */
 async function typedLine(question: string): Promise<string | undefined> {
   process.stderr.write(question);
-  const { createInterface } = await import("node:readline"); // most commands do without
+  const { createInterface } = await import("node:readline"); // most commands don't need it
   const silent = new Writable({ write: (_bytes, _encoding, done) => done() });
   const lines = createInterface({ input: process.stdin, output: silent, terminal: true });
   try {
@@ -45,7 +45,7 @@ async function typedLine(question: string): Promise<string | undefined> {
   }
 }
 
-/** What follows the line stays in the stream: a command may need two passwords. Throws InputError. */
+/** Reads one line and leaves the rest in the stream: a command may need two passwords. Throws InputError. */
 async function pipedLine(): Promise<string | undefined> {
   const { stdin } = process;
   stdin.ref?.(); // files have neither ref nor unref
@@ -56,7 +56,7 @@ async function pipedLine(): Promise<string | undefined> {
   }
 }
 
-/** Asked for twice on a terminal. `isInteractive` false: the next line of standard input in any case. */
+/** Prompts twice on a terminal. Without `isInteractive`, always reads the next line of standard input. */
 export async function newPassword(
   user: string,
   { isInteractive }: { readonly isInteractive: boolean },

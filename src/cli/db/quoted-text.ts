@@ -43,8 +43,8 @@ export function hexText(bytes: Uint8Array): string {
 }
 
 /**
- * Reads a quoted text at the beginning of `text`: "with escapes" or \`without\`. Gives the bytes and what follows; undefined: there is
- * none, or its quotes do not end, or it holds an escape that Go has not.
+ * Parses the quoted string at the start of `text`: "with escapes" or \`without\`. Returns its bytes and the rest of the text. Undefined if
+ * there is none, it is unterminated, or it has an escape that Go lacks.
  */
 export function unquotePrefix(text: string): { readonly bytes: Uint8Array; readonly rest: string } | undefined {
   const raw = /^`([^`]*)`/.exec(text);
@@ -68,7 +68,7 @@ function hexEscape(byte: number): string {
   return `\\x${byte.toString(16).padStart(2, "0")}`;
 }
 
-/** The UTF-8 character that begins at a place, with its length in bytes; no character, length 1: not UTF-8. */
+/** The UTF-8 character at an offset, and its length in bytes. An invalid byte gives no character and length 1. */
 function characterAt(
   bytes: Uint8Array,
   at: number,

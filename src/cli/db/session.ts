@@ -1,11 +1,11 @@
-// What all commands on a database share: the flags that say where it is and how to print, and the connection while a command runs.
+// The common part of all database commands: the flags for connecting and printing, and the connection while a command runs.
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { messageOf, printable } from "../../base/index.ts";
 import { addressOf, type Connection, EndpointError, IndeterminateError, RpcError } from "../../client/index.ts";
 import { ConfigError } from "../flags.ts";
 import { type ConnectionFlags, connectTo } from "./connect.ts";
 import { type DiscoveryFlags, discover, discoveryOptions } from "./discovery.ts";
-import { cureOfUnreachable, hintLine } from "./hints.ts";
+import { hintLine, unreachableHint } from "./hints.ts";
 import { FORMATS, type Format, type Rendering, render } from "./output/rendering.ts";
 import { type CredentialFlags, credentialsOf } from "./passwords.ts";
 import { tlsOptions } from "./tls-flags.ts";
@@ -19,7 +19,7 @@ export interface DatabaseFlags extends CredentialFlags, ConnectionFlags, Discove
   readonly hex: boolean;
 }
 
-/** A command at work. */
+/** The context of a running command. */
 export interface Session {
   readonly connection: Connection;
   /** With the endpoints that were discovered. */
@@ -73,10 +73,7 @@ export function withDatabaseFlags(command: Command, environment: NodeJS.ProcessE
   return command;
 }
 
-/**
- * Runs what a command does. An answer that refuses is one line on standard error and exit status 1, like etcdctl's; a mistake in the
- * flags stays a ConfigError.
- */
+/** Runs a command's action. As in etcdctl, a failed request gives one line on standard error and exit status 1. Invalid flags throw ConfigError. */
 export async function inSession(given: DatabaseFlags, action: (session: Session) => Promise<void>): Promise<void> {
   for (const warning of misspeltVariables(process.env))
     process.stderr.write(`keelson: warning: ${printable(warning)}\n`);
@@ -100,22 +97,22 @@ export async function inSession(given: DatabaseFlags, action: (session: Session)
   }
 }
 
-/** A command found something wrong that is no mistake in its words. */
+/** A failure of a command whose arguments are valid. */
 export class CommandFailure extends Error {
   override readonly name = "CommandFailure";
 }
 
-/** Prints an error of a call and sets the exit status; throws what is none. */
+/** Prints a call's error and sets the exit status. Rethrows other errors. */
 function reportFailure(error: unknown): void {
   if (!(error instanceof RpcError) && !(error instanceof CommandFailure)) throw error;
   const doubt = error instanceof IndeterminateError ? " (whether it was carried out is unknown)" : "";
-  const cure = cureOfUnreachable(error.message);
-  const end = cure === undefined ? `\n${hintLine(error.message, process.stderr)}` : `; ${cure}\n`;
+  const hint = unreachableHint(error.message);
+  const end = hint === undefined ? `\n${hintLine(error.message, process.stderr)}` : `; ${hint}\n`;
   process.stderr.write(`Error: ${printable(error.message)}${doubt}${end}`);
   process.exitCode = 1;
 }
 
-/** Aborted by Ctrl-C or SIGTERM; `stop` gives the signals their usual effect back. */
+/** A signal that Ctrl-C or SIGTERM aborts. `stop` restores their default effect. */
 export function untilInterrupted(): { readonly signal: AbortSignal; readonly stop: () => void } {
   const controller = new AbortController();
   const abort = (): void => controller.abort();

@@ -1,14 +1,14 @@
-// A snapshot on its way to its file: written aside, checked, synced, renamed.
+// The file of a snapshot that is being saved: written under a temporary name, checked, synced, then renamed.
 import { createHash } from "node:crypto";
 import { closeSync, fsyncSync, openSync, readSync, renameSync, rmSync, writeSync } from "node:fs";
 import path from "node:path";
 import { CommandFailure } from "./session.ts";
 
-/** The stream ends with the hash of all that came before. */
+/** The stream ends with the hash of all preceding bytes. */
 const HASH_BYTES = 32;
 const CHUNK_BYTES = 1 << 20;
 
-/** Not for two at a time: the file beside it, with `.part` at the end of its name, is overwritten. */
+/** Overwrites the file of the same name with `.part` appended, so two saves to one path must not overlap. */
 export class SnapshotFile {
   readonly #path: string;
   readonly #part: string;
@@ -22,7 +22,7 @@ export class SnapshotFile {
     this.#handle = openSync(this.#part, "w+", 0o600);
   }
 
-  /** How much has been written. */
+  /** The number of bytes written. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -32,7 +32,7 @@ export class SnapshotFile {
     this.#bytes += bytes.length;
   }
 
-  /** Checks the hash, and gives the file its name when it is safe on the disk. Throws CommandFailure if the snapshot is damaged. */
+  /** Checks the hash, syncs the file and renames it. Throws CommandFailure if the snapshot is damaged. */
   finish(): void {
     this.#check();
     fsyncSync(this.#open());
@@ -41,7 +41,7 @@ export class SnapshotFile {
     syncDirectory(path.dirname(this.#path));
   }
 
-  /** Removes what is not finished. */
+  /** Removes an unfinished file. */
   close(): void {
     if (this.#handle === undefined) return;
     this.#closeHandle();

@@ -1,4 +1,4 @@
-// etcdctl's flags for TLS, and what they mean for the client.
+// etcdctl's TLS flags, and their conversion to the client's options.
 import { InvalidArgumentError, Option } from "commander";
 import type { ConnectionOptions, TlsOptions, TlsOptionsError } from "../../client/index.ts";
 import { ConfigError } from "../flags.ts";
@@ -10,7 +10,7 @@ export interface TlsFlags {
   readonly insecureSkipTlsVerify: boolean;
   /** False: endpoints without http:// or https:// speak TLS, too. */
   readonly insecureTransport: boolean;
-  /** What members' certificates must hold for, if not for their endpoints. */
+  /** The name that members' certificates must be valid for. Default: their endpoints' hosts. */
   readonly serverName?: string | undefined;
 }
 
@@ -34,19 +34,19 @@ export function tlsOptions(variable: (name: string) => string | undefined): read
   ];
 }
 
-/** What the flags ask of a client of `endpoints`. */
+/** The TLS options for a client of `endpoints`. */
 export function tlsFor(endpoints: readonly string[], flags: TlsFlags): Pick<ConnectionOptions, "tls"> {
   const { cacert, cert, key, insecureSkipTlsVerify, insecureTransport, serverName } = flags;
-  // An empty value is as good as none: it overrides a variable.
+  // An empty value counts as unset, so it can override a variable.
   const file = (path = ""): TlsOptions["ca"] => (path === "" ? undefined : { file: path });
   const files = { ca: file(cacert), cert: file(cert), key: file(key) };
   const isAsked = Object.values(files).some((one) => one !== undefined) || !insecureTransport;
-  // As in etcdctl, --insecure-skip-tls-verify alone asks for no TLS where the endpoint does not.
+  // As in etcdctl, --insecure-skip-tls-verify alone doesn't turn TLS on.
   if (!isAsked && !endpoints.some((endpoint) => /^https:/i.test(endpoint.trim()))) return {};
   return { tls: { ...files, serverName, insecureSkipVerify: insecureSkipTlsVerify } };
 }
 
-/** The client's mistake in the words of the command line. */
+/** The client's error, with the name of the flag instead of the option. */
 export function flagError(error: TlsOptionsError): ConfigError {
   return new ConfigError(`--${error.option === "ca" ? "cacert" : error.option}: ${error.problem}`);
 }

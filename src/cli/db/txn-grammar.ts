@@ -1,4 +1,5 @@
-// The text of a transaction, as etcdctl reads it: comparisons, an empty line, what to do if all hold, an empty line, what to do otherwise.
+// etcdctl's syntax of a transaction. Empty lines separate three parts: comparisons, the operations if all hold, and the operations
+// otherwise.
 //
 //   value("greeting") = "hello"
 //   mod("counter") > "41"
@@ -27,7 +28,7 @@ import {
 import { unquotePrefix } from "./quoted-text.ts";
 import { hexId } from "./values.ts";
 
-/** What stands before each part when a person types it. */
+/** The prompt of each part on a terminal. */
 export const PROMPTS = ["compares:", "success requests (get, put, del):", "failure requests (get, put, del):"] as const;
 
 /** Reads the lines of a transaction, up to the empty line that ends its third part; the last one may be left out. Throws ConfigError. */
@@ -40,7 +41,7 @@ export class TxnReader {
     return this.#part;
   }
 
-  /** Takes a line; gives whether the transaction is complete. */
+  /** Adds a line, and returns whether the transaction is complete. */
   take(line: string): boolean {
     if (line.trim() === "") this.#part += 1;
     else if (this.#part === 0) this.#parts[0].push(parseComparison(line));
@@ -48,7 +49,7 @@ export class TxnReader {
     return this.#part === PROMPTS.length;
   }
 
-  /** The transaction, when the lines are at their end. */
+  /** The transaction, after the last line. */
   request(): MessageInitShape<typeof TxnRequestSchema> {
     if (this.#part < 2) {
       throw new ConfigError(
@@ -164,8 +165,8 @@ function read<F>(
 }
 
 /**
- * The words of a line, a character for each byte: separated by blanks; in double quotes, with escapes, or in single quotes, without; up
- * to a #.
+ * Splits a line into words, with one character per byte. Spaces separate words, and # starts a comment. Double quotes allow escapes; single
+ * quotes don't.
  */
 function splitWords(line: string): readonly string[] {
   const words: string[] = [];

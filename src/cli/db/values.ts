@@ -1,4 +1,4 @@
-// Values of flags and arguments that only the database's commands have.
+// Parsers of ids and choices in flags and arguments.
 import { InvalidArgumentError } from "commander";
 
 /** An id in hexadecimal, as members and leases are printed. */
@@ -15,7 +15,7 @@ export function leaseId(text: string): bigint {
   return id;
 }
 
-/** One of `allowed`, in any case of letters. */
+/** One of `allowed`, ignoring case. */
 export function oneOf<T extends string>(...allowed: readonly T[]): (text: string) => T {
   return (text) => {
     const found = allowed.find((one) => one === text.toUpperCase());

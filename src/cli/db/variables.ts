@@ -1,4 +1,4 @@
-// Environment variables that are meant for a command, but that it doesn't read.
+// Warnings about environment variables that look like a command's, but that it doesn't read.
 import { didYouMean, similarNames } from "../../base/index.ts";
 
 const ETCDCTL_NAMES = [

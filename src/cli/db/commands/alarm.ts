@@ -1,4 +1,4 @@
-// `keelson alarm`: what members have raised alarm about.
+// `keelson alarm`: lists and disarms the members' alarms.
 import { Command } from "commander";
 import {
   type AlarmMember,
@@ -15,7 +15,6 @@ NOSPACE  a member's store reached its quota. The cluster rejects writes that nee
 CORRUPT  a member's data differs from that of the other members. The cluster
          rejects writes. Replace the member, then disarm the alarm.`;
 
-/** The command `keelson alarm`, with its subcommands. */
 export function alarmCommand(): Command {
   return new Command("alarm")
     .description("Lists and disarms the alarms of the cluster.")

@@ -16,7 +16,6 @@ First create the user root, who may do everything:
   keelson user grant-role root root
   keelson auth enable`;
 
-/** The command `keelson auth`, with its subcommands. */
 export function authCommand(): Command {
   const subcommand = (name: string, summary: string) => withDatabaseFlags(new Command(name)).summary(summary);
   return new Command("auth")

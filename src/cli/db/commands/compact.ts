@@ -1,4 +1,4 @@
-// `keelson compact`: forgets history.
+// `keelson compact`: discards the history before a revision.
 import { Command } from "commander";
 import { KV } from "../../../protocol/etcd/proto/index.ts";
 import { integer } from "../../flags.ts";
@@ -8,7 +8,6 @@ const HELP = `
 Reads and watches at earlier revisions fail afterwards. The latest value of each key
 is kept. Freed space is reused; \`keelson defrag\` returns it to the file system.`;
 
-/** The command `keelson compact`. */
 export function compactCommand(): Command {
   return withDatabaseFlags(new Command("compact"))
     .alias("compaction")

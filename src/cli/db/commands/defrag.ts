@@ -1,11 +1,10 @@
-// `keelson defrag`: gives unused room back.
+// `keelson defrag`: returns unused disk space to the file system.
 import { Command } from "commander";
 import { printable } from "../../../base/index.ts";
 import { Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { askEach, endpointsToAsk } from "../each-endpoint.ts";
 import { type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
 
-/** The command `keelson defrag`. */
 export function defragCommand(): Command {
   return withDatabaseFlags(new Command("defrag"))
     .description(

@@ -11,7 +11,6 @@ Examples:
   keelson del users/ --prefix              keys with the prefix users/
   keelson del a c --prev-kv                keys from a up to c; prints them`;
 
-/** The command `keelson del`. */
 export function delCommand(): Command {
   return withDatabaseFlags(deleteWords())
     .description("Deletes a key or a range of keys. Prints the number of deleted keys.")

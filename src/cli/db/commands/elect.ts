@@ -1,4 +1,4 @@
-// `keelson elect`: campaigns in an election, or looks who leads.
+// `keelson elect`: campaigns in an election, or observes its leader.
 import { Command } from "commander";
 import { Leadership, observeLeader } from "../../../client/index.ts";
 import { KV } from "../../../protocol/etcd/proto/index.ts";
@@ -12,9 +12,9 @@ import {
   untilInterrupted,
   withDatabaseFlags,
 } from "../session.ts";
-import { grantLease } from "../session-lease.ts";
+import { grantSessionLease } from "../session-lease.ts";
 
-/** As etcd's clients have it for sessions. */
+/** The default TTL of a session in etcd's clients. */
 const TTL_SECONDS = 60;
 
 const HELP = `
@@ -22,7 +22,6 @@ Examples:
   keelson elect primary host-1             campaigns, then leads until Ctrl-C
   keelson elect -l primary                 prints the leader, and each new one`;
 
-/** The command `keelson elect`. */
 export function electCommand(): Command {
   return withDatabaseFlags(new Command("elect"))
     .description("Campaigns in an election and leads until Ctrl-C. With --listen, only observes.")
@@ -36,7 +35,7 @@ export function electCommand(): Command {
       await inSession(flags, async (session) => {
         const { signal, stop } = untilInterrupted();
         try {
-          if (proposal === undefined) await lookOn(session, name, signal);
+          if (proposal === undefined) await observe(session, name, signal);
           else await lead(session, { name, proposal, signal });
         } catch (error) {
           if (!signal.aborted) throw error;
@@ -47,7 +46,7 @@ export function electCommand(): Command {
     });
 }
 
-async function lookOn(session: Session, name: string, signal: AbortSignal): Promise<void> {
+async function observe(session: Session, name: string, signal: AbortSignal): Promise<void> {
   for await (const { key } of observeLeader(session.connection, { name, signal })) await printKey(session, key);
 }
 
@@ -55,7 +54,7 @@ async function lead(
   session: Session,
   { name, proposal, signal }: { readonly name: string; readonly proposal: string; readonly signal: AbortSignal },
 ): Promise<void> {
-  const lease = await grantLease(session, TTL_SECONDS);
+  const lease = await grantSessionLease(session, TTL_SECONDS);
   await using leadership = await Leadership.campaign(session.connection, { name, value: proposal, lease, signal });
   await printKey(session, Buffer.from(leadership.key));
   const over = AbortSignal.any([signal, leadership.lost]);

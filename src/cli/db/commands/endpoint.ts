@@ -1,8 +1,8 @@
-// `keelson endpoint`: what single members say of themselves.
+// `keelson endpoint`: the status, health and hash of each member.
 import { Command } from "commander";
 import { KV, Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { integer } from "../../flags.ts";
-import { answersOrComplaints, askEach, endpointsToAsk } from "../each-endpoint.ts";
+import { askEach, endpointsToAsk, reportFailedEndpoints } from "../each-endpoint.ts";
 import { hintLine } from "../hints.ts";
 import {
   type EndpointHealth,
@@ -23,7 +23,6 @@ member of the cluster at its advertised client URLs.
 
 Exit status: 0 all endpoints answered, 1 at least one did not`;
 
-/** The command `keelson endpoint`, with its subcommands. */
 export function endpointCommand(): Command {
   return new Command("endpoint")
     .description("Shows status, health and data hash of each member.")
@@ -48,7 +47,7 @@ function statusCommand(): Command {
         const answers = await askEach(endpoints, session.flags, (connection) =>
           connection.unary(Maintenance.method.status, {}, session.read),
         );
-        const found = answersOrComplaints(
+        const found = reportFailedEndpoints(
           answers,
           (endpoint, why) => `Failed to get the status of endpoint ${endpoint} (${why})`,
         );
@@ -96,7 +95,7 @@ function hashKvCommand(): Command {
         const answers = await askEach(endpoints, session.flags, (connection) =>
           connection.unary(Maintenance.method.hashKV, { revision: BigInt(flags.rev) }, session.read),
         );
-        const found = answersOrComplaints(
+        const found = reportFailedEndpoints(
           answers,
           (endpoint, why) => `Failed to get the hash of endpoint ${endpoint} (${why})`,
         );
@@ -111,7 +110,7 @@ async function healthOf(endpoint: string, { flags, read }: Session): Promise<End
     connection.unary(KV.method.range, { key: Buffer.from("health") }, read),
   );
   const failure = answer !== undefined && "error" in answer ? answer.error : undefined;
-  // As in etcdctl: a member that judges the user's permission has answered a linearizable read.
+  // As in etcdctl, "permission denied" counts as healthy: the member has answered a linearizable read.
   const error = failure?.code === "permission-denied" ? undefined : failure?.message;
   return { endpoint, tookMs: performance.now() - startMs, error };
 }

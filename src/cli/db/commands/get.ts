@@ -16,7 +16,6 @@ Examples:
 
 A key that does not exist prints nothing; the exit status is still 0.`;
 
-/** The command `keelson get`. */
 export function getCommand(): Command {
   return withDatabaseFlags(getWords())
     .description("Reads a key or a range of keys. Prints each key and its value on separate lines.")

@@ -1,4 +1,4 @@
-// `keelson history`: what has happened to a key.
+// `keelson history`: prints the past changes of a key.
 import { Command } from "commander";
 import { history, type KeyValue, type WatchEvent } from "../../../client/index.ts";
 import { type SelectionFlags, selectionOf } from "../kv-requests.ts";
@@ -15,7 +15,6 @@ Examples:
 
 Changes before the last compaction are gone, except each key's latest value.`;
 
-/** The command `keelson history`. */
 export function historyCommand(): Command {
   return withDatabaseFlags(new Command("history"))
     .description("Prints the changes of a key, oldest first: revision, kind, value.")

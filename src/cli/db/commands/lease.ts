@@ -1,4 +1,4 @@
-// `keelson lease`: leases, and the keys that go with them.
+// `keelson lease`: grants, renews, lists and revokes leases.
 import { Command } from "commander";
 import { RpcError, renewals, renewLease } from "../../../client/index.ts";
 import { Lease } from "../../../protocol/etcd/proto/index.ts";
@@ -24,7 +24,6 @@ when the lease is revoked or expires. Renewing a lease restarts its time.
   keelson put session/42 here --lease 694d8f2ba0d5ce10
   keelson lease keep-alive 694d8f2ba0d5ce10`;
 
-/** The command `keelson lease`, with its subcommands. */
 export function leaseCommand(): Command {
   return new Command("lease")
     .description("Grants, renews, lists and revokes leases.")

@@ -13,7 +13,7 @@ import {
   untilInterrupted,
   withDatabaseFlags,
 } from "../session.ts";
-import { grantLease } from "../session-lease.ts";
+import { grantSessionLease } from "../session-lease.ts";
 
 const HELP = `
 Examples:
@@ -25,7 +25,6 @@ Its exit status becomes that of keelson. Ctrl-C releases the lock. If keelson
 crashes or loses the cluster, the lock expires after --ttl seconds; if keelson is
 still running then, it terminates the program.`;
 
-/** The command `keelson lock`. */
 export function lockCommand(): Command {
   return withDatabaseFlags(new Command("lock"))
     .description("Acquires a lock and holds it until Ctrl-C, or while a program runs.")
@@ -57,7 +56,7 @@ async function holdLock(
   const { connection } = session;
   const { signal, stop } = untilInterrupted();
   try {
-    const lease = await grantLease(session, ttlSeconds);
+    const lease = await grantSessionLease(session, ttlSeconds);
     await using lock = await Lock.acquire(connection, { name, lease, signal });
     const over = AbortSignal.any([signal, lock.lost]);
     if (program.length === 0) {

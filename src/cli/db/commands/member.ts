@@ -1,4 +1,4 @@
-// `keelson member`: who belongs to the cluster.
+// `keelson member`: lists and changes the cluster's members.
 import { Command, InvalidArgumentError } from "commander";
 import { Cluster } from "../../../protocol/etcd/proto/index.ts";
 import { manualPage } from "../../package.ts";
@@ -31,7 +31,6 @@ without the addresses to listen on. Standard error has the complete command.
 Example:
   keelson member add d --peer-urls http://10.0.0.4:2380`;
 
-/** The command `keelson member`, with its subcommands. */
 export function memberCommand(): Command {
   return new Command("member")
     .description("Lists and changes the members of the cluster.")

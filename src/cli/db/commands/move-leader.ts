@@ -1,11 +1,10 @@
-// `keelson move-leader`: hands leadership over.
+// `keelson move-leader`: transfers leadership.
 import { Command } from "commander";
 import { Cluster, Maintenance, type StatusResponse } from "../../../protocol/etcd/proto/index.ts";
 import { askEach, type EndpointAnswer } from "../each-endpoint.ts";
 import { CommandFailure, type DatabaseFlags, inSession, type Session, withDatabaseFlags } from "../session.ts";
 import { hexId } from "../values.ts";
 
-/** The command `keelson move-leader`. */
 export function moveLeaderCommand(): Command {
   return withDatabaseFlags(new Command("move-leader"))
     .description("Transfers leadership to another member. One of --endpoints must be the current leader.")

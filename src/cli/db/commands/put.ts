@@ -15,7 +15,6 @@ Examples:
   keelson put session x --lease 6a1f2b     deleted when the lease expires
   keelson put greeting --ignore-value      a new version with the same value`;
 
-/** The command `keelson put`. */
 export function putCommand(): Command {
   return withDatabaseFlags(putWords())
     .description("Creates or updates a key.")
@@ -32,7 +31,7 @@ export function putCommand(): Command {
 async function valueFrom(value: string | undefined, { ignoreValue }: PutFlags): Promise<Uint8Array> {
   if (ignoreValue === true) return new Uint8Array(0);
   if (value !== undefined && value !== "-") return Buffer.from(value);
-  // Without a word, `put key=value` would seem to hang.
+  // Without a notice, `put key=value` would seem to hang.
   if (process.stdin.isTTY === true) process.stderr.write("keelson: no value given; type it and press Ctrl-D\n");
   return readStandardInput();
 }

@@ -1,4 +1,4 @@
-// `keelson role`: what users may do with which keys.
+// `keelson role`: manages roles and their permissions.
 import { Command, InvalidArgumentError } from "commander";
 import { keyRange } from "../../../client/index.ts";
 import {
@@ -25,7 +25,6 @@ Examples:
   keelson role grant-permission app readwrite app/ --prefix
   keelson role revoke-permission app app/ --prefix`;
 
-/** The command `keelson role`, with its subcommands. */
 export function roleCommand(): Command {
   return new Command("role")
     .description("Manages roles: what their users may do with which keys.")

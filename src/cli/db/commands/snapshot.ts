@@ -29,7 +29,6 @@ Examples:
   keelson snapshot save backup.db
   keelson snapshot save m1.db --data-dir /var/lib/keelson`;
 
-/** The command `keelson snapshot`, with its subcommands. */
 export function snapshotCommand(): Command {
   return new Command("snapshot")
     .description("Saves the store of a member to a file, and restores members from it.")

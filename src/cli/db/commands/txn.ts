@@ -21,7 +21,6 @@ Standard input has three parts, each terminated by an empty line:
 For a key that does not exist, numbers compare as 0 and the value as empty.
 Quote words that contain spaces or escapes (\\n, \\x00) with double quotes.`;
 
-/** The command `keelson txn`. */
 export function txnCommand(): Command {
   return withDatabaseFlags(new Command("txn"))
     .description("Runs a transaction: compares keys, then executes one of two lists of requests, atomically.")

@@ -1,4 +1,4 @@
-// `keelson user`: who may sign in, and with which roles.
+// `keelson user`: manages users, their passwords and their roles.
 import { Command, InvalidArgumentError, Option } from "commander";
 import { printable } from "../../../base/index.ts";
 import {
@@ -22,7 +22,6 @@ interface AddFlags extends PasswordFlags {
   readonly noPassword?: boolean;
 }
 
-/** The command `keelson user`, with its subcommands. */
 export function userCommand(): Command {
   return new Command("user")
     .description("Manages users: who may sign in, and with which roles.")

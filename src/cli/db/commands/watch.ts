@@ -38,7 +38,6 @@ describe the event; key and value are quoted. After a lost connection the watch
 resumes without missing or repeating events, and says so on standard error.
 Ctrl-C stops it.`;
 
-/** The command `keelson watch`. */
 export function watchCommand(): Command {
   return withDatabaseFlags(new Command("watch"))
     .description("Prints changes to a key or a range of keys as they happen.")
@@ -65,7 +64,7 @@ export function watchCommand(): Command {
     });
 }
 
-/** commander forgets where the -- stood; the words of the process still tell. */
+/** commander drops the position of `--`, so it is taken from the process's arguments. */
 function splitAtDashes(rest: readonly string[]): {
   readonly rangeEnd: Uint8Array | undefined;
   readonly program: readonly string[];
@@ -97,8 +96,8 @@ async function watchRange(
   const options = {
     signal,
     requireLeader: true,
-    lost: (reason: string) => tell(`interrupted (${reason}); reconnecting, no event will be missed`),
-    resumed: () => tell("resumed"),
+    lost: (reason: string) => printNotice(`interrupted (${reason}); reconnecting, no event will be missed`),
+    resumed: () => printNotice("resumed"),
   };
   try {
     for await (const message of watchMessages(connection, request, options)) {
@@ -116,8 +115,8 @@ async function watchRange(
   }
 }
 
-/** Standard output has events only. */
-function tell(line: string): void {
+/** Writes to standard error: standard output is for events only. */
+function printNotice(line: string): void {
   process.stderr.write(`watch: ${printable(line)}\n`);
 }
 

@@ -1,4 +1,4 @@
-// Answers on users, roles and permissions, as etcdctl prints them.
+// Responses about users, roles and permissions, as etcdctl prints them.
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { printable } from "../../../base/index.ts";
 import { keyRange } from "../../../client/index.ts";
@@ -21,7 +21,7 @@ import { quote } from "../quoted-text.ts";
 import { jsonOf } from "./go-json.ts";
 import { type Field, headerFields, type Rendering } from "./rendering.ts";
 
-/** An answer that says nothing but that it was done. */
+/** A response that only confirms success. */
 export function doneRendering<Schema extends DescMessage>(
   schema: Schema,
   response: MessageShape<Schema> & { readonly header?: ResponseHeader | undefined },

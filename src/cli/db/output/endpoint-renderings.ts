@@ -1,4 +1,4 @@
-// What endpoints say of themselves, as etcdctl prints it.
+// The status, health and hash of endpoints, as etcdctl prints them.
 
 import { printable } from "../../../base/index.ts";
 import {
@@ -53,7 +53,7 @@ export function statusRendering(answers: readonly EndpointStatusAnswer[]): Rende
   };
 }
 
-/** Of the simple form only what is healthy; the rest goes to standard error. */
+/** The simple format has only the healthy endpoints; the others go to standard error. */
 export function healthRendering(answers: readonly EndpointHealth[]): Rendering {
   return {
     simple: () =>

@@ -1,8 +1,8 @@
-// etcdctl's JSON: what Go makes of the messages. Names as in the .proto files, no field that is zero or empty, numbers of 64 bits as
-// numbers, bytes as base64, enums as numbers.
+// etcdctl's JSON, which is Go's encoding of the messages. Fields have the names of the .proto files, and are omitted if zero or empty.
+// 64-bit integers and enums are numbers, and bytes are base64.
 import type { DescField, DescMessage } from "@bufbuild/protobuf";
 
-/** What can be written: numbers of 64 bits as bigint, which JSON.stringify refuses. */
+/** A JSON value. 64-bit integers are bigints, which JSON.stringify rejects. */
 export type GoJson =
   | string
   | number

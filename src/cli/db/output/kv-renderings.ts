@@ -1,4 +1,4 @@
-// Answers on keys, as etcdctl prints them.
+// Responses about keys, as etcdctl prints them.
 
 import type { KeyValue as ClientKeyValue, DeleteResult, GetResult, PutResult } from "../../../client/index.ts";
 import {
@@ -28,7 +28,7 @@ type RangeAnswer = GetResult | RangeResponse;
 type DeleteAnswer = DeleteResult | DeleteRangeResponse;
 type KeyValueAnswer = ClientKeyValue | KeyValue;
 
-export interface RangeLook {
+export interface RangeOutputOptions {
   /** In the simple form, values without keys. */
   readonly valuesOnly?: boolean;
   /** In the simple form, the number of keys. */
@@ -46,13 +46,14 @@ export function putRendering(response: PutAnswer): Rendering {
   };
 }
 
-export function rangeRendering(response: RangeAnswer, look: RangeLook = {}): Rendering {
+export function rangeRendering(response: RangeAnswer, options: RangeOutputOptions = {}): Rendering {
   return {
-    simple: (hex) => (look.countOnly === true ? `${response.count}\n` : bytesFrom(simpleRange(response, hex, look))),
+    simple: (hex) =>
+      options.countOnly === true ? `${response.count}\n` : bytesFrom(simpleRange(response, hex, options)),
     json: () => jsonOf(RangeResponseSchema, response),
     fields: () => ({ list: rangeFields(response) }),
     rows: (hex) =>
-      look.countOnly === true
+      options.countOnly === true
         ? { head: ["COUNT"], rows: [[String(response.count)]], numbers: [0] }
         : keyValueRows(response.kvs, hex),
   };
@@ -101,7 +102,7 @@ function simplePut({ prevKv }: PutAnswer, hex: boolean): string {
   return `OK\n${prevKv === undefined ? "" : simpleKeyValue(prevKv, hex)}`;
 }
 
-function simpleRange({ kvs }: RangeAnswer, hex: boolean, { valuesOnly }: RangeLook = {}): string {
+function simpleRange({ kvs }: RangeAnswer, hex: boolean, { valuesOnly }: RangeOutputOptions = {}): string {
   return kvs.map((kv) => (valuesOnly === true ? `${bytesText(kv.value, hex)}\n` : simpleKeyValue(kv, hex))).join("");
 }
 

@@ -1,4 +1,4 @@
-// Answers on leases, as etcdctl prints them.
+// Responses about leases, as etcdctl prints them.
 import {
   type LeaseGrantResponse,
   type LeaseKeepAliveResponse,
@@ -93,7 +93,7 @@ function simpleTimeToLive(
   return Buffer.from(`lease ${leaseText(ID)} granted with TTL(${grantedTTL}s), remaining(${TTL}s)${tail}\n`, "latin1");
 }
 
-/** The header's fields among the others: etcdctl prints leases from the client's own structures. */
+/** The header's fields at the top level: etcdctl prints leases from its client's own structures. */
 function headerJson(header: ResponseHeader | undefined): Readonly<Record<string, GoJson>> {
   return jsonOf(ResponseHeaderSchema, header);
 }

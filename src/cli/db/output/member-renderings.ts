@@ -1,4 +1,4 @@
-// Answers on members and alarms, as etcdctl prints them.
+// Responses about members and alarms, as etcdctl prints them.
 
 import { printable } from "../../../base/index.ts";
 import {
@@ -101,7 +101,7 @@ export function initialClusterOf(name: string, { member, members }: MemberAddRes
     .join(",");
 }
 
-/** The four variables that tell a new member of the cluster that it joins; keelson serve reads them, as etcd does. */
+/** The four environment variables that make a new member join the cluster. `keelson serve` reads them, as etcd does. */
 function startEnvironment(name: string, response: MemberAddResponse): string {
   const { member } = response;
   return [
@@ -139,7 +139,7 @@ function memberFieldLists({ header, members }: MembershipAnswer): { readonly lis
   return { lists: [[...headerFields(header), ...first], ...others] };
 }
 
-/** As the text form of the message has it, blank at the end included. */
+/** The message's protobuf text format, including its trailing space. */
 function alarmText({ memberID, alarm }: AlarmMember): string {
   const member = memberID === 0n ? "" : `memberID:${memberID} `;
   return `${member}${alarm === AlarmType.NONE ? "" : `alarm:${alarmName(alarm)} `}`;

@@ -1,4 +1,4 @@
-// An answer in the four forms of --write-out.
+// A response in the four formats of --write-out.
 import Table from "cli-table3";
 import { printable, printableLines } from "../../../base/index.ts";
 import type { Header } from "../../../client/index.ts";
@@ -9,13 +9,13 @@ import { type GoJson, writeJson } from "./go-json.ts";
 export const FORMATS = ["simple", "json", "fields", "table"] as const;
 export type Format = (typeof FORMATS)[number];
 
-/** A name and what stands behind it: text is quoted, the rest is printed as it is. */
+/** A name and its value. Text is quoted; other values are printed as they are. */
 export type Field = readonly [
   name: string,
   value: Uint8Array | string | number | bigint | boolean | { readonly bare: string },
 ];
 
-/** A table: its headings, and a row for each thing. */
+/** A table's headings and rows. */
 export interface Rows {
   readonly head: readonly string[];
   readonly rows: readonly (readonly string[])[];
@@ -23,13 +23,13 @@ export interface Rows {
   readonly numbers?: readonly number[];
 }
 
-/** How one answer looks. The text forms end with an end of line, or are empty. */
+/** One response in each format. Text ends with a newline, or is empty. */
 export interface Rendering {
   simple(hex: boolean): string | Uint8Array;
   json(): GoJson;
-  /** One list; or several, each of which an empty line follows. */
+  /** One list, or several that are each followed by an empty line. */
   fields(): { readonly list: readonly Field[] } | { readonly lists: readonly (readonly Field[])[] };
-  /** Left out: the fields as a table. */
+  /** Default: the fields as a table. */
   rows?(hex: boolean): Rows;
 }
 

@@ -1,7 +1,7 @@
-// How far a transfer is: a bar that is redrawn on a terminal, and nothing elsewhere.
+// The progress bar of a transfer. It is drawn only on a terminal.
 import { formatBytes } from "../units.ts";
 
-/** Where it is shown; standard error in practice. */
+/** The output stream, usually standard error. */
 interface DisplayStream {
   readonly isTTY?: boolean | undefined;
   write(text: string): unknown;
