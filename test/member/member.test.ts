@@ -1,0 +1,96 @@
+// The assembled member, on the host in memory: its start, its duties, its stop, and what it leaves behind.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Client } from "../../src/client/index.ts";
+import { eventually } from "../support/eventually.ts";
+import { MemoryCluster } from "../support/memory-host.ts";
+
+function clientOf({ endpoints, dial }: Pick<MemoryCluster, "endpoints" | "dial">): Client {
+  return new Client({ endpoints, dialer: dial });
+}
+
+test("each member publishes its name and client URLs before it is ready", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3 });
+  const { member } = cluster.at(2);
+  await member.linearize();
+  const published = member.cluster.members().map(({ name, clientUrls }) => `${name} ${clientUrls}`);
+  assert.deepEqual(published.sort(), ["m1 http://m1:2379", "m2 http://m2:2379", "m3 http://m3:2379"]);
+});
+
+test("acknowledged writes survive the crash of the leader, and then of all members", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3 });
+  await using client = clientOf(cluster);
+  await client.put("a", "1");
+  cluster.at(0).crash();
+  await cluster.leader();
+  assert.equal((await client.getKey("a"))?.text, "1");
+  await client.put("b", "2");
+  for (const member of cluster.members) member.crash();
+  await Promise.all(cluster.members.map((member) => member.start()));
+  assert.deepEqual([(await client.getKey("a"))?.text, (await client.getKey("b"))?.text], ["1", "2"]);
+});
+
+test("a leader that stops transfers its leadership first, and leaves no timer", async () => {
+  const autoCompaction = { mode: "revision", revisions: 10 } as const;
+  await using cluster = await MemoryCluster.start({ size: 3, config: { autoCompaction, corruptCheckMs: 3_600_000 } });
+  const first = cluster.at(0);
+  await first.stop();
+  assert.ok(first.logged.includes("transferred leadership"), first.logged.join("\n"));
+  assert.notEqual(await cluster.leader(), first);
+  assert.equal(first.clock.pendingTimers, 0);
+});
+
+test("a member that joins serves nothing until it has caught up, and remembers that it has", async () => {
+  await using cluster = await MemoryCluster.start({ size: 1 });
+  await using client = clientOf(cluster);
+  await client.put("a", "1");
+  const joining = await cluster.add({ isLearner: true });
+  await joining.isolate();
+  const ready = joining.start();
+  assert.equal(joining.member.isCatchingUp, true);
+  await joining.rejoin();
+  await ready;
+  await joining.isolate();
+  joining.crash();
+  void joining.start();
+  await joining.member.awaitCatchUp();
+  assert.deepEqual([joining.member.isCatchingUp, joining.member.watchable.store.revision], [false, 2]);
+});
+
+test("a member that stops before it has caught up leaves no timer", async () => {
+  await using cluster = await MemoryCluster.start({ size: 1 });
+  const joining = await cluster.add({ isLearner: true });
+  await joining.isolate();
+  void joining.start();
+  await joining.stop();
+  assert.equal(joining.clock.pendingTimers, 0);
+});
+
+test("a removed member stops, and records it", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3, config: { strictReconfigCheck: false } });
+  const [leader, removed] = [cluster.at(0), cluster.at(2)];
+  await leader.member.cluster.remove(removed.id, "cluster");
+  await eventually("the removed member stops", () => !removed.isRunning);
+  assert.throws(() => removed.start(), /was removed/);
+});
+
+test("requests time out by the host's clock", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3, config: { electionTimeoutMs: 50_000 } });
+  const follower = cluster.at(1);
+  await follower.isolate();
+  const { member, clock } = follower;
+  const read = assert.rejects(member.linearize(), { message: "etcdserver: request timed out" });
+  const write = assert.rejects(member.execute({ type: "lease-grant", id: 1n, ttlSeconds: 9 }), /no leader/);
+  clock.skip(member.requestTimeoutMs);
+  await Promise.all([read, write]);
+});
+
+test("a member whose data differs from the majority's gets the alarm CORRUPT", async () => {
+  await using cluster = await MemoryCluster.start({ size: 3, config: { corruptCheckMs: 20 } });
+  const [{ member: leader }, corrupt] = [cluster.at(0), cluster.at(2)];
+  const put = { type: "put", request: { key: Buffer.from("a"), value: Buffer.from("1") } } as const;
+  corrupt.member.watchable.apply(put);
+  await leader.execute(put);
+  await eventually("an alarm is raised", () => leader.alarms.list().length > 0);
+  assert.deepEqual(leader.alarms.list(), [{ memberId: corrupt.id, type: "corrupt" }]);
+});

@@ -1,0 +1,65 @@
+// The clock of one run of a member in memory: Node's time, with the means to end the run and to skip ahead.
+import type { Clock, Timer } from "../../../src/base/index.ts";
+import { systemClock } from "../../../src/db/adapters/index.ts";
+
+export class RunClock implements Clock {
+  readonly #timers = new Set<Timer>();
+  #skippedMs = 0;
+  #hasEnded = false;
+
+  /** The number of timers that may still fire. */
+  get pendingTimers(): number {
+    return this.#timers.size;
+  }
+
+  now(): number {
+    return systemClock.now() + this.#skippedMs;
+  }
+
+  wallMs(): number {
+    return systemClock.wallMs() + this.#skippedMs;
+  }
+
+  after(ms: number, act: () => void): Timer {
+    const timer = this.#track(
+      systemClock.after(ms, () => {
+        timer.cancel();
+        act();
+      }),
+    );
+    return timer;
+  }
+
+  every(ms: number, act: () => void): Timer {
+    return this.#track(systemClock.every(ms, act));
+  }
+
+  nextTurn(act: () => void): void {
+    systemClock.nextTurn(() => {
+      if (!this.#hasEnded) act();
+    });
+  }
+
+  /** Advances the time as a suspension of the machine does: deadlines pass, but timers don't fire earlier. */
+  skip(ms: number): void {
+    this.#skippedMs += ms;
+  }
+
+  /** No callback runs any more, as after a crash. */
+  end(): void {
+    this.#hasEnded = true;
+    for (const timer of this.#timers) timer.cancel();
+  }
+
+  #track(timer: Timer): Timer {
+    const tracked = {
+      cancel: (): void => {
+        timer.cancel();
+        this.#timers.delete(tracked);
+      },
+    };
+    this.#timers.add(tracked);
+    if (this.#hasEnded) tracked.cancel();
+    return tracked;
+  }
+}

@@ -1,0 +1,85 @@
+// The network between members in memory. A message takes one turn, and is passed as an object, without a codec.
+import assert from "node:assert/strict";
+import type { Clock, MemberId } from "../../../src/base/index.ts";
+import type { MemberPeers, PeerListener } from "../../../src/db/member/index.ts";
+import { memberIdOf, NEWEST_VERSION } from "../../../src/db/replica/index.ts";
+
+/** A running member. */
+interface Node {
+  readonly clock: Clock;
+  readonly listener: PeerListener;
+  /** The peers that it is connected to, each with the time since when. */
+  readonly links: Map<MemberId, number>;
+}
+
+export class MemoryNetwork {
+  readonly #nodes = new Map<MemberId, Node>();
+  readonly #isolated = new Set<MemberId>();
+
+  /** The port of one run of a member. */
+  peersOf(id: MemberId, clock: Clock): MemberPeers {
+    const links = new Map<MemberId, number>();
+    const linked = (peer: MemberId): Node | undefined => (links.has(peer) ? this.#nodes.get(peer) : undefined);
+    return {
+      connect: (listener) => {
+        this.#nodes.set(id, { clock, listener, links });
+        this.#link(id);
+      },
+      send(messages) {
+        for (const message of messages) {
+          const to = memberIdOf(message.to);
+          const peer = linked(to);
+          peer?.clock.nextTurn(() => {
+            if (linked(to) === peer) assert.equal(peer.listener.received(message), undefined);
+          });
+        }
+      },
+      membersChanged() {}, // members are reached by their ids
+      activeForMs(peer) {
+        const since = links.get(peer);
+        return since === undefined ? undefined : clock.now() - since;
+      },
+      askToTransfer: async ({ leader, target }) => linked(leader)?.listener.transferLeadership(target) ?? "not-leader",
+      askForHashes: async () =>
+        new Map([...links.keys()].map((peer) => [peer, linked(peer)?.listener.replica.stateHashes() ?? []])),
+      close: () => {
+        if (this.#nodes.get(id)?.links !== links) return;
+        this.#unlink(id);
+        this.#nodes.delete(id);
+      },
+    };
+  }
+
+  /** Resets a member's connections, and refuses new ones. Each side takes the other for dead, so followers lose their leader at once. */
+  isolate(id: MemberId): void {
+    this.#isolated.add(id);
+    this.#unlink(id);
+  }
+
+  rejoin(id: MemberId): void {
+    this.#isolated.delete(id);
+    this.#link(id);
+  }
+
+  #link(id: MemberId): void {
+    const node = this.#nodes.get(id);
+    if (node === undefined || this.#isolated.has(id)) return;
+    for (const [peerId, peer] of this.#nodes) {
+      if (peerId === id || this.#isolated.has(peerId) || node.links.has(peerId)) continue;
+      node.links.set(peerId, node.clock.now());
+      peer.links.set(id, peer.clock.now());
+      node.listener.connected(peerId, NEWEST_VERSION);
+      peer.listener.connected(id, NEWEST_VERSION);
+    }
+  }
+
+  #unlink(id: MemberId): void {
+    const node = this.#nodes.get(id);
+    for (const [peerId, peer] of this.#nodes) {
+      if (node?.links.delete(peerId) !== true) continue;
+      peer.links.delete(id);
+      node.listener.died(peerId);
+      peer.listener.died(id);
+    }
+  }
+}
