@@ -31,7 +31,7 @@ const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const SETTINGS = "\0\0\0\x04\0\0\0\0\0";
 
 test("a client that does not say what it speaks, or what it wants, is disconnected; one that has said it may be idle", async () => {
-  await using served = await serveMember({ greetingMsMax: 1000 });
+  await using served = await serveMember({ handshakeMsMax: 1000 });
   const [host, port] = served.address.split(":");
   const connect = (bytes: string): net.Socket => {
     const socket = net.connect(Number(port), host).resume();

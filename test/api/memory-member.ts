@@ -190,7 +190,7 @@ export class MemoryMember implements Member {
   };
 
   #requireRoot(by: Principal | undefined): void {
-    const refusal = this.auth.refusalOfRootWork(by);
+    const refusal = this.auth.refusalUnlessRoot(by);
     if (refusal !== undefined) throw authError(refusal);
   }
 

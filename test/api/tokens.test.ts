@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { systemClock } from "../../src/db/adapters/index.ts";
-import { tokenFor } from "../../src/db/api/access/tokens.ts";
+import { issueToken } from "../../src/db/api/access/tokens.ts";
 import { type ApiOptions, createApiHost, jwtKeys, TokenExpiry } from "../../src/db/api/index.ts";
 import { AuthState } from "../../src/db/auth/index.ts";
 import { Auth, KV, Lease, Tokens, Watch } from "../../src/protocol/etcd/proto/index.ts";
@@ -77,7 +77,7 @@ test("the key on an old disk signs nothing after the replacement, not even throu
   const oldDisk = { auth: new AuthState(member.watchable.store), clusterVersion: member.clusterVersion };
   const rootOf = ({ auth }: typeof oldDisk) => auth.user("root") ?? assert.fail();
   const forged = (user: ReturnType<typeof rootOf>) => ({
-    metadata: { token: tokenFor(user, oldDisk, createApiHost(systemClock)) },
+    metadata: { token: issueToken(user, oldDisk, createApiHost(systemClock)) },
   });
   await read(users, forged(rootOf(oldDisk)));
   await client.call(Tokens, "rotateKey", {}, root);

@@ -7,7 +7,7 @@ import { systemClock } from "../../src/db/adapters/index.ts";
 import { Scheduler } from "../../src/db/api/index.ts";
 import "../support/seeded-properties.ts";
 import { finish } from "../../src/base/index.ts";
-import { reading } from "../../src/db/api/services/read-store.ts";
+import { readStore } from "../../src/db/api/services/read-store.ts";
 import { MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
 import { MemoryMember } from "../api/memory-member.ts";
 import { command } from "./arbitraries.ts";
@@ -72,7 +72,7 @@ test("reads that are in progress when the keys are freed are refused, not answer
 test("a client's read waits for the next store", async () => {
   const member = new MemoryMember();
   member.watchable.store.replaced();
-  const answer = reading(
+  const answer = readStore(
     member,
     new Scheduler(systemClock),
     (store) => store.ranging({ ...everything, countOnly: true }),

@@ -86,7 +86,7 @@ test("who has lost the role root changes no members and no alarms, also through 
   cluster.cutOff(follower.id);
   change(cluster, leader, LOST);
   cluster.heal();
-  assert.equal(follower.replica.auth.refusalOfRootWork(ben), undefined, "the follower still believes in the role");
+  assert.equal(follower.replica.auth.refusalUnlessRoot(ben), undefined, "the follower still believes in the role");
   for (const command of ROOT_WORK)
     assert.deepEqual(resultOf(cluster.propose(follower, { ...command, by: ben })), { refused: "permission-denied" });
   cluster.converge();

@@ -2,8 +2,8 @@
 import { Duplex } from "node:stream";
 import {
   type ClientStream,
+  GrpcMessageReader,
   type HeaderField,
-  MessageReader,
   prefixOf,
   type ResponseListener,
   type StreamEnd,
@@ -43,7 +43,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
   readonly #stream: ClientStream;
   readonly #failures: SpreadQueue;
   readonly #status = new StatusReader();
-  readonly #reader = new MessageReader(Number.POSITIVE_INFINITY);
+  readonly #reader = new GrpcMessageReader(Number.POSITIVE_INFINITY);
   #hasHeaders = false;
   #isOver = false;
   /** The callback of the pending `_write`. */

@@ -1,7 +1,7 @@
 // The receiving side of a unary call.
 import {
+  GrpcMessageReader,
   type HeaderField,
-  MessageReader,
   PREFIX_BYTES,
   type ResponseListener,
   type StreamEnd,
@@ -16,7 +16,7 @@ export class UnaryCall implements ResponseListener {
   readonly #finished: (outcome: CallOutcome) => void;
   readonly #status = new StatusReader();
   #message: Uint8Array | undefined;
-  #reader: MessageReader | undefined;
+  #reader: GrpcMessageReader | undefined;
   #isUnreadable = false;
 
   constructor(finished: (outcome: CallOutcome) => void) {
@@ -34,7 +34,7 @@ export class UnaryCall implements ResponseListener {
       return;
     }
     if (this.#isUnreadable) return;
-    this.#reader ??= new MessageReader(Number.POSITIVE_INFINITY);
+    this.#reader ??= new GrpcMessageReader(Number.POSITIVE_INFINITY);
     const fault = this.#reader.push(bytes, (message) => {
       this.#message = message;
     });

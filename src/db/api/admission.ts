@@ -4,7 +4,7 @@ import type { Clock, Timer } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Member } from "./member.ts";
 import type { ApiContext } from "./options.ts";
-import type { BoundMethod, Call } from "./service.ts";
+import { type BoundMethod, type Call, cancelledError } from "./service.ts";
 
 const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
 /** etcd's Go client gives up a stream only after the exact text above. After this one it opens the stream again, at its next endpoint. */
@@ -23,7 +23,7 @@ const NO_CONNECTION = ["unavailable", "there is no connection available"] as con
 
 /** Resolves when the member has caught up for the first time. Rejects with RpcError if that takes long: the call was not carried out. */
 export async function requireCaughtUp(member: Member, call: Call): Promise<void> {
-  await uncancelled(call, member.awaitCatchUp());
+  await unlessCancelled(call, member.awaitCatchUp());
   if (!member.isCatchingUp) return;
   // Also during an election: after "no leader", etcd's Go client would give up a watch that another member can serve.
   if (isFromGoClient(call)) throw new RpcError(...NO_CONNECTION);
@@ -32,13 +32,13 @@ export async function requireCaughtUp(member: Member, call: Call): Promise<void>
 }
 
 /** Resolves after `wait`, or rejects with RpcError if the client has given up meanwhile. */
-export async function uncancelled(call: Call, wait: Promise<void>): Promise<void> {
+export async function unlessCancelled(call: Call, wait: Promise<void>): Promise<void> {
   let isCancelled = false;
   call.onCancel(() => {
     isCancelled = true;
   });
   await wait;
-  if (isCancelled) throw new RpcError("cancelled", "context canceled");
+  if (isCancelled) throw cancelledError();
 }
 
 /**

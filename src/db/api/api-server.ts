@@ -76,7 +76,7 @@ export class ApiServer extends GrpcServer {
     socket.unshift(first);
     this.http.emit("connection", socket);
     socket.resume();
-    return { isGreeted: true }; // the HTTP server has its own timeout for request headers
+    return { isHandshakeDone: true }; // the HTTP server has its own timeout for request headers
   }
 
   protected override serveHttp(request: HttpRequest, response: HttpResponse): unknown {
@@ -95,12 +95,12 @@ function bodyCounter(memory: ClientMemory): (request: http.IncomingMessage) => v
   const accounts = new WeakMap<net.Socket, MemoryAccount>();
   return (request) => {
     const { socket } = request;
-    const keeps = (bytes: number): void => {
+    const retain = (bytes: number): void => {
       const account = accounts.get(socket) ?? memory.open(socket);
       accounts.set(socket, account);
       memory.update(account, bytes);
     };
-    Object.assign(request, { keeps });
+    Object.assign(request, { retain });
   };
 }
 

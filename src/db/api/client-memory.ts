@@ -53,7 +53,7 @@ export class ClientMemory {
     if (bytes === account.bytes || !this.accounts.has(account)) return;
     this.bytes += bytes - account.bytes;
     account.bytes = bytes;
-    if (this.bytes > this.bytesMax) this.endLargest();
+    if (this.bytes > this.bytesMax) this.closeLargest();
   }
 
   /** Whether a connection has used up its share for now. */
@@ -65,7 +65,7 @@ export class ClientMemory {
     if (this.accounts.delete(account)) this.bytes -= account.bytes;
   }
 
-  private endLargest(): void {
+  private closeLargest(): void {
     let [largest] = this.accounts;
     for (const account of this.accounts) if (account.bytes > (largest?.bytes ?? 0)) largest = account;
     if (largest === undefined) return;

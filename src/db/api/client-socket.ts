@@ -1,6 +1,8 @@
 // An error while one client is served closes that client's connection only.
+
 import type { Duplex } from "node:stream";
 import { AssertionError } from "../../base/index.ts";
+import type { BoundMethod } from "./service.ts";
 
 /** A client's connection: a socket, or any other byte stream. It must close, or end, when the client's side does. */
 export interface ClientSocket extends Duplex {
@@ -26,4 +28,15 @@ export function failConnection(socket: ClientSocket, error: unknown, report: Fai
 /** The client's address and port, for the log. */
 export function clientOf({ remoteAddress = "unknown", remotePort = 0 }: ClientSocket): string {
   return `${remoteAddress}:${remotePort}`;
+}
+
+/** Events of a connection. */
+export interface ConnectionObserver {
+  readonly started?: (method: BoundMethod) => void;
+  /** A call has ended. */
+  readonly handled?: (method: BoundMethod, status: number, ms: number) => void;
+  readonly sentBytes?: (bytes: number) => void;
+  readonly receivedBytes?: (bytes: number) => void;
+  /** An internal error has closed a connection. */
+  readonly failed?: FailureReport;
 }

@@ -3,7 +3,7 @@ import type { Clock } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Responses } from "./service.ts";
 
-const STALLED_MS_MAX = 60_000;
+const DRAIN_MS_MAX = 60_000;
 
 /** Resolves when there is room to send more. Rejects with RpcError if the client reads nothing for a minute. */
 export async function drainInTime(
@@ -12,7 +12,7 @@ export async function drainInTime(
 ): Promise<void> {
   if (responses.writable) return;
   const stalled = Promise.withResolvers<never>();
-  const timer = clock.after(STALLED_MS_MAX, () =>
+  const timer = clock.after(DRAIN_MS_MAX, () =>
     stalled.reject(new RpcError("deadline-exceeded", "the client reads nothing of the response")),
   );
   try {

@@ -2,8 +2,7 @@
 import type { AccessEvent } from "./access/access-log.ts";
 import { type Api, createApi } from "./api.ts";
 import { ClientMemory, type MemoryLimits, type MemoryReport } from "./client-memory.ts";
-import type { ClientSocket } from "./client-socket.ts";
-import type { ConnectionObserver } from "./connection-observer.ts";
+import type { ClientSocket, ConnectionObserver } from "./client-socket.ts";
 import type { ApiHost } from "./host.ts";
 import type { HttpRequest, HttpResponse } from "./http/http-exchange.ts";
 import { Http2Connection, type Http2Options } from "./http/http2-connection.ts";
@@ -34,16 +33,16 @@ export interface GrpcServerOptions {
   /** Open calls per connection. Default: 10,000. */
   readonly streamsMax?: number;
   /** Connections that don't send their HTTP/2 settings, or finish the headers of a request, within this time are closed. */
-  readonly greetingMsMax?: number;
+  readonly handshakeMsMax?: number;
 }
 
 /** The owner of a connection's bytes. */
 export interface ServedConnection {
   /** Whether the client has finished its handshake. After that it may be idle. */
-  readonly isGreeted: boolean;
+  readonly isHandshakeDone: boolean;
 }
 
-const GREETING_MS_MAX = 10_000;
+const HANDSHAKE_MS_MAX = 10_000;
 
 export class GrpcServer {
   protected readonly http2: Http2Options;
@@ -64,7 +63,7 @@ export class GrpcServer {
       messageBytesMax: context.requestBytesMax + OVERHEAD_BYTES,
       serveHttp: (request, response) => this.serveHttp(request, response),
       ...(streamsMax !== undefined && { streamsMax }),
-      headersMsMax: options.greetingMsMax ?? GREETING_MS_MAX,
+      headersMsMax: options.handshakeMsMax ?? HANDSHAKE_MS_MAX,
       memory: {
         unread: new ClientMemory(clientMemory, observer?.closedUnread),
         unfinished: new ClientMemory(clientMemory, observer?.closedUnfinished),
@@ -80,7 +79,7 @@ export class GrpcServer {
     this.api = this.apiOf(member);
     this.startup.finish(this.api.methods);
     this.isSilent = false;
-    for (const connection of this.connections) connection.greet();
+    for (const connection of this.connections) connection.completeHandshake();
   }
 
   /**
@@ -103,7 +102,7 @@ export class GrpcServer {
     this.sockets.add(socket);
     let served: ServedConnection | undefined;
     const deadline = this.http2.host.clock.after(this.http2.headersMsMax, () => {
-      if (served?.isGreeted !== true) socket.destroy();
+      if (served?.isHandshakeDone !== true) socket.destroy();
     });
     socket.on("close", () => {
       this.sockets.delete(socket);

@@ -13,6 +13,9 @@ import { Semaphore } from "./semaphore.ts";
 /** Tasks in the pool share. Fewer would slow clients with JWTs: a permit is released only when the event loop has seen the task's result. */
 const POOL_TASKS_MAX = 16;
 
+/** The longest delay of a timer. Node replaces a longer one by 1 ms. */
+export const DELAY_MS_MAX = 2 ** 31 - 1;
+
 export interface ApiHost {
   /** A virtual clock must let time pass between turns: a read waits for a large commit by polling once per turn. */
   readonly clock: Clock;

@@ -6,11 +6,11 @@ const never = { onCancel: () => undefined };
 const settled = () => new Promise((resolve) => setImmediate(resolve));
 
 test("a few calls go on at once, the others in their order when one has ended, however it did", async () => {
-  const turns = new Semaphore({ permits: 2 });
+  const semaphore = new Semaphore({ permits: 2 });
   const log: string[] = [];
   const ends = new Map<string, { readonly resolve: () => void; readonly reject: (error: Error) => void }>();
   const runs = ["a", "b", "c", "d"].map((name) =>
-    turns.run(never, () => {
+    semaphore.runUnlessCancelled(never, () => {
       log.push(name);
       return new Promise((resolve, reject) => ends.set(name, { resolve, reject }));
     }),
@@ -25,15 +25,15 @@ test("a few calls go on at once, the others in their order when one has ended, h
   assert.deepEqual(log, ["a", "b", "c", "d"]);
   for (const name of ["c", "d"]) ends.get(name)?.resolve();
   await Promise.all(runs.slice(1));
-  await turns.run(never, async () => void log.push("e"));
+  await semaphore.runUnlessCancelled(never, async () => void log.push("e"));
   assert.deepEqual(log, ["a", "b", "c", "d", "e"]);
 });
 
 test("a call that is cancelled while it waits never begins, and takes nobody's turn", async () => {
-  const turns = new Semaphore({ permits: 1 });
+  const semaphore = new Semaphore({ permits: 1 });
   const log: string[] = [];
   let end = (): void => undefined;
-  const first = turns.run(never, () => {
+  const first = semaphore.runUnlessCancelled(never, () => {
     return new Promise((resolve) => {
       end = resolve;
     });
@@ -44,8 +44,8 @@ test("a call that is cancelled while it waits never begins, and takes nobody's t
       cancel = listener;
     },
   };
-  const second = turns.run(cancellable, async () => void log.push("second"));
-  const third = turns.run(never, async () => void log.push("third"));
+  const second = semaphore.runUnlessCancelled(cancellable, async () => void log.push("second"));
+  const third = semaphore.runUnlessCancelled(never, async () => void log.push("third"));
   cancel();
   await second;
   end();

@@ -1,47 +1,47 @@
-// Limits how many calls of one kind run at once; the others wait.
+// A counting semaphore with a FIFO queue: limits how many tasks of one kind run at once.
 import type { Call } from "./service.ts";
 
-/** Runs at most `permits` calls. */
 export class Semaphore {
-  private free: number;
+  private permits: number;
+  /** Each function hands a permit to a waiting task. Invariant: empty while `permits` > 0. */
   private readonly waiting: (() => void)[] = [];
 
   constructor({ permits }: { readonly permits: number }) {
-    this.free = permits;
+    this.permits = permits;
   }
 
-  /** Runs `work` when it is its turn; not at all if the call is cancelled before. */
-  async run(call: Pick<Call, "onCancel">, work: () => Promise<void>): Promise<void> {
-    if (this.free > 0) this.free--;
-    else if (!(await this.turn(call))) return;
-    await this.holding(work);
+  /** Runs `task` when a permit is free. */
+  async run<Result>(task: () => Promise<Result>): Promise<Result> {
+    if (this.permits > 0) this.permits--;
+    else await new Promise<void>((grant) => this.waiting.push(grant));
+    return this.runAndRelease(task);
   }
 
-  /** Like `run`, for work that is never cancelled. */
-  async take<Result>(work: () => Promise<Result>): Promise<Result> {
-    if (this.free > 0) this.free--;
-    else await new Promise<void>((begin) => this.waiting.push(begin));
-    return this.holding(work);
+  /** Like `run`, but skips `task` if `call` is cancelled while it waits. */
+  async runUnlessCancelled(call: Pick<Call, "onCancel">, task: () => Promise<void>): Promise<void> {
+    if (this.permits > 0) this.permits--;
+    else if (!(await this.acquire(call))) return;
+    await this.runAndRelease(task);
   }
 
-  /** Runs `work` in a turn that has begun, and then passes the turn on. */
-  private async holding<Result>(work: () => Promise<Result>): Promise<Result> {
+  private async runAndRelease<Result>(task: () => Promise<Result>): Promise<Result> {
     try {
-      return await work();
+      return await task();
     } finally {
-      const next = this.waiting.shift();
-      if (next === undefined) this.free++;
-      else next();
+      const grant = this.waiting.shift();
+      if (grant === undefined) this.permits++;
+      else grant();
     }
   }
 
-  private turn(call: Pick<Call, "onCancel">): Promise<boolean> {
+  /** Resolves with false if the call is cancelled first. */
+  private acquire(call: Pick<Call, "onCancel">): Promise<boolean> {
     return new Promise((resolve) => {
-      const begin = (): void => resolve(true);
-      this.waiting.push(begin);
+      const grant = (): void => resolve(true);
+      this.waiting.push(grant);
       call.onCancel(() => {
-        const at = this.waiting.indexOf(begin);
-        if (at < 0) return; // its turn has come
+        const at = this.waiting.indexOf(grant);
+        if (at < 0) return; // it already has its permit
         this.waiting.splice(at, 1);
         resolve(false);
       });

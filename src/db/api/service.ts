@@ -1,4 +1,5 @@
 // A service is a table of handlers, one per method, the same for gRPC and for JSON. Transports know only BoundMethod.
+
 import type {
   DescMessage,
   DescMethod,
@@ -9,6 +10,7 @@ import type {
   MessageInitShape,
   MessageShape,
 } from "@bufbuild/protobuf";
+import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Principal } from "../auth/index.ts";
 
 /** A call, as its handler sees it. */
@@ -26,6 +28,14 @@ export interface Call {
   /** Calls `listener` once: when the client cancels, its deadline passes, or the connection is lost; immediately if it has happened. */
   onCancel(listener: () => void): void;
 }
+
+/** The error of a call that its client has cancelled, with Go's text. */
+export function cancelledError(): RpcError {
+  return new RpcError("cancelled", "context canceled");
+}
+
+/** A stream with this many queued bytes isn't writable. */
+export const HIGH_WATER_BYTES = 65_536;
 
 /** Larger answers are sent in chunks as the client reads them. If they can be made in chunks, they are never in memory as a whole. */
 export const WHOLE_BYTES_MAX = 4_194_304;

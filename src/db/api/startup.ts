@@ -1,6 +1,6 @@
 // The API of a member that is still starting. Its calls wait during an ordinary start, and are refused during a long one.
 import { assert } from "../../base/index.ts";
-import { startupRefusal, uncancelled } from "./admission.ts";
+import { startupRefusal, unlessCancelled } from "./admission.ts";
 import { SERVICES } from "./methods.ts";
 import { type BoundMethod, boundMethod, type Call } from "./service.ts";
 import { healthService } from "./services/health-service.ts";
@@ -19,14 +19,14 @@ export class Startup {
   constructor() {
     for (const description of SERVICES.flatMap(({ methods }) => methods)) {
       const handle = async (...args: readonly unknown[]): Promise<unknown> => {
-        const started = await this.started(standIn, args.at(-1) as Call);
+        const started = await this.started(placeholder, args.at(-1) as Call);
         return Reflect.apply(started.handle, undefined, args);
       };
-      const standIn: BoundMethod = {
+      const placeholder: BoundMethod = {
         ...boundMethod(description, { handle, isRepeatable: description.name === "Range" }),
-        checkCaller: async (call) => (await this.started(standIn, call)).checkCaller?.(call),
+        checkCaller: async (call) => (await this.started(placeholder, call)).checkCaller?.(call),
       };
-      this.methods.set(standIn.path, standIn);
+      this.methods.set(placeholder.path, placeholder);
     }
     for (const probe of healthService()) this.methods.set(probe.path, { ...probe, checkCaller: refuseWide });
   }
@@ -45,12 +45,12 @@ export class Startup {
   }
 
   /** The member's method for a call to a stand-in. Rejects with RpcError: the call was not carried out. */
-  private async started(standIn: BoundMethod, call: Call): Promise<BoundMethod> {
-    await uncancelled(call, this.waitIsOver.promise);
-    const isRead = standIn.kind !== "unary" || READS.includes(standIn.name);
+  private async started(placeholder: BoundMethod, call: Call): Promise<BoundMethod> {
+    await unlessCancelled(call, this.waitIsOver.promise);
+    const isRead = placeholder.kind !== "unary" || READS.includes(placeholder.name);
     if (this.reason !== undefined) throw startupRefusal(call, { reason: this.reason, isRead });
-    const method = this.methods.get(standIn.path);
-    assert(method !== undefined && method !== standIn, "a member has every method");
+    const method = this.methods.get(placeholder.path);
+    assert(method !== undefined && method !== placeholder, "a member has every method");
     return method;
   }
 }

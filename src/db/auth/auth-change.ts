@@ -1,19 +1,19 @@
 // Users, roles and what changes them: the commands of etcd's Auth service, as they are in the log.
 
 export const PERMISSION_TYPES = ["read", "write", "readwrite"] as const;
-export type PermissionType = (typeof PERMISSION_TYPES)[number];
+export type KeyPermissionType = (typeof PERMISSION_TYPES)[number];
 
 /** Of one key, or with `rangeEnd` of a range, in etcd's form (keyRange). */
-export interface Permission {
-  readonly type: PermissionType;
+export interface KeyPermission {
+  readonly type: KeyPermissionType;
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
 }
 
-export interface Role {
+export interface AuthRole {
   readonly name: string;
   /** Sorted by their keys. */
-  readonly permissions: readonly Permission[];
+  readonly permissions: readonly KeyPermission[];
 }
 
 export interface User {
@@ -52,8 +52,8 @@ export type AuthChange =
   | { readonly type: "user-revoke"; readonly user: string; readonly role: string }
   | { readonly type: "role-add"; readonly role: string }
   | { readonly type: "role-delete"; readonly role: string }
-  | { readonly type: "role-grant"; readonly role: string; readonly permission: Permission }
-  | { readonly type: "role-revoke"; readonly role: string; readonly permission: Permission };
+  | { readonly type: "role-grant"; readonly role: string; readonly permission: KeyPermission }
+  | { readonly type: "role-revoke"; readonly role: string; readonly permission: KeyPermission };
 
 /** Why a command is refused. It changed nothing. */
 export type AuthRefusal =

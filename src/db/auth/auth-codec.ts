@@ -2,10 +2,10 @@
 import { assert, ByteReader, ByteWriter, unreachable } from "../../base/index.ts";
 import {
   type AuthChange,
+  type AuthRole,
+  type KeyPermission,
   PERMISSION_TYPES,
-  type Permission,
   type Principal,
-  type Role,
   type User,
 } from "./auth-change.ts";
 
@@ -17,7 +17,7 @@ export interface AuthRecord {
   /** Empty: there is none. */
   readonly tokenKey: Uint8Array;
   readonly users: readonly User[];
-  readonly roles: readonly Role[];
+  readonly roles: readonly AuthRole[];
 }
 
 const FORMAT_VERSION = 1;
@@ -154,13 +154,13 @@ export function readPrincipal(reader: ByteReader): Principal {
   return since === 0 ? "cluster" : { since, name: reader.text() };
 }
 
-function writePermission(writer: ByteWriter, { type, key, rangeEnd }: Permission): void {
+function writePermission(writer: ByteWriter, { type, key, rangeEnd }: KeyPermission): void {
   writer.uint8(PERMISSION_TYPES.indexOf(type));
   writer.bytes(key);
   writer.bytes(rangeEnd);
 }
 
-function readPermission(reader: ByteReader): Permission {
+function readPermission(reader: ByteReader): KeyPermission {
   return { type: reader.oneOf(PERMISSION_TYPES), key: reader.bytes(), rangeEnd: reader.bytes() };
 }
 

@@ -8,10 +8,10 @@ import {
   type AuthCommand,
   type AuthRefusal,
   type AuthResult,
+  type AuthRole,
+  type KeyPermission,
   NO_SUCH_USER,
-  type Permission,
   type Principal,
-  type Role,
   type User,
 } from "./auth-change.ts";
 import { type AuthRecord, NO_USERS, readRecord, writeRecord } from "./auth-codec.ts";
@@ -37,7 +37,7 @@ export class AuthState {
   private readonly store: Store;
   private record: AuthRecord;
   private readonly _users = new Map<string, User>();
-  private readonly _roles = new Map<string, Role>();
+  private readonly _roles = new Map<string, AuthRole>();
   /** By list of roles, which many users share, until the next change. */
   private readonly grants = new Map<string, Grants>();
 
@@ -71,7 +71,7 @@ export class AuthState {
   }
 
   /** Sorted by name. */
-  get roles(): readonly Role[] {
+  get roles(): readonly AuthRole[] {
     return this.record.roles;
   }
 
@@ -79,12 +79,12 @@ export class AuthState {
     return this._users.get(name);
   }
 
-  role(name: string): Role | undefined {
+  role(name: string): AuthRole | undefined {
     return this._roles.get(name);
   }
 
   /** Why this user may not do what only root may; undefined: it may, or authentication is off. */
-  refusalOfRootWork(principal: Principal | undefined): AuthRefusal | undefined {
+  refusalUnlessRoot(principal: Principal | undefined): AuthRefusal | undefined {
     return this.refusalUnless(principal, () => false);
   }
 
@@ -104,7 +104,7 @@ export class AuthState {
   }
 
   apply({ change, by }: AuthCommand & Attributed): AuthResult | Refused {
-    const refused = this.refusalOfRootWork(by);
+    const refused = this.refusalUnlessRoot(by);
     if (refused !== undefined) return refuse(refused);
     const changed = this.changed(change);
     if ("refused" in changed) return changed;
@@ -241,7 +241,7 @@ export class AuthState {
     return this.next({ users: users.toSorted(byName) });
   }
 
-  private withRoles(roles: readonly Role[]): AuthRecord {
+  private withRoles(roles: readonly AuthRole[]): AuthRecord {
     return this.next({ roles: roles.toSorted(byName) });
   }
 
@@ -260,13 +260,13 @@ export class AuthState {
 
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1);
 
-const byKey = (a: Permission, b: Permission): number => {
+const byKey = (a: KeyPermission, b: KeyPermission): number => {
   const [one, other] = [keyInterval(a.key, a.rangeEnd).from, keyInterval(b.key, b.rangeEnd).from];
   if (one === other) return 0;
   return one < other ? -1 : 1;
 };
 
-function isSameRange(one: Permission, other: Permission): boolean {
+function isSameRange(one: KeyPermission, other: KeyPermission): boolean {
   const [a, b] = [keyInterval(one.key, one.rangeEnd), keyInterval(other.key, other.rangeEnd)];
   return a.from === b.from && a.to === b.to;
 }

@@ -2,7 +2,7 @@
 // never does.
 import { assert, decodeText, encodeText, MessageReader, MessageWriter, viewOf } from "../../base/index.ts";
 import { type BucketRows, keyInterval, type Row, type Store } from "../mvcc/index.ts";
-import { PERMISSION_TYPES, type Permission, type Role, type User } from "./auth-change.ts";
+import { type AuthRole, type KeyPermission, PERMISSION_TYPES, type User } from "./auth-change.ts";
 import { type AuthRecord, NO_USERS, writeRecord } from "./auth-codec.ts";
 import { type AuthState, RECORD } from "./auth-state.ts";
 
@@ -86,7 +86,7 @@ function isSet(options: Uint8Array): boolean {
   return reader.next() === 1 && reader.number() === 1;
 }
 
-function encodeRole({ name, permissions }: Role): Uint8Array {
+function encodeRole({ name, permissions }: AuthRole): Uint8Array {
   const encoded = permissions.map(encodePermission);
   return message([encodeText(name), ...encoded], (writer) => {
     writer.bytes(1, encodeText(name));
@@ -94,10 +94,10 @@ function encodeRole({ name, permissions }: Role): Uint8Array {
   });
 }
 
-function decodeRole(bytes: Uint8Array): Role {
+function decodeRole(bytes: Uint8Array): AuthRole {
   const reader = new MessageReader(bytes);
   let name = "";
-  const permissions: Permission[] = [];
+  const permissions: KeyPermission[] = [];
   for (let field = reader.next(); field !== 0; field = reader.next()) {
     if (field === 1) name = decodeText(reader.bytes());
     else if (field === 2) permissions.push(decodePermission(reader.bytes()));
@@ -106,7 +106,7 @@ function decodeRole(bytes: Uint8Array): Role {
   return { name, permissions };
 }
 
-function encodePermission({ type, key, rangeEnd }: Permission): Uint8Array {
+function encodePermission({ type, key, rangeEnd }: KeyPermission): Uint8Array {
   return message([key, rangeEnd], (writer) => {
     writer.number(1, PERMISSION_TYPES.indexOf(type));
     writer.bytes(2, key);
@@ -114,7 +114,7 @@ function encodePermission({ type, key, rangeEnd }: Permission): Uint8Array {
   });
 }
 
-function decodePermission(bytes: Uint8Array): Permission {
+function decodePermission(bytes: Uint8Array): KeyPermission {
   const reader = new MessageReader(bytes);
   let [number, key, rangeEnd] = [0, new Uint8Array(0), new Uint8Array(0)];
   for (let field = reader.next(); field !== 0; field = reader.next()) {

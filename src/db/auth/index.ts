@@ -6,12 +6,12 @@ export {
   type AuthCommand,
   type AuthRefusal,
   type AuthResult,
+  type AuthRole,
+  type KeyPermission,
+  type KeyPermissionType,
   NO_SUCH_USER,
   PERMISSION_TYPES,
-  type Permission,
-  type PermissionType,
   type Principal,
-  type Role,
   type User,
 } from "./auth-change.ts";
 export { readChange, readPrincipal, writeChange, writePrincipal } from "./auth-codec.ts";

@@ -1,4 +1,5 @@
 // The keys that a user may read, or write: many ranges as one set.
+import { countWhile } from "../../base/index.ts";
 import { type KeyInterval, spanOf } from "../mvcc/index.ts";
 
 type Span = ReturnType<typeof spanOf>;
@@ -34,14 +35,7 @@ export class KeySet {
 
   /** The last span that begins at `key` or before. */
   private lastFrom(key: Span["from"]): Span | undefined {
-    let [low, high] = [0, this.spans.length]; // the spans before `low` begin at `key` or before, those from `high` on after it
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const span = this.spans[middle];
-      if (span !== undefined && span.from <= key) low = middle + 1;
-      else high = middle;
-    }
-    return this.spans[low - 1];
+    return this.spans[countWhile(this.spans, ({ from }) => from <= key) - 1];
   }
 }
 

@@ -162,7 +162,7 @@ export class Applier {
    * (leader-log.ts).
    */
   private changeCluster(command: ClusterCommand & Attributed): MemberCommandResult {
-    const refused = isForRoot(command) ? this.context.auth().refusalOfRootWork(command.by) : undefined;
+    const refused = isForRoot(command) ? this.context.auth().refusalUnlessRoot(command.by) : undefined;
     return refused === undefined ? this.context.cluster().apply(command) : { refused };
   }
 

@@ -121,7 +121,7 @@ export class ClientConnection extends Connection<ClientStream> {
   }
 
   /** §6.8: the server has not processed streams above the last one; the others continue. */
-  protected peerGoesAway(lastStream: number): void {
+  protected goAwayReceived(lastStream: number): void {
     if (this.state === "open") this.state = "going-away";
     this.finishAll(({ id }) => (id > lastStream ? { type: "refused" } : undefined));
   }
@@ -130,7 +130,7 @@ export class ClientConnection extends Connection<ClientStream> {
     if (id === SETTING.maxConcurrentStreams) this.streamsMax = value;
   }
 
-  protected override introduced(): void {
+  protected override firstSettingsReceived(): void {
     this.options.ready();
   }
 

@@ -119,10 +119,10 @@ export abstract class Connection<S extends Stream> {
   protected abstract remoteEnded(stream: S): void;
   protected abstract streamReset(stream: S, code: number): void;
   protected abstract streamEnded(stream: S): void;
-  protected abstract peerGoesAway(lastStream: number, code: number): void;
+  protected abstract goAwayReceived(lastStream: number, code: number): void;
   protected abstract setting(id: number, value: number): void;
   /** The peer's first settings have arrived. */
-  protected introduced(): void {}
+  protected firstSettingsReceived(): void {}
   protected pingAcknowledged(): void {}
 
   protected sendSettings(settings: Settings): void {
@@ -162,7 +162,7 @@ export abstract class Connection<S extends Stream> {
       case "ping-acknowledgement":
         return this.pingAcknowledged();
       case "go-away":
-        return this.peerGoesAway(received.lastStream, received.code);
+        return this.goAwayReceived(received.lastStream, received.code);
       case "nothing":
         return;
       default:
@@ -204,13 +204,13 @@ export abstract class Connection<S extends Stream> {
   private windowUpdate({ stream: id, increment }: ReceivedWindowUpdate): void {
     if (id === 0) {
       if (increment === 0) throw new ConnectionError(ERROR.protocol, "a window update of nothing");
-      return this.sender.widen(increment);
+      return this.sender.growWindow(increment);
     }
     if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "a window of a stream that is idle");
     const stream = this.streams.get(id);
     if (stream === undefined) return;
     if (increment === 0) this.failStream(stream, ERROR.protocol);
-    else if (!this.sender.widenStream(stream, increment)) this.failStream(stream, ERROR.flowControl);
+    else if (!this.sender.growStreamWindow(stream, increment)) this.failStream(stream, ERROR.flowControl);
   }
 
   private settings(settings: Settings): void {
@@ -223,6 +223,6 @@ export abstract class Connection<S extends Stream> {
     this.sender.acknowledge(FRAME.settings, NO_BYTES);
     if (this._hasSettings) return;
     this._hasSettings = true;
-    this.introduced();
+    this.firstSettingsReceived();
   }
 }

@@ -33,7 +33,7 @@ const REQUIRED = KIND.method | KIND.scheme | KIND.path;
 const NAME = /^[!-9;-@[-~]+$/;
 const FORBIDDEN_IN_VALUES = /[\0\r\n]/;
 /** §8.2.2: fields about an HTTP/1.1 connection. */
-const OF_CONNECTIONS: ReadonlySet<string> = new Set([
+export const CONNECTION_FIELDS: ReadonlySet<string> = new Set([
   "connection",
   "keep-alive",
   "proxy-connection",
@@ -64,7 +64,7 @@ function kindOf(name: string, value: string): number {
     return (kind & REQUIRED) !== 0 && value === "" ? KIND.malformed : kind;
   }
   if (name === "content-length") return KIND.contentLength;
-  const isAllowed = NAME.test(name) && !OF_CONNECTIONS.has(name) && (name !== "te" || value === "trailers");
+  const isAllowed = NAME.test(name) && !CONNECTION_FIELDS.has(name) && (name !== "te" || value === "trailers");
   return isAllowed ? KIND.regular : KIND.malformed;
 }
 

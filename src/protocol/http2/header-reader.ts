@@ -1,4 +1,5 @@
 // Joins a header block that arrives in several frames (RFC 9113, §4.3), and decodes it.
+import { concatBytes } from "../../base/index.ts";
 import type { ReceivedField } from "./field-rules.ts";
 import { ConnectionError, ERROR, FLAG, FRAME, type Frame, unpadded } from "./frames.ts";
 import { HeaderDecoder } from "./hpack/decoder.ts";
@@ -59,20 +60,10 @@ export class HeaderReader {
       throw new ConnectionError(ERROR.enhanceYourCalm, "the header block is too long");
     if ((flags & FLAG.endHeaders) === 0) return undefined;
     this.block = undefined;
-    return this.decode(block, joined(block.parts, block.bytes));
+    return this.decode(block, concatBytes(block.parts));
   }
 
   private decode({ stream, flags }: { readonly stream: number; readonly flags: number }, block: Uint8Array): Headers {
     return { stream, fields: this.decoder.decode(block), endStream: (flags & FLAG.endStream) !== 0 };
   }
-}
-
-function joined(parts: readonly Uint8Array[], bytes: number): Uint8Array {
-  const whole = new Uint8Array(bytes);
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
 }

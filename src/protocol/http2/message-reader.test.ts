@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";
 import "../../../test/support/seeded-properties.ts";
-import { MessageReader } from "./message-reader.ts";
+import { GrpcMessageReader } from "./message-reader.ts";
 
 function framed(message: Uint8Array): Buffer {
   const prefix = Buffer.alloc(5);
@@ -21,7 +21,7 @@ test("messages come out as they went in, however the bytes are cut", () => {
       (lengths, cuts) => {
         const messages = lengths.map((length, at) => Buffer.alloc(length, at + 1));
         const bytes = Buffer.concat(messages.map(framed));
-        const reader = new MessageReader(50_000);
+        const reader = new GrpcMessageReader(50_000);
         const got: Buffer[] = [];
         for (let at = 0, cut = 0; at < bytes.length; cut++) {
           const to = at + (cuts[cut % cuts.length] ?? 1);
@@ -41,7 +41,7 @@ test("messages come out as they went in, however the bytes are cut", () => {
 test("a message that is only promised takes no memory", () => {
   const promise = Uint8Array.from([0, 0, 30, 132, 128]);
   const before = process.memoryUsage().arrayBuffers;
-  const readers = Array.from({ length: 500 }, () => new MessageReader(2_000_000));
+  const readers = Array.from({ length: 500 }, () => new GrpcMessageReader(2_000_000));
   for (const reader of readers)
     assert.equal(
       reader.push(promise, () => assert.fail()),

@@ -9,7 +9,7 @@ const FIRST_BYTES = 4096;
 export type MessageFault = { readonly fault: "compressed" } | { readonly fault: "too large"; readonly bytes: number };
 
 /** Joins the messages of one stream. */
-export class MessageReader {
+export class GrpcMessageReader {
   private readonly bytesMax: number;
   /** Of the current message: how much of its prefix has arrived, and what that says. */
   private prefixBytes = 0;
@@ -71,7 +71,7 @@ export class MessageReader {
   private readMessage(bytes: Uint8Array, at: number, received: (message: Uint8Array) => void): number {
     if (this.message === undefined) return at;
     const taken = Math.min(this.length - this.messageBytes, bytes.length - at);
-    const message = this.withRoom(this.message, this.messageBytes + taken);
+    const message = this.grown(this.message, this.messageBytes + taken);
     message.set(taken === bytes.length ? bytes : bytes.subarray(at, at + taken), this.messageBytes);
     this.messageBytes += taken;
     if (this.messageBytes === this.length) {
@@ -82,7 +82,7 @@ export class MessageReader {
     return at + taken;
   }
 
-  private withRoom(message: Uint8Array, bytes: number): Uint8Array {
+  private grown(message: Uint8Array, bytes: number): Uint8Array {
     if (bytes <= message.length) return message;
     const larger = new Uint8Array(Math.min(this.length, Math.max(bytes, 2 * message.length)));
     larger.set(message.subarray(0, this.messageBytes));

@@ -11,6 +11,7 @@ import {
   FLAG,
   FRAME,
   FRAME_BYTES_LIMIT,
+  FRAME_HEAD_BYTES,
   type Settings,
   uint32,
   WINDOW_BYTES_LIMIT,
@@ -51,7 +52,7 @@ export class Sender implements StreamPort {
   /** Streams with new data that have had no turn since. */
   private fresh: Stream[] = [];
   /** Streams with more data, in the order of their turns. */
-  private readonly further = new Set<Stream>();
+  private readonly continuing = new Set<Stream>();
   /** Streams with more data than their own window allows. */
   private readonly blocked = new Set<Stream>();
   private window = DEFAULT_WINDOW_BYTES;
@@ -66,7 +67,7 @@ export class Sender implements StreamPort {
   /** `outputReady` was called. */
   private signalled = false;
   /** Something was queued during the current `take`. */
-  private hasNews = false;
+  private wasEnqueued = false;
   queuedBytes = 0;
 
   constructor(options: SenderOptions) {
@@ -83,10 +84,10 @@ export class Sender implements StreamPort {
   take(): readonly Uint8Array[] {
     this.controlBytes = 0;
     this.signalled = true; // what is queued meanwhile needs no signal of its own
-    this.hasNews = false;
+    this.wasEnqueued = false;
     const isDone = this.giveTurns();
     this.signalled = false;
-    if (this.hasNews || !isDone) this.signal();
+    if (this.wasEnqueued || !isDone) this.signal();
     return this.output.take();
   }
 
@@ -121,18 +122,18 @@ export class Sender implements StreamPort {
     if (bytes < DEFAULT_HEADER_TABLE_BYTES && this.headerTable === "default") this.headerTable = "due";
   }
 
-  widen(bytes: number): void {
+  growWindow(bytes: number): void {
     this.window += bytes;
     if (this.window > WINDOW_BYTES_LIMIT) throw new ConnectionError(ERROR.flowControl, "the window is too wide");
-    if (this.further.size > 0) this.signal();
+    if (this.continuing.size > 0) this.signal();
   }
 
   /** False: the window would exceed HTTP/2's limit. */
-  widenStream(stream: Stream, bytes: number): boolean {
+  growStreamWindow(stream: Stream, bytes: number): boolean {
     stream.sendCredit += bytes;
     const window = this.windowOf(stream);
     if (window > 0 && this.blocked.delete(stream)) {
-      this.further.add(stream);
+      this.continuing.add(stream);
       this.signal();
     }
     return window <= WINDOW_BYTES_LIMIT;
@@ -148,13 +149,13 @@ export class Sender implements StreamPort {
     if (stream.isQueued) return;
     stream.isQueued = true;
     this.fresh.push(stream);
-    this.hasNews = true;
+    this.wasEnqueued = true;
     this.signal();
   }
 
   forget(stream: Stream): void {
     if (stream.isQueued) {
-      this.further.delete(stream);
+      this.continuing.delete(stream);
       this.blocked.delete(stream);
     }
     this.options.ended(stream);
@@ -205,7 +206,7 @@ export class Sender implements StreamPort {
 
   /** A frame that answers the peer. Throws ConnectionError if a peer causes many and reads none. */
   control(type: number, head: { readonly flags: number; readonly stream: number }, payload: Uint8Array): void {
-    this.controlBytes += payload.length + 9;
+    this.controlBytes += payload.length + FRAME_HEAD_BYTES;
     if (this.controlBytes > CONTROL_BYTES_MAX)
       throw new ConnectionError(ERROR.enhanceYourCalm, "too many control frames");
     this.frame(type, head, payload);
@@ -229,12 +230,12 @@ export class Sender implements StreamPort {
     if (at < fresh.length) this.fresh = [...fresh.slice(at), ...this.fresh];
     bytesLeft = Math.max(bytesLeft, 1); // a flood of small answers must not stop the large ones
     // A stream with still more data comes back at the end of the set, and is visited again.
-    for (const stream of this.further) {
+    for (const stream of this.continuing) {
       if (bytesLeft <= 0 || this.window <= 0) break;
-      this.further.delete(stream);
+      this.continuing.delete(stream);
       bytesLeft -= this.giveTurn(stream);
     }
-    return this.fresh.length === 0 && (this.further.size === 0 || this.window <= 0);
+    return this.fresh.length === 0 && (this.continuing.size === 0 || this.window <= 0);
   }
 
   /** Sends a frame of a stream's data, and its trailers if no data is left. Returns the cost. */
@@ -248,7 +249,7 @@ export class Sender implements StreamPort {
       stream.dataSent();
     } else {
       stream.isQueued = true;
-      (this.windowOf(stream) > 0 ? this.further : this.blocked).add(stream);
+      (this.windowOf(stream) > 0 ? this.continuing : this.blocked).add(stream);
     }
     return sent + STREAM_TURN_BYTES;
   }
@@ -273,7 +274,7 @@ export class Sender implements StreamPort {
     for (const stream of this.blocked) {
       if (this.windowOf(stream) <= 0) continue;
       this.blocked.delete(stream);
-      this.further.add(stream);
+      this.continuing.add(stream);
     }
   }
 

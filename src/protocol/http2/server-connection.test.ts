@@ -178,7 +178,7 @@ const opened = (id: number) => [0, 0, 3, 1, 4, 0, id >> 16, (id >> 8) & 0xff, id
 const reset = (id: number) => [0, 0, 4, 3, 0, 0, id >> 16, (id >> 8) & 0xff, id & 0xff, 0, 0, 0, 8];
 const ids = (count: number) => Array.from({ length: count }, (_, at) => 2 * at + 1);
 
-/** A client that has introduced itself; its streams are answered by `opened`. */
+/** A client that has firstSettingsReceived itself; its streams are answered by `opened`. */
 function greeted(options: Partial<ServerOptions> = {}): ServerConnection {
   const connection = new ServerConnection({ opened: () => SILENT, outputReady: () => undefined, ...options });
   connection.receive(Buffer.from(HELLO));

@@ -148,7 +148,7 @@ export class ServerConnection extends Connection<ServerStream> {
   }
 
   /** The client opens no more streams; the open ones continue. */
-  protected peerGoesAway(): void {
+  protected goAwayReceived(): void {
     if (this.state === "open") this.state = "going-away";
   }
 

@@ -68,7 +68,7 @@ export class ClusterView {
 
   rightsOf(principal: Principal | undefined): Rights {
     const { auth } = this.#parts.member;
-    if (auth.refusalOfRootWork(principal) === undefined) return { isRoot: true, read: [], write: [] };
+    if (auth.refusalUnlessRoot(principal) === undefined) return { isRoot: true, read: [], write: [] };
     const user = typeof principal === "object" ? auth.user(principal.name) : undefined;
     const grants = user && auth.grantsOf(user);
     return { isRoot: false, read: grants?.read.spans ?? [], write: grants?.write.spans ?? [] };

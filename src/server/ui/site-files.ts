@@ -22,7 +22,7 @@ export async function readSiteFile(name: string, site = SITE): Promise<SiteFile 
   const type = TYPES[path.extname(name)];
   if (type === undefined || !/^[\w-]+\.\w+$/.test(name)) return undefined;
   try {
-    return { type, body: await processHost.poolShare.take(() => readFile(path.join(site, name))) };
+    return { type, body: await processHost.poolShare.run(() => readFile(path.join(site, name))) };
   } catch (error) {
     const { code, errno } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return undefined;

@@ -179,7 +179,7 @@ function refusalOfRequirement({ auth }: Member, caller: Caller, requirement: Aut
   const principal = currentPrincipal(caller, auth);
   return requirement === "user" || requirement === "user or certificate"
     ? auth.refusalOf(principal, [])
-    : auth.refusalOfRootWork(principal);
+    : auth.refusalUnlessRoot(principal);
 }
 
 /** Gives up when there is no leader: the data of a member can be saved without a majority. */

@@ -49,7 +49,7 @@ export class BcryptThreads implements PasswordHasher {
     name: Name,
     ...args: Parameters<Functions[Name]>
   ): Promise<ReturnType<Functions[Name]>> {
-    return this.threads.take(async () => {
+    return this.threads.run(async () => {
       const worker = this.acquire();
       worker.postMessage({ name, args });
       const [result] = await once(worker, "message");

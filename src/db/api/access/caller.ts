@@ -5,8 +5,8 @@ import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import type { ApiOptions } from "../options.ts";
 import type { Call } from "../service.ts";
-import { holderOfJwt } from "./jwt.ts";
-import { holderOf } from "./tokens.ts";
+import { verifyJwt } from "./jwt.ts";
+import { verifyToken } from "./tokens.ts";
 
 /** The part of a call that identifies its user. */
 export type Caller = Pick<Call, "principal" | "metadata" | "certificateUser">;
@@ -23,11 +23,11 @@ export const INVALID_TOKEN: Principal = { name: "", since: 1 };
 export async function identify(caller: Caller, options: CallerOptions): Promise<Principal | undefined> {
   const { member, host, jwt, tokenExpiry } = options;
   const token = tokenOf(caller);
-  if (token === undefined) return holderOfCertificate(caller, member.auth);
+  if (token === undefined) return certificatePrincipal(caller, member.auth);
   const holder =
     jwt === undefined
-      ? holderOf(token, member, { expiry: tokenExpiry, nowMs: host.clock.wallMs() })
-      : await holderOfJwt(token, member.auth, jwt, host);
+      ? verifyToken(token, member, { expiry: tokenExpiry, nowMs: host.clock.wallMs() })
+      : await verifyJwt(token, member.auth, jwt, host);
   return holder ?? INVALID_TOKEN;
 }
 
@@ -39,7 +39,7 @@ export function currentPrincipal(caller: Caller, auth: AuthState): Principal | u
   const { principal } = caller;
   if (!auth.isEnabled || principal === "cluster") return principal;
   const isCurrent = principal !== undefined && auth.user(principal.name)?.since === principal.since;
-  return isCurrent || tokenOf(caller) !== undefined ? principal : (holderOfCertificate(caller, auth) ?? principal);
+  return isCurrent || tokenOf(caller) !== undefined ? principal : (certificatePrincipal(caller, auth) ?? principal);
 }
 
 /** Whether the caller shows a valid certificate, and no token that overrides it. */
@@ -51,7 +51,7 @@ function tokenOf(caller: Caller): string | undefined {
   return (caller.metadata("token") ?? caller.metadata("authorization"))?.replace(/^Bearer /i, "");
 }
 
-function holderOfCertificate(caller: Caller, auth: AuthState): Principal | undefined {
+function certificatePrincipal(caller: Caller, auth: AuthState): Principal | undefined {
   const name = caller.certificateUser?.();
   return name === undefined ? undefined : { name, since: auth.user(name)?.since ?? NO_SUCH_USER };
 }

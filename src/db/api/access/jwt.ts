@@ -86,14 +86,14 @@ export async function issueJwt(
     throw new RpcError("failed-precondition", "this member has no private key for tokens; sign in at another one");
   }
   const { SignJWT } = await import("jose");
-  const token = new SignJWT({ username: name, revision, cluster: nameOfCluster(tokenKey) })
+  const token = new SignJWT({ username: name, revision, cluster: clusterClaim(tokenKey) })
     .setProtectedHeader({ alg: algorithm, typ: "JWT" })
     .setExpirationTime(Math.floor(clock.wallMs() / 1000) + ttlSeconds);
-  return poolShare.take(() => token.sign(signingKey));
+  return poolShare.run(() => token.sign(signingKey));
 }
 
 /** The user of a token; undefined if it is not valid, of another cluster, or older than the user's password. */
-export async function holderOfJwt(
+export async function verifyJwt(
   token: string,
   auth: Pick<AuthState, "user" | "tokenKey">,
   { algorithm, verifyingKey }: JwtOptions,
@@ -102,9 +102,9 @@ export async function holderOfJwt(
   const { errors, jwtVerify } = await import("jose");
   try {
     const rules = () => ({ algorithms: [algorithm], requiredClaims: ["exp"], currentDate: new Date(clock.wallMs()) });
-    const { payload } = await poolShare.take(() => jwtVerify(token, verifyingKey, rules()));
+    const { payload } = await poolShare.run(() => jwtVerify(token, verifyingKey, rules()));
     const { username, revision, cluster } = payload;
-    if (cluster !== undefined && cluster !== nameOfCluster(auth.tokenKey)) return undefined;
+    if (cluster !== undefined && cluster !== clusterClaim(auth.tokenKey)) return undefined;
     const user = typeof username === "string" ? auth.user(username) : undefined;
     const isCurrent = user !== undefined && typeof revision === "number" && revision >= user.since;
     return isCurrent ? { name: user.name, since: user.since } : undefined;
@@ -115,6 +115,6 @@ export async function holderOfJwt(
 }
 
 /** Every cluster has a key of its own, from the moment when authentication is turned on, or, if it was restored, when the first user signs in. */
-function nameOfCluster(tokenKey: Uint8Array): string {
+function clusterClaim(tokenKey: Uint8Array): string {
   return createHmac("sha256", tokenKey).update("cluster").digest("base64url").slice(0, 16);
 }

@@ -29,7 +29,7 @@ function countedPasswords(clock = systemClock) {
       cancel = listener;
     };
     const hashes = { passwordHash: `hash of ${hashed} for ${name}`, users: [] };
-    return Object.assign(passwords.isRight(name, hashes, password, { client, requestBytes, onCancel }), { cancel });
+    return Object.assign(passwords.verify(name, hashes, password, { client, requestBytes, onCancel }), { cancel });
   };
   return { verified, signIn };
 }
@@ -130,6 +130,6 @@ test("an unknown user takes as long as one whose hash has another cost than this
     { passwordHash: undefined },
   ];
   const begin = performance.now();
-  assert.equal(await passwords.isRight("nobody", { passwordHash: undefined, users }, ""), false);
+  assert.equal(await passwords.verify("nobody", { passwordHash: undefined, users }, ""), false);
   assert.ok(performance.now() - begin > 40, "a hash of cost 4 takes 1 ms, one of cost 11 more than 100 ms");
 });

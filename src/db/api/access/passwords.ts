@@ -10,8 +10,8 @@ import type { Clock, Timer } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { User } from "../../auth/index.ts";
 import type { Scheduler } from "../scheduler.ts";
-import type { Call } from "../service.ts";
-import { type Pending, SignInQueue } from "./sign-in-queue.ts";
+import { type Call, cancelledError } from "../service.ts";
+import { type PendingSignIn, SignInQueue } from "./sign-in-queue.ts";
 
 /** bcrypt ignores what is longer. */
 const PASSWORD_BYTES_MAX = 72;
@@ -20,12 +20,12 @@ const SALT_AND_HASH_LENGTH = 53;
 /** Version, cost from 4 to 31, salt and hash. */
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z\d]{53}$/;
 /** Short, because a digest in a dump of the memory is much easier to attack than a hash of bcrypt. */
-const REMEMBERED_MS_MAX = 10_000;
+const CACHED_MS_MAX = 10_000;
 const DIGEST_KEY_BYTES = 32;
 
 type Users = readonly Pick<User, "passwordHash">[];
 
-interface Attempt extends Pending {
+interface Attempt extends PendingSignIn {
   readonly password: string;
   /** The user's, or the decoy. */
   readonly passwordHash: string;
@@ -55,7 +55,7 @@ export class Passwords {
   /** The names whose passwords are being hashed: one attempt per name at a time. */
   private readonly checking = new Set<string>();
   /** Digests of passwords that were recently found right, each with its hash: a new password has a new hash. */
-  private readonly remembered = new Map<string, Timer>();
+  private readonly cached = new Map<string, Timer>();
   private readonly digestKey: Uint8Array;
   /** The hash for unknown users, and the users that it was made for: each change of users gives a new list. */
   private decoy: { readonly users: Users; readonly passwordHash: string } | undefined;
@@ -78,7 +78,7 @@ export class Passwords {
    * Whether this is the user's password; never, if there is no hash. That takes as long as for those of `users` whose hashes cost the most.
    * Rejects with RpcError if the queue is full, or if `call` is cancelled before its turn.
    */
-  async isRight(
+  async verify(
     name: string,
     { passwordHash = "", users }: { readonly passwordHash: string | undefined; readonly users: Users },
     password: string,
@@ -97,7 +97,7 @@ export class Passwords {
     };
     this.queue.add(attempt)?.result.reject(new RpcError("resource-exhausted", "etcdserver: too many requests"));
     call?.onCancel(() => {
-      if (this.queue.remove(attempt)) attempt.result.reject(new RpcError("cancelled", "context canceled"));
+      if (this.queue.remove(attempt)) attempt.result.reject(cancelledError());
     });
     this.serveQueue();
     return (await attempt.result.promise) && passwordHash !== "";
@@ -112,25 +112,25 @@ export class Passwords {
         .update(attempt.passwordHash)
         .update(attempt.password)
         .digest("base64");
-      if (this.remembered.has(digest)) attempt.result.resolve(true);
+      if (this.cached.has(digest)) attempt.result.resolve(true);
       else this.check(attempt, digest).then(attempt.result.resolve, attempt.result.reject);
       // Each selection reads the whole queue, so a full one would stall the event loop for 0.3 s.
       if (!scheduler.hasTime()) return clock.nextTurn(() => this.serveQueue());
     }
     if (this.checking.size > 0) return;
-    for (const expiry of this.remembered.values()) expiry.cancel();
-    this.remembered.clear();
+    for (const expiry of this.cached.values()) expiry.cancel();
+    this.cached.clear();
   }
 
   private async check({ name, password, passwordHash }: Attempt, digest: string): Promise<boolean> {
-    this.queue.endTurn();
+    this.queue.nextRule();
     this.checking.add(name);
     try {
       if (!(await this.host.hasher.verify(password, passwordHash))) return false;
-      this.remembered.get(digest)?.cancel(); // two users may have the same hash
-      this.remembered.set(
+      this.cached.get(digest)?.cancel(); // two users may have the same hash
+      this.cached.set(
         digest,
-        this.host.clock.after(REMEMBERED_MS_MAX, () => this.remembered.delete(digest)),
+        this.host.clock.after(CACHED_MS_MAX, () => this.cached.delete(digest)),
       );
       return true;
     } finally {

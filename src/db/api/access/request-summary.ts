@@ -10,7 +10,7 @@ const LOGGED: ReadonlySet<string> = new Set([
   ...["isLearner", "noPassword"],
 ]);
 /** Fields whose own fields are logged: operations, comparisons, permissions, keys of leaders, options of users. */
-const OPENED: ReadonlySet<string> = new Set([
+const NESTED: ReadonlySet<string> = new Set([
   "compare",
   "success",
   "failure",
@@ -39,7 +39,7 @@ export function summaryOf(request: object, { isComplete }: { readonly isComplete
 export function hasWrite(message: object): boolean {
   return Object.entries(message).some(([name, field]) => {
     if (name === "case") return WRITES.has(field);
-    if (!OPENED.has(name) || !isMessageOrList(field)) return false;
+    if (!NESTED.has(name) || !isMessageOrList(field)) return false;
     return Array.isArray(field) ? field.some(hasWrite) : hasWrite(field);
   });
 }
@@ -48,7 +48,7 @@ function messageSummary(message: object, budget: Budget): object {
   const summary: Record<string, unknown> = {};
   for (const [name, field] of Object.entries(message)) {
     if (name === "case") summary["type"] = field;
-    else if (OPENED.has(name) ? isMessageOrList(field) : LOGGED.has(name) && !isDefault(field))
+    else if (NESTED.has(name) ? isMessageOrList(field) : LOGGED.has(name) && !isDefault(field))
       summary[name] = fieldSummary(field, budget);
   }
   return summary;

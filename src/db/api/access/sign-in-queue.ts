@@ -10,7 +10,7 @@
 // No rule looks at the password, or at whether the user exists: the order reveals neither.
 
 /** The origin and the size of a sign-in. */
-export interface Pending {
+export interface PendingSignIn {
   readonly name: string;
   /** The client's IP address. */
   readonly address: string;
@@ -27,10 +27,10 @@ const PENDING_MAX = 2000;
 const LARGE_REQUEST_BYTES = 4096;
 const LARGE_PENDING_MAX = 8;
 
-export class SignInQueue<Attempt extends Pending> {
+export class SignInQueue<Attempt extends PendingSignIn> {
   /** Oldest first. */
   private readonly pending = new Set<Attempt>();
-  private turn = 0;
+  private round = 0;
 
   /** Queues an attempt. If the queue is then too long, it removes and returns the oldest attempt of the busiest address and name. */
   add(attempt: Attempt): Attempt | undefined {
@@ -48,15 +48,15 @@ export class SignInQueue<Attempt extends Pending> {
   /** Removes and returns the attempt that the current rule selects among the eligible ones. */
   take(isEligible: (attempt: Attempt) => boolean): Attempt | undefined {
     const eligible = [...this.pending].filter(isEligible);
-    const rule = RULES[this.turn % RULES.length] ?? "oldest";
+    const rule = RULES[this.round % RULES.length] ?? "oldest";
     const next = rule === "oldest" ? eligible[0] : smallestGroup(eligible.reverse(), rule)[0];
     if (next !== undefined) this.pending.delete(next);
     return next;
   }
 
   /** Moves on to the next rule. */
-  endTurn(): void {
-    this.turn++;
+  nextRule(): void {
+    this.round++;
   }
 
   private excess(added: Attempt): Attempt | undefined {
@@ -66,19 +66,19 @@ export class SignInQueue<Attempt extends Pending> {
   }
 }
 
-function isLarge({ requestBytes }: Pending): boolean {
+function isLarge({ requestBytes }: PendingSignIn): boolean {
   return requestBytes > LARGE_REQUEST_BYTES;
 }
 
-function smallestGroup<Attempt extends Pending>(attempts: readonly Attempt[], trait: Trait): readonly Attempt[] {
+function smallestGroup<Attempt extends PendingSignIn>(attempts: readonly Attempt[], trait: Trait): readonly Attempt[] {
   return groupsOf(attempts, trait).sort((one, other) => one.length - other.length)[0] ?? [];
 }
 
-function largestGroup<Attempt extends Pending>(attempts: readonly Attempt[], trait: Trait): readonly Attempt[] {
+function largestGroup<Attempt extends PendingSignIn>(attempts: readonly Attempt[], trait: Trait): readonly Attempt[] {
   return groupsOf(attempts, trait).sort((one, other) => other.length - one.length)[0] ?? [];
 }
 
 /** In the order of their first attempts. */
-function groupsOf<Attempt extends Pending>(attempts: readonly Attempt[], trait: Trait): Attempt[][] {
+function groupsOf<Attempt extends PendingSignIn>(attempts: readonly Attempt[], trait: Trait): Attempt[][] {
   return [...Map.groupBy(attempts, (attempt) => attempt[trait]).values()];
 }

@@ -20,7 +20,7 @@ const NONCE_BYTES = 9;
 const TOKEN = /^((\d{1,15})\.([\w-]+)(?:\.(\d{1,15})\.[\w-]+)?)\.([\w-]+)$/;
 
 /** A token for a user who has shown the password. */
-export function tokenFor(
+export function issueToken(
   { name, since }: Pick<User, "name" | "since">,
   { auth, clusterVersion }: Issuer,
   { clock, randomBytes }: ApiHost,
@@ -34,7 +34,7 @@ export function tokenFor(
 }
 
 /** The user of a token; undefined if this cluster has not signed it, or if it has expired. The call counts as a use of the token. */
-export function holderOf(
+export function verifyToken(
   token: string,
   issuer: Issuer,
   { expiry, nowMs }: { readonly expiry: TokenExpiry | undefined; readonly nowMs: number },

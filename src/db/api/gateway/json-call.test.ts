@@ -38,19 +38,19 @@ function eagerCall(): { readonly call: JsonCall; readonly response: http.ServerR
   return { call: new JsonCall(request, response, method, createApiHost(systemClock)), response };
 }
 
-test("the pieces of a large answer leave in turns of their own, however fast the client reads", async () => {
+test("the chunks of a large answer leave in turns of their own, however fast the client reads", async () => {
   let written = 0;
-  function* pieces(): Generator<string> {
+  function* chunks(): Generator<string> {
     for (; written < 20; written++) yield "x".repeat(100_000);
   }
-  const writing = eagerCall().call.write(pieces());
+  const writing = eagerCall().call.write(chunks());
   let most = 0;
   for (let before = 0; before < 20; before = written) {
     await new Promise(setImmediate);
     most = Math.max(most, written - before);
   }
   await writing;
-  assert.ok(most <= 2, `${most} pieces in one turn`);
+  assert.ok(most <= 2, `${most} chunks in one turn`);
 });
 
 test("on a stream, an answer waits for the large one that is being written", async (t) => {
@@ -63,7 +63,7 @@ test("on a stream, an answer waits for the large one that is being written", asy
   call.send(create(RangeResponseSchema, { more: true }));
   await call.drain();
   const lines = write.calls
-    .map(({ arguments: [piece] }) => piece)
+    .map(({ arguments: [chunk] }) => chunk)
     .join("")
     .trimEnd()
     .split("\n");

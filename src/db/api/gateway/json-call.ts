@@ -7,29 +7,28 @@ import { RpcError } from "../../../protocol/etcd/index.ts";
 import { clientOf } from "../client-socket.ts";
 import { drainInTime } from "../drain-timeout.ts";
 import { readTimeout } from "../grpc/index.ts";
-import type { ApiHost } from "../host.ts";
+import { type ApiHost, DELAY_MS_MAX } from "../host.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
 import {
   type Answer,
   type BoundMethod,
   type Call,
+  cancelledError,
   Encoded,
   type Init,
   type PreparedSeries,
   type Responses,
 } from "../service.ts";
-import { jsonPieces } from "./json-chunks.ts";
-import { ObjectCutter } from "./json-scanner.ts";
+import { jsonChunks } from "./json-chunks.ts";
+import { ObjectSplitter } from "./json-scanner.ts";
 import { toJsonText } from "./json-text.ts";
 
 /** The prefix of HTTP headers that stand for gRPC metadata. */
 const METADATA_PREFIX = "grpc-metadata-";
-/** Node has no longer timers. */
-const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 /** A JSON text is longer than its message: base64 alone adds a third. */
 const JSON_FACTOR = 2;
 /** A shorter text can't be a message that is too large. */
-const SURELY_SMALL_CHARACTERS = 262_144;
+const SMALL_CHARACTERS_MAX = 262_144;
 
 /** The call, and its responses. */
 export class JsonCall implements Call, Responses<Init> {
@@ -38,7 +37,7 @@ export class JsonCall implements Call, Responses<Init> {
   private readonly method: BoundMethod;
   private readonly host: ApiHost;
   private cancelListeners: (() => void)[] = [];
-  /** The last of the lines that are being written piece by piece. Further lines are queued behind it. */
+  /** The last of the lines that are being written chunk by chunk. Further lines are queued behind it. */
   private writing: Promise<void> | undefined;
   /** Taken at the start: a closed socket has no address. */
   readonly client: string | undefined;
@@ -57,7 +56,7 @@ export class JsonCall implements Call, Responses<Init> {
   }
 
   /** Runs `answer`. Rejects when the time in the header Grpc-Timeout is over: then the call is cancelled, and `answer` must send nothing more. */
-  async inTime(answer: () => Promise<void>): Promise<void> {
+  async withDeadline(answer: () => Promise<void>): Promise<void> {
     const timeoutMs = this.timeoutMs();
     const answering = answer();
     if (timeoutMs === undefined) return answering;
@@ -79,7 +78,7 @@ export class JsonCall implements Call, Responses<Init> {
     if (header === undefined) return undefined;
     const timeoutMs = readTimeout(header);
     if (timeoutMs === undefined) throw new RpcError("invalid-argument", `invalid grpc-timeout: ${header}`);
-    return timeoutMs > TIMEOUT_MS_MAX ? undefined : timeoutMs;
+    return timeoutMs > DELAY_MS_MAX ? undefined : timeoutMs;
   }
 
   private cancel(): void {
@@ -89,7 +88,7 @@ export class JsonCall implements Call, Responses<Init> {
 
   /** Sets the length that the message has on the wire of gRPC; throws RpcError if that is too long. */
   setRequest(message: MessageShape<DescMessage>, characters: number, messageBytesMax: number): void {
-    this.requestBytes = characters < SURELY_SMALL_CHARACTERS ? characters : toBinary(this.method.input, message).length;
+    this.requestBytes = characters < SMALL_CHARACTERS_MAX ? characters : toBinary(this.method.input, message).length;
     if (this.requestBytes > messageBytesMax) throw tooLarge(this.requestBytes, messageBytesMax);
   }
 
@@ -114,7 +113,7 @@ export class JsonCall implements Call, Responses<Init> {
       this.response.flushHeaders();
     }
     const { output } = this.method;
-    if (message instanceof Encoded) this.queueLine(jsonPieces(output, message.chunks), message.release);
+    if (message instanceof Encoded) this.queueLine(jsonChunks(output, message.chunks), message.release);
     else if (this.writing !== undefined) this.queueLine([toJsonText(output, message)]);
     else this.response.write(`{"result":${toJsonText(output, message)}}\n`);
   }
@@ -124,8 +123,8 @@ export class JsonCall implements Call, Responses<Init> {
     while (this.writing !== undefined) await this.writing;
   }
 
-  private queueLine(pieces: Iterable<string>, done?: () => void): void {
-    const writing = this.writeLine(pieces, { after: this.writing }).finally(() => {
+  private queueLine(chunks: Iterable<string>, done?: () => void): void {
+    const writing = this.writeLine(chunks, { after: this.writing }).finally(() => {
       if (this.writing === writing) this.writing = undefined;
       done?.();
     });
@@ -134,25 +133,25 @@ export class JsonCall implements Call, Responses<Init> {
 
   /** As `write`, but a stream waits for its client without a time limit. */
   private async writeLine(
-    pieces: Iterable<string>,
+    chunks: Iterable<string>,
     { after }: { readonly after: Promise<void> | undefined },
   ): Promise<void> {
     await after;
-    for (const piece of asLine(pieces)) {
+    for (const chunk of asLine(chunks)) {
       if (this.isCancelled) return;
-      this.response.write(piece);
+      this.response.write(chunk);
       await this.host.scheduler.nextTurn();
       await this.drained();
     }
   }
 
   /**
-   * Writes an answer piece by piece, each in its own turn. Otherwise a socket that accepts everything would block the event loop. Stops when the
+   * Writes an answer chunk by chunk, each in its own turn. Otherwise a socket that accepts everything would block the event loop. Stops when the
    * call is cancelled.
    */
-  async write(pieces: Iterable<string>): Promise<void> {
-    for (const piece of pieces) {
-      this.response.write(piece);
+  async write(chunks: Iterable<string>): Promise<void> {
+    for (const chunk of chunks) {
+      this.response.write(chunk);
       await this.host.scheduler.nextTurn();
       await drainInTime(this, this.host.clock);
       if (this.isCancelled) return;
@@ -177,9 +176,9 @@ export class JsonCall implements Call, Responses<Init> {
   }
 }
 
-function* asLine(pieces: Iterable<string>): Generator<string, void, undefined> {
+function* asLine(chunks: Iterable<string>): Generator<string, void, undefined> {
   yield '{"result":';
-  yield* pieces;
+  yield* chunks;
   yield "}\n";
 }
 
@@ -196,14 +195,14 @@ function tooLarge(bytes: number, bytesMax: number): RpcError {
 export async function readBody(request: HttpRequest, messageBytesMax: number): Promise<string> {
   let text = "";
   try {
-    for await (const piece of texts(request)) {
-      text += piece;
-      request.keeps?.(text.length);
+    for await (const chunk of texts(request)) {
+      text += chunk;
+      request.retain?.(text.length);
       if (text.length > JSON_FACTOR * messageBytesMax) throw tooLarge(text.length, messageBytesMax);
     }
     return text;
   } finally {
-    request.keeps?.(0);
+    request.retain?.(0);
   }
 }
 
@@ -212,16 +211,16 @@ export async function* bodyObjects(
   request: HttpRequest,
   messageBytesMax: number,
 ): AsyncGenerator<string, void, undefined> {
-  const cutter = new ObjectCutter();
+  const splitter = new ObjectSplitter();
   try {
-    for await (const piece of texts(request)) {
-      yield* cutter.push(piece);
-      request.keeps?.(cutter.rest.length);
-      if (cutter.rest.length > JSON_FACTOR * messageBytesMax) throw tooLarge(cutter.rest.length, messageBytesMax);
+    for await (const chunk of texts(request)) {
+      yield* splitter.push(chunk);
+      request.retain?.(splitter.rest.length);
+      if (splitter.rest.length > JSON_FACTOR * messageBytesMax) throw tooLarge(splitter.rest.length, messageBytesMax);
     }
-    if (cutter.rest.trim() !== "") yield cutter.rest; // to be refused with the reason
+    if (splitter.rest.trim() !== "") yield splitter.rest; // to be refused with the reason
   } finally {
-    request.keeps?.(0);
+    request.retain?.(0);
   }
 }
 
@@ -230,7 +229,7 @@ async function* texts(request: HttpRequest): AsyncGenerator<string, void, undefi
   try {
     for await (const bytes of request.iterator({ destroyOnReturn: false })) yield decoder.write(bytes);
   } catch {
-    throw new RpcError("cancelled", "context canceled");
+    throw cancelledError();
   }
   yield decoder.end();
 }

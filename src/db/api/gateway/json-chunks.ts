@@ -1,12 +1,12 @@
-// Converts protobuf's bytes to the gateway's JSON text in pieces, so that a large answer never exists as one message or string.
+// Converts protobuf's bytes to the gateway's JSON text in chunks, so that a large answer never exists as one message or string.
 import { type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { assert } from "../../../base/index.ts";
 
-/** A piece ends with the first field after so many characters. */
-const PIECE_CHARACTERS = 131_072;
+/** A chunk ends with the first field after so many characters. */
+const CHUNK_CHARACTERS = 131_072;
 
-/** The same text as toJsonText, in pieces. `chunks` are one message that this program has encoded: the elements of a list are adjacent. */
-export function* jsonPieces(schema: DescMessage, chunks: Iterable<Uint8Array>): Generator<string, void, undefined> {
+/** The same text as toJsonText, in chunks. `chunks` are one message that this program has encoded: the elements of a list are adjacent. */
+export function* jsonChunks(schema: DescMessage, chunks: Iterable<Uint8Array>): Generator<string, void, undefined> {
   const text = { pending: "" };
   yield* writeMessage(schema, { bytes: new Cursor(chunks), end: Number.POSITIVE_INFINITY, text });
   yield text.pending;
@@ -35,7 +35,7 @@ function* writeMessage(schema: DescMessage, { bytes, end, text }: Source): Gener
       yield* writeMessage(field.message, { bytes, end: bytes.at + length, text });
     }
     before = field;
-    if (text.pending.length < PIECE_CHARACTERS) continue;
+    if (text.pending.length < CHUNK_CHARACTERS) continue;
     yield text.pending;
     text.pending = "";
   }

@@ -1,8 +1,9 @@
 // The same methods over HTTP and JSON, as in etcd's gateway: POST /v3/..., bytes in base64, 64-bit numbers as text.
 
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
-import { AssertionError } from "../../../base/index.ts";
-import type { ConnectionObserver } from "../connection-observer.ts";
+import { AssertionError, messageOf } from "../../../base/index.ts";
+import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
+import type { ConnectionObserver } from "../client-socket.ts";
 import type { ApiHost } from "../host.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
 import { Semaphore } from "../semaphore.ts";
@@ -10,12 +11,29 @@ import { type BoundMethod, Encoded } from "../service.ts";
 import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
 import { GATEWAY_PATHS, gatewayPathOf } from "./gateway-paths.ts";
 import { bodyObjects, JsonCall, readBody } from "./json-call.ts";
-import { jsonPieces } from "./json-chunks.ts";
-import { httpErrorOf } from "./json-errors.ts";
+import { jsonChunks } from "./json-chunks.ts";
 import { hasMoreValues } from "./json-scanner.ts";
 import { fromJsonText, toJsonText } from "./json-text.ts";
 
 type Request = MessageShape<DescMessage>;
+
+/** The HTTP status and reason phrase for each gRPC code. */
+const HTTP_STATUSES: Readonly<Record<RpcCode, readonly [status: number, text: string]>> = {
+  cancelled: [408, "Request Timeout"],
+  unknown: [500, "Internal Server Error"],
+  "invalid-argument": [400, "Bad Request"],
+  "deadline-exceeded": [504, "Gateway Timeout"],
+  "not-found": [404, "Not Found"],
+  "permission-denied": [403, "Forbidden"],
+  "resource-exhausted": [429, "Too Many Requests"],
+  "failed-precondition": [400, "Bad Request"],
+  "out-of-range": [400, "Bad Request"],
+  unimplemented: [501, "Not Implemented"],
+  internal: [500, "Internal Server Error"],
+  unavailable: [503, "Service Unavailable"],
+  "data-loss": [500, "Internal Server Error"],
+  unauthenticated: [401, "Unauthorized"],
+};
 
 export interface JsonGatewayOptions {
   readonly host: ApiHost;
@@ -62,8 +80,8 @@ export class JsonGateway {
     const call = new JsonCall(request, response, method, host);
     let status = 0;
     try {
-      await call.inTime(() =>
-        this.calls.run(call, () =>
+      await call.withDeadline(() =>
+        this.calls.runUnlessCancelled(call, () =>
           method.kind === "unary"
             ? this.answerUnary(method, call, { request, response })
             : this.answerStream(method, call, { request, response }),
@@ -73,7 +91,8 @@ export class JsonGateway {
       if (thrown instanceof AssertionError) throw thrown;
       // The status has been sent, so an answer can't report an error any more: the client sees that it is cut off.
       if (method.kind === "unary" && response.headersSent) response.destroy();
-      const { error, httpStatus, httpText } = httpErrorOf(thrown);
+      const error = thrown instanceof RpcError ? thrown : new RpcError("unknown", messageOf(thrown));
+      const [httpStatus, httpText] = HTTP_STATUSES[error.code];
       status = error.status;
       const { message } = error;
       const body =
@@ -98,7 +117,7 @@ export class JsonGateway {
       if (call.isCancelled) return;
       response.writeHead(200, { "content-type": "application/json" });
       if (answered instanceof Encoded) {
-        await call.write(jsonPieces(method.output, answered.chunks));
+        await call.write(jsonChunks(method.output, answered.chunks));
       } else response.write(toJsonText(method.output, answered));
       response.end();
     } finally {

@@ -34,19 +34,19 @@ export function hasMoreValues(text: string, valuesMax: number): boolean {
 }
 
 /** Finds the ends of objects that follow each other without separators. */
-export class ObjectCutter {
-  /** The beginning of the next object. It is only appended to: reading it would copy it for each piece. */
+export class ObjectSplitter {
+  /** The beginning of the next object. It is only appended to: reading it would copy it for each chunk. */
   rest = "";
   private readonly scanner = new Scanner();
 
-  *push(piece: string): Generator<string, void, undefined> {
+  *push(chunk: string): Generator<string, void, undefined> {
     let from = 0;
-    for (let at = 0; at < piece.length; at++) {
-      if (!this.scanner.read(piece.charCodeAt(at))) continue;
-      yield this.rest + piece.slice(from, at + 1);
+    for (let at = 0; at < chunk.length; at++) {
+      if (!this.scanner.read(chunk.charCodeAt(at))) continue;
+      yield this.rest + chunk.slice(from, at + 1);
       this.rest = "";
       from = at + 1;
     }
-    this.rest += piece.slice(from);
+    this.rest += chunk.slice(from);
   }
 }

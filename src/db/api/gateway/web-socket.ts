@@ -53,13 +53,13 @@ class RequestOverSocket extends Readable implements HttpRequest {
   readonly headers: http.IncomingHttpHeaders;
   readonly socket: Socket;
   private readonly webSocket: WebSocket;
-  private readonly upgraded: Pick<HttpRequest, "keeps">;
+  private readonly upgraded: Pick<HttpRequest, "retain">;
   /** Of an incomplete message. */
   private messageBytes = 0;
   /** Of incomplete JSON in complete messages. */
-  private keptBytes = 0;
+  private retainedBytes = 0;
 
-  constructor(socket: WebSocket, request: http.IncomingMessage & Pick<HttpRequest, "keeps">) {
+  constructor(socket: WebSocket, request: http.IncomingMessage & Pick<HttpRequest, "retain">) {
     super();
     const { url, headers } = request;
     this.webSocket = socket;
@@ -80,14 +80,14 @@ class RequestOverSocket extends Readable implements HttpRequest {
     this.webSocket.resume();
   }
 
-  keeps(bytes: number): void {
-    this.keptBytes = bytes;
+  retain(bytes: number): void {
+    this.retainedBytes = bytes;
     this.count(this.messageBytes);
   }
 
   private count(messageBytes: number): void {
     this.messageBytes = messageBytes;
-    this.upgraded.keeps?.(messageBytes + this.keptBytes);
+    this.upgraded.retain?.(messageBytes + this.retainedBytes);
   }
 }
 
@@ -123,8 +123,8 @@ class ResponseOverSocket extends Writable implements HttpResponse {
 
   flushHeaders(): void {}
 
-  override _write(piece: string | Buffer, _: unknown, written: (error?: Error | null) => void): void {
-    const [end = "", ...others] = piece.toString().split("\n"); // not the whole line: it may have many megabytes
+  override _write(chunk: string | Buffer, _: unknown, written: (error?: Error | null) => void): void {
+    const [end = "", ...others] = chunk.toString().split("\n"); // not the whole line: it may have many megabytes
     const lines = [this.line + end, ...others];
     this.line = lines.pop() ?? "";
     if (lines.length === 0) return written();

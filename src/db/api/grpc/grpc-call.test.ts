@@ -42,8 +42,8 @@ test("a broken invariant of the store is no answer: it is passed on, so that it 
       answered: nothing,
       client: "",
       certificateUser: () => undefined,
-      owesReading: () => false,
-      whenRead: nothing,
+      isOverUnreadLimit: () => false,
+      whenUnderLimit: nothing,
       broken: (error) => broken.push(error),
     },
   });

@@ -4,19 +4,20 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { AssertionError, messageOf, type Timer } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import {
+  GrpcMessageReader,
   type HeaderField,
-  MessageReader,
   prefixOf,
   type ServerStream,
   type StreamListener,
 } from "../../../protocol/http2/index.ts";
 import { drainInTime } from "../drain-timeout.ts";
-import type { ApiHost } from "../host.ts";
+import { type ApiHost, DELAY_MS_MAX } from "../host.ts";
 import {
   type Answer,
   type BoundMethod,
   type Call,
   Encoded,
+  HIGH_WATER_BYTES,
   type Init,
   type PreparedSeries,
   type Responses,
@@ -27,8 +28,6 @@ import { decodeRequest, hasMoreFields } from "./decode-request.ts";
 import { OK_TRAILERS, RESPONSE_HEADERS, statusTrailers } from "./header-blocks.ts";
 import { RequestQueue } from "./request-queue.ts";
 
-/** A stream with more queued bytes has no room. */
-const HIGH_WATER_BYTES = 65_536;
 /** The largest message that gRPC allows. */
 const MESSAGE_BYTES_LIMIT = 2 ** 31 - 1;
 
@@ -50,9 +49,9 @@ export interface CallConnection {
   /** A stream has received data to send. */
   answered(): void;
   /** Whether the client leaves too many answers unread, so that reads must wait. */
-  owesReading(): boolean;
+  isOverUnreadLimit(): boolean;
   /** Calls `resume` when the client has read more. */
-  whenRead(resume: () => void): void;
+  whenUnderLimit(resume: () => void): void;
   /** An error that isn't the outcome of a call: the connection must be closed. */
   broken(error: unknown): void;
   /** See Call.client. */
@@ -67,7 +66,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   private readonly method: BoundMethod;
   private readonly fields: readonly HeaderField[];
   private readonly messageBytesMax: number;
-  private readonly reader: MessageReader;
+  private readonly reader: GrpcMessageReader;
   private readonly report: (status: number) => void;
   private readonly connection: CallConnection;
   private readonly deadline: Timer | undefined;
@@ -85,11 +84,10 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     this.method = method;
     this.fields = fields;
     this.messageBytesMax = messageBytesMax;
-    this.reader = new MessageReader(messageBytesMax);
+    this.reader = new GrpcMessageReader(messageBytesMax);
     this.report = ended;
     this.connection = connection;
-    // Node has no timer for a longer deadline.
-    if (timeoutMs !== undefined && timeoutMs < 2 ** 31) {
+    if (timeoutMs !== undefined && timeoutMs <= DELAY_MS_MAX) {
       this.deadline = connection.host.clock.after(timeoutMs, () => this.passDeadline());
     }
     if (method.kind === "bidi_stream") {
@@ -235,7 +233,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
 
   private answer(message: Uint8Array): void {
     const method = this.method;
-    if (this.state === "over" || this.isHeldBack(message)) return;
+    if (this.state === "over" || this.isDeferred(message)) return;
     const request = this.decoded(message);
     if (request === undefined) return;
     if (method.kind === "server_stream") {
@@ -246,9 +244,9 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   }
 
   /** Reads wait while the client leaves too much unread. Its writes are executed and acknowledged. */
-  private isHeldBack(message: Uint8Array): boolean {
-    if (!this.method.isRepeatable || !this.connection.owesReading()) return false;
-    this.connection.whenRead(() => this.answer(message));
+  private isDeferred(message: Uint8Array): boolean {
+    if (!this.method.isRepeatable || !this.connection.isOverUnreadLimit()) return false;
+    this.connection.whenUnderLimit(() => this.answer(message));
     return true;
   }
 
@@ -291,7 +289,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
 
   /** Drops an answer that has no room in memory; it is made again later. */
   private sendWhole(answer: Encoded, message: Uint8Array): void {
-    if (this.state === "over" || this.isHeldBack(message)) return answer.release();
+    if (this.state === "over" || this.isDeferred(message)) return answer.release();
     this.begin();
     this.sendMessage(answer);
     this.stream.sendTrailers(OK_TRAILERS);

@@ -2,7 +2,7 @@
 
 import { RPC_CODES } from "../../../protocol/etcd/index.ts";
 import { ERROR, type HeaderField, type ServerStream, type StreamListener } from "../../../protocol/http2/index.ts";
-import type { ConnectionObserver } from "../connection-observer.ts";
+import type { ConnectionObserver } from "../client-socket.ts";
 import type { ApiHost } from "../host.ts";
 import type { BoundMethod } from "../service.ts";
 import { type CallConnection, GrpcCall } from "./grpc-call.ts";

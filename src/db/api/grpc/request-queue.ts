@@ -1,9 +1,8 @@
 // The encoded messages of a streaming call, in order of arrival, for a handler that reads them one by one.
+import { PREFIX_BYTES } from "../../../protocol/http2/index.ts";
 
 /** Queued bytes on the wire; a client that sends faster than it is served is refused. */
 const QUEUED_BYTES_MAX = 4_194_304;
-/** The prefix of a message. With it, empty messages fill the queue too. */
-const PREFIX_BYTES = 5;
 /** Memory of a Uint8Array besides its content, roughly. */
 const MESSAGE_OVERHEAD_BYTES = 200;
 
@@ -21,6 +20,7 @@ export class RequestQueue implements AsyncIterable<Uint8Array> {
 
   /** Returns whether there was room. */
   push(message: Uint8Array): boolean {
+    // Prefixes count, so that empty messages fill the queue, too.
     if (this.bytes + message.length + this.messages * PREFIX_BYTES > QUEUED_BYTES_MAX) return false;
     this.arrived.push(message);
     this.messages++;

@@ -13,7 +13,7 @@ export interface HttpRequest extends Readable {
   /** The client's connection. */
   readonly socket?: ClientSocket | undefined;
   /** The handler keeps this many bytes of an incomplete body. Those of all clients together are limited. */
-  readonly keeps?: (bytes: number) => void;
+  readonly retain?: (bytes: number) => void;
 }
 
 /** Its body is the stream. Closed before it is finished: the client is gone. */

@@ -17,7 +17,7 @@ import { Http2Exchange } from "./http2-exchange.ts";
 /** A socket that delivers so many bytes at once has more. */
 const READ_BYTES_MAX = 65_536;
 /** If the client doesn't read from its socket, and so many bytes are queued for it, nothing more is read from it. */
-const JAMMED_BYTES_MAX = 1_048_576;
+const CONGESTED_BYTES_MAX = 1_048_576;
 /** Waiting reads that may continue in one turn of the event loop. */
 const RESUMED_MAX = 16;
 
@@ -56,14 +56,14 @@ export class Http2Connection {
   /** The stream whose headers have begun, and the time at which they must be complete. */
   private unfinishedHeaders: number | undefined;
   private headersDeadline: Timer | undefined;
-  private writePlanned = false;
+  private isWriteScheduled = false;
   /** The socket's buffer is full. */
-  private jammed = false;
+  private isCongested = false;
   /** Received frames wait for the next turn of the event loop. */
   private hasUnhandled = false;
   private isSilent: boolean;
 
-  /** `isSilent`: sends nothing, not even its settings, before the first request or `greet`. */
+  /** `isSilent`: sends nothing, not even its settings, before the first request or `completeHandshake`. */
   constructor(socket: ClientSocket, options: Http2Options, { isSilent = false } = {}) {
     this.isSilent = isSilent;
     this.socket = socket;
@@ -74,8 +74,8 @@ export class Http2Connection {
         this.unfinishedBytes += change;
       },
       answered: () => this.countUnread(),
-      owesReading: () => this.options.memory.unread.isOver(this.unread),
-      whenRead: (resume) => void this.waitingReads.push(resume),
+      isOverUnreadLimit: () => this.options.memory.unread.isOver(this.unread),
+      whenUnderLimit: (resume) => void this.waitingReads.push(resume),
       broken: (error) => this.broken(error),
       certificateUser: () => this.options.certificateUser?.(this.socket),
     };
@@ -85,7 +85,7 @@ export class Http2Connection {
     this.unfinished = memory.unfinished.open(socket);
     this.connection = new ServerConnection({
       opened: (stream, fields) => this.opened(stream, fields),
-      outputReady: () => this.planWrite(),
+      outputReady: () => this.scheduleWrite(),
       ...(streamsMax !== undefined && { streamsMax }),
     });
     if (socket instanceof Socket) socket.setNoDelay(true);
@@ -99,7 +99,7 @@ export class Http2Connection {
   }
 
   /** Whether the client has sent its HTTP/2 settings. */
-  get isGreeted(): boolean {
+  get isHandshakeDone(): boolean {
     return this.connection.hasSettings;
   }
 
@@ -110,17 +110,17 @@ export class Http2Connection {
   }
 
   /** Completes the handshake of a silent connection. */
-  greet(): void {
+  completeHandshake(): void {
     if (!this.isSilent) return;
     this.isSilent = false;
-    this.planWrite();
+    this.scheduleWrite();
   }
 
   /** Accepts no new calls, and closes the connection when the open ones have ended. */
   close(): void {
-    this.greet();
+    this.completeHandshake();
     this.connection.goAway();
-    this.planWrite();
+    this.scheduleWrite();
   }
 
   /** Closes the connection at once. */
@@ -148,7 +148,7 @@ export class Http2Connection {
 
   private readOrWait(): void {
     const { queuedBytes, outputBytes } = this.connection;
-    if (this.hasUnhandled || (this.jammed && queuedBytes + outputBytes > JAMMED_BYTES_MAX)) this.socket.pause();
+    if (this.hasUnhandled || (this.isCongested && queuedBytes + outputBytes > CONGESTED_BYTES_MAX)) this.socket.pause();
     else if (this.socket.isPaused()) this.socket.resume();
   }
 
@@ -166,7 +166,7 @@ export class Http2Connection {
   }
 
   private opened(stream: ServerStream, fields: readonly HeaderField[]): StreamListener {
-    this.greet();
+    this.completeHandshake();
     const call = openCall(stream, { fields, connection: this.forCalls }, this.options);
     return call ?? this.openExchange(stream, fields);
   }
@@ -183,17 +183,17 @@ export class Http2Connection {
       }
     };
     // As in GrpcCall, a client that leaves too much unread must read before it is served.
-    if (this.forCalls.owesReading()) this.forCalls.whenRead(() => void serve());
+    if (this.forCalls.isOverUnreadLimit()) this.forCalls.whenUnderLimit(() => void serve());
     else void serve();
     return exchange;
   }
 
   /** Everything that a turn produces is sent in one write. */
-  private planWrite(): void {
-    if (this.writePlanned || this.jammed || this.isSilent) return;
-    this.writePlanned = true;
+  private scheduleWrite(): void {
+    if (this.isWriteScheduled || this.isCongested || this.isSilent) return;
+    this.isWriteScheduled = true;
     this.options.host.clock.nextTurn(() => {
-      this.writePlanned = false;
+      this.isWriteScheduled = false;
       this.guard(() => this.write());
     });
   }
@@ -205,7 +205,7 @@ export class Http2Connection {
     if (chunks.length > 1) socket.cork();
     let bytes = 0;
     for (const chunk of chunks) {
-      this.jammed = !socket.write(chunk);
+      this.isCongested = !socket.write(chunk);
       bytes += chunk.length;
     }
     if (chunks.length > 1) socket.uncork();
@@ -225,12 +225,12 @@ export class Http2Connection {
   private resumeReads(): void {
     if (this.options.memory.unread.isOver(this.unread)) return;
     for (const resume of this.waitingReads.splice(0, RESUMED_MAX)) resume();
-    this.planWrite();
+    this.scheduleWrite();
   }
 
   private drained(): void {
-    this.jammed = false;
+    this.isCongested = false;
     this.readOrWait();
-    this.planWrite();
+    this.scheduleWrite();
   }
 }

@@ -3,6 +3,7 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { Readable, Writable } from "node:stream";
 import {
+  CONNECTION_FIELDS,
   ERROR,
   encodeHeaders,
   type HeaderField,
@@ -11,15 +12,12 @@ import {
 } from "../../../protocol/http2/index.ts";
 import type { ClientSocket } from "../client-socket.ts";
 import type { CallConnection } from "../grpc/index.ts";
+import { HIGH_WATER_BYTES } from "../service.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 
-/** A stream with more queued bytes has no room. */
-const HIGH_WATER_BYTES = 65_536;
 /** The rest of a request that is received, and dropped, after its response. */
 const DROPPED_BYTES_MAX = 16_777_216;
 const CONTINUE = encodeHeaders([{ name: ":status", value: "100" }]);
-/** Fields about an HTTP/1.1 connection, which HTTP/2 forbids (RFC 9113, §8.2.2). */
-const OF_CONNECTIONS: ReadonlySet<string> = new Set(["connection", "keep-alive", "transfer-encoding", "upgrade"]);
 
 interface ExchangeConnection extends Pick<CallConnection, "host" | "held" | "answered" | "broken"> {
   readonly socket: ClientSocket;
@@ -63,7 +61,7 @@ class Http2Request extends Readable implements HttpRequest {
   readonly socket: ClientSocket;
   private readonly stream: ServerStream;
   private readonly connection: ExchangeConnection;
-  private keptBytes = 0;
+  private retainedBytes = 0;
   private heldBytes = 0;
 
   constructor(
@@ -96,8 +94,8 @@ class Http2Request extends Readable implements HttpRequest {
     this.once("end", done).resume();
   }
 
-  keeps(bytes: number): void {
-    this.keptBytes = bytes;
+  retain(bytes: number): void {
+    this.retainedBytes = bytes;
     this.count();
   }
 
@@ -111,7 +109,7 @@ class Http2Request extends Readable implements HttpRequest {
   }
 
   private count(): void {
-    const bytes = this.destroyed || this.readableEnded ? 0 : this.readableLength + this.keptBytes;
+    const bytes = this.destroyed || this.readableEnded ? 0 : this.readableLength + this.retainedBytes;
     this.connection.held(bytes - this.heldBytes);
     this.heldBytes = bytes;
   }
@@ -204,7 +202,7 @@ class Http2Response extends Writable implements HttpResponse {
     if (!this.headers.has("date"))
       fields.push({ name: "date", value: new Date(this.connection.host.clock.wallMs()).toUTCString() });
     for (const [name, value] of this.headers) {
-      if (OF_CONNECTIONS.has(name)) continue;
+      if (CONNECTION_FIELDS.has(name)) continue;
       for (const one of Array.isArray(value) ? value : [value]) fields.push({ name, value: String(one) });
     }
     return encodeHeaders(fields);

@@ -8,13 +8,13 @@ import {
   type PermissionSchema,
   Tokens,
 } from "../../../protocol/etcd/proto/index.ts";
-import { type AuthChange, PERMISSION_TYPES, type Permission, ROOT, type User } from "../../auth/index.ts";
+import { type AuthChange, type KeyPermission, PERMISSION_TYPES, ROOT, type User } from "../../auth/index.ts";
 import { keyInterval, spanOf } from "../../mvcc/index.ts";
 import { authError, requireAuth } from "../access/authorization.ts";
 import { currentPrincipal } from "../access/caller.ts";
 import { issueJwt } from "../access/jwt.ts";
 import { givenHash, Passwords } from "../access/passwords.ts";
-import { tokenFor } from "../access/tokens.ts";
+import { issueToken } from "../access/tokens.ts";
 import type { Member } from "../member.ts";
 import type { ApiContext } from "../options.ts";
 import { type BoundMethod, bind, type Call } from "../service.ts";
@@ -22,7 +22,7 @@ import { type Header, headerOf } from "./headers.ts";
 
 const TOKEN_KEY_BYTES = 32;
 /** Root may do everything, whatever is in its role. */
-const ALL_KEYS: Permission = { type: "readwrite", key: new Uint8Array(0), rangeEnd: new Uint8Array([0]) };
+const ALL_KEYS: KeyPermission = { type: "readwrite", key: new Uint8Array(0), rangeEnd: new Uint8Array([0]) };
 
 interface NewPassword {
   readonly password: string;
@@ -115,7 +115,7 @@ async function signIn(
     if (!member.auth.isEnabled) throw authError("not-enabled");
     const user: User | undefined = member.auth.user(name);
     const hashes = { passwordHash: user?.passwordHash, users: member.auth.users };
-    if (!(await passwords.isRight(name, hashes, password, call)) || user === undefined) {
+    if (!(await passwords.verify(name, hashes, password, call)) || user === undefined) {
       throw new RpcError("invalid-argument", "etcdserver: authentication failed, invalid user ID or password");
     }
     // A cluster that was restored from a backup has no key yet.
@@ -126,7 +126,7 @@ async function signIn(
     const { auth } = member;
     // A JWT has the revision of this moment, so the password must not have changed while it was compared.
     if (auth.tokenKey.length === 0 || auth.user(name)?.since !== user.since) continue;
-    return jwt === undefined ? tokenFor(user, member, host) : issueJwt(user, auth, jwt, host);
+    return jwt === undefined ? issueToken(user, member, host) : issueJwt(user, auth, jwt, host);
   }
 }
 
@@ -135,7 +135,7 @@ function known<Known>(found: Known | undefined, kind: "user" | "role"): Known {
   return found;
 }
 
-function givenPermission(permission: PermissionMessage | undefined): Permission {
+function givenPermission(permission: PermissionMessage | undefined): KeyPermission {
   if (permission === undefined) throw new RpcError("invalid-argument", "etcdserver: permission not given");
   const type = PERMISSION_TYPES[permission.permType];
   const { from, end } = spanOf(keyInterval(permission.key, permission.rangeEnd));
@@ -144,7 +144,7 @@ function givenPermission(permission: PermissionMessage | undefined): Permission 
   return { type, key: permission.key, rangeEnd: permission.rangeEnd };
 }
 
-function permissionMessage({ type, key, rangeEnd }: Permission): MessageInitShape<typeof PermissionSchema> {
+function permissionMessage({ type, key, rangeEnd }: KeyPermission): MessageInitShape<typeof PermissionSchema> {
   const { READ, WRITE, READWRITE } = Permission_Type;
   return { permType: { read: READ, write: WRITE, readwrite: READWRITE }[type], key, rangeEnd };
 }

@@ -9,42 +9,42 @@ import { type BoundMethod, bind, type Call } from "../service.ts";
 import type { ResultOf } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { keyValueMessage } from "./kv/kv-messages.ts";
-import { observe } from "./observe-election.ts";
+import { observeElection } from "./observe-election.ts";
 import {
+  dequeue,
+  enqueue,
   findOldest,
   ifCreatedAt,
   leaseOr,
-  leavePlace,
-  type Place,
-  prefixOf,
-  takePlace,
-  uncoded,
+  type QueueEntry,
+  queuePrefix,
   waitForOlder,
+  withoutCode,
 } from "./wait-queue.ts";
 
 export function electionService(member: Member, host: ApiHost): readonly BoundMethod[] {
   return bind(Election, {
     async campaign({ name, lease: given, value }, call) {
-      const lease = await uncoded(leaseOr(member, host, given, call));
-      const place = await uncoded(win(member, { prefix: prefixOf(name), lease, value }, call));
-      const leader = { name, key: place.key, rev: BigInt(place.createRevision), lease };
-      return { header: headerOf(member, place.revision), leader };
+      const lease = await withoutCode(leaseOr(member, host, given, call));
+      const entry = await withoutCode(win(member, { prefix: queuePrefix(name), lease, value }, call));
+      const leader = { name, key: entry.key, rev: BigInt(entry.createRevision), lease };
+      return { header: headerOf(member, entry.revision), leader };
     },
     async proclaim({ leader, value }, call) {
       const { key, rev, lease: held } = given(leader);
-      const lease = await uncoded(leaseOr(member, host, held, call));
-      const { revision } = await uncoded(proclaim(member, { leader: { key, rev, lease }, value }, call));
+      const lease = await withoutCode(leaseOr(member, host, held, call));
+      const { revision } = await withoutCode(proclaim(member, { leader: { key, rev, lease }, value }, call));
       return { header: headerOf(member, revision) };
     },
     async leader({ name }, call) {
-      const kv = await findOldest(member, prefixOf(name), call);
+      const kv = await findOldest(member, queuePrefix(name), call);
       if (kv === undefined) throw new RpcError("unknown", "election: no leader");
       return { header: headerOf(member), kv: keyValueMessage(kv) };
     },
-    observe: ({ name }, responses, call) => observe(member, { prefix: prefixOf(name), responses, call }),
+    observe: ({ name }, responses, call) => observeElection(member, { prefix: queuePrefix(name), responses, call }),
     async resign({ leader }, call) {
       const { key, rev } = given(leader);
-      const { revision } = await leavePlace(member, { key, createRevision: Number(rev) }, call);
+      const { revision } = await dequeue(member, { key, createRevision: Number(rev) }, call);
       return { header: headerOf(member, revision) };
     },
   });
@@ -60,19 +60,19 @@ async function win(
   member: Member,
   { prefix, lease, value }: { readonly prefix: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
   call: Call,
-): Promise<Place> {
-  const place = await takePlace(member, { prefix, lease, value }, call);
-  const { key, createRevision, valueBefore } = place;
+): Promise<QueueEntry> {
+  const entry = await enqueue(member, { prefix, lease, value }, call);
+  const { key, createRevision, valueBefore } = entry;
   if (valueBefore !== undefined && Buffer.compare(valueBefore, value) !== 0) {
     try {
       await proclaim(member, { leader: { key, rev: BigInt(createRevision), lease }, value }, call);
     } catch (error) {
-      await leavePlace(member, place, call);
+      await dequeue(member, entry, call);
       throw error;
     }
   }
-  await waitForOlder(member, { prefix, place, what: "election" }, call);
-  return place;
+  await waitForOlder(member, { prefix, entry, what: "election" }, call);
+  return entry;
 }
 
 async function proclaim(

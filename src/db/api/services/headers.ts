@@ -31,7 +31,7 @@ export function headerMessage({ clusterId, memberId, revision, raftTerm }: Omit<
 export type HeaderAt = (revision: number) => HeaderNumbers;
 
 /** The headers of a member, for the responses that are encoded directly. */
-export function headersOf(member: Member): HeaderAt {
+export function createHeaderAt(member: Member): HeaderAt {
   const { clusterId, memberId } = member;
   const idFields = encodeIds(member);
   return (revision) => ({ clusterId, memberId, idFields, revision, raftTerm: member.raftTerm });

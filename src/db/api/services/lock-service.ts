@@ -9,12 +9,12 @@ import { type BoundMethod, bind, type Call } from "../service.ts";
 import { execute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { refusalError } from "./refusals.ts";
-import { findKey, leaseOr, leavePlace, prefixOf, takePlace, uncoded, waitForOlder } from "./wait-queue.ts";
+import { dequeue, enqueue, findKey, leaseOr, queuePrefix, waitForOlder, withoutCode } from "./wait-queue.ts";
 
 export function lockService(member: Member, host: ApiHost): readonly BoundMethod[] {
   return bind(Lock, {
     async lock({ name, lease }, call) {
-      const { key, revision } = await uncoded(acquire(member, host, { name, lease }, call));
+      const { key, revision } = await withoutCode(acquire(member, host, { name, lease }, call));
       return { header: headerOf(member, revision), key };
     },
     async unlock({ key }, call) {
@@ -33,17 +33,17 @@ async function acquire(
   { name, lease: given }: { readonly name: Uint8Array; readonly lease: bigint },
   call: Call,
 ): Promise<{ readonly key: Uint8Array; readonly revision: number }> {
-  const prefix = prefixOf(name);
+  const prefix = queuePrefix(name);
   const lease = await leaseOr(member, host, given, call);
-  const place = await takePlace(member, { prefix, lease, value: new Uint8Array(0) }, call);
-  const { key, createRevision, valueBefore } = place;
+  const entry = await enqueue(member, { prefix, lease, value: new Uint8Array(0) }, call);
+  const { key, createRevision, valueBefore } = entry;
   try {
-    if (findKey(member, { prefix, order: "oldest" }, call)?.createRevision === createRevision) return place;
+    if (findKey(member, { prefix, order: "oldest" }, call)?.createRevision === createRevision) return entry;
   } catch (error) {
     // The client may not read the whole prefix. A key that an earlier call created stays: that call may hold the lock.
-    if (valueBefore === undefined) await leavePlace(member, place, call);
+    if (valueBefore === undefined) await dequeue(member, entry, call);
     throw error;
   }
-  await waitForOlder(member, { prefix, place, what: "mutex" }, call);
+  await waitForOlder(member, { prefix, entry, what: "mutex" }, call);
   return { key, revision: member.watchable.store.revision };
 }

@@ -17,7 +17,7 @@ import { Semaphore } from "../semaphore.ts";
 import { type BoundMethod, bind, type Call } from "../service.ts";
 import { ETCD_VERSION, STORAGE_VERSION } from "../versions.ts";
 import { headerOf } from "./headers.ts";
-import { reading } from "./read-store.ts";
+import { readStore } from "./read-store.ts";
 import { accepted } from "./refusals.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 
@@ -43,12 +43,12 @@ export function maintenanceService(member: Member, host: ApiHost): readonly Boun
     },
     async hash(_request, call) {
       await member.compacted(); // it would be finished in one turn otherwise
-      const hashed = await reading(member, host.scheduler, (store) => store.hashing(), call);
+      const hashed = await readStore(member, host.scheduler, (store) => store.hashing(), call);
       requireAuth(member, call, "root of this member");
       return { header: headerOf(member), hash: accepted(hashed).hash };
     },
     async hashKV({ revision }, call) {
-      const hashed = await reading(member, host.scheduler, (store) => store.hashKv(Number(revision)), call);
+      const hashed = await readStore(member, host.scheduler, (store) => store.hashKv(Number(revision)), call);
       requireAuth(member, call, "root of this member");
       const { hash, compactRevision, hashRevision } = accepted(hashed);
       return {
@@ -59,7 +59,7 @@ export function maintenanceService(member: Member, host: ApiHost): readonly Boun
       };
     },
     snapshot: (_request, responses, call) =>
-      snapshots.run(call, () => streamSnapshot(member, host, { responses, call })),
+      snapshots.runUnlessCancelled(call, () => streamSnapshot(member, host, { responses, call })),
     async moveLeader({ targetID }, call) {
       // etcd's clients look for the leader themselves. The cluster page can call only the member that serves it.
       if (member.leader !== member.memberId && call.metadata(FORWARD) === undefined) {

@@ -12,7 +12,7 @@ import { keyValueMessage } from "./kv/kv-messages.ts";
 import { endOf, findKey } from "./wait-queue.ts";
 
 /** Sends the current leader's value, then every later one, until the call is cancelled. */
-export async function observe(
+export async function observeElection(
   member: Member,
   {
     prefix,
@@ -25,7 +25,7 @@ export async function observe(
   },
 ): Promise<void> {
   const events = new Events(member, call);
-  const tell = async (kv: StoredKeyValue, revision: number): Promise<void> => {
+  const send = async (kv: StoredKeyValue, revision: number): Promise<void> => {
     requirePermission(member, call, readOf(kv)); // it may have been revoked meanwhile
     responses.send({ header: headerOf(member, revision), kv: keyValueMessage(kv) });
     await responses.drain();
@@ -35,15 +35,15 @@ export async function observe(
     const { revision } = member.watchable.store;
     let leader = findKey(member, { prefix, order: "oldest" }, call);
     if (leader !== undefined) {
-      await tell(leader, revision);
+      await send(leader, revision);
     } else {
       leader = await events.firstPut({ prefix, from: revision + 1 });
       if (leader === undefined) return;
-      await tell(leader, leader.modRevision);
+      await send(leader, leader.modRevision);
     }
     for await (const { type, kv } of events.of({ key: leader.key, from: Math.max(revision, leader.modRevision) + 1 })) {
       if (type === "delete") break;
-      await tell(kv, kv.modRevision);
+      await send(kv, kv.modRevision);
     }
   }
 }

@@ -9,23 +9,23 @@ import type { Call } from "../service.ts";
  * Reads the member's store in steps, and starts again if a snapshot from the leader has replaced the store. A small read is answered
  * immediately.
  */
-export function reading<Answer extends object>(
+export function readStore<Answer extends object>(
   member: Member,
   scheduler: Scheduler,
   read: (store: Store) => Steps<Answer | Refused>,
   call: Pick<Call, "onCancel">,
 ): Promise<Answer | Refused> | Answer | Refused {
   if (member.watchable.store.isReplaced)
-    return wholeStore(member, scheduler).then(() => reading(member, scheduler, read, call));
+    return settledStore(member, scheduler).then(() => readStore(member, scheduler, read, call));
   const answer = scheduler.timeSliced(read(member.watchable.store), call);
   if (!(answer instanceof Promise)) return answer;
   return answer.then((late) =>
-    "refused" in late && late.refused === "store-replaced" ? reading(member, scheduler, read, call) : late,
+    "refused" in late && late.refused === "store-replaced" ? readStore(member, scheduler, read, call) : late,
   );
 }
 
 /** The member's store when no command is being applied, no large commit written and no snapshot installed: for reads of the rows themselves. */
-export async function wholeStore({ watchable }: Member, scheduler: Scheduler): Promise<Store> {
+export async function settledStore({ watchable }: Member, scheduler: Scheduler): Promise<Store> {
   while (watchable.store.isApplying || watchable.store.isCommitting || watchable.store.isReplaced)
     await scheduler.nextTurn();
   return watchable.store;

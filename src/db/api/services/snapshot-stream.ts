@@ -9,7 +9,7 @@ import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import type { Call, Responses } from "../service.ts";
 import { STORAGE_VERSION } from "../versions.ts";
-import { wholeStore } from "./read-store.ts";
+import { settledStore } from "./read-store.ts";
 
 const BLOB_BYTES = 32_768;
 
@@ -26,7 +26,7 @@ export async function streamSnapshot(
   call.onCancel(() => {
     cancelled = true;
   });
-  await wholeStore(member, scheduler);
+  await settledStore(member, scheduler);
   requireAuth(member, call, "root of this member");
   const { totalBytes, chunks } = member.maintenance.snapshot();
   const hash = createHash("sha256");

@@ -8,7 +8,7 @@ import { requirePermission } from "../access/authorization.ts";
 import type { Caller } from "../access/caller.ts";
 import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
-import type { Call } from "../service.ts";
+import { type Call, cancelledError } from "../service.ts";
 import { execute, type ResultOf } from "./execute.ts";
 import { grantLease } from "./lease-service.ts";
 import { accepted } from "./refusals.ts";
@@ -16,7 +16,7 @@ import { accepted } from "./refusals.ts";
 const SLASH = 0x2f;
 /** The TTL of a lease that a service grants because the client has none. It isn't renewed. */
 const OWN_LEASE_TTL_SECONDS = 60;
-const UNCODED: readonly RpcCode[] = ["not-found", "invalid-argument", "out-of-range", "resource-exhausted"];
+const CODES_DROPPED: readonly RpcCode[] = ["not-found", "invalid-argument", "out-of-range", "resource-exhausted"];
 
 /** The client's lease, or a new one. */
 export async function leaseOr(member: Member, host: ApiHost, given: bigint, caller: Caller): Promise<bigint> {
@@ -26,17 +26,17 @@ export async function leaseOr(member: Member, host: ApiHost, given: bigint, call
 }
 
 /** Clients receive refusals within a recipe as from etcd: with their text, but without their code. */
-export async function uncoded<Answer>(answer: Promise<Answer>): Promise<Answer> {
+export async function withoutCode<Answer>(answer: Promise<Answer>): Promise<Answer> {
   try {
     return await answer;
   } catch (error) {
-    if (error instanceof RpcError && UNCODED.includes(error.code)) throw new RpcError("unknown", error.message);
+    if (error instanceof RpcError && CODES_DROPPED.includes(error.code)) throw new RpcError("unknown", error.message);
     throw error;
   }
 }
 
 /** `name/`: the prefix of all keys of a lock or an election. */
-export function prefixOf(name: Uint8Array): Uint8Array {
+export function queuePrefix(name: Uint8Array): Uint8Array {
   return Buffer.concat([name, Buffer.of(SLASH)]);
 }
 
@@ -97,7 +97,7 @@ export function ifCreatedAt(
 }
 
 /** A client's own key under a prefix. */
-export interface Place {
+export interface QueueEntry {
   readonly key: Uint8Array;
   readonly createRevision: number;
   /** The revision of the transaction. */
@@ -107,11 +107,11 @@ export interface Place {
 }
 
 /** Creates the lease's key under `prefix`, or finds it. */
-export async function takePlace(
+export async function enqueue(
   member: Member,
   { prefix, lease, value }: { readonly prefix: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
   caller: Caller,
-): Promise<Place> {
+): Promise<QueueEntry> {
   const key = ownKey(prefix, lease);
   const { succeeded, responses, revision } = await ifCreatedAt(
     member,
@@ -129,39 +129,43 @@ export async function takePlace(
 }
 
 /**
- * Resolves when no key under `prefix` is older than that of `place`. Rejects when the call is cancelled, and when the lease has ended: another
+ * Resolves when no key under `prefix` is older than that of `entry`. Rejects when the call is cancelled, and when the lease has ended: another
  * client may then lead, or hold the lock. In both cases the key is deleted.
  */
 export async function waitForOlder(
   member: Member,
-  { prefix, place, what }: { readonly prefix: Uint8Array; readonly place: Place; readonly what: "election" | "mutex" },
+  {
+    prefix,
+    entry,
+    what,
+  }: { readonly prefix: Uint8Array; readonly entry: QueueEntry; readonly what: "election" | "mutex" },
   call: Call,
 ): Promise<void> {
   const older = (): StoredKeyValue | undefined =>
-    findKey(member, { prefix, order: "youngest", maxCreateRevision: place.createRevision - 1 }, call);
+    findKey(member, { prefix, order: "youngest", maxCreateRevision: entry.createRevision - 1 }, call);
   try {
-    for (let key = older()?.key; key !== undefined && isHeld(member, place); key = older()?.key)
-      await waitForDeletion(member, [key, place.key], call);
+    for (let key = older()?.key; key !== undefined && isHeld(member, entry); key = older()?.key)
+      await waitForDeletion(member, [key, entry.key], call);
     await member.linearize(); // this member may not have heard yet that the lease ended
     requirePermission(member, call, readOf({ key: prefix, rangeEnd: endOf(prefix) }));
-    if (!isHeld(member, place)) throw new RpcError("unknown", `${what}: session is expired`);
+    if (!isHeld(member, entry)) throw new RpcError("unknown", `${what}: session is expired`);
   } catch (error) {
-    await leavePlace(member, place, call);
+    await dequeue(member, entry, call);
     throw error;
   }
 }
 
-/** Deletes the key of `place`, unless it now belongs to another client. */
-export function leavePlace(
+/** Deletes the key of `entry`, unless it now belongs to another client. */
+export function dequeue(
   member: Member,
-  { key, createRevision }: Pick<Place, "key" | "createRevision">,
+  { key, createRevision }: Pick<QueueEntry, "key" | "createRevision">,
   caller: Caller,
 ): Promise<ResultOf<"txn">> {
   const remove = { type: "delete-range" as const, request: { key } };
   return ifCreatedAt(member, { key, revision: createRevision }, { success: [remove] }, caller);
 }
 
-function isHeld(member: Member, { key, createRevision }: Place): boolean {
+function isHeld(member: Member, { key, createRevision }: QueueEntry): boolean {
   return accepted(member.watchable.store.range({ key })).kvs[0]?.createRevision === createRevision;
 }
 
@@ -177,7 +181,7 @@ function waitForDeletion(member: Member, keys: readonly Uint8Array[], call: Call
     for (const key of keys) stream.watch({ key, noPut: true });
     call.onCancel(() => {
       stream.close();
-      reject(new RpcError("cancelled", "context canceled"));
+      reject(cancelledError());
     });
   });
 }

@@ -110,7 +110,7 @@ export class LeaderLog {
     if (!first.accepted) return { refused: reasonOf(first.reason) };
     // Raft's entry takes effect when it is appended, and can't be refused later. So if the user isn't root, only the
     // command is appended, and every member refuses it when it is applied.
-    if (this.authOf().refusalOfRootWork(command.by) !== undefined) return { term: first.term };
+    if (this.authOf().refusalUnlessRoot(command.by) !== undefined) return { term: first.term };
     const second = this.node.proposeMembership(changes, now);
     return second.accepted ? { term: second.term } : { refused: reasonOf(second.reason) };
   }

@@ -1,7 +1,7 @@
 // Simulated requests as commands of the database, and descriptions of commands for traces.
 
 import { decodeText, encodeText } from "../../../base/index.ts";
-import { type AuthChange, type Permission, ROOT } from "../../../db/auth/index.ts";
+import { type AuthChange, type KeyPermission, ROOT } from "../../../db/auth/index.ts";
 import type { RequestOp } from "../../../db/mvcc/index.ts";
 import { type MemberAttributes, type MemberCommand, memberIdOf } from "../../../db/replica/index.ts";
 import type { MemberRequest } from "../faults/decisions.ts";
@@ -9,7 +9,7 @@ import type { MemberRequest } from "../faults/decisions.ts";
 /** The role of Ann. */
 export const ROLE = "writer";
 export const GUARDED_KEY = encodeText("guarded");
-const GUARDED_WRITES: Permission = { type: "write", key: GUARDED_KEY, rangeEnd: new Uint8Array(0) };
+const GUARDED_WRITES: KeyPermission = { type: "write", key: GUARDED_KEY, rangeEnd: new Uint8Array(0) };
 
 /** The attributes of a member that has not published its name yet. */
 export function attributesOf(id: string): MemberAttributes {

@@ -22,7 +22,7 @@ import {
   type StoredKeyValue,
   type StoreTxnResult,
 } from "../../../mvcc/index.ts";
-import { jsonPieces } from "../../gateway/json-chunks.ts";
+import { jsonChunks } from "../../gateway/json-chunks.ts";
 import { toJsonText } from "../../gateway/json-text.ts";
 import { Encoded } from "../../service.ts";
 import { type HeaderNumbers, headerMessage } from "../headers.ts";
@@ -44,7 +44,7 @@ function assertEncodes<Schema extends DescMessage>(
   const expected = toBinary(schema, create(schema, message));
   assert.ok(Buffer.concat([...encoded.chunks]).equals(expected), "the bytes that protobuf gives it");
   assert.equal(encoded.length, expected.length);
-  assert.equal([...jsonPieces(schema, encoded.chunks)].join(""), toJsonText(schema, message));
+  assert.equal([...jsonChunks(schema, encoded.chunks)].join(""), toJsonText(schema, message));
 }
 
 const { txn } = fc.letrec<{ op: ResponseOp; txn: StoreTxnResult }>((tie) => ({

@@ -3,15 +3,20 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../../../protocol/etcd/index.ts";
 import type * as pb from "../../../../protocol/etcd/proto/index.ts";
-import type {
-  Compare,
-  DeleteRangeRequest,
-  PutRequest,
-  RangeRequest,
-  RequestOp,
-  SortTarget,
-  StoredKeyValue,
-  TxnRequest,
+import {
+  type Compare,
+  checkDeleteRange,
+  checkPut,
+  checkRange,
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  type Refused,
+  type RequestOp,
+  refuse,
+  type SortTarget,
+  type StoredKeyValue,
+  type TxnRequest,
 } from "../../../mvcc/index.ts";
 
 const SORT_ORDERS: readonly NonNullable<RangeRequest["sortOrder"]>[] = ["none", "ascend", "descend"];
@@ -94,6 +99,38 @@ function comparison({ key, rangeEnd, result: number, target, targetUnion }: pb.C
       return { ...of, target: "lease", operand: targetUnion.case === "lease" ? targetUnion.value : 0n };
     default:
       throw new RpcError("invalid-argument", "etcdserver: invalid compare target");
+  }
+}
+
+/** Checks in etcd's order: the number of operations, the keys of the comparisons, then each operation. */
+export function firstRefusal({ compare, success, failure }: pb.TxnRequest, operationsMax: number): Refused | undefined {
+  const operations = Math.max(compare.length, success.length, failure.length);
+  if (operations > operationsMax) return refuse("too-many-operations");
+  if (compare.some(({ key }) => key.length === 0)) return refuse("key-not-provided");
+  for (const { request } of [...success, ...failure]) {
+    const refusal = refusalOfOperation(request, operationsMax - operations);
+    if (refusal !== undefined) return refusal;
+  }
+  return undefined;
+}
+
+/** Throws RpcError. */
+function checkSort(message: pb.RangeRequest): undefined {
+  rangeRequest(message);
+}
+
+function refusalOfOperation(request: pb.RequestOp["request"], operationsMax: number): Refused | undefined {
+  switch (request.case) {
+    case "requestRange":
+      return checkRange({ key: request.value.key }) ?? checkSort(request.value);
+    case "requestPut":
+      return checkPut(putRequest(request.value));
+    case "requestDeleteRange":
+      return checkDeleteRange(deleteRangeRequest(request.value));
+    case "requestTxn":
+      return firstRefusal(request.value, operationsMax);
+    default:
+      return refuse("key-not-found");
   }
 }
 

@@ -21,14 +21,13 @@ import type { ApiContext } from "../../options.ts";
 import type { Scheduler } from "../../scheduler.ts";
 import { type BoundMethod, bind, type Call, Encoded, type Handlers } from "../../service.ts";
 import { execute } from "../execute.ts";
-import { headerOf, headersOf } from "../headers.ts";
-import { reading } from "../read-store.ts";
+import { createHeaderAt, headerOf } from "../headers.ts";
+import { readStore } from "../read-store.ts";
 import { accepted, throwIfRefused } from "../refusals.ts";
 import { encodeDeletion, encodeTxn, readRange } from "./kv-chunks.ts";
 import { encodePutResponse } from "./kv-encoding.ts";
-import { deleteRangeRequest, putRequest, rangeRequest, txnRequest } from "./kv-messages.ts";
+import { deleteRangeRequest, firstRefusal, putRequest, rangeRequest, txnRequest } from "./kv-messages.ts";
 import { streamRange } from "./range-stream.ts";
-import { firstMistake } from "./txn-mistakes.ts";
 
 /** Id and type of the request in an entry of etcd's log. */
 const ENTRY_OVERHEAD_BYTES = 18;
@@ -38,7 +37,7 @@ export function kvService(
   { host, requestBytesMax, txnOperationsMax }: ApiContext,
 ): readonly BoundMethod[] {
   const { scheduler } = host;
-  const headerAt = headersOf(member);
+  const headerAt = createHeaderAt(member);
   const checkSize = ({ requestBytes }: Call): void => {
     if (requestBytes + ENTRY_OVERHEAD_BYTES <= requestBytesMax) return;
     throw new RpcError("invalid-argument", "etcdserver: request is too large");
@@ -52,7 +51,7 @@ export function kvService(
       if (!message.serializable) await member.linearize();
       const read = (store: Store) =>
         permitted(readRange(store, request, headerAt), { member, call, accesses: readOf(request) });
-      const answer = reading(member, scheduler, read, call);
+      const answer = readStore(member, scheduler, read, call);
       return accepted(answer instanceof Promise ? await answer : answer);
     },
     rangeStream: (message, responses, call) => streamRange(member, scheduler, { message, responses, call }),
@@ -93,7 +92,7 @@ function readableTxn(message: TxnMessage, operationsMax: number): TxnRequest {
   try {
     return txnRequest(message);
   } catch (error) {
-    throwIfRefused(firstMistake(message, operationsMax));
+    throwIfRefused(firstRefusal(message, operationsMax));
     throw error;
   }
 }
@@ -110,7 +109,7 @@ async function readTxn(
   if (!serializable) await member.linearize();
   const read = (store: Store) =>
     permitted(store.readTxn(request), { member, call, accesses: accessesOf({ type: "txn", request }) });
-  return accepted(await reading(member, scheduler, read, call));
+  return accepted(await readStore(member, scheduler, read, call));
 }
 
 /**

@@ -7,8 +7,7 @@ import { header, id, keyValue } from "../../../../../test/api/arbitraries.ts";
 import { WatchResponseSchema } from "../../../../protocol/etcd/proto/index.ts";
 import { prefixOf } from "../../../../protocol/http2/index.ts";
 import type { WatcherEvent } from "../../../mvcc/index.ts";
-import { WatchEncoder, watchIdOf } from "./watch-encoding.ts";
-import { eventsMessage } from "./watch-messages.ts";
+import { eventsMessage, WatchEncoder, watchIdOf } from "./watch-encoding.ts";
 
 test("events have the bytes that protobuf gives them", () => {
   const event = fc
@@ -25,8 +24,8 @@ test("events have the bytes that protobuf gives them", () => {
           }),
         ),
       );
-      const expected = all.flatMap((told) => {
-        const bytes = toBinary(WatchResponseSchema, create(WatchResponseSchema, eventsMessage(told)));
+      const expected = all.flatMap((message) => {
+        const bytes = toBinary(WatchResponseSchema, create(WatchResponseSchema, eventsMessage(message)));
         return [prefixOf(bytes), bytes];
       });
       assert.deepEqual(Uint8Array.from(new WatchEncoder().encodeEvents(all)), Uint8Array.from(Buffer.concat(expected)));

@@ -1,10 +1,13 @@
 // Encodes events for watchers. Many watchers receive the same events, so what their messages share is encoded once.
+import type { MessageInitShape } from "@bufbuild/protobuf";
 import { MessageWriter, type Steps } from "../../../../base/index.ts";
+import { Event_EventType, type EventSchema, type WatchResponseSchema } from "../../../../protocol/etcd/proto/index.ts";
 import { PREFIX_BYTES, prefixOf, writePrefix } from "../../../../protocol/http2/index.ts";
 import { type EncodedEvents, StepBudget, type WatcherEvent } from "../../../mvcc/index.ts";
 import { Encoded } from "../../service.ts";
-import type { HeaderNumbers } from "../headers.ts";
+import { type HeaderNumbers, headerMessage } from "../headers.ts";
 import { lengthOfHeader, lengthOfKeyValue, nestedLength, writeHeader, writeKeyValue } from "../kv/kv-encoding.ts";
+import { keyValueMessage } from "../kv/kv-messages.ts";
 
 /** The cost of encoding an event, in the units of StepBudget. */
 const EVENT_COST = 15;
@@ -90,9 +93,9 @@ export class WatchEncoder {
   }
 
   /** Encodes events in steps, so that `encodeEvents` only has to join them. */
-  *encodeAhead(told: Iterable<{ readonly events: readonly WatcherEvent[] }>): Steps<void> {
+  *encodeAhead(responses: Iterable<{ readonly events: readonly WatcherEvent[] }>): Steps<void> {
     const budget = new StepBudget();
-    for (const { events } of told) {
+    for (const { events } of responses) {
       for (const event of events) {
         const { length } = this.encodedEvent(event);
         if (budget.spend(EVENT_COST + length / 1000)) yield;
@@ -164,4 +167,22 @@ function writeEvent(writer: MessageWriter, { type, kv, prevKv }: WatcherEvent): 
   if (prevKv === undefined) return;
   writer.message(3, lengthOfKeyValue(prevKv));
   writeKeyValue(writer, prevKv);
+}
+
+/** The same response as a message object, for the JSON gateway. */
+export function eventsMessage({
+  header,
+  watchId,
+  fragment,
+  events,
+}: EventsMessage): MessageInitShape<typeof WatchResponseSchema> {
+  return { header: headerMessage(header), watchId: watchId.value, fragment, events: events.map(eventMessage) };
+}
+
+function eventMessage({ type, kv, prevKv }: WatcherEvent): MessageInitShape<typeof EventSchema> {
+  return {
+    type: type === "put" ? Event_EventType.PUT : Event_EventType.DELETE,
+    kv: keyValueMessage(kv),
+    ...(prevKv !== undefined && { prevKv: keyValueMessage(prevKv) }),
+  };
 }

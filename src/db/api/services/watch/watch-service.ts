@@ -6,13 +6,13 @@ import { refusalOnStream, watchRefusalText } from "../../access/authorization.ts
 import type { Member } from "../../member.ts";
 import type { ApiContext } from "../../options.ts";
 import { type BoundMethod, bind } from "../../service.ts";
-import { headersOf } from "../headers.ts";
+import { createHeaderAt } from "../headers.ts";
 import { WatchEncoder } from "./watch-encoding.ts";
 import { WatchSession } from "./watch-session.ts";
 
 export function watchService(member: Member, options: ApiContext): readonly BoundMethod[] {
   const callers = { ...options, member };
-  const shared = { ...options, encoder: new WatchEncoder(), headerAt: headersOf(member) };
+  const shared = { ...options, encoder: new WatchEncoder(), headerAt: createHeaderAt(member) };
   return bind(Watch, {
     async watch(requests, responses, call) {
       const session = new WatchSession(member, { ...shared, responses, call });

@@ -18,21 +18,19 @@ import {
 } from "../../../mvcc/index.ts";
 import { watchRefusalText } from "../../access/authorization.ts";
 import { currentPrincipal } from "../../access/caller.ts";
+import { DELAY_MS_MAX } from "../../host.ts";
 import type { Member } from "../../member.ts";
 import { type ApiContext, OVERHEAD_BYTES } from "../../options.ts";
 import { type Call, PreparedSeries, type Responses } from "../../service.ts";
 import { type HeaderAt, headerOf } from "../headers.ts";
 import { batched, inSeries } from "./watch-batches.ts";
-import { type EventsMessage, type WatchEncoder, type WatchId, watchIdOf } from "./watch-encoding.ts";
-import { eventsMessage } from "./watch-messages.ts";
+import { type EventsMessage, eventsMessage, type WatchEncoder, type WatchId, watchIdOf } from "./watch-encoding.ts";
 
 type Message = MessageInitShape<typeof WatchResponseSchema>;
 
 const NO_WATCHER = -1n;
 /** A longer list is encoded in several turns. */
 const EVENTS_AT_ONCE = 500;
-/** Node replaces a longer interval by 1 ms. */
-const TIMER_MS_MAX = 2 ** 31 - 1;
 const { NOPUT, NODELETE } = WatchCreateRequest_FilterType;
 
 const CREATE_REFUSALS = {
@@ -49,7 +47,7 @@ interface Watched {
   /** The keys that its client must be allowed to read. */
   readonly watches: Pick<WatchCreateRequest, "key" | "rangeEnd">;
   /** Nothing was sent since the last progress interval. */
-  isQuiet: boolean;
+  isIdle: boolean;
 }
 
 export interface WatchSessionOptions extends Pick<ApiContext, "host" | "requestBytesMax" | "progressNotifyMs"> {
@@ -118,7 +116,7 @@ export class WatchSession {
       fragment,
       progressNotify,
       watches: { key, rangeEnd },
-      isQuiet: true,
+      isIdle: true,
     });
     this.storeIds.set(id, created.watchId);
     if (progressNotify) this.progressTimer ??= this.startProgress();
@@ -181,14 +179,14 @@ export class WatchSession {
   private startProgress(): Timer {
     const { host, progressNotifyMs } = this.options;
     const jitter = viewOf(host.randomBytes(4)).getUint32(0) / 2 ** 32 / 10; // up to a tenth, as in etcd
-    return host.clock.every(Math.min(progressNotifyMs * (1 + jitter), TIMER_MS_MAX), () => this.notifyProgress());
+    return host.clock.every(Math.min(progressNotifyMs * (1 + jitter), DELAY_MS_MAX), () => this.notifyProgress());
   }
 
   private notifyProgress(): void {
     for (const [storeId, watched] of this.byStoreId) {
       if (!watched.progressNotify) continue;
-      if (watched.isQuiet) this.stream.progress(storeId);
-      watched.isQuiet = true;
+      if (watched.isIdle) this.stream.progress(storeId);
+      watched.isIdle = true;
     }
   }
 
@@ -207,17 +205,17 @@ export class WatchSession {
         if (!("type" in next)) {
           if (next.some(({ events }) => events.length > EVENTS_AT_ONCE))
             await host.scheduler.timeSliced(encoder.encodeAhead(next));
-          this.tellEvents(next);
+          this.sendEvents(next);
         } else if (next.type === "events") {
           await host.scheduler.timeSliced(encoder.encodeAhead([next]));
-          this.tellLong(next);
-        } else this.tell(next);
+          this.sendLongRevision(next);
+        } else this.sendNotice(next);
       }
     }
     this.flushing = false;
   }
 
-  private tell(response: Exclude<WatchResponse, EventsResponse>): void {
+  private sendNotice(response: Exclude<WatchResponse, EventsResponse>): void {
     const { responses } = this.options;
     const watched = this.byStoreId.get(response.watchId);
     if (response.type === "progress") {
@@ -234,10 +232,10 @@ export class WatchSession {
   }
 
   /** Sends all fragments in one turn: etcd's Go client drops those that it has when another response comes between them. */
-  private tellLong(response: EventsResponse): void {
+  private sendLongRevision(response: EventsResponse): void {
     const watched = this.byStoreId.get(response.watchId);
     if (watched === undefined) return; // cancelled while its response waited
-    watched.isQuiet = false;
+    watched.isIdle = false;
     const header = this.options.headerAt(response.storeRevision);
     const parts = watched.fragment ? fragmentResponse(response, this.fragmentBytesMax) : [response];
     for (const { fragment, events, rest = [] } of parts)
@@ -250,26 +248,26 @@ export class WatchSession {
     return this.options.requestBytesMax + OVERHEAD_BYTES;
   }
 
-  private tellEvents(series: readonly EventsResponse[]): void {
-    const told: EventsMessage[] = [];
+  private sendEvents(series: readonly EventsResponse[]): void {
+    const messages: EventsMessage[] = [];
     let header = this.options.headerAt(0);
     for (const response of series) {
       const watched = this.byStoreId.get(response.watchId);
       if (watched === undefined) continue; // cancelled while its response waited
-      watched.isQuiet = false;
+      watched.isIdle = false;
       if (header.revision !== response.storeRevision) header = { ...header, revision: response.storeRevision };
       const watchId = watched.id;
-      if (!watched.fragment) told.push({ header, watchId, fragment: false, events: response.events });
+      if (!watched.fragment) messages.push({ header, watchId, fragment: false, events: response.events });
       else {
         for (const { fragment, events } of fragmentResponse(response, this.fragmentBytesMax))
-          told.push({ header, watchId, fragment, events });
+          messages.push({ header, watchId, fragment, events });
       }
     }
-    if (told.length === 0) return;
+    if (messages.length === 0) return;
     this.options.responses.sendSeries(
       new PreparedSeries<Message>({
-        messages: () => told.map(eventsMessage),
-        delimited: () => this.options.encoder.encodeEvents(told),
+        messages: () => messages.map(eventsMessage),
+        delimited: () => this.options.encoder.encodeEvents(messages),
       }),
     );
   }
