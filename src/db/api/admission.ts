@@ -1,4 +1,6 @@
-// The checks before every handler, like etcd's interceptors.
+// Admission: the checks of a member's state before every handler, like etcd's interceptors.
+//
+// The error texts are part of the protocol. Clients decide by the exact text whether to retry, and at which member.
 
 import type { Clock, Timer } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
@@ -7,31 +9,34 @@ import type { ApiContext } from "./options.ts";
 import { type BoundMethod, type Call, cancelledError } from "./service.ts";
 
 const NO_LEADER = ["unavailable", "etcdserver: no leader"] as const;
-/** etcd's Go client gives up a stream only after the exact text above. After this one it opens the stream again, at its next endpoint. */
+/** etcd's Go client abandons a stream only after the exact text above. After this one it reopens the stream at its next endpoint. */
 const NO_LEADER_YET = ["unavailable", "etcdserver: no leader since this member started"] as const;
 const CLIENT_LIKES_A_LEADER = "hasleader";
 
 /**
- * The only refusal of etcd after which its clients send a write to another member. The code is that of 3.5; 3.6 answers FAILED_PRECONDITION, and
- * they give up.
+ * The only refusal after which etcd's clients retry a write at another member. The code is that of 3.5; after 3.6's FAILED_PRECONDITION they
+ * give up.
  */
 const LEARNER = ["unavailable", "etcdserver: rpc not supported for learner"] as const;
-/** For Keelson's client, which takes the learner's refusal as final if it has one endpoint. Every release of it retries after this one. */
+/** For Keelson's client, which treats the learner's refusal as final if it has one endpoint. Every release of it retries after this text. */
 const NOT_CAPABLE = ["unavailable", "etcdserver: not capable"] as const;
-/** etcd's Go client takes this text for its balancer's own, and retries even a write. Unlike the learner's refusal, that includes versions 3.4 and 3.6. */
+/**
+ * etcd's Go client mistakes this text for its balancer's own, and retries even a write. Unlike the learner's refusal, that includes versions
+ * 3.4 and 3.6.
+ */
 const NO_CONNECTION = ["unavailable", "there is no connection available"] as const;
 
-/** Resolves when the member has caught up for the first time. Rejects with RpcError if that takes long: the call was not carried out. */
+/** Resolves when the member has caught up for the first time. Rejects with RpcError after a timeout: the call was not executed. */
 export async function requireCaughtUp(member: Member, call: Call): Promise<void> {
   await unlessCancelled(call, member.awaitCatchUp());
   if (!member.isCatchingUp) return;
-  // Also during an election: after "no leader", etcd's Go client would give up a watch that another member can serve.
+  // Even during an election: after "no leader", etcd's Go client would abandon a watch that another member can serve.
   if (isFromGoClient(call)) throw new RpcError(...NO_CONNECTION);
   if (!isFromKeelson(call)) throw new RpcError(...LEARNER);
   throw wantsLeader(call) && member.leader === 0n ? new RpcError(...NO_LEADER) : new RpcError(...NOT_CAPABLE);
 }
 
-/** Resolves after `wait`, or rejects with RpcError if the client has given up meanwhile. */
+/** Resolves after `wait`, or rejects with RpcError if the call was cancelled meanwhile. */
 export async function unlessCancelled(call: Call, wait: Promise<void>): Promise<void> {
   let isCancelled = false;
   call.onCancel(() => {
@@ -42,8 +47,9 @@ export async function unlessCancelled(call: Call, wait: Promise<void>): Promise<
 }
 
 /**
- * The refusal of a member that is starting. It includes the reason, unless that would keep the client from retrying: Keelson's client and etcd's
- * Go client send a write to another member only after an exact text. Keelson's client leaves the member after any text that begins with its own.
+ * The refusal of a member that is starting. It includes the reason, unless that would keep the client from retrying: Keelson's client and
+ * etcd's Go client retry a write at another member only after an exact text. Keelson's client leaves the member after any text that begins
+ * with its own.
  */
 export function startupRefusal(
   call: Call,
@@ -54,7 +60,7 @@ export function startupRefusal(
   return isFromGoClient(call) && !isRead ? new RpcError(...NO_CONNECTION) : new RpcError(code, `etcdserver: ${reason}`);
 }
 
-/** Adds etcd's checks to the methods: whether a learner serves them, and whether there is a leader if the client demands one. */
+/** Wraps the methods in etcd's checks: whether a learner may serve them, and whether there is a leader if the client demands one. */
 export function admitted(
   methods: readonly BoundMethod[],
   member: Member,
@@ -127,14 +133,15 @@ function isFromGoClient(call: Call): boolean {
 }
 
 /**
- * The calls that demand a leader, while the member has none.
+ * The handling of calls with the `hasleader` header while the member has no leader.
  *
- * etcd's Go client gives up a watch or a lease for good when its stream is refused with "no leader". If leader 1 crashes, the client moves its
- * streams to member 2 within milliseconds. In etcd, 2 still trusts the dead leader then, and accepts them. Here, 2 has noticed the crash already.
- * So new streams wait for the election, and open ones continue. Both are refused once there has been no leader for `streamsWithoutLeaderMs`.
+ * etcd's Go client abandons a watch or a lease permanently when its stream is refused with "no leader". If leader 1 crashes, the client moves
+ * its streams to member 2 within milliseconds. In etcd, 2 still trusts the dead leader then, and accepts them. Here, 2 has already noticed the
+ * crash. So new streams wait for the election, and open ones continue. Both are refused once there has been no leader for
+ * `streamsWithoutLeaderMs`.
  *
- * Unary calls, and the streams of Keelson's client, are refused immediately: that is how a client leaves a member that is cut off. They wait only
- * for a member's first leader, since etcd answers no call until then. For the same reason, the Go client's watches outlast a restart of all of
+ * Unary calls, and the streams of Keelson's client, are refused immediately: that is how a client leaves a partitioned member. They wait only
+ * for a member's first leader, since etcd answers no call until then. For the same reason, the Go client's watches survive a restart of all of
  * etcd's members, however long it takes. So a member that has had no leader yet refuses them with a text that makes the client retry.
  */
 export class LeaderDemand {
@@ -176,12 +183,12 @@ export class LeaderDemand {
     return wantsLeader(call) ? this.election?.over.promise : undefined;
   }
 
-  /** The error for a call that has waited, if it had to, and still finds no leader. */
+  /** The error for a call that finds no leader, after any wait. */
   refusal(call: Call): RpcError {
     return !this.hasHadLeader && isFromGoClient(call) ? new RpcError(...NO_LEADER_YET) : new RpcError(...NO_LEADER);
   }
 
-  /** Runs a handler. If its stream must end, the handler sees a cancelled call, and the client the reason. */
+  /** Runs a stream's handler. If the leader stays lost, the handler sees a cancelled call, and the client gets "no leader". */
   run(call: Call, handle: (call: Call) => Promise<void>): Promise<void> {
     if (!wantsLeader(call)) return handle(call);
     const listeners: (() => void)[] = [];

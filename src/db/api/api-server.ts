@@ -1,5 +1,5 @@
-// The client port of a member: gRPC, JSON and the HTTP endpoints on one address, over HTTP/2 and HTTP/1.1. The first bytes of a connection tell
-// which protocol it uses.
+// The client port of a member: gRPC, JSON and the HTTP endpoints on one address, over HTTP/2 and HTTP/1.1. The first bytes of a connection
+// select the protocol.
 import type http from "node:http";
 import net from "node:net";
 import { TLSSocket } from "node:tls";
@@ -47,11 +47,11 @@ export class ApiServer extends GrpcServer {
     this.http = createHttpServer(serve, { headersMsMax, failed: observer?.failed, upgrades });
   }
 
-  /** Resolves with the address that it listens on; port 0 chooses a free one. Rejects if the port can't be opened. */
+  /** Resolves with the bound address; port 0 chooses a free one. Rejects if the port can't be opened. */
   listen({ host, port }: { readonly host: string; readonly port: number }): Promise<net.AddressInfo> {
     const listener = net.createServer((socket) => this.accept(socket));
     return new Promise((resolve, reject) => {
-      listener.on("error", reject); // once it listens, an error concerns only the connection that it couldn't accept
+      listener.on("error", reject); // after that, an error concerns only one failed accept
       listener.listen({ host, port }, () => {
         this.listeners.push(listener);
         const address = listener.address();
@@ -90,7 +90,7 @@ export class ApiServer extends GrpcServer {
   }
 }
 
-/** Adds to requests over HTTP/1.1 what those over HTTP/2 have by themselves: their incomplete bodies count in `memory`. */
+/** Makes the incomplete bodies of HTTP/1.1 requests count in `memory`, as those of HTTP/2 requests do. */
 function bodyCounter(memory: ClientMemory): (request: http.IncomingMessage) => void {
   const accounts = new WeakMap<net.Socket, MemoryAccount>();
   return (request) => {
@@ -104,12 +104,12 @@ function bodyCounter(memory: ClientMemory): (request: http.IncomingMessage) => v
   };
 }
 
-/** Whether the client has chosen HTTP/2 while it connected over TLS. */
+/** Whether the client has selected HTTP/2 through ALPN. */
 function isForHttp2(socket: ClientSocket): boolean {
   return socket instanceof TLSSocket && socket.alpnProtocol === "h2";
 }
 
-/** Undefined: too few bytes. HTTP/2 begins with a preface, of which three letters are enough. */
+/** Undefined: too few bytes. Three bytes of the HTTP/2 preface, "PRI", distinguish it from every HTTP/1.1 method. */
 function protocolOf(first: Uint8Array): "http/2" | "http/1.1" | undefined {
   const compared = Math.min(first.length, PREFACE.length);
   const isPreface = Buffer.compare(first.subarray(0, compared), PREFACE.subarray(0, compared)) === 0;

@@ -1,19 +1,19 @@
-// Limits the memory that clients can use, over all connections: one instance for each kind of memory, such as unread answers.
+// Memory accounting over all client connections. There is one instance for each kind of memory, such as unread responses.
 //
-// Problem: a client that doesn't read its answers must not use up the memory of the others. But a client that reads as fast as it can must never
-// be refused, however much it asks for.
+// Problem: a client that doesn't read its responses must not exhaust the memory of the others. But a client that reads as fast as it can must
+// never be refused, however much it requests.
 //
-// Idea: reads wait while their connection uses more than its share, and the share shrinks as the memory fills. With 128 MiB in all, one connection
-// may leave 64 MiB unread; 20 such connections get 6 MiB each. A connection that has read everything never waits.
+// Idea: reads wait while their connection uses more than its share, and the share shrinks as the memory fills. With 128 MiB in all, one
+// connection may leave 64 MiB unread; 20 such connections get 6 MiB each. A connection that has read everything never waits.
 import { type ClientSocket, clientOf } from "./client-socket.ts";
 
 const SHARED_BYTES = 134_217_728;
 const BYTES_MAX = 268_435_456;
 
 export interface MemoryLimits {
-  /** For requests that can wait: a connection is over its share if it uses more than all connections leave free of this. */
+  /** The soft limit, for requests that can wait. A connection is over its share if it uses more than all connections together leave free. */
   readonly sharedBytes?: number;
-  /** Not everything can wait: beyond this, the connection that uses most is closed. */
+  /** The hard limit: beyond it, the connection that uses the most is closed. */
   readonly bytesMax?: number;
 }
 
@@ -26,7 +26,7 @@ export interface MemoryAccount {
   readonly socket: ClientSocket;
 }
 
-/** One kind of memory, for all clients of a process. */
+/** One kind of memory, for all clients of a member. */
 export class ClientMemory {
   private readonly sharedBytes: number;
   private readonly bytesMax: number;
@@ -48,7 +48,7 @@ export class ClientMemory {
     return account;
   }
 
-  /** Sets what a connection uses now. */
+  /** Sets a connection's current usage. */
   update(account: MemoryAccount, bytes: number): void {
     if (bytes === account.bytes || !this.accounts.has(account)) return;
     this.bytes += bytes - account.bytes;

@@ -1,11 +1,12 @@
-// For answers that hold something in the store until they are sent: records that compaction must keep, pages of the engine.
+// The timeout for clients that stop reading a large response. Until it is sent, the response pins records against compaction, and pages of the
+// engine.
 import type { Clock } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Responses } from "./service.ts";
 
 const DRAIN_MS_MAX = 60_000;
 
-/** Resolves when there is room to send more. Rejects with RpcError if the client reads nothing for a minute. */
+/** Resolves when the stream is writable. Rejects with RpcError if the client reads nothing for a minute. */
 export async function drainInTime(
   responses: Pick<Responses<unknown>, "writable" | "drain">,
   clock: Clock,

@@ -12,7 +12,7 @@ import { Startup } from "./startup.ts";
 
 /** Events about clients, for the metrics and the log. */
 export interface ClientObserver extends ConnectionObserver {
-  /** A connection was closed because of its unread answers. */
+  /** A connection was closed because of its unread responses. */
   readonly closedUnread?: MemoryReport;
   /** A connection was closed because of its unfinished requests. */
   readonly closedUnfinished?: MemoryReport;
@@ -36,7 +36,7 @@ export interface GrpcServerOptions {
   readonly handshakeMsMax?: number;
 }
 
-/** The owner of a connection's bytes. */
+/** A connection whose protocol is known. */
 export interface ServedConnection {
   /** Whether the client has finished its handshake. After that it may be idle. */
   readonly isHandshakeDone: boolean;
@@ -74,7 +74,7 @@ export class GrpcServer {
     if (member !== undefined) this.serve(member);
   }
 
-  /** Serves the calls from a member that has finished starting, also on connections that are open already. */
+  /** Starts serving a member that has finished starting, including on open connections. */
   serve(member: Member): void {
     this.api = this.apiOf(member);
     this.startup.finish(this.api.methods);

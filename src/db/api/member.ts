@@ -1,4 +1,4 @@
-// The member that the services use. The server implements it with a replica.
+// The port through which the services use their member. db/member implements it with a replica.
 
 import type { Alarm, ClusterMember } from "../../base/index.ts";
 import type { Attributed, AuthCommand, AuthState, Principal } from "../auth/index.ts";
@@ -16,13 +16,13 @@ export interface MemberStatus {
 }
 
 /**
- * A member of a cluster. Methods that change something, or are linearizable, return a promise. It rejects with RpcError: no leader, a timeout
- * (the outcome of a write is then unknown), too many requests, no space.
+ * A member of a cluster. Methods that write, or are linearizable, return a promise. It rejects with RpcError: no leader, a timeout (the
+ * outcome of a write is then unknown), too many requests, no space.
  */
 export interface Member {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  /** The datastore of this member. Reads and watches are served from it; the member lets lagging watchers catch up. */
+  /** This member's store, which serves reads and watches. The member makes unsynced watchers catch up. */
   readonly watchable: WatchableStore;
   /** 0n: no leader is known. */
   readonly leader: bigint;
@@ -30,9 +30,9 @@ export interface Member {
   readonly isLearner: boolean;
   /** The newest version that every member supports. */
   readonly clusterVersion: number;
-  /** True until the member has replayed its log and, if it joined, caught up for the first time. Meanwhile its users may be those of any moment in the past. */
+  /** True until the member has replayed its log and, if it joined, caught up for the first time. Meanwhile its users may be arbitrarily stale. */
   readonly isCatchingUp: boolean;
-  /** Resolves when `isCatchingUp` is false, or when that takes too long for a call to wait. */
+  /** Resolves when `isCatchingUp` is false, or after a timeout. */
   awaitCatchUp(): Promise<void>;
   /** Users, roles and permissions as this member has applied them. */
   readonly auth: AuthState;
@@ -55,7 +55,7 @@ export interface Member {
     timeToLive(id: LeaseId): Promise<LeaseTtl | undefined>;
   };
 
-  /** `by`: who wants the change. Only root may have it; that is decided by the permissions at its place in the log. */
+  /** `by` is the principal that requests the change. It must have the role root when the change is applied. */
   cluster: {
     /** Sorted by id. */
     members(): readonly ClusterMember[];
@@ -70,7 +70,7 @@ export interface Member {
     moveLeader(target: bigint): Promise<void>;
   };
 
-  /** The same holds for alarms. */
+  /** `by` is as for `cluster`. */
   alarms: {
     list(): readonly Alarm[];
     activate(alarm: Alarm, by: Principal | undefined): Promise<void>;
@@ -80,7 +80,7 @@ export interface Member {
   maintenance: {
     /** Returns unused space of the storage engine to the file system. */
     defragment(): Promise<void>;
-    /** The store as a file of etcd's, and its length in bytes. */
+    /** The store in etcd's snapshot format, and its length in bytes. */
     snapshot(): { readonly totalBytes: number; readonly chunks: Iterable<Uint8Array> };
   };
 

@@ -14,11 +14,11 @@ export interface ApiOptions {
   readonly leaseTtlSecondsMin: number;
   /** How often a watcher that asked for it, and received nothing else, is notified of its progress (--watch-progress-notify-interval). */
   readonly progressNotifyMs: number;
-  /** How long after the loss of the leader the streams of clients that demand one are ended. */
+  /** Streams that demand a leader end after this long without one. */
   readonly streamsWithoutLeaderMs: number;
-  /** Of the hashes of passwords (--bcrypt-cost): one more doubles the time that each takes. */
+  /** The cost of password hashes (--bcrypt-cost). Each increment doubles the time of a hash. */
   readonly bcryptCost: number;
-  /** Undefined: tokens are signed with a key of the cluster (tokens.ts). */
+  /** Undefined: tokens are signed with the cluster's token key (tokens.ts). */
   readonly jwt?: JwtOptions | undefined;
   /** Undefined: those tokens don't expire. */
   readonly tokenExpiry?: TokenExpiry | undefined;
@@ -29,7 +29,7 @@ export interface ApiContext extends ApiOptions {
   readonly host: ApiHost;
 }
 
-/** Bytes around a request in its message. Longer messages aren't read. */
+/** A message may exceed `requestBytesMax` by this much. Longer messages aren't read. */
 export const OVERHEAD_BYTES = 524_288;
 
 const PROGRESS_NOTIFY_MS_MIN = 100;

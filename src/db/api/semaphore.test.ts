@@ -5,7 +5,7 @@ import { Semaphore } from "./semaphore.ts";
 const never = { onCancel: () => undefined };
 const settled = () => new Promise((resolve) => setImmediate(resolve));
 
-test("a few calls go on at once, the others in their order when one has ended, however it did", async () => {
+test("a few tasks run at once; the others start in order as permits are released, even by failures", async () => {
   const semaphore = new Semaphore({ permits: 2 });
   const log: string[] = [];
   const ends = new Map<string, { readonly resolve: () => void; readonly reject: (error: Error) => void }>();
@@ -29,7 +29,7 @@ test("a few calls go on at once, the others in their order when one has ended, h
   assert.deepEqual(log, ["a", "b", "c", "d", "e"]);
 });
 
-test("a call that is cancelled while it waits never begins, and takes nobody's turn", async () => {
+test("a call that is cancelled while it waits never begins, and takes no permit", async () => {
   const semaphore = new Semaphore({ permits: 1 });
   const log: string[] = [];
   let end = (): void => undefined;
@@ -51,4 +51,15 @@ test("a call that is cancelled while it waits never begins, and takes nobody's t
   end();
   await Promise.all([first, third]);
   assert.deepEqual(log, ["third"]);
+});
+
+test("tasks that are never cancelled all run in the end, a few at a time", async () => {
+  const semaphore = new Semaphore({ permits: 16 });
+  let begun = 0;
+  const tasks = Promise.all(Array.from({ length: 1000 }, () => semaphore.run(async () => begun++)));
+  assert.equal(begun, 16);
+  assert.deepEqual(
+    await tasks,
+    Array.from({ length: 1000 }, (_, at) => at),
+  );
 });

@@ -1,4 +1,5 @@
-// A service is a table of handlers, one per method, the same for gRPC and for JSON. Transports know only BoundMethod.
+// The contract between services and transports. A service is a table of handlers, one per method, shared by gRPC and JSON. Transports know
+// only BoundMethod.
 
 import type {
   DescMessage,
@@ -17,11 +18,11 @@ import type { Principal } from "../auth/index.ts";
 export interface Call {
   /** Bytes of the request on the wire; of the first one if there are several. */
   readonly requestBytes: number;
-  /** Who has signed in; undefined: nobody, or authentication is off. Commands carry it, and it is checked when keys are read. */
+  /** The authenticated user; undefined: anonymous, or authentication is off. Commands carry it, and reads check it. */
   principal?: Principal | undefined;
-  /** Its address and port, for the logs. */
+  /** The client's address and port, for the logs. */
   readonly client?: string | undefined;
-  /** The user that the client's certificate stands for, if it has shown a valid one. Not over JSON, as in etcd. */
+  /** The user named by the client's certificate, if it presented a valid one. Absent over JSON, as in etcd. */
   readonly certificateUser?: () => string | undefined;
   /** The first value of a header, by its lower-case name. */
   metadata(name: string): string | undefined;
@@ -37,12 +38,12 @@ export function cancelledError(): RpcError {
 /** A stream with this many queued bytes isn't writable. */
 export const HIGH_WATER_BYTES = 65_536;
 
-/** Larger answers are sent in chunks as the client reads them. If they can be made in chunks, they are never in memory as a whole. */
+/** Larger responses are sent in chunks as the client reads them. Those that can be encoded lazily are never in memory as a whole. */
 export const WHOLE_BYTES_MAX = 4_194_304;
 
 /**
- * An encoded answer in chunks, which together are the message. The chunks of a large answer are made when they are taken, so that it never
- * fills the memory. The receiver must call `release` in the end, even if the answer wasn't sent.
+ * An encoded response, as chunks whose concatenation is the message. The chunks of a large response are encoded on demand. The receiver must
+ * call `release` in the end, even if the response wasn't sent.
  */
 export class Encoded {
   readonly chunks: Iterable<Uint8Array>;
@@ -56,7 +57,7 @@ export class Encoded {
     this.release = release;
   }
 
-  /** An answer that is already in memory. */
+  /** A response that is already in memory. */
   static whole(chunks: readonly Uint8Array[]): Encoded {
     const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
     return new Encoded(chunks, { length, release: nothing });
@@ -65,7 +66,7 @@ export class Encoded {
 
 function nothing(): void {}
 
-/** Consecutive answers of a stream that share most of their bytes. */
+/** Consecutive responses of a stream that share most of their bytes. */
 export class PreparedSeries<Response> {
   readonly messages: () => readonly Response[];
   /** The messages as gRPC sends them, each with its prefix (message-reader.ts). */
@@ -79,13 +80,13 @@ export class PreparedSeries<Response> {
 
 export type Answer<Response> = Response | Encoded;
 
-/** The answers of a streaming method. */
+/** The response stream of a streaming method. */
 export interface Responses<Response> {
-  /** Whether most of what was sent has left the process. Sending without room fills the memory. */
+  /** False: the client lags, and the handler should await `drain`. `send` still works, but buffers without limit. */
   readonly writable: boolean;
   send(response: Answer<Response>): void;
   sendSeries(series: PreparedSeries<Response>): void;
-  /** Resolves when there is room, or when the call is cancelled. */
+  /** Resolves when the stream is writable, or when the call is cancelled. */
   drain(): Promise<void>;
 }
 
@@ -129,19 +130,22 @@ interface AnyMethod {
   readonly name: string;
   readonly input: DescMessage;
   readonly output: DescMessage;
-  /** It changes nothing, and its answers may be large. A transport without room for an answer drops it, and calls the handler again later. */
+  /**
+   * The method changes nothing, and its responses may be large. A transport that is short of memory may drop one, and call the handler again
+   * later.
+   */
   readonly isRepeatable: boolean;
   /** Rejects with RpcError if the caller may not send a wide request. A transport awaits it before it decodes one (wide-requests.ts). */
   readonly checkCaller?: (call: Call) => Promise<void>;
 }
 
-/** A method with its handler, without their types, as transports use it. */
+/** A method and its handler with their types erased, as transports use them. */
 export type BoundMethod =
   | (AnyMethod & { readonly kind: "unary"; readonly handle: Unary<Shape, Init> })
   | (AnyMethod & { readonly kind: "server_stream"; readonly handle: ServerStreaming<Shape, Init> })
   | (AnyMethod & { readonly kind: "bidi_stream"; readonly handle: Streaming<Shape, Init> });
 
-/** Connects a service with its handlers. `repeatable`: see BoundMethod.isRepeatable. */
+/** Binds a service to its handlers. `repeatable`: see BoundMethod.isRepeatable. */
 export function bind<Service extends DescService>(
   service: Service,
   handlers: Handlers<Service>,

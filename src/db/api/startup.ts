@@ -6,11 +6,11 @@ import { type BoundMethod, boundMethod, type Call } from "./service.ts";
 import { healthService } from "./services/health-service.ts";
 import { tooWide } from "./wide-requests.ts";
 
-/** The unary methods that change nothing, and that a client calls to find out what is wrong. */
+/** The unary methods that change nothing, and that a client calls to diagnose a member. */
 const READS: readonly string[] = ["Range", "Status", "MemberList", "Authenticate"];
 
 export class Startup {
-  /** By path. Stand-ins until `finish`, then the member's methods: connections outlast the start. */
+  /** By path. Placeholders until `finish`, then the member's methods: connections outlast the start. */
   readonly methods = new Map<string, BoundMethod>();
   private readonly waitIsOver = Promise.withResolvers<void>();
   /** Defined while calls are refused. */
@@ -44,7 +44,7 @@ export class Startup {
     this.waitIsOver.resolve();
   }
 
-  /** The member's method for a call to a stand-in. Rejects with RpcError: the call was not carried out. */
+  /** The member's method for a call to a placeholder. Rejects with RpcError: the call was not executed. */
   private async started(placeholder: BoundMethod, call: Call): Promise<BoundMethod> {
     await unlessCancelled(call, this.waitIsOver.promise);
     const isRead = placeholder.kind !== "unary" || READS.includes(placeholder.name);

@@ -1,7 +1,7 @@
-// What a command does to which keys: what its user must be allowed to do.
+// The key accesses of a command, which its user must have permission for.
 import { type Command, type KeyInterval, keyInterval, type LeaseId, partsOf, type TxnPart } from "../mvcc/index.ts";
 
-/** To a key or a range; or to every key that is attached to a lease. */
+/** An access to a key or a range, or to every key that is attached to a lease. */
 export type Access = { readonly mode: "read" | "write" } & (
   | { readonly keys: KeyInterval }
   | { readonly lease: LeaseId }
@@ -10,8 +10,8 @@ export type Access = { readonly mode: "read" | "write" } & (
 const EVERY_KEY = keyInterval(new Uint8Array([0]), new Uint8Array([0]));
 
 /**
- * As in etcd, who attaches a key to a lease, or revokes one, must be allowed to write all keys of that lease: they are deleted together. A compaction
- * takes the history of every key.
+ * As in etcd, attaching a key to a lease, or revoking one, needs write permission for all keys of that lease: they are deleted together. A
+ * compaction deletes history of every key.
  */
 export function* accessesOf(command: Command): Generator<Access, void, undefined> {
   switch (command.type) {

@@ -1,9 +1,9 @@
-// Users, roles and what changes them: the commands of etcd's Auth service, as they are in the log.
+// The types of users, roles and their changes: the commands of etcd's Auth service, as they appear in the log.
 
 export const PERMISSION_TYPES = ["read", "write", "readwrite"] as const;
 export type KeyPermissionType = (typeof PERMISSION_TYPES)[number];
 
-/** Of one key, or with `rangeEnd` of a range, in etcd's form (keyRange). */
+/** A permission for one key or, with `rangeEnd`, for a range, in etcd's form (keyInterval). */
 export interface KeyPermission {
   readonly type: KeyPermissionType;
   readonly key: Uint8Array;
@@ -20,19 +20,19 @@ export interface User {
   readonly name: string;
   /** Sorted. */
   readonly roles: readonly string[];
-  /** By bcrypt. Undefined: the user signs in by certificate only. */
+  /** A bcrypt hash. Undefined: the user signs in by certificate only. */
   readonly passwordHash: string | undefined;
-  /** The auth revision at which the user, its password or the key for tokens was last replaced. What was signed for an older one is void. */
+  /** The auth revision at which the user, its password or the token key was last replaced. A principal with an older one is stale. */
   readonly since: number;
 }
 
-/** Who wants a command. "cluster": the cluster itself, such as the leader that revokes an expired lease. */
+/** The identity on whose behalf a command runs. "cluster": the cluster itself, such as a leader that revokes an expired lease. */
 export type Principal = "cluster" | Pick<User, "name" | "since">;
 
-/** `since` of one who claims to be a user that doesn't exist: no revision gets there. */
+/** The `since` of a certificate that names an unknown user. No revision reaches it. */
 export const NO_SUCH_USER = Number.MAX_SAFE_INTEGER;
 
-/** A command with the one who wants it; undefined: nobody signed in. */
+/** A command with its principal; undefined: anonymous. */
 export interface Attributed {
   readonly by?: Principal | undefined;
 }
@@ -41,9 +41,9 @@ export type AuthChange =
   /** `tokenKey`: random; tokens are signed with it until authentication is turned off. */
   | { readonly type: "enable"; readonly tokenKey: Uint8Array }
   | { readonly type: "disable" }
-  /** For a cluster that was restored with authentication on. The first one counts. */
+  /** Gives a restored cluster with authentication on its token key. Only the first one takes effect. */
   | { readonly type: "token-key"; readonly tokenKey: Uint8Array }
-  /** Replaces the key, and voids everything that was signed before. */
+  /** Replaces the token key, and invalidates all earlier tokens and principals. */
   | { readonly type: "rotate-token-key"; readonly tokenKey: Uint8Array }
   | { readonly type: "user-add"; readonly user: string; readonly passwordHash: string | undefined }
   | { readonly type: "user-password"; readonly user: string; readonly passwordHash: string | undefined }
@@ -66,7 +66,7 @@ export type AuthRefusal =
   | "role-not-found"
   | "role-not-granted"
   | "permission-not-granted"
-  /** It would take away what the user root needs. */
+  /** It would delete the user root or the role root, or separate them, while authentication is on. */
   | "root-is-needed"
   | "not-signed-in"
   /** The user, or its password, has changed since it signed in. */

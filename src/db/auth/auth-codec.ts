@@ -1,4 +1,4 @@
-// The encoding of users and roles: in the store, and of their changes in the log.
+// The binary encoding of users and roles in the store, and of their changes in the log.
 import { assert, ByteReader, ByteWriter, unreachable } from "../../base/index.ts";
 import {
   type AuthChange,
@@ -9,7 +9,7 @@ import {
   type User,
 } from "./auth-change.ts";
 
-/** All that a cluster knows of its users. */
+/** The whole auth state of a cluster. */
 export interface AuthRecord {
   readonly isEnabled: boolean;
   /** Counts the changes, from 1. */

@@ -1,4 +1,5 @@
-// Users, roles and permissions of a cluster, in its store. Only applying the log changes them, so they are the same on every member.
+// The replicated auth state: users, roles and permissions, kept in the store. Only applying the log changes it, so it is the same on every
+// member.
 import { assert } from "../../base/index.ts";
 import { keyInterval, type Store } from "../mvcc/index.ts";
 import { type Access, accessesOf } from "./accesses.ts";
@@ -17,7 +18,7 @@ import {
 import { type AuthRecord, NO_USERS, readRecord, writeRecord } from "./auth-codec.ts";
 import { KeySet } from "./key-set.ts";
 
-/** Where they are in the store. */
+/** The name of the auth record in the store's metadata. */
 export const RECORD = "auth";
 /** The name of the user and of the role that may do everything. */
 export const ROOT = "root";
@@ -26,19 +27,19 @@ type Refused = { readonly refused: AuthRefusal };
 
 const refuse = (refused: AuthRefusal): Refused => ({ refused });
 
-/** What a user may do with keys. */
+/** The keys that a user may read and write. */
 interface Grants {
   readonly read: KeySet;
   readonly write: KeySet;
 }
 
-/** The users of one store. A new store needs a new one. */
+/** The auth state of one store. A new store needs a new instance. */
 export class AuthState {
   private readonly store: Store;
   private record: AuthRecord;
   private readonly _users = new Map<string, User>();
   private readonly _roles = new Map<string, AuthRole>();
-  /** By list of roles, which many users share, until the next change. */
+  /** A cache by list of roles, which many users share. Every change clears it. */
   private readonly grants = new Map<string, Grants>();
 
   constructor(store: Store) {
@@ -83,12 +84,12 @@ export class AuthState {
     return this._roles.get(name);
   }
 
-  /** Why this user may not do what only root may; undefined: it may, or authentication is off. */
+  /** Undefined: the principal has the role root, or authentication is off. */
   refusalUnlessRoot(principal: Principal | undefined): AuthRefusal | undefined {
     return this.refusalUnless(principal, () => false);
   }
 
-  /** Why this user may not do this with keys; undefined: it may, or authentication is off. */
+  /** Undefined: the principal may make these accesses, or authentication is off. */
   refusalOf(principal: Principal | undefined, accesses: Iterable<Access>): AuthRefusal | undefined {
     return this.refusalUnless(principal, (user) => {
       const grants = this.grantsOf(user);
@@ -97,7 +98,7 @@ export class AuthState {
     });
   }
 
-  /** Why a command is not carried out. It is decided when the command is applied, so a permission that was revoked before never counts. */
+  /** Checked when the command is applied, so a permission that was revoked earlier in the log never counts. */
   refusalOfCommand(command: Parameters<typeof accessesOf>[0] & Attributed): AuthRefusal | undefined {
     if (!this.isEnabled || command.type === "lease-checkpoint") return undefined;
     return this.refusalOf(command.by, accessesOf(command));

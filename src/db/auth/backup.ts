@@ -1,5 +1,4 @@
-// Users and roles in the form in which etcd keeps them in its file, so that they travel in backups both ways. The key that tokens are signed with
-// never does.
+// Users and roles in etcd's snapshot format, so that backups carry them in both directions. The token key is never in a backup.
 import { assert, decodeText, encodeText, MessageReader, MessageWriter, viewOf } from "../../base/index.ts";
 import { type BucketRows, keyInterval, type Row, type Store } from "../mvcc/index.ts";
 import { type AuthRole, type KeyPermission, PERMISSION_TYPES, type User } from "./auth-change.ts";
@@ -11,9 +10,9 @@ const REVISION = "authRevision";
 /** Tags and lengths of a message's fields, at most. */
 const FIELD_BYTES = 12;
 
-/** Buckets and rows are in the byte order of their names, as the file needs them. That of JavaScript's strings differs: an emoji sorts before "Ａ". */
+/** Buckets and rows are in the byte order of their names, as the file requires. JavaScript's string order differs: an emoji sorts before "Ａ". */
 export function bucketsOf({ isEnabled, revision, users, roles }: AuthState): readonly BucketRows[] {
-  if (revision === 1) return []; // nobody has ever changed them
+  if (revision === 1) return []; // they were never changed
   const revisionBytes = new Uint8Array(8);
   new DataView(revisionBytes.buffer).setBigUint64(0, BigInt(revision));
   return [
@@ -35,8 +34,8 @@ function sorted(rows: readonly Row[]): readonly Row[] {
 }
 
 /**
- * Gives a new store the users and roles of a backup, ours or etcd's. Their revision is one higher than the backup's, and all users are of that
- * revision: tokens signed up to the backup's revision, some of which were revoked, are invalid, even if the key for JWTs is the same.
+ * Gives a new store the users and roles of a backup, ours or etcd's. The auth revision becomes one higher than the backup's, and is every
+ * user's `since`. So tokens up to the backup's revision, some of which were revoked, are invalid even if the JWT key is the same.
  */
 export function restoreUsers(store: Store, rowsOf: (bucket: string) => Iterable<Row>): void {
   const settings = new Map([...rowsOf("auth")].map(([name, value]) => [decodeText(name), value]));
@@ -80,7 +79,7 @@ function decodeUser(bytes: Uint8Array): Omit<User, "since"> {
   return { name, roles, passwordHash: hasPassword ? password : undefined };
 }
 
-/** The options of a user have one field. */
+/** Reads `no_password`, the only field of a user's options. */
 function isSet(options: Uint8Array): boolean {
   const reader = new MessageReader(options);
   return reader.next() === 1 && reader.number() === 1;
@@ -128,7 +127,7 @@ function decodePermission(bytes: Uint8Array): KeyPermission {
   return { type, key, rangeEnd };
 }
 
-/** A message whose fields hold these bytes, and little else. */
+/** Encodes a message in a buffer that is sized for these parts and their tags. */
 function message(parts: readonly Uint8Array[], write: (writer: MessageWriter) => void): Uint8Array {
   const length = parts.reduce((sum, part) => sum + part.length + FIELD_BYTES, FIELD_BYTES);
   const writer = new MessageWriter(new Uint8Array(length));

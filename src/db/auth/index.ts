@@ -1,4 +1,4 @@
-// Users, roles and permissions, as a pure function of the log: who may do what is decided where a command is applied.
+// Users, roles and permissions, as a pure function of the log. A command's permission is checked where it is applied.
 export { type Access, accessesOf, readOf } from "./accesses.ts";
 export {
   type Attributed,

@@ -1,11 +1,11 @@
-// The keys that a user may read, or write: many ranges as one set.
+// A set of keys made of many ranges: those that a user may read, or write.
 import { countWhile } from "../../base/index.ts";
 import { type KeyInterval, spanOf } from "../mvcc/index.ts";
 
 type Span = ReturnType<typeof spanOf>;
 
 export class KeySet {
-  /** Apart from each other, in order. */
+  /** Sorted, disjoint and not adjacent. */
   readonly spans: readonly Span[];
 
   constructor(ranges: Iterable<KeyInterval>) {
@@ -13,7 +13,7 @@ export class KeySet {
     this.spans = joined(spans.sort((a, b) => (a.from < b.from ? -1 : 1)));
   }
 
-  /** Whether every key of a range is in the set, also one that doesn't exist. */
+  /** Whether every possible key of a range is in the set. */
   includes(range: KeyInterval): boolean {
     const { from, end } = spanOf(range);
     const before = this.lastFrom(from);
@@ -21,8 +21,8 @@ export class KeySet {
   }
 
   /**
-   * Whether all these keys are in the set; `keyFrom` gives the first of them that isn't below `from`. Each range of the set is looked at once at
-   * most, however many keys are in it.
+   * Whether all keys of a sorted collection are in the set; `keyFrom` returns its first key at or after `from`. Each span is visited at most
+   * once, however many keys are in it.
    */
   includesAll(keyFrom: (from: Span["from"]) => Span["from"] | undefined): boolean {
     for (let key = keyFrom(""); key !== undefined; ) {
@@ -39,7 +39,7 @@ export class KeySet {
   }
 }
 
-/** Spans that overlap, or follow each other without a gap, become one. */
+/** Merges spans that overlap or are adjacent. */
 function joined(sorted: readonly Span[]): readonly Span[] {
   const spans: Span[] = [];
   for (const span of sorted) {

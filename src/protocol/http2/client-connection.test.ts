@@ -220,7 +220,7 @@ test("a client may give up any number of calls at once, also while nothing can b
   assert.ok(!client.isClosed);
 });
 
-test("our client and our server understand each other, whatever the pieces in which their bytes come", () => {
+test("our client and our server understand each other, however their bytes are chunked", () => {
   const bodies: string[] = [];
   const server: ServerConnection = new ServerConnection({
     outputReady: () => undefined,

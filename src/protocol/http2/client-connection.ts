@@ -1,4 +1,4 @@
-// The client's side of an HTTP/2 connection: sends requests as streams, and reports how each of them ended.
+// The client side of an HTTP/2 connection: it sends requests as streams, and reports how each of them ended.
 import { ClientStream, type ResponseListener, type StreamEnd } from "./client-stream.ts";
 import { type CommonOptions, Connection } from "./connection.ts";
 import { KIND } from "./field-rules.ts";
@@ -89,7 +89,7 @@ export class ClientConnection extends Connection<ClientStream> {
     const stream = this.streams.get(id);
     if (stream === undefined) {
       if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, `an answer on stream ${id}, which is idle`);
-      return; // it was on its way when we reset the stream
+      return; // it was in flight when we reset the stream
     }
     if (fields === undefined) return this.failStream(stream, ERROR.enhanceYourCalm);
     if (!fields.every(({ kind }) => kind !== KIND.malformed)) return this.failStream(stream, ERROR.protocol);
@@ -103,7 +103,7 @@ export class ClientConnection extends Connection<ClientStream> {
     stream.listener?.data(bytes);
   }
 
-  /** It was on its way when we reset the stream. */
+  /** The data was in flight when we reset the stream. */
   protected lateData(): void {}
 
   protected remoteEnded(stream: ClientStream): void {

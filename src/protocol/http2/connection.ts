@@ -1,5 +1,5 @@
-// What both sides of an HTTP/2 connection do with their streams (RFC 9113), as a function of bytes: no socket, no clock. receiver.ts reads the
-// peer's frames, sender.ts makes ours.
+// The stream state machine that both sides of an HTTP/2 connection share (RFC 9113). It is a function of bytes: no socket, no clock.
+// receiver.ts decodes the peer's frames, and sender.ts encodes ours.
 import { TransientMap, unreachable } from "../../base/index.ts";
 import { ConnectionError, DEFAULT_WINDOW_BYTES, ERROR, FRAME, SETTING, type Settings } from "./frames.ts";
 import type { Headers } from "./header-reader.ts";

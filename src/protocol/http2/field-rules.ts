@@ -83,7 +83,7 @@ export function areTrailers(fields: readonly ReceivedField[]): boolean {
   return fields.every(({ kind }) => kind === KIND.regular || kind === KIND.contentLength);
 }
 
-/** The length of the body that the headers promise; undefined: none, NaN: there is no such length. */
+/** The declared length of the body; undefined: none, NaN: malformed or contradictory. */
 export function contentLength(fields: readonly ReceivedField[]): number | undefined {
   let length: number | undefined;
   for (const { kind, value } of fields) {

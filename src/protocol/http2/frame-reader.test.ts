@@ -31,7 +31,7 @@ const plain = ({ payload, ...head }: Frame) => ({ ...head, payload: [...payload]
 
 const lengths = fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1 });
 
-test("frames arrive as they were sent, in whatever pieces", () => {
+test("frames arrive as they were sent, however the bytes are chunked", () => {
   fc.assert(
     fc.property(fc.array(anyFrame), lengths, (sent, pieces) => {
       const bytes = sent.map(({ type, flags, stream, payload }) => frame(type, stream, payload, flags));

@@ -1,4 +1,4 @@
-// Splits the bytes of a peer into frames (RFC 9113, §3.4 and §4.1).
+// The splitting of a peer's bytes into frames (RFC 9113, §3.4 and §4.1).
 import {
   ConnectionError,
   DEFAULT_FRAME_BYTES_MAX,

@@ -48,7 +48,7 @@ export const DEFAULT_FRAME_BYTES_MAX = 16_384;
 export const FRAME_BYTES_LIMIT = 16_777_215;
 export const WINDOW_BYTES_LIMIT = 0x7fff_ffff;
 
-/** What a client sends first (§3.4). */
+/** The client connection preface (§3.4). */
 export const PREFACE = Uint8Array.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", (character) => character.charCodeAt(0));
 
 /** Ends the connection (§5.4.1); `code` is one of ERROR. */

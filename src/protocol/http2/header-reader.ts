@@ -1,4 +1,4 @@
-// Joins a header block that arrives in several frames (RFC 9113, §4.3), and decodes it.
+// The reassembly and decoding of a header block that arrives in several frames (RFC 9113, §4.3).
 import { concatBytes } from "../../base/index.ts";
 import type { ReceivedField } from "./field-rules.ts";
 import { ConnectionError, ERROR, FLAG, FRAME, type Frame, unpadded } from "./frames.ts";

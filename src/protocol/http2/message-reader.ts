@@ -1,4 +1,4 @@
-// Splits the data of a gRPC stream into messages: a flag, a length, and that many bytes.
+// gRPC's message framing: a compression flag, a length, and that many bytes.
 
 /** Before every message: whether it is compressed, and its length. */
 export const PREFIX_BYTES = 5;

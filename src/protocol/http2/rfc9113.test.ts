@@ -199,7 +199,7 @@ test("§6.5 SETTINGS", () => {
   });
 });
 
-test("§6.5.2 a client that shrinks the header table is told that ours is empty, once", () => {
+test("§6.5.2 a client that shrinks the header table is notified that ours is empty, once", () => {
   const client = new FrameClient();
   const blockIn = (bytes: Buffer): number[] => [...bytes.subarray(9, 9 + bytes.readUIntBE(0, 3))];
   const plain = [...block(":status: 200")];

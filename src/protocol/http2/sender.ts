@@ -1,8 +1,8 @@
-// The sending half of a connection: decides which frames are sent next, within the windows of the peer.
+// The sending half of a connection: the scheduler of frames, within the peer's flow-control windows.
 //
-// Streams take turns of one frame. A stream with new data comes before those that continue with queued data, so a small answer overtakes
-// any number of large ones. Example: streams 1 and 3 send 50 MB each, and stream 5 gets an answer of 100 bytes:
-// 1 3 1 3 5 1 3 1 3 ...
+// Streams are served round-robin, one frame per turn. A stream with new data precedes those that continue with queued data, so a small
+// response overtakes any number of large ones. If streams 1 and 3 send 50 MB each, and stream 5 gets a response of 100 bytes, the order is 1 3
+// 1 3 5 1 3 1 3 ...
 import {
   ConnectionError,
   DEFAULT_FRAME_BYTES_MAX,
@@ -19,7 +19,7 @@ import {
 import { Output } from "./output.ts";
 import type { Stream, StreamPort } from "./stream.ts";
 
-/** Unread answers to control frames at which a connection is closed. */
+/** The connection is closed when this many bytes of control frames are unread. */
 const CONTROL_BYTES_MAX = 262_144;
 /** Data that `take` returns at once; the rest follows in later turns of the event loop. */
 const TURN_BYTES = 262_144;
@@ -35,7 +35,7 @@ const EMPTY_HEADER_TABLE = 0x20;
 const NO_BYTES = new Uint8Array(0);
 
 export interface SenderOptions {
-  /** A client resets streams that it gave up, a server those that a client caused: only the latter are limited. */
+  /** Resets sent to a client count as control frames, because the client can provoke them. Resets sent to a server don't. */
   readonly peer: "client" | "server";
   /** There is output, after there was none. */
   readonly outputReady: () => void;

@@ -115,7 +115,7 @@ test("many requests at once, small and large, come back whole", async () => {
   session.destroy();
 });
 
-test("a client with a narrow window gets everything, piece by piece", async () => {
+test("a client with a narrow window gets everything, chunk by chunk", async () => {
   await using server = await listen();
   const session = await connect(server.port, { initialWindowSize: 100 });
   const body = Buffer.alloc(50_000, 7);
@@ -223,7 +223,7 @@ test("a client may cancel every call that it has open, and any number of streams
     watches.receive(Uint8Array.from([...opened(id), ...reset(id)]));
     watches.takeOutput();
   }
-  assert.ok(!watches.isClosed, "watches that are opened and closed, for ever");
+  assert.ok(!watches.isClosed, "watches that are opened and closed, forever");
 });
 
 test("a client that lets answers to its pings, settings or mistakes pile up is disconnected", () => {
@@ -284,7 +284,7 @@ test("a client has the streams open that it was promised, and no more", () => {
   assert.deepEqual([...(frame ?? [])], [0, 0, 4, 3, 0, 0, 0, 0, 7, 0, 0, 0, refusedStream]);
 });
 
-test("frames that came together are handled in portions", () => {
+test("frames that came together are handled in batches", () => {
   let handled = 0;
   const connection = greeted({
     opened: () => {
@@ -292,17 +292,17 @@ test("frames that came together are handled in portions", () => {
       return SILENT;
     },
   });
-  const portions: number[] = [];
+  const chunks: number[] = [];
   for (let isDone = connection.receive(Uint8Array.from(ids(3000).flatMap(opened))); ; isDone = connection.receive()) {
-    portions.push(handled);
+    chunks.push(handled);
     handled = 0;
     if (isDone) break;
   }
   assert.equal(
-    portions.reduce((sum, count) => sum + count),
+    chunks.reduce((sum, count) => sum + count),
     3000,
   );
-  assert.ok(Math.max(...portions) <= 512, String(portions));
+  assert.ok(Math.max(...chunks) <= 512, String(chunks));
 });
 
 /** The streams of the DATA frames that leave, each with its length; of one turn of the event loop. */
@@ -318,7 +318,7 @@ const WIDE_WINDOWS = [
   0, 0, 6, 4, 0, 0, 0, 0, 0, 0, 4, 0x7f, 0xff, 0xff, 0xff, 0, 0, 4, 8, 0, 0, 0, 0, 0, 0x70, 0, 0, 0,
 ];
 
-test("large answers leave in portions and in turns, and a small one passes them", () => {
+test("large responses are sent round-robin in chunks, and a small one overtakes them", () => {
   const streams: ServerStream[] = [];
   const connection = greeted({
     opened: (stream) => {

@@ -1,4 +1,4 @@
-// The server's side of an HTTP/2 connection: streams that clients open, and protection against floods of them.
+// The server side of an HTTP/2 connection: the streams that clients open, and protection against floods of them.
 import { type CommonOptions, Connection } from "./connection.ts";
 import { EarlyEnds } from "./early-ends.ts";
 import { areTrailers, contentLength, isRequest } from "./field-rules.ts";

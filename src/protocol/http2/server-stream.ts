@@ -10,7 +10,7 @@ export interface StreamListener {
   ended(): void;
   /** The stream has ended: reset by the client, or its connection is lost. Nothing can be sent. */
   cancelled(): void;
-  /** All queued data is sent: there is room again. */
+  /** All queued data is sent. */
   drained(): void;
 }
 
@@ -19,7 +19,7 @@ export class ServerStream extends Stream {
   listener: StreamListener | undefined;
   private trailers: Uint8Array | undefined;
   private _endsWithData = false;
-  /** What the client must still send, if it has said how much that is. */
+  /** The bytes of the request that are still due, if it has a content-length. */
   missingBytes: number | undefined;
   /** The client has its response, and may end the request before everything is sent. */
   mayStopEarly = false;
@@ -64,7 +64,7 @@ export class ServerStream extends Stream {
     this.port.enqueue(this);
   }
 
-  /** For the connection: the data is sent. Ends the stream, or reports that there is room. */
+  /** For the connection: the data is sent. Ends the stream, or notifies the listener. */
   dataSent(): void {
     if (!this.isClosed) {
       this.listener?.drained();

@@ -20,7 +20,7 @@ export abstract class Stream {
   protected readonly port: StreamPort;
   /** The peer's window updates minus what was sent. Together with the connection's initial window this is the stream's window (§6.9). */
   sendCredit = 0;
-  /** Bytes that the peer may still send, at most `#windowBytes`. */
+  /** Bytes that the peer may still send, at most `windowBytes`. */
   receiveWindow: number;
   private readonly windowBytes: number;
   /** The peer has ended its side. */

@@ -1,4 +1,4 @@
-// The events of the access log: one for each call and each watcher, with its user, its keys and its outcome.
+// The access log's events: one for each call and each watcher, with its user, its keys and its outcome.
 
 import type { Clock } from "../../../base/index.ts";
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
@@ -24,7 +24,7 @@ export interface AccessEvent {
   readonly isWrite: boolean;
 }
 
-/** Methods that change nothing. Any other one counts as a write, also one that is added later. */
+/** Methods that change nothing. Every other method counts as a write, including any that is added later. */
 const READS: ReadonlySet<string> = new Set([
   ...["KV/Range", "KV/RangeStream", "Watch/Watch", "Lease/LeaseTimeToLive", "Lease/LeaseLeases", "Cluster/MemberList"],
   ...["Maintenance/Status", "Maintenance/Hash", "Maintenance/HashKV", "Maintenance/Snapshot"],
@@ -35,19 +35,19 @@ const READS: ReadonlySet<string> = new Set([
 /** The outcomes of callers without a user or a permission. Their lines must not crowd out those of writes. */
 const REFUSALS: readonly AccessEvent["outcome"][] = ["invalid-argument", "unauthenticated", "permission-denied"];
 
-/** Errors that can follow a proposal, by the beginning of their texts. */
+/** Prefixes of the errors that can occur after a write was proposed. */
 const OUTCOME_UNKNOWN = ["etcdserver: request timed out", "etcdserver: server stopped"];
-/** Errors of a response whose write has been applied. */
+/** Prefixes of the errors that occur after a write was applied. */
 const APPLIED = ["the request was carried out", "the client cancelled the request"];
 
-/** Codes by what the reasons for refusing a watcher contain. All others are invalid arguments. */
+/** Maps a watcher's cancel reason to a code, by substring. Any other reason is an invalid argument. */
 const WATCHER_REFUSALS: readonly (readonly [text: string, code: RpcCode])[] = [
   ["code = PermissionDenied", "permission-denied"],
   ["code = Unauthenticated", "unauthenticated"],
   ["has been compacted", "out-of-range"],
 ];
 
-/** The method, with an event for each call. Renewals of leases are left out. */
+/** Wraps a method so that each call is recorded. Lease renewals are not. */
 export function recorded(method: BoundMethod, clock: Clock, record: (event: AccessEvent) => void): BoundMethod {
   const name = `${method.service.replace(/^.*\./, "")}/${method.name}`;
   const note: Note = (call, { request, startedAt, error }) => {
@@ -67,7 +67,7 @@ export function recorded(method: BoundMethod, clock: Clock, record: (event: Acce
   return withRefusedCallers(withCalls(method, clock, note), clock, note);
 }
 
-/** The event of a GET beside the API that reads keys. */
+/** The event of a GET outside the API that reads keys. */
 export function routeEvent(
   path: string,
   { socket }: HttpRequest,
@@ -128,7 +128,7 @@ function withCalls(method: BoundMethod, clock: Clock, note: Note): BoundMethod {
   return { ...method, handle };
 }
 
-/** Watchers are answered in the order of their requests. Those that a failing stream leaves unanswered fail with it. */
+/** Responses to create requests come in request order. If the stream fails, its unanswered requests are recorded with that error. */
 function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, clock: Clock, note: Note): BoundMethod {
   const handle: typeof method.handle = async (requests, responses, call) => {
     const unanswered: Parameters<Note>[1][] = [];
@@ -165,7 +165,7 @@ function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, cl
   return { ...method, handle };
 }
 
-/** The client receives the refusal of a watcher as a text within a response, not as a status. */
+/** A refused watcher has no gRPC status: the client receives the reason as text within a response. */
 function refusalOfWatcher(reason = ""): RpcError | undefined {
   if (reason === "") return undefined;
   const code = WATCHER_REFUSALS.find(([text]) => reason.includes(text))?.[1] ?? "invalid-argument";

@@ -1,7 +1,8 @@
-// Decides whether a caller may make a call (requirements.ts), once authentication is on.
+// Authorization: the check of each call against its requirement (requirements.ts), once authentication is on.
 //
-// Users can change during every `await`. So the check before a handler only keeps strangers out. A command is checked again when it is applied,
-// and a handler that reads calls `requirePermission` or `requireAuth` in the turn in which it reads.
+// Users can change during every `await`: root may revoke ann's role while her Range waits for a read index. So the check before a handler only
+// keeps strangers out. A command is checked again when it is applied. A handler that reads calls `requirePermission` or `requireAuth` in the
+// same turn in which it reads.
 
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import { Health } from "../../../protocol/etcd/proto/index.ts";
@@ -51,13 +52,13 @@ export function watchRefusalText(refusal: AuthRefusal): string {
   return `rpc error: code = ${name} desc = ${message}`;
 }
 
-/** Throws RpcError if the caller may not do this with keys. */
+/** Throws RpcError unless the caller may access these keys. */
 export function requirePermission({ auth }: Member, caller: Caller, accesses: Iterable<Access>): void {
   const refusal = auth.refusalOf(currentPrincipal(caller, auth), accesses);
   if (refusal !== undefined) throw authError(refusal);
 }
 
-/** Throws RpcError if the caller doesn't meet this need, by the users that the member has applied. */
+/** Throws RpcError unless the caller meets the requirement, according to the users that this member has applied. */
 export function requireAuth(member: Member, caller: Caller, requirement: AuthRequirement): void {
   const refusal = refusalOfRequirement(member, caller, requirement);
   if (refusal !== undefined) throw authError(refusal);
@@ -65,7 +66,7 @@ export function requireAuth(member: Member, caller: Caller, requirement: AuthReq
 
 /**
  * Checks one request on a stream, such as a new watcher; undefined: it is permitted. The token is verified again, because it may have expired
- * since the stream began. A permission that this member knows is enough, so that a watch needs no majority.
+ * since the stream began. A permission in this member's own state is enough, so a watch needs no majority.
  */
 export async function refusalOnStream(
   call: Call,
@@ -80,10 +81,10 @@ export async function refusalOnStream(
   });
 }
 
-/** The method, restricted to callers that meet its need. */
+/** Wraps a method so that it serves only callers that meet its requirement. */
 export function authorized(method: BoundMethod, options: CallerOptions): BoundMethod {
   const requirement = requirementOf(method);
-  // Also without users, so that the first call of a new service shows that its entry is missing.
+  // Denied even without users, so that the first call of a new service reveals its missing entry.
   if (requirement === undefined) return { ...method, handle: () => Promise.reject(authError("permission-denied")) };
   const isProbe = method.service === Health.typeName; // answered in every state of the member
   const checkCaller = (call: Call): Promise<void> => authorizeWide(call, requirement, options);
@@ -92,7 +93,7 @@ export function authorized(method: BoundMethod, options: CallerOptions): BoundMe
 
 function requiring(method: BoundMethod, requirement: AuthRequirement, options: CallerOptions): BoundMethod {
   const { member } = options;
-  // These calls never reach the log, where a member that has missed the first user would be corrected.
+  // "Root of this member" calls bypass the log, so no later check would correct a member that hasn't applied the first user yet.
   const isUnchecked = (): boolean => requirement !== "root of this member" && isOpen(member);
   switch (method.kind) {
     case "unary": {
@@ -120,7 +121,7 @@ function requiring(method: BoundMethod, requirement: AuthRequirement, options: C
   }
 }
 
-/** For what is served beside the API: resolves with the user of these headers, if any. Rejects with RpcError if one is needed and missing. */
+/** Authenticates a request outside the API. Resolves with its user, if any; rejects with RpcError if a user is required and missing. */
 export async function requireUser(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,
   options: CallerOptions,
@@ -130,7 +131,7 @@ export async function requireUser(
   const metadata = (name: string): string | undefined => headers[name]?.toString();
   const call: Call = { requestBytes: 0, metadata, onCancel: () => undefined };
   if (member.leader !== 0n || member.isCatchingUp) return authorize(call, "user", options).then(() => call.principal);
-  // Nothing newer can be learned now: a refusal must not wait until that has taken too long.
+  // Without a leader, `linearize` would only delay the refusal until its timeout.
   const principal = await identify(call, options);
   const refusal = member.auth.refusalOf(principal, []);
   if (refusal !== undefined) throw authError(refusal);
@@ -145,7 +146,7 @@ function isOpen({ isCatchingUp, auth }: Member): boolean {
 async function authorize(call: Call, requirement: AuthRequirement, options: CallerOptions): Promise<void> {
   const { member } = options;
   if (member.isCatchingUp) await requireCaughtUp(member, call);
-  // Only what root does needs the newest state here; all else is checked again where it happens.
+  // Only root's calls need the latest state here. All others are checked again where they read or write.
   if (requirement === "root") await member.linearize();
   if (requirement === "root of this member") await linearizeIfPossible(member);
   const refusal = await confirmed(member, async () => {
@@ -164,7 +165,7 @@ async function authorizeWide(call: Call, requirement: AuthRequirement, options: 
   });
 }
 
-/** A refusal counts only if the newest state gives it, too: this member may not have applied the user or the permission yet. */
+/** Confirms a refusal against the latest state: this member may not have applied the user or the permission yet. */
 async function confirmed(
   member: Member,
   check: () => Promise<AuthRefusal | undefined>,
@@ -182,7 +183,7 @@ function refusalOfRequirement({ auth }: Member, caller: Caller, requirement: Aut
     : auth.refusalUnlessRoot(principal);
 }
 
-/** Gives up when there is no leader: the data of a member can be saved without a majority. */
+/** Gives up when there is no leader, so that a member can be backed up without a majority. */
 async function linearizeIfPossible(member: Member): Promise<void> {
   if (member.leader === 0n) return;
   const lost = Promise.withResolvers<void>();

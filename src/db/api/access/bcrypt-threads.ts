@@ -1,5 +1,7 @@
-// Runs bcrypt on worker threads. A hash takes about 60 ms of processor time: on the event loop it would delay heartbeats. The library's
-// asynchronous functions are no help, because they use libuv's pool, where the log's writes would queue behind them.
+// The password hasher of a process: bcrypt on worker threads.
+//
+// A hash takes about 60 ms of CPU time, which would delay heartbeats on the event loop. The library's asynchronous functions don't help: they
+// use libuv's pool, where the log's writes would queue behind them.
 
 import { once } from "node:events";
 import { availableParallelism } from "node:os";
@@ -70,7 +72,7 @@ export class BcryptThreads implements PasswordHasher {
   }
 
   private release(worker: Worker): void {
-    // The list is in the order of the timers, so the first thread is this one.
+    // Threads become idle in the order in which their timers fire, so the first thread is this one.
     const exit = setTimeout(() => void this.idle.shift()?.worker.terminate(), IDLE_MS_MAX).unref();
     worker.unref();
     this.idle.push({ worker, exit });

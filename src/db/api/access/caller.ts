@@ -1,4 +1,4 @@
-// The user of a call: the holder of its token or, without a token, of its certificate.
+// The principal of a call: the user named by its token or, without a token, by its certificate.
 
 import { type AuthState, NO_SUCH_USER, type Principal } from "../../auth/index.ts";
 import type { ApiHost } from "../host.ts";
@@ -19,7 +19,10 @@ export interface CallerOptions extends Pick<ApiOptions, "jwt" | "tokenExpiry"> {
 /** The principal for a token that is forged or has expired. No user has an empty name. */
 export const INVALID_TOKEN: Principal = { name: "", since: 1 };
 
-/** Verifies the caller's token or looks up its certificate; undefined: it has neither. Whether the user is current is checked with the permission. */
+/**
+ * Verifies the caller's token or looks up its certificate; undefined: it has neither. A stale principal is detected later, with the
+ * permission.
+ */
 export async function identify(caller: Caller, options: CallerOptions): Promise<Principal | undefined> {
   const { member, host, jwt, tokenExpiry } = options;
   const token = tokenOf(caller);
@@ -32,8 +35,8 @@ export async function identify(caller: Caller, options: CallerOptions): Promise<
 }
 
 /**
- * The principal of a call that may have begun before the users changed. A token stays what it was then. A certificate outlives a new password and a
- * new key for tokens, and may be older than its user.
+ * The principal of a call that may have begun before the users changed. A token's principal stays as it was, and may become stale. A
+ * certificate's is looked up again: it survives a new password and a new token key, and may be older than its user.
  */
 export function currentPrincipal(caller: Caller, auth: AuthState): Principal | undefined {
   const { principal } = caller;
@@ -42,7 +45,7 @@ export function currentPrincipal(caller: Caller, auth: AuthState): Principal | u
   return isCurrent || tokenOf(caller) !== undefined ? principal : (certificatePrincipal(caller, auth) ?? principal);
 }
 
-/** Whether the caller shows a valid certificate, and no token that overrides it. */
+/** Whether the caller presents a valid certificate, and no token that overrides it. */
 export function isByCertificate(caller: Caller): boolean {
   return tokenOf(caller) === undefined && caller.certificateUser?.() !== undefined;
 }

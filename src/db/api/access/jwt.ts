@@ -1,7 +1,7 @@
-// JSON Web Tokens for clients, with etcd's claims: for clusters whose clients, or other services, check tokens themselves.
+// JSON Web Tokens with etcd's claims, for clusters whose clients or other services verify tokens themselves.
 //
-// Keys outlive a cluster that is restored from a backup, and the revision of its users begins again at the backup's. So a token also names the
-// cluster that has issued it. Other issuers leave that out.
+// The key files outlive a cluster. After a restore, the auth revision starts again from the backup's, so an old token could look current. A
+// token therefore also names the cluster that issued it. Tokens of other issuers lack that claim.
 
 import { createHmac, createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { RpcError } from "../../../protocol/etcd/index.ts";
@@ -16,12 +16,12 @@ export const JWT_ALGORITHMS = [
 export interface JwtOptions {
   readonly algorithm: string;
   readonly ttlSeconds: number;
-  /** Undefined: this member checks tokens, and issues none. */
+  /** Undefined: this member verifies tokens, but issues none. */
   readonly signingKey: KeyObject | undefined;
   readonly verifyingKey: KeyObject;
 }
 
-/** The keys in these PEM files, or, for HS256 and its like, the secret. Throws Error if they are not a pair. See also tryJwtKeys. */
+/** Parses the PEM files or, for HMAC algorithms, the secret. Throws Error if the keys are not a pair. See also tryJwtKeys. */
 export function jwtKeys(
   algorithm: string,
   {
@@ -44,8 +44,8 @@ export function jwtKeys(
 }
 
 /**
- * Signs and verifies a token. Rejects with Error if the keys don't fit the algorithm: no user could sign in, not even to turn authentication off.
- * Without a signing key the signature is wrong, and nothing else may be.
+ * Signs and verifies a test token. Rejects with Error if the keys don't fit the algorithm: no user could sign in, not even to turn
+ * authentication off. Without a signing key, the test token must fail on its signature alone.
  */
 export async function tryJwtKeys({ algorithm, signingKey, verifyingKey }: JwtOptions): Promise<void> {
   const { errors, jwtVerify, SignJWT } = await import("jose");
@@ -75,7 +75,7 @@ function describe({ asymmetricKeyType: type, asymmetricKeyDetails: details, symm
   return details?.namedCurve === undefined ? type : `EC on ${details.namedCurve}`;
 }
 
-/** A token for a user who has shown the password. */
+/** A token for a user whose password was verified. */
 export async function issueJwt(
   { name }: Pick<User, "name">,
   { revision, tokenKey }: Pick<AuthState, "revision" | "tokenKey">,
@@ -92,7 +92,7 @@ export async function issueJwt(
   return poolShare.run(() => token.sign(signingKey));
 }
 
-/** The user of a token; undefined if it is not valid, of another cluster, or older than the user's password. */
+/** The user of a token; undefined if it is invalid, from another cluster, or older than the user's password. */
 export async function verifyJwt(
   token: string,
   auth: Pick<AuthState, "user" | "tokenKey">,
@@ -114,7 +114,10 @@ export async function verifyJwt(
   }
 }
 
-/** Every cluster has a key of its own, from the moment when authentication is turned on, or, if it was restored, when the first user signs in. */
+/**
+ * Derived from the token key, which is unique to a cluster. It gets one when authentication is turned on or, after a restore, at the first
+ * sign-in.
+ */
 function clusterClaim(tokenKey: Uint8Array): string {
   return createHmac("sha256", tokenKey).update("cluster").digest("base64url").slice(0, 16);
 }

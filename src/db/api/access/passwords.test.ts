@@ -42,7 +42,7 @@ test("500 clients of one user cost one hash", async () => {
   assert.deepEqual([results.every(Boolean), verified.length], [true, 1]);
 });
 
-test("a full queue of remembered passwords is answered over several turns of the event loop", async () => {
+test("a full queue of cached passwords is answered over several turns of the event loop", async () => {
   let nowMs = 0;
   const { verified, signIn } = countedPasswords({ ...systemClock, now: () => nowMs++ });
   let answered = 0;
@@ -54,14 +54,14 @@ test("a full queue of remembered passwords is answered over several turns of the
   assert.equal(verified.length, 1);
 });
 
-test("a remembered password is void for a new hash, and once no sign-in is pending", async () => {
+test("a cached password is void for a new hash, and once no sign-in is pending", async () => {
   const { verified, signIn } = countedPasswords();
   const results = await Promise.all([signIn("ann", "right"), signIn("ann", "right", { hashed: "new" })]);
   assert.deepEqual(results, [true, false]);
   assert.deepEqual([await signIn("ann", "right"), verified.length], [true, 3]);
 });
 
-test("a remembered password gives no free guesses: it waits for its turn, and each wrong one costs a hash", async () => {
+test("a cached password gives no free guesses: it waits in the queue, and each wrong one costs a hash", async () => {
   const { verified, signIn } = countedPasswords();
   const [honest, wrong] = [signIn("ann", "right"), signIn("ann", "wrong")];
   await honest;
@@ -115,7 +115,7 @@ test("an attempt doesn't starve while newer ones keep arriving", async () => {
   assert.ok(verified.indexOf("right") <= 4, `after ${verified.indexOf("right")} hashes`);
 });
 
-test("only a few large requests may be pending, and they leave room for small ones", async () => {
+test("only a few large requests may be pending, and they don't crowd out small ones", async () => {
   const { signIn } = countedPasswords();
   const large = times(20, () => signIn("ann", "wrong", { requestBytes: 1_000_000 }));
   const outcomes = await Promise.allSettled([...large, signIn("ann", "right")]);

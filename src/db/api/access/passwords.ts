@@ -1,9 +1,11 @@
-// Hashes and checks passwords with bcrypt.
+// Password hashing and verification, with a short-lived cache.
 //
-// 500 clients of one user would need 30 s of hashing to start. So a right password is remembered while sign-ins are pending, and further attempts
-// with it need no hash. This must not make guessing cheaper. If it were looked up on arrival, a guess without an immediate answer would be known
-// to be wrong, and could be cancelled at no cost. So an attempt is looked up only in its turn. A miss always costs a whole hash, during which no
-// other attempt for that name is looked at.
+// 500 clients of one user would need 30 s of bcrypt to start. So a correct password is cached while sign-ins are pending, and further attempts
+// with it need no hash.
+//
+// The cache must not make guessing cheaper. If it were consulted on arrival, a guess without an immediate response would be known to be wrong,
+// and could be cancelled at no cost. So an attempt consults it only when it leaves the queue. A miss always costs a whole hash, during which
+// no other attempt for that name leaves the queue.
 
 import { createHmac } from "node:crypto";
 import type { Clock, Timer } from "../../../base/index.ts";
@@ -13,13 +15,13 @@ import type { Scheduler } from "../scheduler.ts";
 import { type Call, cancelledError } from "../service.ts";
 import { type PendingSignIn, SignInQueue } from "./sign-in-queue.ts";
 
-/** bcrypt ignores what is longer. */
+/** bcrypt ignores any further bytes. */
 const PASSWORD_BYTES_MAX = 72;
-/** In a hash, after the version and the cost. */
+/** The characters of a hash after its version and its cost. */
 const SALT_AND_HASH_LENGTH = 53;
 /** Version, cost from 4 to 31, salt and hash. */
 const BCRYPT_HASH = /^\$2[aby]\$(0[4-9]|[12]\d|3[01])\$[./A-Za-z\d]{53}$/;
-/** Short, because a digest in a dump of the memory is much easier to attack than a hash of bcrypt. */
+/** Short, because a digest in a memory dump is much easier to attack than a bcrypt hash. */
 const CACHED_MS_MAX = 10_000;
 const DIGEST_KEY_BYTES = 32;
 
@@ -27,7 +29,7 @@ type Users = readonly Pick<User, "passwordHash">[];
 
 interface Attempt extends PendingSignIn {
   readonly password: string;
-  /** The user's, or the decoy. */
+  /** The user's hash, or the decoy. */
   readonly passwordHash: string;
   readonly result: PromiseWithResolvers<boolean>;
 }
@@ -54,10 +56,10 @@ export class Passwords {
   private readonly queue = new SignInQueue<Attempt>();
   /** The names whose passwords are being hashed: one attempt per name at a time. */
   private readonly checking = new Set<string>();
-  /** Digests of passwords that were recently found right, each with its hash: a new password has a new hash. */
+  /** Digests of recently verified passwords, with their expiry timers. A digest covers the stored hash, so a new password invalidates it. */
   private readonly cached = new Map<string, Timer>();
   private readonly digestKey: Uint8Array;
-  /** The hash for unknown users, and the users that it was made for: each change of users gives a new list. */
+  /** The hash for unknown users, and the list that it was computed from. Each change of users creates a new list. */
   private decoy: { readonly users: Users; readonly passwordHash: string } | undefined;
 
   constructor(host: PasswordsHost, { cost }: { readonly cost: number }) {
@@ -75,8 +77,8 @@ export class Passwords {
   }
 
   /**
-   * Whether this is the user's password; never, if there is no hash. That takes as long as for those of `users` whose hashes cost the most.
-   * Rejects with RpcError if the queue is full, or if `call` is cancelled before its turn.
+   * Whether this is the user's password; false if there is no hash. That case takes as long as the costliest hash of `users`, so timing
+   * doesn't reveal which users exist. Rejects with RpcError if the queue is full, or if `call` is cancelled while it is queued.
    */
   async verify(
     name: string,
@@ -139,7 +141,7 @@ export class Passwords {
     }
   }
 
-  /** A hash of no known password. */
+  /** A hash that matches no known password. */
   private decoyFor(users: Users): string {
     if (this.decoy?.users !== users) {
       const cost = users.reduce((most, { passwordHash }) => Math.max(most, costOf(passwordHash)), 0) || this.cost;
@@ -149,7 +151,7 @@ export class Passwords {
   }
 }
 
-/** The hash in a request's `hashedPassword`, which has it in base64. Throws RpcError if it is not one of bcrypt. */
+/** Decodes a request's `hashedPassword` from base64. Throws RpcError if it is not a bcrypt hash. */
 export function givenHash(hashedPassword: string): string {
   const passwordHash = Buffer.from(hashedPassword, "base64").toString("latin1");
   if (BCRYPT_HASH.test(passwordHash)) return passwordHash;

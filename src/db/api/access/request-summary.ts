@@ -1,15 +1,15 @@
-// The part of a request that goes into the access log: keys, names and ids. Whatever is shortened carries a mark.
+// The summary of a request for the access log: keys, names and ids. Every truncation is marked.
 import { isUtf8 } from "node:buffer";
 import { hash } from "node:crypto";
 import { StringDecoder } from "node:string_decoder";
 
-/** Values, passwords and tokens are not among these fields, and neither is any field that is added later. */
+/** An allowlist, so that values, passwords, tokens and future fields stay out of the log. */
 const LOGGED: ReadonlySet<string> = new Set([
   ...["key", "rangeEnd", "revision", "lease", "ID", "TTL", "prevKv", "startRevision"],
   ...["name", "user", "role", "permType", "targetID", "memberID", "alarm", "action", "peerURLs"],
   ...["isLearner", "noPassword"],
 ]);
-/** Fields whose own fields are logged: operations, comparisons, permissions, keys of leaders, options of users. */
+/** Fields whose own fields are logged: operations, comparisons, permissions, leader keys, user options. */
 const NESTED: ReadonlySet<string> = new Set([
   "compare",
   "success",
@@ -21,9 +21,9 @@ const NESTED: ReadonlySet<string> = new Set([
   "options",
 ]);
 const WRITES: ReadonlySet<string> = new Set(["requestPut", "requestDeleteRange"]);
-/** Elements of all lists together, in a summary that need not be complete. */
+/** The maximum number of elements, over all lists, in a summary that need not be complete. */
 const LISTED_MAX = 128;
-/** A longer key or name is shortened to this. */
+/** Longer keys and names are truncated to this length. */
 const TEXT_BYTES_MAX = 1024;
 
 interface Budget {
@@ -69,7 +69,7 @@ function listSummary(list: readonly unknown[], budget: Budget): readonly unknown
   return listed.length === list.length ? summaries : [...summaries, { omitted: list.length - listed.length }];
 }
 
-/** The digest distinguishes long keys that begin alike. */
+/** The digest distinguishes long keys with the same prefix. */
 function textSummary(bytes: Buffer): unknown {
   if (bytes.length <= TEXT_BYTES_MAX) return textOrBase64(bytes);
   // The decoder holds back a character that the cut has split.

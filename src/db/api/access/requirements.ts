@@ -1,4 +1,4 @@
-// What a caller needs once authentication is on: one table for all calls. A method without an entry doesn't compile.
+// The authorization requirement of every method, in one table. A method without an entry doesn't compile.
 import type { DescService } from "@bufbuild/protobuf";
 import {
   Auth,
@@ -16,16 +16,13 @@ import type { BoundMethod } from "../service.ts";
 
 export type AuthRequirement =
   | "nothing"
-  /** To be signed in. Whether the user may read or write these keys is decided where that happens: see Call.principal. */
+  /** A signed-in user. Permissions for keys are checked where they are read or written: see Call.principal. */
   | "user"
-  /**
-   * To be signed in, or to have a valid certificate, even if it names no user. As in etcd, the health checks and monitoring of a cluster can use any
-   * certificate.
-   */
+  /** A signed-in user, or any valid certificate, even one that names no user. As in etcd, health checks and monitoring can use any certificate. */
   | "user or certificate"
   /** The role root. */
   | "root"
-  /** The role root, by what this member knows if there is no majority: the call concerns only this member, and may have to save its data. */
+  /** The role root; without a majority, by this member's own state. The call concerns only this member, and may be needed to rescue its data. */
   | "root of this member";
 
 type Requirements<Service extends DescService> = { readonly [Method in keyof Service["method"]]: AuthRequirement };
@@ -41,7 +38,7 @@ const TABLE: readonly Entry[] = [
     txn: "user",
     compact: "user",
   }),
-  // Each watcher is checked when it is created, and its client is told why.
+  // Each watcher is checked when it is created, and a refusal is a response on the stream.
   ...entriesOf(Watch, { watch: "nothing" }),
   ...entriesOf(Lease, {
     leaseGrant: "user",
@@ -58,7 +55,7 @@ const TABLE: readonly Entry[] = [
     memberPromote: "root",
   }),
   ...entriesOf(Maintenance, {
-    // Reading them; changing them needs root.
+    // For reading alarms; changing them needs root.
     alarm: "user or certificate",
     status: "user or certificate",
     defragment: "root of this member",
@@ -71,11 +68,11 @@ const TABLE: readonly Entry[] = [
   ...entriesOf(Auth, {
     authEnable: "root",
     authDisable: "root",
-    // Tells a client whether it has to sign in.
+    // Lets a client find out whether it must sign in.
     authStatus: "nothing",
     authenticate: "nothing",
     userAdd: "root",
-    // Everybody may see the own user, and the roles that it has.
+    // Users may read themselves and their own roles.
     userGet: "user",
     userList: "root",
     userDelete: "root",

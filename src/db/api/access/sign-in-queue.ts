@@ -1,7 +1,7 @@
 // The order in which pending sign-ins have their passwords checked.
 //
-// A thread checks about 15 passwords per second, and anyone can send more. In order of arrival, 200 wrong passwords would keep root out for 12 s.
-// A right password can't be recognized before it is checked, but its attempt usually differs from a flood in some way. So four rules take turns:
+// A thread checks about 15 passwords per second, and any client can send more. In order of arrival, 200 wrong passwords would keep root out for 12 s.
+// A correct password can't be recognized before it is checked, but its attempt usually differs from a flood in some way. So four rules alternate:
 //   1. the attempt whose client address has the fewest pending attempts,
 //   2. the same for the user name,
 //   3. the same for the connection,

@@ -1,9 +1,9 @@
-// The tokens that clients get for their password. Every member can check them, also after a restart: they are signed with a key of the cluster.
+// The default tokens. They are signed with the cluster's token key, so every member can verify them, even after a restart.
 //
 //   <since>.<name>.<signature>                          up to cluster version 3: the same at every sign-in
 //   <since>.<name>.<issuedMs>.<nonce>.<signature>       from version 4
 //
-// `since` is User.since, so a token is void once its user or the password changes. A new key voids all tokens.
+// `since` is User.since, so a token becomes invalid when its user is deleted or gets a new password. A new key invalidates all tokens.
 
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { Principal, User } from "../../auth/index.ts";
@@ -19,7 +19,7 @@ const DATED_VERSION = 4;
 const NONCE_BYTES = 9;
 const TOKEN = /^((\d{1,15})\.([\w-]+)(?:\.(\d{1,15})\.[\w-]+)?)\.([\w-]+)$/;
 
-/** A token for a user who has shown the password. */
+/** A token for a user whose password was verified. */
 export function issueToken(
   { name, since }: Pick<User, "name" | "since">,
   { auth, clusterVersion }: Issuer,

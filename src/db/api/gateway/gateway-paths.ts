@@ -78,7 +78,7 @@ export const GATEWAY_PATHS: ReadonlyMap<string, string> = new Map(
 /** Older clients use "/v3beta/kv/put". etcd still answers them. */
 export const GATEWAY_PREFIXES: readonly string[] = [ROOT, "/v3beta"];
 
-/** The path of a URL, in today's spelling, if it is the gateway's. */
+/** The URL's path under "/v3"; undefined if it isn't the gateway's. */
 export function gatewayPathOf(url: string): string | undefined {
   const path = url.replace(/\?.*$/s, "");
   const prefix = GATEWAY_PREFIXES.find((known) => path.startsWith(`${known}/`));

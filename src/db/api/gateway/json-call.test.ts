@@ -38,7 +38,7 @@ function eagerCall(): { readonly call: JsonCall; readonly response: http.ServerR
   return { call: new JsonCall(request, response, method, createApiHost(systemClock)), response };
 }
 
-test("the chunks of a large answer leave in turns of their own, however fast the client reads", async () => {
+test("the chunks of a large answer are written one per turn, however fast the client reads", async () => {
   let written = 0;
   function* chunks(): Generator<string> {
     for (; written < 20; written++) yield "x".repeat(100_000);

@@ -1,4 +1,4 @@
-// One call over HTTP: the request body as text, the answers as lines of JSON.
+// One call of the JSON gateway: the request body as text, the responses as lines of JSON.
 
 import { StringDecoder } from "node:string_decoder";
 import { type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
@@ -27,7 +27,7 @@ import { toJsonText } from "./json-text.ts";
 const METADATA_PREFIX = "grpc-metadata-";
 /** A JSON text is longer than its message: base64 alone adds a third. */
 const JSON_FACTOR = 2;
-/** A shorter text can't be a message that is too large. */
+/** A shorter text can't exceed the size limit, so its message isn't encoded to measure it. */
 const SMALL_CHARACTERS_MAX = 262_144;
 
 /** The call, and its responses. */
@@ -55,7 +55,7 @@ export class JsonCall implements Call, Responses<Init> {
     });
   }
 
-  /** Runs `answer`. Rejects when the time in the header Grpc-Timeout is over: then the call is cancelled, and `answer` must send nothing more. */
+  /** Runs `answer`. When the Grpc-Timeout header's time is over, it cancels the call and rejects; `answer` must then send nothing more. */
   async withDeadline(answer: () => Promise<void>): Promise<void> {
     const timeoutMs = this.timeoutMs();
     const answering = answer();
@@ -64,7 +64,7 @@ export class JsonCall implements Call, Responses<Init> {
     const timer = this.host.clock.after(timeoutMs, () => {
       this.cancel();
       late.reject(new RpcError("deadline-exceeded", "context deadline exceeded"));
-      answering.catch(rethrowBug); // nothing else waits for it any more
+      answering.catch(rethrowBug); // nothing else awaits it now
     });
     try {
       await Promise.race([answering, late.promise]);
@@ -86,7 +86,7 @@ export class JsonCall implements Call, Responses<Init> {
     for (const listener of this.cancelListeners.splice(0)) listener();
   }
 
-  /** Sets the length that the message has on the wire of gRPC; throws RpcError if that is too long. */
+  /** Sets `requestBytes` to the message's size in protobuf. Throws RpcError if it is too large. */
   setRequest(message: MessageShape<DescMessage>, characters: number, messageBytesMax: number): void {
     this.requestBytes = characters < SMALL_CHARACTERS_MAX ? characters : toBinary(this.method.input, message).length;
     if (this.requestBytes > messageBytesMax) throw tooLarge(this.requestBytes, messageBytesMax);
@@ -118,7 +118,7 @@ export class JsonCall implements Call, Responses<Init> {
     else this.response.write(`{"result":${toJsonText(output, message)}}\n`);
   }
 
-  /** Resolves when all that was sent has been passed to the response, which may then be ended. */
+  /** Resolves when all queued lines are written, so that the response may be ended. */
   async written(): Promise<void> {
     while (this.writing !== undefined) await this.writing;
   }
@@ -131,7 +131,7 @@ export class JsonCall implements Call, Responses<Init> {
     this.writing = writing;
   }
 
-  /** As `write`, but a stream waits for its client without a time limit. */
+  /** Like `write`, but a stream waits for its client without a timeout. */
   private async writeLine(
     chunks: Iterable<string>,
     { after }: { readonly after: Promise<void> | undefined },
@@ -146,8 +146,8 @@ export class JsonCall implements Call, Responses<Init> {
   }
 
   /**
-   * Writes an answer chunk by chunk, each in its own turn. Otherwise a socket that accepts everything would block the event loop. Stops when the
-   * call is cancelled.
+   * Writes a response, one chunk per turn. Otherwise a socket that accepts everything would block the event loop. Stops when the call is
+   * cancelled.
    */
   async write(chunks: Iterable<string>): Promise<void> {
     for (const chunk of chunks) {
@@ -182,7 +182,7 @@ function* asLine(chunks: Iterable<string>): Generator<string, void, undefined> {
   yield "}\n";
 }
 
-/** As an unhandled rejection, which ends the process. */
+/** The unhandled rejection stops the process. */
 function rethrowBug(error: unknown): void {
   if (error instanceof AssertionError) throw error;
 }
@@ -218,7 +218,7 @@ export async function* bodyObjects(
       request.retain?.(splitter.rest.length);
       if (splitter.rest.length > JSON_FACTOR * messageBytesMax) throw tooLarge(splitter.rest.length, messageBytesMax);
     }
-    if (splitter.rest.trim() !== "") yield splitter.rest; // to be refused with the reason
+    if (splitter.rest.trim() !== "") yield splitter.rest; // the decoder refuses it, with the reason
   } finally {
     request.retain?.(0);
   }

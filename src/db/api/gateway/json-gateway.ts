@@ -1,4 +1,4 @@
-// The same methods over HTTP and JSON, as in etcd's gateway: POST /v3/..., bytes in base64, 64-bit numbers as text.
+// The JSON gateway, as in etcd: the gRPC methods at POST /v3/..., with bytes in base64 and 64-bit numbers as strings.
 
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { AssertionError, messageOf } from "../../../base/index.ts";
@@ -89,7 +89,7 @@ export class JsonGateway {
       );
     } catch (thrown) {
       if (thrown instanceof AssertionError) throw thrown;
-      // The status has been sent, so an answer can't report an error any more: the client sees that it is cut off.
+      // The HTTP status is already sent, so only a truncated response can signal the error.
       if (method.kind === "unary" && response.headersSent) response.destroy();
       const error = thrown instanceof RpcError ? thrown : new RpcError("unknown", messageOf(thrown));
       const [httpStatus, httpText] = HTTP_STATUSES[error.code];
@@ -102,7 +102,7 @@ export class JsonGateway {
       await call.written();
       json(response, httpStatus, body);
     }
-    request.resume(); // the client can use the connection again when the rest of its request has been read
+    request.resume(); // the connection is reusable once the rest of the request is read
     observer?.handled?.(method, status, host.clock.now() - startedAt);
   }
 
@@ -165,7 +165,7 @@ function plain(response: HttpResponse, status: number, text: string): void {
   response.end(`${text}\n`);
 }
 
-/** A whole answer, or the last line of a stream. */
+/** Sends a whole response, or the last line of a stream. */
 function json(response: HttpResponse, status: number, body: object): void {
   if (response.destroyed) return;
   if (!response.headersSent) response.writeHead(status, { "content-type": "application/json" });

@@ -1,4 +1,4 @@
-// Finds the structure of JSON text without parsing it: where objects end, and how many values a text has.
+// A scanner for the structure of JSON text, without parsing it: where objects end, and how many values there are.
 
 const [QUOTE, BACKSLASH, COMMA, OPEN_BRACE, CLOSE_BRACE, OPEN_BRACKET, CLOSE_BRACKET] = Buffer.from('"\\,{}[]');
 
@@ -25,7 +25,7 @@ class Scanner {
   }
 }
 
-/** Stops reading as soon as the answer is known. */
+/** Stops scanning as soon as the limit is exceeded. */
 export function hasMoreValues(text: string, valuesMax: number): boolean {
   if (text.length <= valuesMax) return false;
   const scanner = new Scanner();
@@ -33,9 +33,9 @@ export function hasMoreValues(text: string, valuesMax: number): boolean {
   return scanner.values > valuesMax;
 }
 
-/** Finds the ends of objects that follow each other without separators. */
+/** Splits a stream of concatenated JSON objects. */
 export class ObjectSplitter {
-  /** The beginning of the next object. It is only appended to: reading it would copy it for each chunk. */
+  /** The incomplete next object. It is only appended to: reading it would flatten the string, and so copy it for each chunk. */
   rest = "";
   private readonly scanner = new Scanner();
 

@@ -1,4 +1,4 @@
-// Messages as JSON text in the gateway's form: names as in the .proto files, without fields that have their default value.
+// The gateway's JSON form of messages: field names as in the .proto files, and no fields with default values.
 import {
   create,
   type DescField,
@@ -15,10 +15,10 @@ import { RpcError } from "../../../protocol/etcd/index.ts";
 
 /** A number with so many digits may not fit into a double. */
 const LONG_NUMBER = /(?<!\d)\d{16}/;
-/** A number of 64 bits has 20 digits. The library converts a text before it checks the range, which takes a second for some megabytes. */
+/** A 64-bit number has 20 digits. The library converts a string before it checks the range, which takes a second for a few megabytes. */
 const NUMBER_CHARACTERS_MAX = 1000;
 
-/** An empty text or `null` is a message without fields. Unknown fields are ignored, unknown names of enums are refused. Throws RpcError. */
+/** An empty text or `null` is an empty message. Unknown fields are ignored; unknown enum names are refused. Throws RpcError. */
 export function fromJsonText<Schema extends DescMessage>(schema: Schema, text: string): MessageShape<Schema> {
   try {
     const value = text.trim() === "" ? {} : (parsed(text) ?? {});
@@ -58,14 +58,14 @@ function parsed(text: string): JsonValue {
   return (LONG_NUMBER.test(text) ? JSON.parse(text, keepLongNumber) : JSON.parse(text)) as JsonValue;
 }
 
-/** Ids of leases have 63 bits, and clients write them as numbers: as text they stay exact. */
+/** Lease ids have 63 bits, and clients write them as JSON numbers. As strings they stay exact. */
 function keepLongNumber(_name: string, value: unknown, context?: { readonly source?: string }): unknown {
   const source = context?.source;
   if (typeof value !== "number" || Number.isSafeInteger(value) || source === undefined) return value;
   return /^-?\d+$/.test(source) ? source : value;
 }
 
-/** The fields that the schema knows. (The library's option to ignore unknown fields would read unknown names of enums as zero.) */
+/** Drops unknown fields. The library's own option for that would also read unknown enum names as zero. */
 function withKnownFields(schema: DescMessage, value: JsonValue): JsonValue {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(

@@ -1,5 +1,8 @@
-// The JSON gateway over a WebSocket, with the framing of etcd's: each message of the client is a line of the request's body, and each line of the response
-// is a message. It serves methods with several requests: a watch, or the renewal of leases. Others wait for the end of the body, and so of the WebSocket.
+// The JSON gateway over a WebSocket, with etcd's framing: each client message is a line of the request body, and each response line is a
+// message.
+//
+// It is meant for methods with several requests: watches and lease renewals. Other methods wait for the end of the body, that is, of the
+// WebSocket.
 import type http from "node:http";
 import type { Socket } from "node:net";
 import { Readable, Writable } from "node:stream";
@@ -8,9 +11,9 @@ import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
 import { gatewayPathOf } from "./gateway-paths.ts";
 import type { JsonGateway } from "./json-gateway.ts";
 
-/** A page can't set headers. It sends its token as a protocol after this one, or as a cookie. */
+/** A web page can't set headers. It sends its token as the subprotocol after this one, or as a cookie. */
 const TOKEN_PROTOCOL = "Bearer";
-/** Responses wait until the client reads, but pongs don't. A client that pings with so much unread is disconnected. */
+/** Backpressure delays responses, but not pongs. A client that pings with this much unread is disconnected. */
 const UNREAD_BYTES_MAX = 16_777_216;
 
 /** Whether a request asks for a WebSocket at one of the gateway's paths. */
@@ -28,17 +31,17 @@ export class WebSocketGateway {
     this.handshake = new WebSocketServer({
       noServer: true,
       clientTracking: false,
-      maxPayload: 2 * messageBytesMax, // of JSON, which is longer than the message
+      maxPayload: 2 * messageBytesMax, // JSON is longer than protobuf
       handleProtocols: (protocols) => (protocols.has(TOKEN_PROTOCOL) ? TOKEN_PROTOCOL : false),
     });
   }
 
-  /** Serves a request that `isForWebSocket`. A wrong handshake is answered with 400. Rejects after an internal error. */
+  /** Serves a request that `isForWebSocket`. An invalid handshake is answered with 400. Rejects after an internal error. */
   async serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
     const { socket } = request;
     response.detachSocket(socket);
     await new Promise((resolve) => {
-      // ws calls back only after a right handshake.
+      // ws calls back only after a valid handshake.
       this.handshake.handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
         resolve(this.gateway.serve(new RequestOverSocket(webSocket, request), new ResponseOverSocket(webSocket)));
       });
@@ -54,9 +57,9 @@ class RequestOverSocket extends Readable implements HttpRequest {
   readonly socket: Socket;
   private readonly webSocket: WebSocket;
   private readonly upgraded: Pick<HttpRequest, "retain">;
-  /** Of an incomplete message. */
+  /** Bytes of the incomplete WebSocket message. */
   private messageBytes = 0;
-  /** Of incomplete JSON in complete messages. */
+  /** Bytes of incomplete JSON from complete messages. */
   private retainedBytes = 0;
 
   constructor(socket: WebSocket, request: http.IncomingMessage & Pick<HttpRequest, "retain">) {
@@ -105,7 +108,7 @@ class ResponseOverSocket extends Writable implements HttpResponse {
     super({ decodeStrings: false });
     this.socket = socket;
     socket.on("close", () => this.destroy());
-    socket.on("error", () => socket.terminate()); // a message that is too large, or none at all
+    socket.on("error", () => socket.terminate()); // an oversized or malformed message
     this.on("error", () => socket.terminate()); // the client has closed the WebSocket, or reset the connection, before a write
     socket.on("ping", () => {
       if (socket.bufferedAmount > UNREAD_BYTES_MAX) socket.terminate();
@@ -124,7 +127,7 @@ class ResponseOverSocket extends Writable implements HttpResponse {
   flushHeaders(): void {}
 
   override _write(chunk: string | Buffer, _: unknown, written: (error?: Error | null) => void): void {
-    const [end = "", ...others] = chunk.toString().split("\n"); // not the whole line: it may have many megabytes
+    const [end = "", ...others] = chunk.toString().split("\n"); // splits only the chunk: the line may have many megabytes
     const lines = [this.line + end, ...others];
     this.line = lines.pop() ?? "";
     if (lines.length === 0) return written();

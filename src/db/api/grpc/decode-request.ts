@@ -1,5 +1,7 @@
-// Decodes requests, and refuses what Go's decoder refuses. The library decodes a known field by its type, whatever wire type it was written with,
-// and accepts a nested message that is longer than its parent. Either would make a different request of the one that was sent.
+// The decoder of requests, as strict as Go's.
+//
+// The protobuf library decodes a known field by its declared type, whatever its wire type, and accepts a nested message that is longer than
+// its parent. Either would execute a different request from the one that was sent. So the bytes are checked first.
 import { type DescField, type DescMessage, fromBinary, type MessageShape, ScalarType } from "@bufbuild/protobuf";
 
 const VARINT = 0;
@@ -10,14 +12,14 @@ const GROUP_END = 4;
 const FIXED32 = 5;
 
 const VARINT_BYTES_MAX = 10;
-/** More than the operations of a transaction can be nested, each of which takes two levels. */
+/** Deeper than any valid transaction; each nested transaction takes two levels. */
 const DEPTH_MAX = 1000;
 const LENGTH_LIMIT = 2 ** 63;
 
 interface Field {
   readonly name: string;
   readonly wireType: typeof VARINT | typeof DELIMITED;
-  /** Numbers of a list may also stand together in one field. */
+  /** A repeated numeric field may also arrive packed. */
   readonly canBePacked: boolean;
   readonly shape: (() => Shape) | undefined;
 }
@@ -27,6 +29,7 @@ interface Shape {
   readonly fields: ReadonlyMap<number, Field>;
 }
 
+/** Computed lazily from the constant schemas, so members can share it. */
 const shapes = new WeakMap<DescMessage, Shape>();
 
 /** Throws an Error with the text of Go's decoder. */
@@ -35,7 +38,7 @@ export function decodeRequest<Schema extends DescMessage>(schema: Schema, bytes:
   return fromBinary(schema, bytes, { readUnknownFields: false, recursionLimit: DEPTH_MAX });
 }
 
-/** Counts fields, known or not, at all levels. Stops reading at the limit, or at a mistake, where `decodeRequest` stops too. */
+/** Counts fields, known or not, at all levels. Stops at the limit, or at malformed bytes, where `decodeRequest` stops too. */
 export function hasMoreFields(schema: DescMessage, bytes: Uint8Array, fieldsMax: number): boolean {
   if (bytes.length <= fieldsMax) return false;
   try {
@@ -59,7 +62,7 @@ function shapeOf(schema: DescMessage): Shape {
   return shape;
 }
 
-/** etcd's messages have numbers, enums, texts, bytes and messages; nothing of a fixed size. */
+/** etcd's messages have varints, enums, strings, bytes and messages, but no fixed-size fields. */
 function fieldOf(field: DescField): Field {
   const { message } = field;
   const isDelimited = message !== undefined || field.scalar === ScalarType.STRING || field.scalar === ScalarType.BYTES;

@@ -1,4 +1,4 @@
-// One gRPC call on one stream: decodes its messages, calls the handler, and sends the answers and the status.
+// One gRPC call on one HTTP/2 stream: it decodes the requests, runs the handler, and sends the responses and the status.
 
 import { create, toBinary } from "@bufbuild/protobuf";
 import { AssertionError, messageOf, type Timer } from "../../../base/index.ts";
@@ -44,15 +44,15 @@ export interface GrpcCallOptions {
 /** The connection, as its calls see it. */
 export interface CallConnection {
   readonly host: ApiHost;
-  /** The call's bytes of an unfinished request have changed by this much. */
+  /** Adjusts the memory counted for unfinished requests. */
   held(change: number): void;
-  /** A stream has received data to send. */
+  /** A stream has queued data, which counts as unread. */
   answered(): void;
-  /** Whether the client leaves too many answers unread, so that reads must wait. */
+  /** Whether the client has too many unread responses, so that reads must wait. */
   isOverUnreadLimit(): boolean;
   /** Calls `resume` when the client has read more. */
   whenUnderLimit(resume: () => void): void;
-  /** An error that isn't the outcome of a call: the connection must be closed. */
+  /** Closes the connection after an internal error that isn't the outcome of a call. */
   broken(error: unknown): void;
   /** See Call.client. */
   readonly client: string;
@@ -243,14 +243,14 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     }
   }
 
-  /** Reads wait while the client leaves too much unread. Its writes are executed and acknowledged. */
+  /** Reads are deferred while the client has too much unread. Its writes are still executed and acknowledged. */
   private isDeferred(message: Uint8Array): boolean {
     if (!this.method.isRepeatable || !this.connection.isOverUnreadLimit()) return false;
     this.connection.whenUnderLimit(() => this.answer(message));
     return true;
   }
 
-  /** Answers in the same turn if the handler does, without waiting for a promise. */
+  /** Responds in the same turn if the handler does, without allocating a promise. */
   private answerUnary(handle: () => Promise<Answer<Init>> | Answer<Init>, message: Uint8Array): void {
     try {
       const response = handle();
@@ -283,11 +283,11 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
       if (answer.length > WHOLE_BYTES_MAX) void this.answerStream(() => this.sendChunks(answer));
       else this.sendWhole(answer, message);
     } catch (error) {
-      this.fail(error); // an answer that cannot be encoded
+      this.fail(error); // the response can't be encoded
     }
   }
 
-  /** Drops an answer that has no room in memory; it is made again later. */
+  /** If the client is over its limit, the response is dropped, and computed again later. */
   private sendWhole(answer: Encoded, message: Uint8Array): void {
     if (this.state === "over" || this.isDeferred(message)) return answer.release();
     this.begin();
@@ -296,7 +296,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     this.finish(0);
   }
 
-  /** Makes and sends the chunks of a large answer as the client reads them. */
+  /** Encodes and sends the chunks of a large response as the client reads them. */
   private async sendChunks(answer: Encoded): Promise<void> {
     try {
       if (answer.length > MESSAGE_BYTES_LIMIT) throw tooLarge(answer.length);
@@ -313,7 +313,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     }
   }
 
-  /** Called from timers and promises, so it only throws what must stop the process. */
+  /** Called from timers and promises, so it throws only errors that must stop the process. */
   private fail(error: unknown): void {
     if (this.state === "over") return;
     if (error instanceof AssertionError) return this.connection.broken(error);
@@ -373,7 +373,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   }
 }
 
-/** In the words of grpc-go. */
+/** grpc-go's text. */
 function tooLarge(bytes: number): RpcError {
   return new RpcError(
     "resource-exhausted",

@@ -1,4 +1,4 @@
-// gRPC on the server's side, over our own HTTP/2 (src/protocol/http2).
+// The server side of gRPC, over our own HTTP/2 (src/protocol/http2).
 export type { CallConnection } from "./grpc-call.ts";
 export { type GrpcOptions, openCall } from "./open-call.ts";
 export { readTimeout } from "./request-headers.ts";

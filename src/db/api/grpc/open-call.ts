@@ -1,4 +1,4 @@
-// Finds the method of a gRPC request, and begins its call.
+// The routing of a gRPC request to its method.
 
 import { RPC_CODES } from "../../../protocol/etcd/index.ts";
 import { ERROR, type HeaderField, type ServerStream, type StreamListener } from "../../../protocol/http2/index.ts";
@@ -37,7 +37,7 @@ export function openCall(
   return new GrpcCall(stream, { method, fields, timeoutMs, messageBytesMax, ended, connection });
 }
 
-/** Answers a stream immediately. */
+/** Refuses a stream with UNIMPLEMENTED. */
 function refused(stream: ServerStream, message: string): StreamListener {
   const nothing = () => undefined;
   stream.sendTrailers(statusTrailers(RPC_CODES.unimplemented, message, { whole: true }));

@@ -12,7 +12,7 @@ export interface RequestHeaders {
 
 const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 0.001, n: 0.000_001 };
 
-/** Undefined: this is no gRPC call. */
+/** Undefined: this is not a gRPC request. */
 export function readRequestHeaders(fields: readonly HeaderField[]): RequestHeaders | undefined {
   let path: string | undefined;
   let timeoutMs: number | undefined;

@@ -3,7 +3,7 @@ import { PREFIX_BYTES } from "../../../protocol/http2/index.ts";
 
 /** Queued bytes on the wire; a client that sends faster than it is served is refused. */
 const QUEUED_BYTES_MAX = 4_194_304;
-/** Memory of a Uint8Array besides its content, roughly. */
+/** The approximate memory of an empty Uint8Array. */
 const MESSAGE_OVERHEAD_BYTES = 200;
 
 export class RequestQueue implements AsyncIterable<Uint8Array> {
@@ -18,7 +18,7 @@ export class RequestQueue implements AsyncIterable<Uint8Array> {
     return this.bytes + this.messages * MESSAGE_OVERHEAD_BYTES;
   }
 
-  /** Returns whether there was room. */
+  /** Returns false if the queue is full. */
   push(message: Uint8Array): boolean {
     // Prefixes count, so that empty messages fill the queue, too.
     if (this.bytes + message.length + this.messages * PREFIX_BYTES > QUEUED_BYTES_MAX) return false;

@@ -12,11 +12,11 @@ export interface HttpRequest extends Readable {
   readonly headers: IncomingHttpHeaders;
   /** The client's connection. */
   readonly socket?: ClientSocket | undefined;
-  /** The handler keeps this many bytes of an incomplete body. Those of all clients together are limited. */
+  /** Reports how many bytes of an incomplete body the handler retains. The total over all clients is limited. */
   readonly retain?: (bytes: number) => void;
 }
 
-/** Its body is the stream. Closed before it is finished: the client is gone. */
+/** Its body is the stream. "close" before "finish" means that the client has disconnected. */
 export interface HttpResponse extends Writable {
   readonly headersSent: boolean;
   setHeader(name: string, value: number | string | readonly string[]): this;

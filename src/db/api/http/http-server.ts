@@ -1,4 +1,4 @@
-// HTTP/1.1 on sockets that were accepted elsewhere.
+// An HTTP/1.1 server for sockets that were accepted elsewhere.
 import http from "node:http";
 import type { Socket } from "node:net";
 import { type FailureReport, failConnection } from "../client-socket.ts";
@@ -23,14 +23,14 @@ export interface HttpServerOptions {
 }
 
 /**
- * Whether connections can be upgraded. An older Node does so for every request with an "Upgrade" header, and Java's HTTP client sends one by default
- * to ask for HTTP/2.
+ * Whether Node has `shouldUpgradeCallback`. An older one upgrades every request with an "Upgrade" header, which Java's HTTP client sends by
+ * default to ask for HTTP/2.
  */
 const HAS_UPGRADES = isNodeSince(24, 9);
 
 /**
- * An HTTP server that doesn't listen: it receives sockets as "connection" events. An error in `serve` closes the connection. There is no
- * timeout for request bodies, because that of a watcher stays open, and none for idle connections, as in etcd: a client may be about to use one.
+ * An HTTP server that doesn't listen: it receives sockets as "connection" events. An error in `serve` closes the connection. Request bodies
+ * have no timeout, because a watch keeps its body open. Neither have idle connections, as in etcd: a client may be about to use one.
  */
 export function createHttpServer(
   serve: Serve,
@@ -49,7 +49,7 @@ export function createHttpServer(
     response: http.ServerResponse,
   ): Promise<void> => {
     const fail = (error: unknown): void => failConnection(request.socket, error, failed);
-    response.on("error", fail); // a mistake of the handler, such as writing after the end
+    response.on("error", fail); // a bug in the handler, such as writing after the end
     try {
       await handler(request, response);
     } catch (error) {
@@ -65,7 +65,7 @@ export function createHttpServer(
       if (response === undefined) socket.destroy();
       else void answer(upgrades.serve, request, response);
     });
-  server.emit("listening"); // only then Node begins to look for slow and for idle connections
+  server.emit("listening"); // starts Node's interval that enforces `headersTimeout`
   return server;
 }
 

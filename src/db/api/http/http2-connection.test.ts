@@ -216,7 +216,7 @@ test("a method or service that there is not, a message that is too large: refuse
   assert.equal(await callPut(client, "k"), 0n, "the connection lives");
 });
 
-test("a deadline that passes and a client that cancels are told to the handler", async () => {
+test("a deadline that passes and a client that cancels cancel the handler", async () => {
   await using server = await serve();
   const untilLogged = async (word: string, times: number): Promise<void> => {
     await eventually("the handler has logged it", () => log.filter((line) => line === word).length >= times);

@@ -1,4 +1,4 @@
-// HTTP/2 on one socket: gRPC calls, and other requests for the handlers of HTTP/1.1. Reads and writes once per turn of the event loop.
+// The server side of HTTP/2 on one socket: gRPC calls, and other requests for the HTTP handlers. It writes once per turn of the event loop.
 
 import { Socket } from "node:net";
 import type { Timer } from "../../../base/index.ts";
@@ -14,11 +14,11 @@ import { type CallConnection, type GrpcOptions, openCall } from "../grpc/index.t
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 import { Http2Exchange } from "./http2-exchange.ts";
 
-/** A socket that delivers so many bytes at once has more. */
+/** Node's read size: a full read means that more bytes follow. */
 const READ_BYTES_MAX = 65_536;
-/** If the client doesn't read from its socket, and so many bytes are queued for it, nothing more is read from it. */
+/** Reading pauses while the socket is congested and this many bytes are queued for it. */
 const CONGESTED_BYTES_MAX = 1_048_576;
-/** Waiting reads that may continue in one turn of the event loop. */
+/** The maximum number of deferred reads that resume in one turn of the event loop. */
 const RESUMED_MAX = 16;
 
 export interface Http2Options extends GrpcOptions {
@@ -29,13 +29,13 @@ export interface Http2Options extends GrpcOptions {
   /** Connections that don't finish the headers of a request within this time are closed. */
   readonly headersMsMax: number;
   readonly memory: ApiMemory;
-  /** The user that the certificate of a client stands for. */
+  /** Returns the user that the client's certificate names. */
   readonly certificateUser?: ((socket: ClientSocket) => string | undefined) | undefined;
 }
 
 /** The memory limits of all connections together. */
 export interface ApiMemory {
-  /** Answers that clients have not read. */
+  /** Responses that clients have not read. */
   readonly unread: ClientMemory;
   /** Unfinished requests. */
   readonly unfinished: ClientMemory;
@@ -50,10 +50,10 @@ export class Http2Connection {
   private readonly unfinished: MemoryAccount;
   /** Bytes of unfinished requests. */
   private unfinishedBytes = 0;
-  /** Reads that wait until the client has read more of its answers. */
+  /** Reads that are deferred until the client has read more of its responses. */
   private readonly waitingReads: (() => void)[] = [];
   private readonly forCalls: CallConnection;
-  /** The stream whose headers have begun, and the time at which they must be complete. */
+  /** The stream whose header block is incomplete, and the timeout for completing it. */
   private unfinishedHeaders: number | undefined;
   private headersDeadline: Timer | undefined;
   private isWriteScheduled = false;
@@ -123,7 +123,7 @@ export class Http2Connection {
     this.scheduleWrite();
   }
 
-  /** Closes the connection at once. */
+  /** Closes the connection immediately. */
   destroy(): void {
     this.socket.destroy();
   }
@@ -221,7 +221,7 @@ export class Http2Connection {
     this.options.memory.unread.update(this.unread, this.connection.queuedBytes + this.socket.writableLength);
   }
 
-  /** Called after every write. What the client hasn't read is written at some point, so no read waits for ever. */
+  /** Called after every write. A connection over its share has unsent data, and so another write ahead: no read waits forever. */
   private resumeReads(): void {
     if (this.options.memory.unread.isOver(this.unread)) return;
     for (const resume of this.waitingReads.splice(0, RESUMED_MAX)) resume();

@@ -1,4 +1,4 @@
-// An HTTP request over HTTP/2 and its response, for the handlers that serve HTTP/1.1, too.
+// An adapter from an HTTP/2 stream to the request and response objects that the HTTP/1.1 handlers use.
 
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { Readable, Writable } from "node:stream";
@@ -15,7 +15,7 @@ import type { CallConnection } from "../grpc/index.ts";
 import { HIGH_WATER_BYTES } from "../service.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 
-/** The rest of a request that is received, and dropped, after its response. */
+/** The maximum remainder of a request body that is received and discarded after its response. */
 const DROPPED_BYTES_MAX = 16_777_216;
 const CONTINUE = encodeHeaders([{ name: ":status", value: "100" }]);
 
@@ -84,8 +84,8 @@ class Http2Request extends Readable implements HttpRequest {
   }
 
   /**
-   * Calls `done` when the client has sent the rest of its body, if it has said how long that is. Clients such as curl 7 don't show the response if they
-   * are told to stop. A client that sends without end is told so at once.
+   * Discards the rest of a body of known length, then calls `done`. Clients such as curl 7 don't show the response if their upload is reset. A
+   * body of unknown length is reset immediately.
    */
   dropRest(done: () => void): void {
     const { missingBytes = 0 } = this.stream;
@@ -132,7 +132,7 @@ class Http2Response extends Writable implements HttpResponse {
   private readonly headers = new Map<string, OutgoingHttpHeaders[string]>();
   private status = 200;
   private head: "open" | "complete" | "sent" = "open";
-  /** Continues the writing when the stream has room. */
+  /** The callback of the pending write; called when the stream drains. */
   private written: (() => void) | undefined;
 
   constructor(
@@ -191,7 +191,7 @@ class Http2Response extends Writable implements HttpResponse {
     });
   }
 
-  /** A response that isn't complete is cut off, so that the client sees it. */
+  /** An incomplete response resets its stream, so that the client notices. */
   override _destroy(error: Error | null, callback: (error?: Error | null) => void): void {
     if (!this.writableFinished) this.stream.reset(ERROR.internal);
     callback(error);

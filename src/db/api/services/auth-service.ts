@@ -104,7 +104,7 @@ export function authService(member: Member, { host, bcryptCost, jwt }: ApiContex
   return [...etcdMethods, ...ownMethods];
 }
 
-/** A token for a user's password. A refusal doesn't reveal whether the name or the password was wrong. */
+/** Verifies a password and issues a token. A refusal doesn't reveal whether the name or the password was wrong. */
 async function signIn(
   member: Member,
   { name, password, call }: { readonly name: string; readonly password: string; readonly call: Call },
@@ -124,7 +124,7 @@ async function signIn(
       await member.changeUsers({ type: "auth", change, by: "cluster" });
     }
     const { auth } = member;
-    // A JWT has the revision of this moment, so the password must not have changed while it was compared.
+    // A JWT carries the current revision, so the password must not have changed while it was verified.
     if (auth.tokenKey.length === 0 || auth.user(name)?.since !== user.since) continue;
     return jwt === undefined ? issueToken(user, member, host) : issueJwt(user, auth, jwt, host);
   }

@@ -1,4 +1,4 @@
-// etcdserverpb.Cluster: the members.
+// etcdserverpb.Cluster: listing and changing the members.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { ClusterMember } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
@@ -9,7 +9,7 @@ import { type BoundMethod, bind } from "../service.ts";
 import { headerOf } from "./headers.ts";
 
 export function clusterService(member: Member): readonly BoundMethod[] {
-  // etcd's answers about members have no revision.
+  // As in etcd, these responses have no revision.
   const members = () => ({ header: headerOf(member, 0), members: member.cluster.members().map(memberMessage) });
   return bind(Cluster, {
     async memberAdd({ peerURLs, isLearner }, { principal }) {

@@ -55,7 +55,7 @@ function given(leader: LeaderKey | undefined): LeaderKey {
   return leader;
 }
 
-/** Resolves when its own key is the oldest. */
+/** Resolves when the candidate's key is the oldest. */
 async function win(
   member: Member,
   { prefix, lease, value }: { readonly prefix: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },

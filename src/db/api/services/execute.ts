@@ -1,4 +1,4 @@
-// Executes a command of the datastore in the cluster.
+// The submission of a store command to the cluster, on behalf of a caller.
 import { assert } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
@@ -15,7 +15,7 @@ export type ResultOf<Type extends CommandResult["type"], Result = CommandResult>
     : never
   : never;
 
-/** Resolves with the result of a command of the caller. Rejects with RpcError if it is refused, or if its outcome is unknown. */
+/** Resolves with the command's result. Rejects with RpcError if it is refused, or if its outcome is unknown. */
 export function execute<Type extends CommandResult["type"]>(
   member: Member,
   command: Extract<Command, { readonly type: Type }>,
@@ -25,7 +25,7 @@ export function execute<Type extends CommandResult["type"]>(
   return submit(member, command, caller).then((result) => accepted(resultOf<Type>(result, type)));
 }
 
-/** The same, but resolves with a refusal. */
+/** Like `execute`, but resolves with a refusal of the store. */
 export async function tryExecute<Type extends CommandResult["type"]>(
   member: Member,
   command: Extract<Command, { readonly type: Type }>,
@@ -34,7 +34,10 @@ export async function tryExecute<Type extends CommandResult["type"]>(
   return resultOf<Type>(await submit(member, command, caller), command.type);
 }
 
-/** A command is refused if its user got a new password, or the cluster a new key, while it was in flight. Neither concerns a certificate. */
+/**
+ * A command is refused if its user got a new password, or the cluster a new token key, while it was in flight. Neither invalidates a
+ * certificate, so such a caller's command is retried with the new principal.
+ */
 function submit(member: Member, command: Command, caller: Caller): Promise<CommandResult | Refused> {
   const by = currentPrincipal(caller, member.auth);
   if (typeof by !== "object") return member.execute(command);

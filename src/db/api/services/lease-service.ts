@@ -1,4 +1,4 @@
-// etcdserverpb.Lease.
+// etcdserverpb.Lease: granting, renewing, inspecting and revoking leases.
 
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { MessageWriter, type Steps, viewOf } from "../../../base/index.ts";

@@ -23,10 +23,10 @@ import { streamSnapshot } from "./snapshot-stream.ts";
 
 const { GET, ACTIVATE, DEACTIVATE } = AlarmRequest_AlarmAction;
 
-/** Each stream holds rows as large as values, and old pages of the engine. */
+/** Limited, because each stream holds rows as large as values, and pins old pages of the engine. */
 const SNAPSHOTS_AT_ONCE = 4;
 
-/** With this header, a member that doesn't lead asks the leader to hand over. */
+/** With this header, a follower forwards MoveLeader to the leader. */
 const FORWARD = "keelson-forward";
 
 export function maintenanceService(member: Member, host: ApiHost): readonly BoundMethod[] {
@@ -42,7 +42,7 @@ export function maintenanceService(member: Member, host: ApiHost): readonly Boun
       return {};
     },
     async hash(_request, call) {
-      await member.compacted(); // it would be finished in one turn otherwise
+      await member.compacted(); // otherwise hashing would finish the compaction in one turn
       const hashed = await readStore(member, host.scheduler, (store) => store.hashing(), call);
       requireAuth(member, call, "root of this member");
       return { header: headerOf(member), hash: accepted(hashed).hash };
@@ -65,7 +65,7 @@ export function maintenanceService(member: Member, host: ApiHost): readonly Boun
       if (member.leader !== member.memberId && call.metadata(FORWARD) === undefined) {
         throw new RpcError("failed-precondition", "etcdserver: not leader");
       }
-      // It doesn't go through the log, and this member may have missed that authentication is on.
+      // The call bypasses the log, and this member may not have applied `auth enable` yet.
       if (member.leader !== 0n) await member.linearize();
       requireAuth(member, call, "root");
       await member.cluster.moveLeader(targetID);

@@ -1,4 +1,4 @@
-// Observes an election: every leader and every value that it proclaims, in order.
+// Election.Observe: the stream of an election's leaders and their proclaimed values, in order.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { LeaderResponseSchema } from "../../../protocol/etcd/proto/index.ts";

@@ -1,14 +1,11 @@
-// Reads from the store that may take long.
+// Time-sliced reads of the store, which survive its replacement by a snapshot.
 import type { Steps } from "../../../base/index.ts";
 import type { Refused, Store } from "../../mvcc/index.ts";
 import type { Member } from "../member.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { Call } from "../service.ts";
 
-/**
- * Reads the member's store in steps, and starts again if a snapshot from the leader has replaced the store. A small read is answered
- * immediately.
- */
+/** Reads the member's store in steps, and restarts if the member installs a snapshot meanwhile. A small read returns without a promise. */
 export function readStore<Answer extends object>(
   member: Member,
   scheduler: Scheduler,
@@ -24,7 +21,7 @@ export function readStore<Answer extends object>(
   );
 }
 
-/** The member's store when no command is being applied, no large commit written and no snapshot installed: for reads of the rows themselves. */
+/** Waits until no command is being applied, no large commit written and no snapshot installed. Reads of the engine's rows need that. */
 export async function settledStore({ watchable }: Member, scheduler: Scheduler): Promise<Store> {
   while (watchable.store.isApplying || watchable.store.isCommitting || watchable.store.isReplaced)
     await scheduler.nextTurn();

@@ -1,4 +1,4 @@
-// The datastore's refusals, with the texts that clients match.
+// The store's refusals as RpcError, with the texts that clients match.
 
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import type { Refused, StoreRefusal } from "../../mvcc/index.ts";
@@ -33,7 +33,7 @@ export function throwIfRefused(refused: Refused | undefined): void {
   if (refused !== undefined) throw refusalError(refused);
 }
 
-/** Returns an answer; throws a refusal as RpcError. */
+/** Returns a result, or throws a refusal as RpcError. */
 export function accepted<Answer extends object>(answer: Answer | Refused): Answer {
   if ("refused" in answer) throw refusalError(answer);
   return answer;

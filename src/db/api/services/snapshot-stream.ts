@@ -1,4 +1,4 @@
-// The store as a stream of pieces, followed by its checksum.
+// Maintenance.Snapshot: the store as a stream of blobs, followed by its checksum.
 
 import { createHash } from "node:crypto";
 import type { MessageInitShape } from "@bufbuild/protobuf";
@@ -13,7 +13,10 @@ import { settledStore } from "./read-store.ts";
 
 const BLOB_BYTES = 32_768;
 
-/** Pieces of 32 KiB, the last one shorter, then the SHA-256 of all of them. Each says how many bytes follow before the checksum. */
+/**
+ * Sends blobs of 32 KiB, the last one shorter, then the SHA-256 of all of them. Each carries the number of bytes that remain before the
+ * checksum.
+ */
 export async function streamSnapshot(
   member: Member,
   { clock, scheduler }: ApiHost,
@@ -42,7 +45,7 @@ export async function streamSnapshot(
   responses.send({ remainingBytes: 0n, blob: hash.digest(), version: STORAGE_VERSION });
 }
 
-/** The same bytes in pieces of BLOB_BYTES. */
+/** The same bytes in blobs of BLOB_BYTES. */
 function* blobs(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
   let rest: Uint8Array = new Uint8Array(0);
   for (const chunk of chunks) {

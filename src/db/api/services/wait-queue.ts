@@ -1,5 +1,8 @@
-// What locks and elections share: each client writes its own key under `prefix`, and waits until all older ones are deleted. etcd's client
-// library does the same (clientv3/concurrency), with the same keys, so its users share locks with these services.
+// A FIFO wait queue under a key prefix, shared by locks and elections.
+//
+// Each client puts the key `name/<lease>`, and waits until all keys with a lower create revision are deleted. With keys created at revisions
+// 5, 8 and 9, the first holds the lock, the second watches the first, and the third watches the second. So a release wakes one waiter. etcd's
+// clientv3/concurrency uses the same keys, so its users share locks with these services.
 
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import { readOf } from "../../auth/index.ts";
@@ -25,7 +28,7 @@ export async function leaseOr(member: Member, host: ApiHost, given: bigint, call
     : (await grantLease(member, host, { id: 0n, ttlSeconds: OWN_LEASE_TTL_SECONDS }, caller)).id;
 }
 
-/** Clients receive refusals within a recipe as from etcd: with their text, but without their code. */
+/** Turns these errors into UNKNOWN with the same text, as etcd's lock and election services do. */
 export async function withoutCode<Answer>(answer: Promise<Answer>): Promise<Answer> {
   try {
     return await answer;
@@ -74,7 +77,7 @@ export function findKey(
   return accepted(member.watchable.store.range(request)).kvs[0];
 }
 
-/** The same, linearizable. */
+/** The oldest key under `prefix`, by a linearizable read. */
 export async function findOldest(
   member: Member,
   prefix: Uint8Array,
@@ -96,13 +99,13 @@ export function ifCreatedAt(
   return execute(member, { type: "txn", request }, caller);
 }
 
-/** A client's own key under a prefix. */
+/** A client's key in the queue. */
 export interface QueueEntry {
   readonly key: Uint8Array;
   readonly createRevision: number;
   /** The revision of the transaction. */
   readonly revision: number;
-  /** Its value before; undefined if the key was just created. */
+  /** The key's previous value; undefined if the key was just created. */
   readonly valueBefore: Uint8Array | undefined;
 }
 
@@ -146,7 +149,7 @@ export async function waitForOlder(
   try {
     for (let key = older()?.key; key !== undefined && isHeld(member, entry); key = older()?.key)
       await waitForDeletion(member, [key, entry.key], call);
-    await member.linearize(); // this member may not have heard yet that the lease ended
+    await member.linearize(); // this member may not have applied the end of the lease yet
     requirePermission(member, call, readOf({ key: prefix, rangeEnd: endOf(prefix) }));
     if (!isHeld(member, entry)) throw new RpcError("unknown", `${what}: session is expired`);
   } catch (error) {

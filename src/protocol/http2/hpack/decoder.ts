@@ -1,4 +1,4 @@
-// Reads header blocks (RFC 7541). The blocks of a connection share a table, so every one must be read, in order.
+// The HPACK decoder (RFC 7541). The header blocks of a connection share a dynamic table, so every one must be decoded, in order.
 import { isSameBytes } from "../../../base/index.ts";
 import { type ReceivedField, receivedField } from "../field-rules.ts";
 import { decodeHuffman } from "./huffman.ts";
@@ -6,12 +6,12 @@ import { type HeaderField, STATIC_TABLE } from "./static-table.ts";
 
 const STATIC_FIELDS: readonly ReceivedField[] = STATIC_TABLE.map(({ name, value }) => receivedField(name, value));
 
-/** What the peer may make us remember, bytes; the value of SETTINGS_HEADER_TABLE_SIZE that holds when none is sent. */
+/** The maximum size of the dynamic table: the default of SETTINGS_HEADER_TABLE_SIZE. */
 const TABLE_BYTES_MAX = 4096;
-/** What a field counts in the table beside its name and its value (§4.1). */
+/** The size of a table entry besides its name and its value (§4.1). */
 const FIELD_OVERHEAD_BYTES = 32;
 
-/** Why a block cannot be read; the connection must end, since the tables may differ from now on. */
+/** A block can't be decoded. The connection must end, since the tables may now differ. */
 export class HeaderBlockError extends Error {
   override readonly name = "HeaderBlockError";
 }

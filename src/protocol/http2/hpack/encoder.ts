@@ -1,4 +1,4 @@
-// Writes header blocks (RFC 7541) that leave the peer's table as it is: a block depends on nothing, so it can be made once and sent often.
+// The HPACK encoder (RFC 7541). It never uses the dynamic table, so a block can be encoded once and sent on any connection.
 import { type HeaderField, STATIC_TABLE } from "./static-table.ts";
 
 /** The bytes of a block. Names must be in lower case; characters above 255 are not allowed. */

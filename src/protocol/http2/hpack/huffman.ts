@@ -1,4 +1,4 @@
-// The Huffman code of header texts (RFC 7541, Appendix B). It is canonical, so the lengths of the codes say everything.
+// The Huffman code of header strings (RFC 7541, Appendix B). It is canonical, so the code lengths define it.
 
 /** Bits of the code of each byte, and at 256 of the end of a text. */
 const CODE_BITS: readonly number[] = [
@@ -20,7 +20,7 @@ const PADDING_BITS_MAX = 7;
 /** A binary tree in one array: at 2n and 2n + 1 the children of node n; a leaf is the complement of its byte. Made when it is needed. */
 let codes: Int16Array | undefined;
 
-/** The text of `bytes` between `from` and `to`; undefined when it is no text in this code. */
+/** Decodes `bytes` between `from` and `to`; undefined: they are not valid in this code. */
 export function decodeHuffman(bytes: Uint8Array, { from, to }: { from: number; to: number }): string | undefined {
   codes ??= codeTree();
   let text = "";

@@ -1,4 +1,5 @@
-// Encodes answers that may be large, in steps. A range is encoded while it is read, so its records are never all in memory as objects.
+// The chunked encoding of KV responses that may be large. A range is encoded while it is read, so its records are never all in memory as
+// objects.
 import { MessageWriter, type Steps } from "../../../../base/index.ts";
 import {
   type ChunkLimits,
@@ -66,14 +67,14 @@ export function* readRange(store: Store, request: RangeRequest, headerAt: Header
   }
 }
 
-/** The chunks of the answer, from the start. */
+/** The chunks of the response, from the start. */
 function* readAgain(reading: RangeCursor, header: HeaderNumbers): Generator<Uint8Array, void, undefined> {
   reading.rewind();
   yield encodeRangeResponse(accepted(nextOf(reading)), header);
   while (!reading.isDone) yield encodeRangeResponse(accepted(nextOf(reading)));
 }
 
-/** The next part of the answer. The last one has `more` and `count`. */
+/** The next part of the response. The last one has `more` and `count`. */
 function nextOf(reading: RangeCursor): StoreRangeResult | Refused {
   const kvs = reading.next(CHUNK);
   if (isRefused(kvs)) return kvs;
@@ -134,12 +135,12 @@ function* txnChunks(
   return chunks;
 }
 
-/** Within a transaction, a header has only the revision, so that no answer is empty. */
+/** Within a transaction, a header has only the revision. It keeps every response from being empty. */
 function headerOfOp({ response }: ResponseOp): HeaderNumbers {
   return { clusterId: 0n, memberId: 0n, idFields: NO_IDS, revision: response.revision, raftTerm: 0 };
 }
 
-/** The answers that may be large. */
+/** The operations whose responses may be large. */
 function* opChunks(op: Exclude<ResponseOp, { type: "put" }>, budget: StepBudget): Steps<readonly Uint8Array[]> {
   const { type, response } = op;
   const header = headerOfOp(op);
@@ -155,7 +156,7 @@ function* opChunks(op: Exclude<ResponseOp, { type: "put" }>, budget: StepBudget)
 
 const OP_FIELDS = { range: 1, put: 2, "delete-range": 3, txn: 4 } as const;
 
-/** What precedes an answer in etcdserverpb.TxnResponse: tag and length of etcdserverpb.ResponseOp and of its field. */
+/** The bytes before an operation's response in etcdserverpb.TxnResponse: tag and length of etcdserverpb.ResponseOp, and of its field. */
 function headOfOp(type: ResponseOp["type"], length: number): Uint8Array {
   const inner = 1 + MessageWriter.varintLength(length);
   const writer = new MessageWriter(Buffer.allocUnsafe(1 + MessageWriter.varintLength(inner + length) + inner));

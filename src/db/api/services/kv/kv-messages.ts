@@ -1,5 +1,5 @@
-// Converts the messages of the KV service to the datastore's requests. What a message can express and a request can't, such as an unknown number
-// of an enum or an empty operation, is refused here, with etcd's text if it has one.
+// The conversion of KV messages to the store's requests. A message that no request can express, such as an unknown enum value or an empty
+// operation, is refused here, with etcd's text if it has one.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../../../protocol/etcd/index.ts";
 import type * as pb from "../../../../protocol/etcd/proto/index.ts";
@@ -22,7 +22,7 @@ import {
 const SORT_ORDERS: readonly NonNullable<RangeRequest["sortOrder"]>[] = ["none", "ascend", "descend"];
 const SORT_TARGETS: readonly SortTarget[] = ["key", "version", "create", "mod", "value"];
 const COMPARE_RESULTS: readonly Compare["result"][] = ["equal", "greater", "less", "not-equal"];
-/** Nested transactions. Deeper ones exceed the allowed number of operations anyway. */
+/** The maximum nesting of transactions. Deeper ones exceed the allowed number of operations anyway. */
 const NESTING_MAX = 200;
 
 export function rangeRequest(message: pb.RangeRequest): RangeRequest {
@@ -102,7 +102,10 @@ function comparison({ key, rangeEnd, result: number, target, targetUnion }: pb.C
   }
 }
 
-/** Checks in etcd's order: the number of operations, the keys of the comparisons, then each operation. */
+/**
+ * The refusal that etcd reports first for a transaction with several faults. Its order is: the number of operations, the keys of the
+ * comparisons, then each operation.
+ */
 export function firstRefusal({ compare, success, failure }: pb.TxnRequest, operationsMax: number): Refused | undefined {
   const operations = Math.max(compare.length, success.length, failure.length);
   if (operations > operationsMax) return refuse("too-many-operations");

@@ -29,7 +29,7 @@ import { encodePutResponse } from "./kv-encoding.ts";
 import { deleteRangeRequest, firstRefusal, putRequest, rangeRequest, txnRequest } from "./kv-messages.ts";
 import { streamRange } from "./range-stream.ts";
 
-/** Id and type of the request in an entry of etcd's log. */
+/** The bytes that etcd's log entry adds to a request: its id and its type. */
 const ENTRY_OVERHEAD_BYTES = 18;
 
 export function kvService(
@@ -87,7 +87,7 @@ export function kvService(
   return bind(KV, handlers, { repeatable: ["range"] });
 }
 
-/** Converts a message to a request; throws its first mistake if that isn't possible. */
+/** Converts a message to a request. If that fails, throws the refusal that etcd would report. */
 function readableTxn(message: TxnMessage, operationsMax: number): TxnRequest {
   try {
     return txnRequest(message);
@@ -113,8 +113,9 @@ async function readTxn(
 }
 
 /**
- * Checks the permission in the first step of a read, at each attempt: a snapshot may have revoked it since the last one. Don't declare it within a
- * handler: V8 makes a class in the old space for each generator function, which keeps the whole call alive and doubles the cost of a get.
+ * Checks the permission in the first step of a read, at each attempt: an installed snapshot may have revoked it since the last one. Don't
+ * declare this within a handler. V8 creates a hidden class in the old space for each generator function, which keeps the whole call alive and
+ * doubles the cost of a get.
  */
 function* permitted<Result>(
   read: Steps<Result>,

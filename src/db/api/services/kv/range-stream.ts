@@ -1,4 +1,4 @@
-// Streams a range in chunks, all of one revision: for results that exceed one message, and for clients that read at their own pace.
+// RangeStream: a range in chunks, all at one revision. It serves results that exceed one message, and clients that read at their own pace.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../../../protocol/etcd/index.ts";
 import type * as pb from "../../../../protocol/etcd/proto/index.ts";
@@ -39,13 +39,13 @@ export async function streamRange(
     cancelled = true;
   });
   if (!message.serializable) await member.linearize();
-  if (member.watchable.store.isReplaced) await settledStore(member, scheduler); // as Range does. After its first chunk a stream can only fail
+  if (member.watchable.store.isReplaced) await settledStore(member, scheduler); // as Range does; after its first chunk, a stream can only fail
   requirePermission(member, call, readOf(request));
   const reading = accepted(member.watchable.store.openRange(request));
   try {
     await scheduler.timeSliced(reading.prepare(new StepBudget()), call);
   } finally {
-    reading.release(); // the client may take its time, and compaction does not wait for that
+    reading.release(); // a slow client must not hold up compaction
   }
   const { count, more, revision } = reading;
   do {

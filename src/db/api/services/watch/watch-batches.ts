@@ -1,8 +1,8 @@
-// Joins the events that a watcher receives together: whole revisions, until the message has a good size.
+// The batching of a watcher's events: whole revisions are joined into one message, up to a size limit.
 import { type EventsResponse, type WatcherEvent, type WatchResponse, watchResponseBytes } from "../../../mvcc/index.ts";
 
 const BATCH_BYTES = 262_144;
-/** The amount that fills the room of a client's stream. */
+/** About the high-water mark of a client's stream. */
 const SERIES_BYTES = 65_536;
 /** etcd's limit for a watcher that catches up. */
 const BATCH_REVISIONS = 1000;
@@ -16,8 +16,8 @@ interface Batch {
 }
 
 /**
- * Joins consecutive responses of the same watcher. Responses that aren't events stay behind everything that came before them; those of
- * different watchers may change places.
+ * Joins consecutive responses of the same watcher. A response without events stays behind everything that preceded it; events of different
+ * watchers may be reordered.
  */
 export function batched(responses: readonly WatchResponse[]): Iterable<WatchResponse> {
   return isOneRevision(responses) ? responses : joinedByWatcher(responses);

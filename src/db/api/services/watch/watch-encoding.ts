@@ -1,4 +1,4 @@
-// Encodes events for watchers. Many watchers receive the same events, so what their messages share is encoded once.
+// The encoding of watch responses. Many watchers receive the same events, so the bytes that their messages share are encoded once.
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { MessageWriter, type Steps } from "../../../../base/index.ts";
 import { Event_EventType, type EventSchema, type WatchResponseSchema } from "../../../../protocol/etcd/proto/index.ts";
@@ -16,7 +16,7 @@ const CHUNK_BYTES = 65_536;
 /** In etcdserverpb.WatchResponse. */
 const EVENTS_FIELD = 11;
 
-/** A client's id of a watcher, and its field in a message: a bigint is slow to encode. */
+/** The client's id of a watcher, and its encoded field: a bigint is slow to encode. */
 export interface WatchId {
   readonly value: bigint;
   readonly field: readonly number[];
@@ -29,11 +29,11 @@ export interface EventsMessage {
   readonly events: readonly WatcherEvent[];
 }
 
-/** What the messages of watchers with the same events share: everything except the watcher's id, which is in the middle. */
+/** The bytes that watchers with the same events share: everything before and after the watcher's id. */
 interface Shared {
   readonly header: HeaderNumbers;
   readonly fragment: boolean;
-  /** Begins with room for gRPC's prefix, which `encodeEvents` fills in for each message. */
+  /** Begins with a placeholder for gRPC's prefix, which `encodeEvents` fills in for each message. */
   readonly before: Uint8Array;
   readonly after: Uint8Array;
 }

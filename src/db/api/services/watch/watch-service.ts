@@ -35,7 +35,7 @@ export function watchService(member: Member, options: ApiContext): readonly Boun
   });
 }
 
-/** An empty key stands for the first one: for the permission as well as for the watcher. */
+/** An empty key means the smallest key, for the permission as well as for the watcher. */
 function withKey(request: WatchCreateRequest): WatchCreateRequest {
   return request.key.length > 0 ? request : { ...request, key: new Uint8Array(1) };
 }

@@ -1,4 +1,4 @@
-// One watch stream of a client: its watchers, and how their events are sent.
+// One watch stream of a client: its watchers, and the delivery of their events.
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type Timer, viewOf } from "../../../../base/index.ts";
@@ -40,7 +40,7 @@ const CREATE_REFUSALS = {
 } as const;
 
 interface Watched {
-  /** The client's id of the watcher; the datastore has its own. */
+  /** The client's id of the watcher; the store has its own. */
   readonly id: WatchId;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
@@ -57,7 +57,7 @@ export interface WatchSessionOptions extends Pick<ApiContext, "host" | "requestB
   readonly call: Call;
 }
 
-/** Serves the watchers of one stream. Events that the client hasn't read stay in the datastore, so a slow client needs no memory here. */
+/** Serves the watchers of one stream. Events that the client hasn't read stay in the store, so a slow client needs no memory here. */
 export class WatchSession {
   private readonly member: Member;
   private readonly options: WatchSessionOptions;
@@ -95,7 +95,7 @@ export class WatchSession {
 
   create(request: WatchCreateRequest): void {
     if (this.closed) return;
-    const refusal = this.refusalOf(request); // from this turn on, #endForbidden sees every change
+    const refusal = this.refusalOf(request); // from this turn on, endForbidden sees every change
     if (refusal !== undefined) return this.refuse(watchRefusalText(refusal));
     const { watchId, startRevision, filters, prevKv, key, rangeEnd } = request;
     const watcher = this.stream.watch({
@@ -123,7 +123,7 @@ export class WatchSession {
     this.options.responses.send({ header: headerOf(this.member), watchId: id, created: true });
   }
 
-  /** The watcher isn't created. */
+  /** Responds to a create request with a refusal. */
   refuse(cancelReason: string): void {
     const header = headerOf(this.member);
     this.options.responses.send({ header, watchId: NO_WATCHER, created: true, canceled: true, cancelReason });
@@ -144,7 +144,7 @@ export class WatchSession {
     this.stream.progress();
   }
 
-  /** Permissions have changed: ends the watchers whose keys the client may not read any more. */
+  /** Cancels the watchers whose keys the client may no longer read. */
   private endForbidden(): void {
     const { responses } = this.options;
     for (const [storeId, { id, watches }] of this.byStoreId) {
@@ -190,17 +190,17 @@ export class WatchSession {
     }
   }
 
-  /** Sends what the datastore has queued, as fast as the client reads. */
+  /** Sends the responses that the store has queued, as fast as the client reads. */
   private async flush(): Promise<void> {
     if (this.flushing) return;
     this.flushing = true;
-    await undefined; // everything that one turn brings goes together
+    await undefined; // batches everything that arrives in this turn
     const { responses, encoder, host } = this.options;
     while (!this.closed && this.stream.hasResponses) {
       if (!responses.writable) await responses.drain();
       if (this.closed) break;
       for (const next of inSeries(batched(this.stream.take()))) {
-        // What was taken waits here: at most one stream's worth of bytes.
+        // The responses already taken wait here; the store's limit per stream bounds them.
         if (!responses.writable) await responses.drain();
         if (!("type" in next)) {
           if (next.some(({ events }) => events.length > EVENTS_AT_ONCE))
@@ -231,7 +231,7 @@ export class WatchSession {
     responses.send({ header: headerOf(this.member, 0), watchId: watched.id.value, canceled: true, compactRevision });
   }
 
-  /** Sends all fragments in one turn: etcd's Go client drops those that it has when another response comes between them. */
+  /** Sends all fragments in one turn: etcd's Go client drops the fragments that it has if another response comes between them. */
   private sendLongRevision(response: EventsResponse): void {
     const watched = this.byStoreId.get(response.watchId);
     if (watched === undefined) return; // cancelled while its response waited
