@@ -33,7 +33,7 @@ function storeOf(rows: readonly (readonly [Table, Row])[]): Store {
   return new Store(engine);
 }
 
-test("a store is opened again with its rows, and goes on; with any bit of them changed, or a row too few, it is refused", () => {
+test("a store reopens with its rows; with any bit changed or a row missing, it is refused", () => {
   const rows = livedRows();
   const again = storeOf(rows);
   again.apply({ type: "put", request: { key: Buffer.from("more"), value: Buffer.from("1") } });

@@ -103,7 +103,7 @@ test("a range that was released is read on until compaction takes it", () => {
   assert.deepEqual(reading.next(chunk), { refused: "compacted" });
 });
 
-test("a reading ends when another store takes the place of its own", () => {
+test("a cursor fails when its store is replaced", () => {
   const store = storeAfter([{ type: "put", request: { key: Buffer.from("a"), value: Buffer.from("1") } }]);
   const reading = store.openRange(everything);
   assert.ok(!isRefused(reading));

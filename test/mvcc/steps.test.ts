@@ -22,7 +22,7 @@ function readable(store: Store) {
   return { revision, compactRevision, leases, past, history };
 }
 
-test(`a command in steps does the same as at once, and shows nothing before it is complete (${replay})`, () => {
+test(`a command in steps does the same as in one call, and shows nothing before it is complete (${replay})`, () => {
   let steps = 0;
   const property = fc.property(fc.array(command, { maxLength: 40, size: "max" }), (commands) => {
     const [store, atOnce] = [new Store(new MemoryEngine()), new Store(new MemoryEngine())];

@@ -28,7 +28,7 @@ const nested = (request: Partial<TxnRequest>): RequestOp => ({
   request: { compare: [], success: [], failure: [], ...request },
 });
 
-test("a transaction that looks at more keys than its entry allows changes nothing", () => {
+test("a transaction that visits more keys than its entry allows changes nothing", () => {
   // Each looks at 100 keys four times.
   const requests = [
     { compare: [], success: [put, range, range, nested({ success: [range, range] })], failure: [] },

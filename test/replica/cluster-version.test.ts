@@ -82,7 +82,7 @@ test("the key for tokens can be replaced once every member supports version 4", 
   assert.deepEqual(resultOf(cluster.propose(cluster.awaitLeader(), rotate)), { refused: "not-enabled" });
 });
 
-test("members do not speak with one that comes back with an old program", () => {
+test("members refuse one that restarts with an old version", () => {
   const { cluster, old } = oldCluster();
   for (const host of old) upgrade(cluster, host);
   const [back] = old;

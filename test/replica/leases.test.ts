@@ -94,7 +94,7 @@ test("what is left of a long lease survives a change of the leader by checkpoint
   assert.deepEqual(next.replica.watchable.store.leases(), []);
 });
 
-test("the leader says how long a lease has left at once, not with the next heartbeat", () => {
+test("the leader answers time-to-live without waiting for the next heartbeat", () => {
   for (const voters of [1, 3]) {
     const cluster = started({ voters });
     const leader = cluster.awaitLeader();
@@ -126,7 +126,7 @@ test("a leader that was paused does not promise a lease that its successor may h
   assert.deepEqual(replica.takeEffects(resumedAt).leases, []);
 });
 
-test("who renews a lease that has a checkpoint gets its whole time also from the next leader", () => {
+test("a renewed lease with a checkpoint gets its full TTL from the next leader, too", () => {
   const cluster = started({ limits: { leaseCheckpointMs: 5000 } });
   const leader = leaderOf(cluster);
   cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 20 });
@@ -150,7 +150,7 @@ test("who renews a lease that has a checkpoint gets its whole time also from the
   assert.deepEqual(next.replica.watchable.store.leases(), []);
 });
 
-test("a lease is not renewed while a checkpoint that says less is on its way through the log", () => {
+test("a lease is not renewed while a checkpoint with less time is uncommitted", () => {
   const cluster = started({ limits: { leaseCheckpointMs: 5000 } });
   const leader = leaderOf(cluster);
   cluster.propose(leader, { type: "lease-grant", id: 5n, ttlSeconds: 60 });

@@ -60,7 +60,7 @@ test("a large deletion causes no election, and no reader sees it half done", () 
   assert.equal(leader.replica.term, term, "there was no election");
 });
 
-test("a member with one long command after the other goes on to commit to its engine", () => {
+test("a member with one long command after the other keeps committing to its engine", () => {
   const cluster = started({ voters: 1, limits });
   const host = leaderOf(cluster);
   const puts = Array.from({ length: 30 }, (_, at) => put(`k${at}`, "v"));

@@ -223,7 +223,7 @@ test("a member that waits for its vote is no learner, does not count as one, and
   );
 });
 
-test("while some members run an old program a new voter votes at once", () => {
+test("while some members run an old version a new voter votes at once", () => {
   const cluster = new Cluster({ seed: 1, voters: 3 });
   cluster.host(3n).version = 1;
   cluster.start();

@@ -33,7 +33,7 @@ for (const hasLog of [true, false]) {
   });
 }
 
-test("an older program can't join members that were restored with authentication on", () => {
+test("an older version can't join members that were restored with authentication on", () => {
   const cluster = new Cluster({ seed: 1, voters: 3, isWatched: false });
   const addUsers = (store: ConstructorParameters<typeof AuthState>[0]): void => {
     const auth = new AuthState(store);

@@ -79,7 +79,7 @@ function withSecondRoot(): { readonly cluster: Cluster; readonly leader: Host; r
 
 const LOST: AuthChange = { type: "user-revoke", user: "ben", role: "root" };
 
-test("who has lost the role root changes no members and no alarms, also through a member that hasn't heard of it", () => {
+test("a user that lost the role root changes no members or alarms, even through a lagging member", () => {
   const { cluster, leader, ben } = withSecondRoot();
   const follower = followerOf(cluster);
   const members = leader.replica.members();

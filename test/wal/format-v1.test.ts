@@ -17,7 +17,7 @@ function fixture(): CrashDisk {
   return disk;
 }
 
-test("the data directory of format version 1 says what it always said", () => {
+test("the data directory of format version 1 is recovered unchanged", () => {
   const { recovered } = Wal.open(fixture(), OPTIONS);
   assert.deepEqual(recovered.hardState, { currentTerm: 2, votedFor: "ü", commitIndex: 7 });
   assert.equal(recovered.snapshot?.lastIncludedIndex, 6);

@@ -1,5 +1,5 @@
-// What lies below the synced mark is never cut off as a torn write, however much of the log's end is damaged; what lies
-// above may be.
+// The synced mark: records below it are never cut off as a torn write, however much of the log's end is damaged. Those
+// above it may be.
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../src/base/index.ts";

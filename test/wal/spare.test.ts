@@ -38,7 +38,7 @@ test("the next segment is prepared only when the one before has its name: every 
   }
 });
 
-test("a segment goes only when the next one has its name for good: no loss of power takes the whole log", () => {
+test("a segment is deleted only once the next one's name is durable: no power loss takes the whole log", () => {
   const prng = new Prng("a segment goes");
   const disk = new CrashDisk();
   const run = (operation: DiskOperation): void => disk.run(operation);

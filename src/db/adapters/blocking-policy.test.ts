@@ -5,8 +5,8 @@ import { BlockingPolicy } from "./blocking-policy.ts";
 const KB = 1024;
 
 /**
- * Appends of this many ms one after the other, with as much sleep of the event loop behind each; gives how many may
- * have blocked.
+ * Runs appends of these durations, each followed by an equally long idle time. Returns how many were allowed to
+ * block.
  */
 function blocking(
   policy: BlockingPolicy,

@@ -47,7 +47,7 @@ test("a log on files rotates its segments, is found again, and closes cleanly", 
   assert.equal(after.length, before.length - 1, "only the spare segment goes");
 });
 
-test("what fails says which operation and file", async () => {
+test("an error names the operation and the file", async () => {
   const disk = new NodeDisk(path.join(temporaryDirectory(), "a", "b"));
   await assert.rejects(disk.run({ type: "sync", name: "missing" }), (error) => {
     assert(error instanceof StorageError);

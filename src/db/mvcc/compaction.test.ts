@@ -24,7 +24,7 @@ test("a store that is opened, or sent to a follower, in the middle of a compacti
   }
 });
 
-test("whether a transaction looks at too many keys does not depend on how far compaction has come", () => {
+test("whether a transaction visits too many keys does not depend on how far compaction has come", () => {
   const request: TxnRequest = {
     compare: [],
     success: [

@@ -39,7 +39,7 @@ function* merge<Element>(
   const merged: Element[] = [];
   let [l, r] = [0, 0];
   while (l < left.length || r < right.length) {
-    const [a, b] = [left[l] as Element, right[r] as Element]; // undefined only beyond the end, where it is not looked at
+    const [a, b] = [left[l] as Element, right[r] as Element]; // undefined beyond the end, but unused then
     const isLeft = r >= right.length || (l < left.length && compare(a, b) <= 0);
     merged.push(isLeft ? a : b);
     if (isLeft) l++;

@@ -37,7 +37,7 @@ function started() {
   return { engine, watchable, maintenance, put };
 }
 
-test("a large commit comes to its end while clients go on to write", () => {
+test("a large commit completes while clients keep writing", () => {
   const { engine, watchable, maintenance, put } = started();
   put(KEYS);
   let turns = 0;

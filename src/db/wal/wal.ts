@@ -13,7 +13,7 @@
 //
 //   13 is intact                     12 was synced, and may hold an entry that is committed: member 2 refuses to start
 //   12 is the last, the mark is 12   the same
-//   12 is the last, the mark is 11   12 was being written when the power failed: it is cut off, and member 1 sends its entries again
+//   12 is the last, the mark is 11   12 is a torn write: it is cut off, and member 1 sends its entries again
 import { assert, finish, messageOf, type Steps } from "../../base/index.ts";
 import type { Entry, HardState, LogIndex, Snapshot } from "../../raft/index.ts";
 import type { DiskOperation, DiskReader } from "./disk.ts";

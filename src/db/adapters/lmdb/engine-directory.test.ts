@@ -60,7 +60,7 @@ test("what a crash left of a removed engine is no engine, and goes", async () =>
   assert.deepEqual(readdirSync(directory), ["version"]);
 });
 
-test("a directory of version 1 is read, and becomes one of version 2, which a program of version 1 refuses", async () => {
+test("a directory of version 1 is read, and becomes one of version 2, which a binary of version 1 refuses", async () => {
   const directory = path.join(temporaryDirectory(), "engines");
   await new EngineDirectory(directory, { identity, onFailure }).close();
   const version = path.join(directory, "version");

@@ -79,7 +79,7 @@ export class EngineDirectory implements Engines {
   async defragment(): Promise<void> {
     for (const [name, engine] of [...this.openEngines]) {
       await engine.flushed();
-      if (this.openEngines.get(name) === engine) await engine.defragment(); // unless a snapshot has replaced it meanwhile
+      if (this.openEngines.get(name) === engine) await engine.defragment(); // unless it was removed meanwhile
     }
   }
 

@@ -22,7 +22,7 @@ test("a slow lookup doesn't use up the time for connecting", (t) => {
   assert.equal(socket.errored?.message, "no answer in time");
 });
 
-test("a lookup that never ends is blamed, not the peer", (t) => {
+test("a lookup that hangs is reported as such, not as a silent peer", (t) => {
   const socket = connecting(t, "m.test");
   t.mock.timers.tick(10_000);
   assert.equal(socket.errored?.message, "cannot resolve m.test: no answer in time");

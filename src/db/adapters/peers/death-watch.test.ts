@@ -23,6 +23,6 @@ test("a peer that still has a connection lives, and so may one that was never re
   assert.equal(deathsAfter("reached", "ended", "disconnected"), 0, "no connection was refused");
 });
 
-test("being refused says nothing about a process that has come since, and can't be called", () => {
+test("a refused connection proves nothing about a newer process that was never reachable", () => {
   assert.equal(deathsAfter("reached", "connected", "ended", "disconnected", "connected", "refused", "disconnected"), 0);
 });

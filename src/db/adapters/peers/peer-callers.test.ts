@@ -60,7 +60,7 @@ test("a caller that pings without reading is disconnected", async (t) => {
   assert.equal(a.log[0], "closed the connection from peer b: it doesn't read the answers to its pings");
 });
 
-test("callers that do not say who they are keep no member out", async (t) => {
+test("connections without a hello don't keep a member out", async (t) => {
   const [a, b] = [await start(t, "a"), await start(t, "b")];
   const port = a.transport.addresses[0]?.port ?? 0;
   const silent = Array.from({ length: 300 }, () => net.connect(port, LOCALHOST).on("error", () => undefined));

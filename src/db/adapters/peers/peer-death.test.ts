@@ -24,7 +24,7 @@ test("a peer that has ended is noticed", async (t) => {
   assert.deepEqual(died, ["b"]);
 });
 
-test("a network that resets all connections again and again is no death; a peer that ends is one", async (t) => {
+test("a network that resets all connections again and again is no death; a peer that exits is one", async (t) => {
   const accepted: net.Socket[] = [];
   const sockets: PeerSockets = {
     ...TCP_SOCKETS,

@@ -18,7 +18,7 @@ test("a record is found under its revision, and under no other", () => {
   assert.equal(cache.get({ main: 6, sub: 904 }), undefined, "a change with a large number is not another one's");
 });
 
-test("what was used last stays, and the whole is bounded", () => {
+test("recently used records stay, and the size is bounded", () => {
   const cache = new RecordCache({ bytesMax: 20_000 });
   for (let main = 0; main < 1000; main++) {
     cache.set({ main, sub: 0 }, record(800));

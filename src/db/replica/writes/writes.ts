@@ -1,6 +1,6 @@
 // The write path, from a request to its entry in the log. Member 1 leads, and a client of member 2 puts a key:
 //
-//   member 2   space refuses what doesn't fit; proposals.enqueue; at the end of the turn proposals.sendToLeader forwards it
+//   member 2   space.refusalOf, proposals.enqueue, and at the end of the turn proposals.sendToLeader
 //   member 1   leaderLog.appendForwarded
 //   member 2   applies the entry: proposals.claim finds that its own client waits for it
 
