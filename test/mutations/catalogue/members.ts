@@ -131,7 +131,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "engine-of-ticket-dropped",
       number: 210,
-      does: "an engine is dropped while the ticket that names it is being made durable",
+      does: "an engine is dropped while the snapshot that names it is being made durable",
       kind: "D",
       ceiling: 200,
     },
@@ -265,7 +265,7 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
     {
       name: "first-store-forgotten",
       number: 241,
-      does: "a second store from the leader replaces the first one, whose ticket is being persisted",
+      does: "a second store from the leader replaces the first one, whose snapshot is being persisted",
       kind: "S",
       ceiling: 5000,
     },
