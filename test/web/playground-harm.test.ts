@@ -9,7 +9,7 @@ import { patchModules } from "../mutations/patched-modules.ts";
 patchModules(switches);
 const { Recording, plainText } = await import("../../src/lab/explain/index.ts");
 const { defaultSettings, SteppedRun } = await import("../../src/lab/simulator/index.ts");
-const { verdictAt } = await import("../../web/playground/checked.ts");
+const { verdictAt } = await import("../../web/playground/linearizability.ts");
 const { demonstrations } = await import("../../web/playground/bugs/demonstrations.ts");
 const { harmsOf } = await import("../../web/playground/bugs/harm.ts");
 const { momentAt } = await import("../../web/playground/stage/moment.ts");

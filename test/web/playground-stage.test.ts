@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { headline, plainText, Recording } from "../../src/lab/explain/index.ts";
 import { defaultSettings, SteppedRun } from "../../src/lab/simulator/index.ts";
 import { actsFrom } from "../../web/playground/acts.ts";
-import { answersAt } from "../../web/playground/checked.ts";
+import { answersAt } from "../../web/playground/linearizability.ts";
 import { type Plan, scenarioFor } from "../../web/playground/plan.ts";
 import { columnsFor, numbersOf } from "../../web/playground/stage/log-columns.ts";
 import { type Moment, momentAt } from "../../web/playground/stage/moment.ts";

@@ -4,7 +4,7 @@ import type { RuleViolation, Scenario } from "../../src/lab/simulator/index.ts";
 import type { Act } from "./acts.ts";
 import { demonstrationOf, endOf } from "./bugs/demonstrations.ts";
 import { harmsOf } from "./bugs/harm.ts";
-import { type Goal, momentOf, stepFrom } from "./moments.ts";
+import { type Goal, momentOf, stepFrom } from "./navigation.ts";
 import { FIRST_PLAN, keyOf, type Plan, scenarioFor } from "./plan.ts";
 import { momentAt } from "./stage/moment.ts";
 import { Readings } from "./stage/readings.ts";

@@ -1,7 +1,7 @@
 // What the run begins with, and the ways to keep it.
 import type { JSX } from "preact";
-import { SIZES } from "./plan.ts";
-import type { Playground } from "./playground.ts";
+import { SIZES } from "../plan.ts";
+import type { Playground } from "../playground.ts";
 
 export interface RunFiles {
   readonly save: () => void;

@@ -1,7 +1,7 @@
 // Play, step, speed, and the way to the next thing worth seeing.
 import type { JSX } from "preact";
-import type { Goal } from "./moments.ts";
-import { type Playground, SPEEDS } from "./playground.ts";
+import type { Goal } from "../navigation.ts";
+import { type Playground, SPEEDS } from "../playground.ts";
 
 const GOALS: readonly (readonly [key: string, goal: Goal])[] = [
   ["E", "election"],

@@ -1,14 +1,14 @@
 // The time axis: what every member was and will be, what the visitor changed, and the moment that is shown.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { onThemeChange, readPalette } from "../shared/term-colour.ts";
-import { paintAxis, paintCursor } from "../shared/timeline/axis.ts";
-import { laneY, paintLanes } from "../shared/timeline/lanes.ts";
-import { font } from "../shared/timeline/shapes.ts";
-import { msAt, type TimeScale, xAt } from "../shared/timeline/time-scale.ts";
-import { type Act, formatAct, wordsOf } from "./acts.ts";
-import { demonstrationOf } from "./bugs/demonstrations.ts";
-import type { Playground } from "./playground.ts";
+import { onThemeChange, readPalette } from "../../shared/term-colour.ts";
+import { paintAxis, paintCursor } from "../../shared/timeline/axis.ts";
+import { laneY, paintLanes } from "../../shared/timeline/lanes.ts";
+import { font } from "../../shared/timeline/shapes.ts";
+import { msAt, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
+import { type Act, formatAct, wordsOf } from "../acts.ts";
+import { demonstrationOf } from "../bugs/demonstrations.ts";
+import type { Playground } from "../playground.ts";
 
 /** Names of members stand before the lanes. */
 const NAMES_WIDTH = 92;

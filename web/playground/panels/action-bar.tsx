@@ -1,9 +1,9 @@
 // Below the stage: what one may do now. A few suggestions, or all that can be done to what is selected.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { type Act, parseAct } from "./acts.ts";
-import type { Playground } from "./playground.ts";
-import type { Chip, Moment } from "./stage/moment.ts";
+import { type Act, parseAct } from "../acts.ts";
+import type { Playground } from "../playground.ts";
+import type { Chip, Moment } from "../stage/moment.ts";
 import {
   actsOn,
   actsOnAll,
@@ -13,7 +13,7 @@ import {
   type Selection,
   type Suggestion,
   suggestionsFor,
-} from "./suggestions.ts";
+} from "../suggestions.ts";
 
 export interface ActingProps {
   readonly playground: Playground;

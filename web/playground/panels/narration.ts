@@ -1,12 +1,12 @@
 // The headline of a moment: harm comes first, then a broken rule, then what is going on.
 import { useMemo } from "preact/hooks";
-import { type Headline, headline, type Story, violationStory } from "../../src/lab/explain/index.ts";
-import { demonstrationOf, stepsOf } from "./bugs/demonstrations.ts";
-import { type Harm, harmsOf } from "./bugs/harm.ts";
-import type { Plan } from "./plan.ts";
-import type { Playground } from "./playground.ts";
-import { withoutHousekeeping } from "./stage/log-columns.ts";
-import type { Moment } from "./stage/moment.ts";
+import { type Headline, headline, type Story, violationStory } from "../../../src/lab/explain/index.ts";
+import { demonstrationOf, stepsOf } from "../bugs/demonstrations.ts";
+import { type Harm, harmsOf } from "../bugs/harm.ts";
+import type { Plan } from "../plan.ts";
+import type { Playground } from "../playground.ts";
+import { withoutHousekeeping } from "../stage/log-columns.ts";
+import type { Moment } from "../stage/moment.ts";
 
 export interface Telling {
   /** Undefined before the run has begun. */

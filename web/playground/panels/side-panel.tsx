@@ -9,18 +9,18 @@ import {
   type Recording,
   type Story,
   why,
-} from "../../src/lab/explain/index.ts";
-import { Causes } from "../shared/causes.tsx";
-import { Words } from "../shared/words.tsx";
-import { wordsOf } from "./acts.ts";
-import { demonstrationOf } from "./bugs/demonstrations.ts";
-import { plantedBugs } from "./bugs/planted-bugs.ts";
-import { keyOf } from "./plan.ts";
-import type { Branch, Playground } from "./playground.ts";
-import { isHousekeeping } from "./stage/log-columns.ts";
-import { candidateOf, type Moment } from "./stage/moment.ts";
-import type { Selection } from "./suggestions.ts";
-import { type RunFiles, ThisRun } from "./this-run.tsx";
+} from "../../../src/lab/explain/index.ts";
+import { Causes } from "../../shared/causes.tsx";
+import { Words } from "../../shared/words.tsx";
+import { wordsOf } from "../acts.ts";
+import { demonstrationOf } from "../bugs/demonstrations.ts";
+import { plantedBugs } from "../bugs/planted-bugs.ts";
+import { keyOf } from "../plan.ts";
+import type { Branch, Playground } from "../playground.ts";
+import { isHousekeeping } from "../stage/log-columns.ts";
+import { candidateOf, type Moment } from "../stage/moment.ts";
+import type { Selection } from "../suggestions.ts";
+import { type RunFiles, ThisRun } from "./run-settings.tsx";
 
 /** So much of the run is told around the moment that is shown. */
 const BEFORE_MS = 4000;
