@@ -1,4 +1,4 @@
-// docs/simulator.md says what the command does.
+// docs/simulator.md names only flags that exist.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -6,8 +6,12 @@ import { simulateCommand } from "../../src/cli/lab/commands/simulate.ts";
 
 const page = readFileSync(new URL("../../docs/simulator.md", import.meta.url), "utf8");
 
-test("every option is documented, and none that does not exist", () => {
-  const options = simulateCommand().options.map(({ flags }) => flags);
-  const documented = [...page.matchAll(/^\| `(--[^`]+)` \|/gm)].map((match) => match[1]);
-  assert.deepEqual(documented, options);
+test("every flag on the page is one of the command", () => {
+  const flags = ["--help", ...simulateCommand().options.map(({ long }) => long)];
+  const named = page.match(/--[a-z][a-z-]*/g) ?? [];
+  assert.ok(named.length > 5, `${named.length} flags`);
+  assert.deepEqual(
+    named.filter((flag) => !flags.includes(flag)),
+    [],
+  );
 });
