@@ -92,7 +92,7 @@ test("lines may end with CRLF or CR", () => {
   assert.equal(verdict(commented), "not-linearizable register 1");
 });
 
-test("EDN: events as rows, names with a namespace, and notes of nobody", () => {
+test("EDN: events as rows, names with a namespace, and notes without a process", () => {
   const rows =
     "[7 :invoke :write 1]\n[:nemesis :info :start nil]\n[7 :info :write 1 :conn-lost]\n[8 :invoke :read nil]\n";
   assert.equal(verdict(`${rows}[8 :ok :read 1]`), "linearizable register 2");
@@ -171,7 +171,7 @@ test("EDN: pairs of key and value are found whatever the operations are", () => 
   assert.equal(verdict(mixed), "3: release names no key, but acquire of line 1 does: [key value]");
 });
 
-test("a mutex: nobody acquires what is held, unless its release may have happened", () => {
+test("a mutex: a held lock can't be acquired, unless its release may have happened", () => {
   const twice = edn("0 :invoke :acquire", "0 :ok :acquire", "1 :invoke :acquire", "1 :ok :acquire");
   assert.equal(verdict(twice), "not-linearizable mutex 2");
   assert.equal(

@@ -19,7 +19,7 @@ import { compare, SEED } from "./every-order.ts";
 const LIMITS = { stepsMax: 3_000_000 };
 const nothing = fc.constant(undefined);
 
-test("histories made from a true object are linearizable, and not with a value that nobody wrote", () => {
+test("histories made from a true object are linearizable, and not with a value that was never written", () => {
   const shapes = [
     { clients: 3, operations: 60, values: 3, reads: 0.4, cas: 0.3, unknown: 0 },
     { clients: 8, operations: 100, values: 5, reads: 0.4, cas: 0.3, unknown: 0.05 },

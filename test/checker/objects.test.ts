@@ -77,7 +77,7 @@ test("a set that only grows: the verdict is that of trying every order", () => c
 test("a set with removals: the verdict is that of trying every order", () => compareSets("add", "remove", "contains"));
 
 function compareQueues(isOrdered: boolean): void {
-  // All that the queue may hold: nobody knows what an unordered one gave to a dequeue that never returned.
+  // All that the queue may hold: it is unknown what an unordered one gave to a dequeue that never returned.
   compare<readonly (readonly CellValue[])[], QueueInput, QueueOutput>({
     model: queueModel({ isOrdered }),
     input: fc.oneof(

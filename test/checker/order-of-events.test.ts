@@ -1,4 +1,4 @@
-// When things happened, as files say it: 64-bit times, and histories of several clients in one file.
+// The order of events in files: 64-bit times, and histories of several clients in one file.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -19,7 +19,7 @@ test("times in nanoseconds are exact, as numbers and as texts, in JSON and in ED
   assert.equal(verdict(overlapping), "linearizable register 2");
   const seconds = stale("").replaceAll(/17123456780000(\d+)/g, "1712345678.0000$1");
   assert.equal(verdict(seconds), "not-linearizable register 2");
-  // Whoever never returned is often given the largest integer.
+  // An operation that never returned is often given the largest integer.
   const pending = `{"process":2,"f":"write","value":8,"call":1712345678000000100,"return":9223372036854775807}`;
   assert.equal(verdict(stale("") + pending), "not-linearizable register 3");
   const backwards = '{"process":0,"f":"read","call":1712345678000000101,"return":1712345678000000100}';
@@ -69,7 +69,7 @@ test("files of several clients are joined by :index, or by :time", () => {
   assert.equal(verdict(json), "linearizable register 3");
 });
 
-test("joined files whose order nobody can tell are refused", () => {
+test("joined files whose order can't be determined are refused", () => {
   assert.match(verdict(joined((index) => `:index ${index % 4}`)), /^3: :index goes back here/);
   // Two runs, each of which begins at 0.
   const run = (value: number) =>

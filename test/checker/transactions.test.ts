@@ -70,7 +70,7 @@ const writes = (kind: "write" | "append", ...values: readonly CellValue[]) =>
     seen: fc.constant(null),
   });
 
-test("registers, some of whose values nobody sees: the verdict is that of trying every order", () => {
+test("registers, some of whose values are never read: the verdict is that of trying every order", () => {
   compareSteps(fc.oneof(reads(null, 1, 2), writes("write", 1, 2, 3, 4)), 6);
 });
 
@@ -121,7 +121,7 @@ for (const kind of ["append", "write"] as const) {
   });
 }
 
-/** Its reads see what nobody wrote. */
+/** Its reads see values that were never written. */
 function withWrongReads(
   operation: Operation<TransactionInput, TransactionOutput>,
 ): Operation<TransactionInput, TransactionOutput> {

@@ -1,4 +1,4 @@
-// Operator mutants of src/raft that change nothing anybody could see, each with the reason. They count apart: no test can kill them.
+// Operator mutants of src/raft without an observable effect, each with the reason. They count apart: no test can kill them.
 // `npm run mutate:raft -- --equivalents` holds them against the source: the same seeds must give the same trace hashes.
 
 /** A mutant that does what the source does. */
@@ -180,14 +180,14 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
     line: "#flushed = false;",
     was: "false",
     becomes: "true",
-    why: "at the beginning nobody leads, so there is nothing to send or to answer",
+    why: "at the beginning there is no leader, so there is nothing to send or to answer",
   },
   {
     file: "compaction.ts",
     line: "memberships.compactTo(upTo);",
     was: "memberships.compactTo(upTo);",
     becomes: ";",
-    why: "nobody asks for what held before the log begins; memory",
+    why: "no caller asks for what held before the log begins; memory",
   },
   {
     file: "read-index.ts",
@@ -215,7 +215,7 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
     line: "if (due.length === 0) return;",
     was: "due.length === 0",
     becomes: skipped("due.length === 0"),
-    why: "of nobody who is due nobody is asked",
+    why: "if no follower is due, none is asked",
   },
   ...["if (leader === undefined) return;", "if (leader === undefined) return false;"].map((line) => ({
     file: "timers.ts",

@@ -1,4 +1,4 @@
-// Mutants that nobody thought up: every comparison, condition, statement and step of one of a source text, changed one at a time.
+// Mechanical mutants: every comparison, condition, statement and step by one in a source text, changed one at a time.
 import ts from "typescript";
 
 /** One change of one place. */
@@ -13,8 +13,8 @@ export interface OperatorMutant {
 }
 
 /**
- * All mutants of a TypeScript text, in the order of their places. Assertions stay as they are: a weaker one is noticed by nobody as long
- * as it holds, a stronger one by everybody; the planted bugs try them.
+ * All mutants of a TypeScript text, in source order. Assertions are left alone: a weaker one is never noticed while it holds, and a
+ * stronger one always is. The planted bugs exercise them.
  */
 export function operatorMutants(text: string): OperatorMutant[] {
   const source = ts.createSourceFile("mutated.ts", text, ts.ScriptTarget.Latest, true);

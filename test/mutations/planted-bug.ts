@@ -1,4 +1,4 @@
-// What a planted bug is: a change of the source that exists only while a test runs, and what is expected of it.
+// Planted bugs: patches of the source that exist only while a test runs, with the violations that they should cause.
 
 /** Replaces one text of one file; the text must stand there exactly once. */
 export interface Patch {
@@ -21,7 +21,7 @@ export interface Mutation {
   readonly system?: System;
 }
 
-/** A mistake that somebody once made, or could make. */
+/** A historical or plausible mistake. */
 export interface PlantedBug extends Mutation {
   readonly name: string;
   /** Up to 100: a bug that a real system had; from 101 on: of our own invention, from 200 on of whole members. Variants share a number. */
@@ -39,7 +39,9 @@ export interface Control extends Mutation {
   readonly does: string;
 }
 
-/** The third of the list that is kept away from whoever tunes faults and oracles, and run once at the end: 1, 4, 7, ... and 103, 106, ... */
+/**
+ * The held-out third of the list, which is not used to tune faults and oracles, and is run once at the end: 1, 4, 7, ... and 103, 106, ...
+ */
 export function isHeldBack({ number }: PlantedBug): boolean {
   return number % 3 === 1;
 }

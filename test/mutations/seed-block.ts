@@ -13,7 +13,7 @@ export interface SeedBlock {
 export interface BlockResult {
   /** Seeds that were run, the violated one included. */
   readonly seeds: number;
-  /** Undefined: nobody noticed anything. */
+  /** Undefined: no oracle found a violation. */
   readonly found?: { readonly seed: string; readonly oracle: string; readonly rule: string; readonly detail: string };
   readonly wallMs: number;
 }

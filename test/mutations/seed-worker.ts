@@ -25,9 +25,9 @@ patchModules(patches);
 const { simulateSeed } = await import("../../src/lab/simulator/index.ts");
 
 for (const seed of seeds) {
-  const news = run(seed);
-  parentPort?.postMessage(news);
-  if (news.violation !== undefined) break;
+  const result = run(seed);
+  parentPort?.postMessage(result);
+  if (result.violation !== undefined) break;
 }
 
 /** A bug may also end in an exception of the language; it would stop a replica like a broken assertion. */

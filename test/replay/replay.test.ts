@@ -20,7 +20,7 @@ import { formatScenarioFile, parseScenarioFile } from "../../src/lab/simulator/s
 import { plantedBugs } from "../mutations/catalogue/index.ts";
 import type { Patch } from "../mutations/planted-bug.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import type { ScenarioNews, ScenarioTask } from "./scenario-worker.ts";
+import type { ScenarioResult, ScenarioTask } from "./scenario-worker.ts";
 import type { ShrinkNews, ShrinkTask } from "./shrink-worker.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../bin/keelson", import.meta.url));
@@ -81,7 +81,7 @@ for (const name of kept) {
     assert.equal(expect, "passes");
     assert.equal(runScenario(scenario).violation, undefined);
     const violation = await withPatches(plantedBug(path.parse(name).name).patches, scenario);
-    assert.ok(violation !== undefined, "node scripts/shrink-bugs.ts --keep test/replay NAME makes it anew");
+    assert.ok(violation !== undefined, "node scripts/shrink-bugs.ts --keep test/replay NAME regenerates it");
   });
 }
 
@@ -163,12 +163,12 @@ function replay(...args: readonly string[]): { status: number | null; stdout: st
   return spawnSync(PROGRAM, ["replay", ...args], { encoding: "utf8" });
 }
 
-async function withPatches(patches: readonly Patch[], scenario: Scenario): Promise<ScenarioNews["violation"]> {
+async function withPatches(patches: readonly Patch[], scenario: Scenario): Promise<ScenarioResult["violation"]> {
   const task: ScenarioTask = { patches, scenario };
-  return (await inWorker<ScenarioNews>("scenario-worker.ts", task)).violation;
+  return (await inWorker<ScenarioResult>("scenario-worker.ts", task)).violation;
 }
 
-async function inWorker<News>(file: string, workerData: unknown): Promise<News> {
+async function inWorker<Result>(file: string, workerData: unknown): Promise<Result> {
   const worker = new Worker(new URL(file, import.meta.url), { workerData });
   try {
     return await new Promise((resolve, reject) => worker.once("message", resolve).once("error", reject));

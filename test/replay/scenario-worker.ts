@@ -11,12 +11,12 @@ export interface ScenarioTask {
 }
 
 /** What came of it. */
-export interface ScenarioNews {
+export interface ScenarioResult {
   readonly violation: RuleViolation | undefined;
 }
 
 const { patches, scenario } = workerData as ScenarioTask;
 patchModules(patches);
 const { runScenario } = await import("../../src/lab/simulator/index.ts");
-const news: ScenarioNews = { violation: runScenario(scenario).violation };
-parentPort?.postMessage(news);
+const result: ScenarioResult = { violation: runScenario(scenario).violation };
+parentPort?.postMessage(result);

@@ -1,18 +1,18 @@
-// What a visitor does to a cluster, and when: as text in a link, in words, and as decisions of the simulator.
+// The visitor's acts on a cluster, in three forms: text in a link, a description, and decisions of the simulator.
 import type { Action, Decision, MemberRequest } from "../../src/lab/simulator/index.ts";
 
 /** "crash a1 at 1060 ms". In a link: crash:a1@1060. */
 export interface Act {
   readonly verb: Verb;
-  /** What it is done to, and with what; each verb has its own. */
+  /** The arguments; SHAPES lists them for each verb. */
   readonly args: readonly string[];
   /** Virtual ms. */
   readonly at: number;
 }
 
-/** How long something lasts that nobody ends. */
+/** The duration of a fault that the visitor never ends. */
 const A_DAY_MS = 86_400_000;
-/** A member that is restarted while it runs is away for so long. */
+/** The downtime of a running member that is restarted. */
 const RESTART_MS = 100;
 
 /** Members are called a1, a2, ...; those of a file that runs the bare core n1, n2, ... */
@@ -67,7 +67,7 @@ function isVerb(verb: string): verb is Verb {
 
 /** As a link holds it. */
 export function formatAct({ verb, args, at }: Act): string {
-  // These read well, and mean nothing in an address behind its #.
+  // These characters are readable and safe in a URL's fragment.
   const plain = (arg: string) => encodeURIComponent(arg).replaceAll("%2B", "+").replaceAll("%3E", ">");
   return `${[verb, ...args.map(plain)].join(":")}@${at}`;
 }
@@ -101,7 +101,7 @@ function decoded(text: string): string {
 }
 
 /** In words: a label on the time axis, a branch's name. */
-export function wordsOf({ verb, args }: Act): string {
+export function describeAct({ verb, args }: Act): string {
   const [one = "", two = "", three = "", four = "", five = ""] = args;
   switch (verb) {
     case "cut":
@@ -177,7 +177,7 @@ export function decisionsOf(
       case "crash":
         return [{ type: "crash", at, node, downMs: until("restart") }];
       case "restart":
-        // Of a member that was down this is the end of its crash.
+        // For a member that is down, this only ends its crash.
         return isDown(inOrder.slice(0, place), node) ? [] : [{ type: "crash", at, node, downMs: RESTART_MS }];
       case "pause":
         return [{ type: "pause", at, node, ms: until("resume") }];

@@ -1,4 +1,4 @@
-// The page as a whole: one sentence, the stage, what to do, and the time axis.
+// The whole page: headline, stage, action bar, side panel and time axis.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import type { Recording } from "../../src/lab/explain/index.ts";
@@ -14,12 +14,12 @@ import { LessonList, Welcome } from "./lessons/lesson-list.tsx";
 import { LessonHeadline, LessonPanel } from "./lessons/lesson-panel.tsx";
 import { answersAt, verdictAt } from "./linearizability.ts";
 import { formatLink, readLink } from "./link.ts";
-import { Acting, cutAt } from "./panels/action-bar.tsx";
+import { ActionBar, cutAt } from "./panels/action-bar.tsx";
 import { Controls } from "./panels/controls.tsx";
-import { useTelling } from "./panels/narration.ts";
+import { useNarration } from "./panels/narration.ts";
 import type { RunFiles } from "./panels/run-settings.tsx";
 import { SidePanel } from "./panels/side-panel.tsx";
-import { Strip } from "./panels/time-axis.tsx";
+import { TimeAxis } from "./panels/time-axis.tsx";
 import { VersionDialog, type VersionQuestion } from "./panels/version-dialog.tsx";
 import { Playground } from "./playground.ts";
 import { Clients } from "./stage/clients.tsx";
@@ -28,7 +28,7 @@ import { requestsAt } from "./stage/requests.ts";
 import { Stage } from "./stage/stage.tsx";
 import type { Selection } from "./suggestions.ts";
 import { script } from "./worker.ts?script";
-import type { News, Order } from "./worker-messages.ts";
+import type { WorkerCommand, WorkerEvent } from "./worker-messages.ts";
 
 /** With reduced motion, play shows an event for so long. */
 const EVENT_MS = 700;
@@ -59,12 +59,12 @@ export function App(): JSX.Element {
   const chips = useMemo(() => chipsAt(recording, moment), [moment]);
   const { members } = moment;
   const size = members.length || plan.size;
-  const { told, badge, broken, harms } = useTelling(playground, moment);
+  const { headline, badge, broken, harms } = useNarration(playground, moment);
   // A link to a run of "Break it" opens its panel.
   const demonstration = demonstrationOf(plan);
   useEffect(() => demonstration && setPanel("break"), [demonstration]);
   const isUntouched = panel === undefined && plan.acts.length === 0 && plan.opened === undefined;
-  const detail = told?.detail;
+  const detail = headline?.detail;
   const beforeRun = question === undefined ? `Simulating ${plan.size} members` : "The run has not started";
   useKeys((event) => {
     return press(event, { playground, members, selection, select, toggleHelp: () => setShowsKeys((shows) => !shows) });
@@ -104,7 +104,7 @@ export function App(): JSX.Element {
           <header class="headline">
             <div>
               <h1 aria-live={playground.isPlaying ? "off" : "polite"}>
-                {told === undefined ? beforeRun : <Words phrase={told.title} />}
+                {headline === undefined ? beforeRun : <Words phrase={headline.title} />}
               </h1>
               <p class="second" data-is-notice={notice !== undefined || undefined}>
                 {notice ?? (detail === undefined ? "" : <Words phrase={detail} />)}
@@ -127,7 +127,7 @@ export function App(): JSX.Element {
             />
             <Clients {...{ recording, requests, harms }} event={moment.event} />
             {(lesson === undefined || lesson.phase === "left" || selection !== undefined) && (
-              <Acting {...{ playground, moment, chips, selection }} clear={() => select(undefined)} />
+              <ActionBar {...{ playground, moment, chips, selection }} clear={() => select(undefined)} />
             )}
           </div>
           {lesson !== undefined ? (
@@ -146,7 +146,7 @@ export function App(): JSX.Element {
         </div>
         <footer class="timeline">
           <Controls playground={playground} />
-          <Strip {...{ playground, members }} />
+          <TimeAxis {...{ playground, members }} />
         </footer>
       </main>
       {question !== undefined && <VersionDialog {...question} />}
@@ -213,8 +213,10 @@ function usePlayground(): {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const all = useMemo(() => {
     const worker = startWorker();
-    const made = new Playground({ order: (order: Order) => worker.postMessage(order) }, () => redraw(undefined));
-    worker.addEventListener("message", async ({ data }: MessageEvent<News>) => {
+    const made = new Playground({ order: (order: WorkerCommand) => worker.postMessage(order) }, () =>
+      redraw(undefined),
+    );
+    worker.addEventListener("message", async ({ data }: MessageEvent<WorkerEvent>) => {
       if ("run" in data) made.take(data);
       else if (data.type === "written") save(data, made.plan.seed);
       else if (data.type === "read") made.open(await planOf(data.scenario, data.remark), 0);
@@ -243,7 +245,7 @@ function usePlayground(): {
   return all;
 }
 
-/** The address holds the run and the moment; whoever changes it gets what it says. */
+/** Keeps the URL in step with the run and the time, and opens any URL that the visitor enters. */
 function useLink(
   playground: Playground,
   files: RunFiles,
@@ -327,7 +329,7 @@ function usePlay(playground: Playground): void {
     }
     let [frame, before] = [0, performance.now()];
     const show = (now: number) => {
-      // A frame may still come after play has stopped. A page that was hidden goes on where it was.
+      // A frame may arrive after playback has stopped. A page that was hidden resumes where it was.
       if (playground.isPlaying) playground.pass(Math.min(100, now - before));
       before = now;
       frame = requestAnimationFrame(show);

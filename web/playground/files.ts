@@ -1,24 +1,24 @@
-// Runs as files: what `keelson replay` runs, saved from here, and opened here.
+// Saving and opening runs as scenario files for `keelson replay`.
 import type { Scenario } from "../../src/lab/simulator/index.ts";
 import { formatLink, readLink } from "./link.ts";
 import { type Plan, scenarioFor } from "./plan.ts";
 import type { Playground } from "./playground.ts";
-import type { News, Order } from "./worker-messages.ts";
+import type { WorkerCommand, WorkerEvent } from "./worker-messages.ts";
 
-/** The first line of a saved file leads back to the page, with the visitor's acts as he made them. */
+/** The first line of a saved file is a link that restores the visitor's acts. */
 const REMARK = "Playground: ";
 /** A file's run goes on a little after the moment that was shown. */
 const AFTER_MS = 100;
 
 /** Asks for the run up to the moment that is shown, as a file. */
-export async function orderFile(playground: Playground): Promise<Order> {
+export async function orderFile(playground: Playground): Promise<WorkerCommand> {
   const untilMs = Math.ceil(playground.at) + AFTER_MS;
   const remark = `${REMARK}${await formatLink(playground, KEELSON_VERSION)}`;
   return { type: "write", scenario: playground.scenario(untilMs), remark };
 }
 
 /** Gives it to the visitor. */
-export function save({ text }: Extract<News, { type: "written" }>, seed: string): void {
+export function save({ text }: Extract<WorkerEvent, { type: "written" }>, seed: string): void {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
   link.download = `seed-${seed.replaceAll(/[^\w-]/g, "_")}.scenario`;
@@ -26,7 +26,7 @@ export function save({ text }: Extract<News, { type: "written" }>, seed: string)
   URL.revokeObjectURL(link.href);
 }
 
-/** The plan behind a file: the visitor's own acts if it was saved here and nobody has changed it, or else the file as it is. */
+/** The plan for a file: the visitor's own acts if it was saved here and is unchanged, otherwise the scenario as it is. */
 export async function planOf(scenario: Scenario, remark: string): Promise<Plan> {
   const { seed, settings, decisions } = scenario;
   if (remark.startsWith(REMARK)) {

@@ -1,4 +1,4 @@
-// The page by keyboard.
+// The keyboard shortcuts.
 import type { KeyList } from "../shared/keys-dialog.tsx";
 import type { Playground } from "./playground.ts";
 import type { Selection } from "./suggestions.ts";

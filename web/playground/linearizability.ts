@@ -1,4 +1,4 @@
-// Whether the answers that clients have got can be explained by one order of all operations. Looks at what clients saw, and at nothing else.
+// The playground's linearizability verdict on the responses that clients have got so far.
 import { checkRecorded, readHistory } from "../../src/lab/checker/index.ts";
 import type { Recording } from "../../src/lab/explain/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../../src/lab/trace/index.ts";

@@ -1,4 +1,4 @@
-// The address of a moment: seed, size, the visitor's own acts and the time. Short ones can be read and typed; long ones are compressed.
+// Links to a moment of a run: seed, size, the visitor's acts and the time. Short links are readable; long ones are compressed.
 import type { Scenario } from "../../src/lab/simulator/index.ts";
 import { formatAct, parseAct } from "./acts.ts";
 import { plantedBugs } from "./bugs/planted-bugs.ts";
@@ -6,7 +6,7 @@ import { lessons, type Progress } from "./lessons/index.ts";
 import { FIRST_PLAN, keyOf, type Plan, SIZES } from "./plan.ts";
 
 /** What a link leads to. */
-export interface Place {
+export interface LinkTarget {
   readonly plan: Plan;
   /** Virtual ms. */
   readonly at: number;
@@ -15,7 +15,7 @@ export interface Place {
 }
 
 /** What was read from a link. */
-export interface ReadLink extends Place {
+export interface ReadLink extends LinkTarget {
   /** The version of Keelson that made it. */
   readonly version: string | undefined;
   /** Parts that mean nothing here, as they were written. */
@@ -28,7 +28,7 @@ const READABLE_MAX = 1000;
 const RUN_FIELDS = ["seed", "members", "writer", "bug", "do", "z"];
 
 /** "#seed=112&at=3010&do=crash:a1@1060,...": everything behind the page's address. */
-export async function formatLink({ plan, at, progress }: Place, version: string): Promise<string> {
+export async function formatLink({ plan, at, progress }: LinkTarget, version: string): Promise<string> {
   const moment = `at=${Math.round(at * 1000) / 1000}`;
   const inLesson = progress === undefined ? [] : fieldsOf(progress);
   // The name stands for the lesson's run in every version.

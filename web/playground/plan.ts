@@ -1,4 +1,4 @@
-// A run as the playground knows it: a seed, a size, and what the visitor does. All else follows from these.
+// The plan of a run: a seed, a cluster size and the visitor's acts. Everything else follows from these.
 import { type Decision, defaultDatabase, defaultSettings, type Scenario } from "../../src/lab/simulator/index.ts";
 import { type Act, addedBy, decisionsOf, formatAct } from "./acts.ts";
 

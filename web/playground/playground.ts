@@ -1,4 +1,4 @@
-// The page's model: a run that is known some seconds ahead, the moment that is shown, and the branches that the visitor's acts have made.
+// The page's model: a run that is simulated some seconds ahead, the displayed time, and the branches that the visitor's acts have created.
 import { Recording } from "../../src/lab/explain/index.ts";
 import type { RuleViolation, Scenario } from "../../src/lab/simulator/index.ts";
 import type { Act } from "./acts.ts";
@@ -9,7 +9,7 @@ import { FIRST_PLAN, keyOf, type Plan, scenarioFor } from "./plan.ts";
 import { momentAt } from "./stage/moment.ts";
 import { Readings } from "./stage/readings.ts";
 import { keptDiskText } from "./suggestions.ts";
-import type { News, Order } from "./worker-messages.ts";
+import type { WorkerCommand, WorkerEvent } from "./worker-messages.ts";
 
 /** The time axis shows at least so much from the beginning, and this much of the future; of a long run the last ten seconds. */
 const STRIP_MS = 4000;
@@ -58,7 +58,7 @@ export interface Guide {
 
 /** How the worker is reached; tests have their own. */
 export interface Simulator {
-  order(order: Order): void;
+  order(order: WorkerCommand): void;
 }
 
 export class Playground {
@@ -158,13 +158,13 @@ export class Playground {
     return leader === undefined ? "no leader" : `${leader} leads term ${view.replicas[leader]?.term}`;
   }
 
-  /** The visitor does something: a branch begins. What he did stays in force. */
+  /** Adds an act and starts a branch. Earlier acts stay in force. */
   act(...acts: readonly Act[]): void {
     const { plan, at } = this;
     this.open({ ...plan, acts: [...plan.acts, ...acts].toSorted((one, other) => one.at - other.at) }, at);
   }
 
-  /** The same as a part of the last act: the branch that this had begun is not kept. */
+  /** Extends the last act, and replaces the branch that it started. */
   actAsWell(act: Act): void {
     const { plan } = this;
     this.act(act);
@@ -176,20 +176,20 @@ export class Playground {
     this.open({ ...this.plan, acts: this.plan.acts.filter((other) => other !== act) }, this.at);
   }
 
-  /** Takes what the worker tells. */
-  take(news: Extract<News, { run: number }>): void {
-    const run = this.#next?.number === news.run ? this.#next : this.#shown;
-    if (run.number !== news.run) return;
-    if (news.type === "failed") {
-      this.notice = `This run can't be simulated: ${news.reason}`;
+  /** Handles an event from the worker. */
+  take(update: Extract<WorkerEvent, { run: number }>): void {
+    const run = this.#next?.number === update.run ? this.#next : this.#shown;
+    if (run.number !== update.run) return;
+    if (update.type === "failed") {
+      this.notice = `This run can't be simulated: ${update.reason}`;
       this.#next = undefined;
       this.#changed();
       return;
     }
-    for (const event of news.events) run.recording.add(event);
-    for (const reading of news.readings) run.readings.add(reading);
-    run.reachedMs = news.reachedMs;
-    if (news.violation !== undefined) run.violation = news.violation;
+    for (const event of update.events) run.recording.add(event);
+    for (const reading of update.readings) run.readings.add(reading);
+    run.reachedMs = update.reachedMs;
+    if (update.violation !== undefined) run.violation = update.violation;
     const isReady = run.reachedMs >= this.#askedMs || run.violation !== undefined;
     // At first nothing is shown: then the rest may follow when the moment is there.
     if (run === this.#next && (isReady || (this.#shown.number === 0 && run.reachedMs > this.at))) {

@@ -1,4 +1,4 @@
-// What a visitor may do at a moment: a few things that make sense now, and everything that can be done to what is selected.
+// The actions on offer: a few suggestions for the displayed time, and all actions on a member, a link or a message.
 import type { Recording } from "../../src/lab/explain/index.ts";
 import { type Act, addedBy, listOf, type Verb } from "./acts.ts";
 import { isCut } from "./stage/links.ts";
@@ -29,7 +29,7 @@ function doing({ at }: Moment): (verb: Verb, ...args: readonly string[]) => Act 
   return (verb, ...args) => ({ verb, args, at: time });
 }
 
-/** Whom a client would ask. */
+/** The member that a client would send its request to. */
 export function memberToAsk(moment: Moment): string {
   return moment.leader ?? moment.members.find((member) => isUp(moment, member)) ?? "a1";
 }

@@ -2,8 +2,8 @@
 import type { GaugeReading, RuleViolation, Scenario } from "../../src/lab/simulator/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 
-/** What the page asks for. A newer run takes the place of the one before. */
-export type Order =
+/** A command of the page. A new run replaces the previous one. */
+export type WorkerCommand =
   | {
       readonly type: "run";
       readonly run: number;
@@ -16,8 +16,8 @@ export type Order =
   | { readonly type: "write"; readonly scenario: Scenario; readonly remark: string }
   | { readonly type: "read"; readonly text: string; readonly file: string };
 
-/** What the page is told. */
-export type News =
+/** An event of the worker. */
+export type WorkerEvent =
   | {
       readonly type: "events";
       readonly run: number;

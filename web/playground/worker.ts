@@ -1,11 +1,11 @@
-// Runs the simulator beside the page, so that the page never waits for it.
+// The web worker that runs the simulator, so that the page never blocks.
 
 import { messageOf } from "../../src/base/index.ts";
 import { type GaugeReading, runScenario, SteppedRun } from "../../src/lab/simulator/index.ts";
 import { formatScenarioFile, parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 import { switchOn } from "./bugs/planted-bugs.ts";
-import type { News, Order } from "./worker-messages.ts";
+import type { WorkerCommand, WorkerEvent } from "./worker-messages.ts";
 
 /** After so much virtual time the page gets what there is, and may ask for something else. */
 const PORTION_MS = 500;
@@ -23,8 +23,8 @@ let events: TraceEvent[] = [];
 let readings: GaugeReading[] = [];
 let isPlanned = false;
 
-function tell(news: News): void {
-  postMessage(news);
+function post(update: WorkerEvent): void {
+  postMessage(update);
 }
 
 function plan(): void {
@@ -42,14 +42,14 @@ function advance(now: Current): void {
   switchOn(now.bug, (error) => now.simulated.tolerate(error));
   now.simulated.runTo(now.reachedMs);
   const { violation } = now.simulated;
-  tell({ type: "events", run: now.run, events, readings, reachedMs: now.reachedMs, ...(violation && { violation }) });
+  post({ type: "events", run: now.run, events, readings, reachedMs: now.reachedMs, ...(violation && { violation }) });
   events = [];
   readings = [];
   if (violation === undefined) plan();
   else current = undefined;
 }
 
-function begin({ run, scenario, untilMs, bug }: Extract<Order, { type: "run" }>): void {
+function begin({ run, scenario, untilMs, bug }: Extract<WorkerCommand, { type: "run" }>): void {
   events = [];
   readings = [];
   current = undefined;
@@ -62,44 +62,44 @@ function begin({ run, scenario, untilMs, bug }: Extract<Order, { type: "run" }>)
     current = { run, simulated, bug, reachedMs: 0, untilMs };
     plan();
   } catch (error) {
-    tell({ type: "failed", run, reason: messageOf(error) });
+    post({ type: "failed", run, reason: messageOf(error) });
   }
 }
 
-function proceed({ run, untilMs }: Extract<Order, { type: "continue" }>): void {
+function proceed({ run, untilMs }: Extract<WorkerCommand, { type: "continue" }>): void {
   if (current?.run !== run) return;
   current.untilMs = Math.max(current.untilMs, untilMs);
   plan();
 }
 
-function write({ scenario, remark }: Extract<Order, { type: "write" }>): void {
+function write({ scenario, remark }: Extract<WorkerCommand, { type: "write" }>): void {
   // `keelson replay` has no planted bugs.
   switchOn(undefined);
   const { traceHash, violation } = runScenario(scenario);
   const expect = violation === undefined ? "passes" : { oracle: violation.oracle, rule: violation.rule };
   const remarks = [remark, `Trace hash ${traceHash}`];
   const text = formatScenarioFile({ scenario, expect }, { keelson: KEELSON_VERSION, remarks });
-  tell({ type: "written", text, traceHash });
+  post({ type: "written", text, traceHash });
 }
 
-function read({ text, file }: Extract<Order, { type: "read" }>): void {
+function read({ text, file }: Extract<WorkerCommand, { type: "read" }>): void {
   try {
     const { scenario } = parseScenarioFile(text, file);
-    tell({ type: "read", scenario, remark: /^\/\/ (.*)/.exec(text)?.[1] ?? "" });
+    post({ type: "read", scenario, remark: /^\/\/ (.*)/.exec(text)?.[1] ?? "" });
   } catch (error) {
-    tell({ type: "unreadable", reason: messageOf(error) });
+    post({ type: "unreadable", reason: messageOf(error) });
   }
 }
 
-addEventListener("message", ({ data: order }: MessageEvent<Order>) => {
-  switch (order.type) {
+addEventListener("message", ({ data: command }: MessageEvent<WorkerCommand>) => {
+  switch (command.type) {
     case "run":
-      return begin(order);
+      return begin(command);
     case "continue":
-      return proceed(order);
+      return proceed(command);
     case "write":
-      return write(order);
+      return write(command);
     case "read":
-      return read(order);
+      return read(command);
   }
 });

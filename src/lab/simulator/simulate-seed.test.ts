@@ -17,7 +17,7 @@ test("a list of decisions with any part left out can be replayed, and keeps ever
   }
 });
 
-test("without decisions nobody asks anything, nothing fails, and a leader is elected once", () => {
+test("without decisions there are no requests and no faults, and a leader is elected once", () => {
   const settings = { ...drawSettings(seed), clocks: {} };
   const { violation, coverage } = simulateSeed(seed, { settings, schedule: [] });
   assert.equal(violation, undefined);
@@ -28,7 +28,7 @@ test("without decisions nobody asks anything, nothing fails, and a leader is ele
 test("a trace begins with its run, and its times never go back", () => {
   const events: TraceEvent[] = [];
   const { traceHash } = simulateSeed(seed, { trace: (event) => events.push(event) });
-  assert.equal(traceHash, simulateSeed(seed).traceHash, "whether somebody reads the trace changes nothing");
+  assert.equal(traceHash, simulateSeed(seed).traceHash, "tracing changes nothing");
   assert.equal(events[0]?.type, "run");
   let before = 0;
   for (const { at } of events) {

@@ -1,4 +1,4 @@
-// A run in portions is the run.
+// A scenario run in steps, against the same scenario run at once.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TraceEvent } from "../trace/index.ts";
@@ -16,11 +16,11 @@ const scenario: Scenario = {
   ],
 };
 
-test("a run in portions has the events of the whole run", () => {
-  const [whole, portions]: TraceEvent[][] = [[], []];
+test("a run in steps has the events of the whole run", () => {
+  const [whole, stepped]: TraceEvent[][] = [[], []];
   runScenario(scenario, (event) => whole?.push(event));
-  const run = new SteppedRun(scenario, (event) => portions?.push(event));
+  const run = new SteppedRun(scenario, (event) => stepped?.push(event));
   for (const ms of [1, 900, 901.5, 1300, 2000]) run.runTo(ms);
   assert.equal(run.violation, undefined);
-  assert.deepEqual(portions, whole);
+  assert.deepEqual(stepped, whole);
 });

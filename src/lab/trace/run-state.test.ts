@@ -1,4 +1,4 @@
-// What a run looks like at a moment: told event by event, or from a keyframe on.
+// The visible state of a run, reconstructed from events or from a keyframe.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../base/index.ts";
@@ -24,7 +24,7 @@ function viewAfter(...events: readonly TraceEvent[]): RunView {
 
 const n1 = { at: 1, replica: "n1" } as const;
 
-test("a replica's fields stay until they are told anew; null is told, too", () => {
+test("a replica's fields stay until they are replaced, also by null", () => {
   const { n1: replica } = viewAfter(
     {
       ...n1,
@@ -111,7 +111,7 @@ test("a restart keeps what is on disk, a wiped one nothing", () => {
   assert.deepEqual(viewAfter(...life, { ...n1, type: "restart", wiped: true }).replicas["n1"], { status: "up" });
 });
 
-test("pausing and resuming a dead replica wakes nobody", () => {
+test("pausing and resuming a dead replica leaves it dead", () => {
   const status = (...types: readonly ("pause" | "kill" | "resume")[]) =>
     viewAfter(...types.map((type): TraceEvent => ({ ...n1, type }))).replicas["n1"]?.status;
   assert.equal(status("pause"), "paused");
@@ -120,7 +120,7 @@ test("pausing and resuming a dead replica wakes nobody", () => {
   assert.equal(status("kill", "pause"), "dead");
 });
 
-test("a dead replica that tells its state has been started anew", () => {
+test("a dead replica that reports its state has restarted", () => {
   const { n1: replica } = viewAfter(
     { ...n1, type: "state", role: "leader", term: 3, commitIndex: 2 },
     { ...n1, type: "kill" },

@@ -1,6 +1,6 @@
-// All planted bugs, in the order of their numbers, and the controls.
+// The catalogue of planted bugs, in the order of their numbers, and the controls.
 //
-// Numbers that are free, because nobody can tell the difference:
+// Unused numbers, whose bugs have no observable effect:
 //   43   what a client of a lock must check itself: that recipe lives above the members, and `npm run torture` judges it
 //   103  the end of a write counts for what has replaced it: only a leader looks at how far its own log is durable, it leads only after the write
 //        of its vote, and writes end in order

@@ -127,7 +127,7 @@ export function endOf(shown: Demonstration, hasBug: boolean): number {
 }
 
 /** A message carries one entry, so that each can be followed. A node protects its leader for only 100 ms, which keeps the runs short. */
-function planOf(acts: string, patience?: { readonly attemptMs: number; readonly giveUpMs: number }): Plan {
+function planOf(acts: string, timeouts?: { readonly attemptMs: number; readonly giveUpMs: number }): Plan {
   const { raft, network, process, clients } = defaultSettings;
   const settings: Scenario["settings"] = {
     ...defaultSettings,
@@ -136,7 +136,7 @@ function planOf(acts: string, patience?: { readonly attemptMs: number; readonly 
     raft: { ...raft, entriesPerMessageMax: 1, leaseTicks: 2 },
     network: { ...network, delayMs: 20 },
     process: { ...process, syncMs: 4 },
-    clients: { ...clients, ...patience },
+    clients: { ...clients, ...timeouts },
   };
   const opened = { seed: "1", settings, liveness: false, decisions: [] };
   return { seed: opened.seed, size: NODES.length, acts: actsFrom(acts), opened };

@@ -1,7 +1,7 @@
-// Famous mistakes, to be switched on in the page. What ships has no such switches: scripts/build-site.ts puts them into the worker's bundle,
-// and fails when a text isn't found.
+// Famous bugs that the page can switch on. The shipped sources have no such switches: scripts/build-site.ts patches them into the worker's
+// bundle, and fails if a text isn't found.
 
-/** A change of the source that does nothing until its bug is switched on. */
+/** A patch of the source that is inactive until its bug is switched on. */
 interface Switch {
   /** From the root of the project. */
   readonly file: string;

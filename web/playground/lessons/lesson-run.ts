@@ -1,6 +1,6 @@
 // A lesson in progress. It plays the story up to a question, holds time there until the visitor answers, and then plays the outcome.
 // A lesson's texts are true of its own run only. As soon as the playground shows another run, the phase is "left", and no text or answer applies.
-import { type Act, formatAct, wordsOf } from "../acts.ts";
+import { type Act, describeAct, formatAct } from "../acts.ts";
 import { keyOf, type Plan } from "../plan.ts";
 import type { Guide, Playground } from "../playground.ts";
 import type { Caption, Lesson, LessonQuestion } from "./lesson.ts";
@@ -93,7 +93,7 @@ export class LessonRun implements Guide {
   /** The visitor's changes to the lesson's acts: "crash a3", "undo heal". */
   get changes(): readonly string[] {
     const [own, shown] = [this.#progress.lesson.plan.acts, this.#playground.plan.acts];
-    return [...without(shown, own).map(wordsOf), ...without(own, shown).map((act) => `undo ${wordsOf(act)}`)];
+    return [...without(shown, own).map(describeAct), ...without(own, shown).map((act) => `undo ${describeAct(act)}`)];
   }
 
   get horizonMs(): number {

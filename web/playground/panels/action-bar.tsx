@@ -1,4 +1,4 @@
-// Below the stage: what one may do now. A few suggestions, or all that can be done to what is selected.
+// The action bar below the stage: a few suggested actions, or all actions on the selection.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type Act, parseAct } from "../acts.ts";
@@ -15,7 +15,7 @@ import {
   suggestionsFor,
 } from "../suggestions.ts";
 
-export interface ActingProps {
+export interface ActionBarProps {
   readonly playground: Playground;
   readonly moment: Moment;
   readonly chips: readonly Chip[];
@@ -23,7 +23,7 @@ export interface ActingProps {
   readonly clear: () => void;
 }
 
-export function Acting({ playground, moment, chips, selection, clear }: ActingProps): JSX.Element {
+export function ActionBar({ playground, moment, chips, selection, clear }: ActionBarProps): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   const { recording, plan } = playground;
   const { acts } = plan;

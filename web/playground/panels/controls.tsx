@@ -1,4 +1,4 @@
-// Play, step, speed, and the way to the next thing worth seeing.
+// The playback controls: play, step, speed, and jumps to the next election, commit or violation.
 import type { JSX } from "preact";
 import type { Goal } from "../navigation.ts";
 import { type Playground, SPEEDS } from "../playground.ts";

@@ -1,4 +1,4 @@
-// The headline of a moment: harm comes first, then a broken rule, then what is going on.
+// The headline of a moment. Harm takes precedence over a broken rule, and that over the current events.
 import { useMemo } from "preact/hooks";
 import { type Headline, headline, type Story, violationStory } from "../../../src/lab/explain/index.ts";
 import { demonstrationOf, stepsOf } from "../bugs/demonstrations.ts";
@@ -8,9 +8,9 @@ import type { Playground } from "../playground.ts";
 import { withoutHousekeeping } from "../stage/log-columns.ts";
 import type { Moment } from "../stage/moment.ts";
 
-export interface Telling {
+export interface Narration {
   /** Undefined before the run has begun. */
-  readonly told: Headline | undefined;
+  readonly headline: Headline | undefined;
   /** "Lost write", "Rule broken: fresh reads": from the first broken rule on. */
   readonly badge: string | undefined;
   /** How a rule came to break, while that is the headline. */
@@ -19,7 +19,7 @@ export interface Telling {
   readonly harms: readonly Harm[];
 }
 
-export function useTelling({ recording, plan, violation: ending }: Playground, { event, at }: Moment): Telling {
+export function useNarration({ recording, plan, violation: ending }: Playground, { event, at }: Moment): Narration {
   const [first] = recording.violations;
   const isBroken = first !== undefined && first.event <= event;
   // Harm is never done without a broken rule.
@@ -33,10 +33,10 @@ export function useTelling({ recording, plan, violation: ending }: Playground, {
   );
   const harms = found?.harms.filter((each) => each.event <= event) ?? [];
   const [harm] = harms;
-  if (harm !== undefined) return { told: harm, badge: harm.name, broken: undefined, harms };
+  if (harm !== undefined) return { headline: harm, badge: harm.name, broken: undefined, harms };
   const isNews = at === first?.violation.at || (ending !== undefined && at >= ending.at);
   const broken = isNews ? found?.story : undefined;
-  return { told: broken ?? (said && withStep(said, plan, at)), badge: found?.story?.badge, broken, harms };
+  return { headline: broken ?? (said && withStep(said, plan, at)), badge: found?.story?.badge, broken, harms };
 }
 
 /** The usual second line says what correct Raft does next, which is untrue of a planted bug. A prepared run names its current step instead. */

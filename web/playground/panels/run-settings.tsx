@@ -1,4 +1,4 @@
-// What the run begins with, and the ways to keep it.
+// The panel with a run's initial settings, and the buttons that save and open it.
 import type { JSX } from "preact";
 import { SIZES } from "../plan.ts";
 import type { Playground } from "../playground.ts";
@@ -8,7 +8,7 @@ export interface RunFiles {
   readonly open: (file: File) => void;
 }
 
-export function ThisRun({
+export function RunSettingsPanel({
   playground,
   files,
 }: {

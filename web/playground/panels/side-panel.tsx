@@ -1,4 +1,4 @@
-// Beside the stage: what happens around this moment, why, and the branches.
+// The side panel: the events around the displayed time, their causes, and the branches.
 import type { ComponentChildren, JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import {
@@ -12,7 +12,7 @@ import {
 } from "../../../src/lab/explain/index.ts";
 import { Causes } from "../../shared/causes.tsx";
 import { Words } from "../../shared/words.tsx";
-import { wordsOf } from "../acts.ts";
+import { describeAct } from "../acts.ts";
 import { demonstrationOf } from "../bugs/demonstrations.ts";
 import { plantedBugs } from "../bugs/planted-bugs.ts";
 import { keyOf } from "../plan.ts";
@@ -20,7 +20,7 @@ import type { Branch, Playground } from "../playground.ts";
 import { isHousekeeping } from "../stage/log-columns.ts";
 import { candidateOf, type Moment } from "../stage/moment.ts";
 import type { Selection } from "../suggestions.ts";
-import { type RunFiles, ThisRun } from "./run-settings.tsx";
+import { type RunFiles, RunSettingsPanel } from "./run-settings.tsx";
 
 /** So much of the run is told around the moment that is shown. */
 const BEFORE_MS = 4000;
@@ -73,7 +73,7 @@ export function SidePanel({
         </section>
         {explanation !== broken && reasons}
         {(branches.length > 1 || plan.opened !== undefined) && <Branches playground={playground} />}
-        <ThisRun {...{ playground, files }} />
+        <RunSettingsPanel {...{ playground, files }} />
       </div>
     </aside>
   );
@@ -119,8 +119,8 @@ function nameOf({ plan }: Branch, branches: readonly Branch[]): string {
   const isAlike = branches.every((other) => other.plan.seed === seed && other.plan.size === size);
   // Faults make the difference; what clients ask seldom does.
   const faults = acts.filter(({ verb }) => !/^(put|get|swap|watch|renew)$/.test(verb));
-  const told = faults.length > 0 ? faults : acts;
-  const done = told.length === 0 ? "No changes" : told.map(wordsOf).join(", ");
+  const listed = faults.length > 0 ? faults : acts;
+  const done = listed.length === 0 ? "No changes" : listed.map(describeAct).join(", ");
   // Names of members stay as they are.
   const text = /^[a-z]\d/.test(done) ? done : `${done[0]?.toUpperCase()}${done.slice(1)}`;
   if (opened !== undefined && acts.length === 0) return "As the file says";
@@ -147,8 +147,8 @@ function Happenings({
     // After a quiet time, the last thing that happened is further back.
     for (let beforeMs = BEFORE_MS; ; beforeMs *= 4) {
       const from = recording.eventAt(second - beforeMs);
-      const told = narrate(recording, { from, to }).filter((line) => isOfInterest(recording, line));
-      const found = [...told, ...clientRemarks(recording, { from, to, isWatching })];
+      const listed = narrate(recording, { from, to }).filter((line) => isOfInterest(recording, line));
+      const found = [...listed, ...clientRemarks(recording, { from, to, isWatching })];
       if (beforeMs >= second || found.some((line) => line.at <= second))
         return found.toSorted((one, other) => one.event - other.event);
     }
@@ -191,7 +191,7 @@ function clientRemarks(
   return remarks;
 }
 
-/** What the database writes for itself is no news. */
+/** Housekeeping entries are not listed. */
 function isOfInterest(recording: Recording, { event }: NarrationLine): boolean {
   const about = recording.event(event);
   if (about.type !== "state" || about.role !== undefined) return true;

@@ -1,4 +1,4 @@
-// The time axis: what every member was and will be, what the visitor changed, and the moment that is shown.
+// The time axis: each member's roles over time, the visitor's acts, and the cursor.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { onThemeChange, readPalette } from "../../shared/term-colour.ts";
@@ -6,7 +6,7 @@ import { paintAxis, paintCursor } from "../../shared/timeline/axis.ts";
 import { laneY, paintLanes } from "../../shared/timeline/lanes.ts";
 import { font } from "../../shared/timeline/shapes.ts";
 import { msAt, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
-import { type Act, formatAct, wordsOf } from "../acts.ts";
+import { type Act, describeAct, formatAct } from "../acts.ts";
 import { demonstrationOf } from "../bugs/demonstrations.ts";
 import type { Playground } from "../playground.ts";
 
@@ -27,7 +27,7 @@ const LABEL_MIN = 10;
 /** A label with less room is a mark without words. */
 const WORDS_WIDTH = 56;
 
-export function Strip({
+export function TimeAxis({
   playground,
   members,
 }: {
@@ -156,7 +156,7 @@ function UndoButton({
   readonly playground: Playground;
   readonly isToCome: boolean;
 }): JSX.Element {
-  const words = wordsOf(act);
+  const words = describeAct(act);
   return (
     <button
       type="button"

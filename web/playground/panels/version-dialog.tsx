@@ -1,4 +1,4 @@
-// Asks before a link of another version runs: its seed and acts may give a different run here.
+// The confirmation dialog for a link from another version, whose seed and acts may give a different run here.
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 

@@ -1,4 +1,4 @@
-// What the stage needs to know of the moment that is shown.
+// The state of the run at the displayed time, as the stage draws it.
 import type { Recording } from "../../../src/lab/explain/index.ts";
 import type { ReplicaView, RunView, SendEvent, TraceEntry, TraceRole } from "../../../src/lab/trace/index.ts";
 import { textOfEntry } from "../../shared/log-entry.ts";
@@ -34,8 +34,8 @@ export function momentAt(recording: Recording, at: number, readings = new Readin
   });
   const leaders = members.filter((id) => isLeading(view.replicas[id]));
   const leader = leaders.toSorted((one, other) => termOf(view, other) - termOf(view, one))[0];
-  const told = view.replicas[leader ?? members[0] ?? ""]?.membership;
-  const voters = told?.voters ?? members;
+  const membership = view.replicas[leader ?? members[0] ?? ""]?.membership;
+  const voters = membership?.voters ?? members;
   const cutOff = cutOffFrom(view.partition, { members, voters });
   return { event, at, view, readings, members, voters, leader, cutOff };
 }
@@ -58,7 +58,7 @@ export function isUp({ view }: Moment, member: string): boolean {
   return view.replicas[member]?.status === "up";
 }
 
-/** Who asks for votes; before those that only ask whether they would get them. */
+/** A candidate if there is one, otherwise a pre-candidate. */
 export function candidateOf(moment: Moment): string | undefined {
   const withRole = (role: TraceRole) => moment.members.find((member) => roleOf(moment.view.replicas[member]) === role);
   return withRole("candidate") ?? withRole("pre-candidate");

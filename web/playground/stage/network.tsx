@@ -6,7 +6,7 @@ import type { Selection } from "../suggestions.ts";
 import { type Arc, arcBetween, isCut, pathOf, pointOn } from "./links.ts";
 import { type Chip, isUp, type Moment, roleOf } from "./moment.ts";
 
-export interface NetworkProps {
+export interface NetworkViewProps {
   readonly moment: Moment;
   readonly chips: readonly Chip[];
   readonly selection: Selection | undefined;
@@ -18,7 +18,7 @@ export interface NetworkProps {
   readonly isNarrow: boolean;
 }
 
-export function Network(props: NetworkProps): JSX.Element {
+export function NetworkView(props: NetworkViewProps): JSX.Element {
   const { moment, chips, selection, width, rowHeight, isNarrow } = props;
   const drawing = usePointer(props);
   const { members, view } = moment;
@@ -63,7 +63,7 @@ export function Network(props: NetworkProps): JSX.Element {
 }
 
 /** A click selects a link or a message; a link that is dragged across is cut. By keyboard the members' own acts do the same. */
-function usePointer(props: NetworkProps): { current: SVGSVGElement | null } {
+function usePointer(props: NetworkViewProps): { current: SVGSVGElement | null } {
   const drawing = useRef<SVGSVGElement>(null);
   const latest = useRef(props);
   latest.current = props;
@@ -114,7 +114,7 @@ function Link({
   from,
   to,
   arc,
-}: Pick<NetworkProps, "moment" | "selection"> & {
+}: Pick<NetworkViewProps, "moment" | "selection"> & {
   readonly from: string;
   readonly to: string;
   readonly arc: Arc;

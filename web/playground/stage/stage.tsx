@@ -11,7 +11,7 @@ import type { Harm } from "../bugs/harm.ts";
 import type { Selection } from "../suggestions.ts";
 import { columnsFor, isHousekeeping, type LogColumn, numbersOf } from "./log-columns.ts";
 import { type Chip, type Moment, roleOf } from "./moment.ts";
-import { Network, type NetworkProps } from "./network.tsx";
+import { NetworkView, type NetworkViewProps } from "./network.tsx";
 import { type Remark, remarkOn } from "./remarks.ts";
 import type { Request } from "./requests.ts";
 
@@ -25,7 +25,7 @@ export interface StageProps {
   readonly hidesVerdicts: boolean;
   readonly selection: Selection | undefined;
   readonly select: (selection: Selection | undefined) => void;
-  readonly cutLink: NetworkProps["cutLink"];
+  readonly cutLink: NetworkViewProps["cutLink"];
 }
 
 /** Rows are no higher than this, and there is always room for seven. */
@@ -74,7 +74,7 @@ export function Stage(props: StageProps): JSX.Element {
           <Row key={id} {...props} {...{ id, columns, isNarrow, valuesMax }} />
         ))}
       </ul>
-      <Network {...{ moment, chips, selection, select, cutLink, rowHeight }} width={network} isNarrow={isNarrow} />
+      <NetworkView {...{ moment, chips, selection, select, cutLink, rowHeight }} width={network} isNarrow={isNarrow} />
     </section>
   );
 }

@@ -355,7 +355,7 @@ test("dozens of clients that append to one text cost a few steps an operation", 
   assert.equal(checkHistory({ model: keyValueModel(), history: wrong }).verdict, "not-linearizable");
 });
 
-test("a deletion may come between two appends that nobody saw", () => {
+test("a deletion may come between two appends that no read saw", () => {
   const history: Operation<KeyValueInput, KeyValueOutput>[] = [
     append("k", "1", 0, 1),
     append("k", "2", 2, 5),
