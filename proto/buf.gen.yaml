@@ -7,3 +7,5 @@ plugins:
       - target=ts
       - import_extension=ts
       - erasable_syntax=true
+      # Descriptors are built on first use. The path is relative to `out`.
+      - rewrite_imports=@bufbuild/protobuf/codegenv2:./descriptors.js

@@ -1,4 +1,4 @@
-// The messages and services of proto/, as code. The files beside this one are generated: `npm run proto`.
+// The messages and services of proto/, as code. `npm run proto` generates the files in the subfolders.
 export * from "./authpb/auth_pb.ts";
 export * from "./etcdserverpb/rpc_pb.ts";
 export * from "./grpc/health/v1/health_pb.ts";

@@ -4,8 +4,8 @@
 // @generated from file etcdserverpb/rpc.proto (package etcdserverpb, syntax proto3)
 /* eslint-disable */
 
-import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
-import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { GenEnum, GenFile, GenMessage, GenService } from "../descriptors.ts";
+import { enumDesc, fileDesc, messageDesc, serviceDesc } from "../descriptors.ts";
 import type { Permission, UserAddOptions } from "../authpb/auth_pb.ts";
 import { file_authpb_auth } from "../authpb/auth_pb.ts";
 import type { Event, KeyValue } from "../mvccpb/kv_pb.ts";

@@ -4,8 +4,8 @@
 // @generated from file v3lockpb/v3lock.proto (package v3lockpb, syntax proto3)
 /* eslint-disable */
 
-import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
-import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { GenFile, GenMessage, GenService } from "../descriptors.ts";
+import { fileDesc, messageDesc, serviceDesc } from "../descriptors.ts";
 import type { ResponseHeader } from "../etcdserverpb/rpc_pb.ts";
 import { file_etcdserverpb_rpc } from "../etcdserverpb/rpc_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
