@@ -1,13 +1,16 @@
-// `npm run site`: builds the pages of web/ as static files in dist/site/. They work from any web host, from a sub-path, and from file://. There
-// browsers refuse module scripts, worker files and fonts of other files: so each page is one classic script, a worker is text inside it, and the
-// fonts are in the style sheet.
+// `npm run site`: builds the pages of web/ as static files in dist/site/. With --if-stale, only if a source has changed.
+//
+// The pages work from any web host, from a sub-path, and from file://, where browsers refuse module scripts, worker files and font files.
+// So each page is one classic script, a worker is text inside it, and the fonts are in the style sheet.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { type BuildOptions, build, type OnLoadResult, type Plugin } from "esbuild";
 import { switches } from "../web/playground/bugs/planted-bugs.ts";
+import { buildAndStamp, isCurrent } from "./build-stamp.mjs";
 
 const root = path.dirname(import.meta.dirname);
 const web = path.join(root, "web");
+const site = path.join(root, "dist", "site");
 
 const { version } = JSON.parse(readFileSync(path.join(root, "package.json"), "utf8"));
 
@@ -74,7 +77,7 @@ const fileText: Plugin = {
 const SELF = "function keelsonPage(){";
 
 /** Builds all pages. Throws when a source is wrong; esbuild has printed where. */
-export async function buildSite({ outDirectory = path.join(root, "dist", "site") } = {}): Promise<void> {
+export async function buildSite({ outDirectory = site } = {}): Promise<void> {
   const { outputFiles } = await build({
     ...options,
     entryPoints: {
@@ -97,11 +100,12 @@ export async function buildSite({ outDirectory = path.join(root, "dist", "site")
   }
 }
 
-/** In one step: another program may be serving the site, or building it, too. */
+/** Atomic, because another process may be serving or building the site. */
 function replaceFile(file: string, contents: Uint8Array): void {
   const unfinished = `${file}.${process.pid}`;
   writeFileSync(unfinished, contents);
   renameSync(unfinished, file);
 }
 
-if (import.meta.main) await buildSite();
+if (import.meta.main && !(process.argv.includes("--if-stale") && isCurrent("site")))
+  await buildAndStamp("site", site, () => buildSite());

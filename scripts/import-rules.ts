@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import path from "node:path";
 import { cruise, type IConfiguration, type ICruiseResult } from "dependency-cruiser";
 
-const PLATFORM = ["platform/input", "platform/dns", "platform/pki", "platform/terminal"];
+const PLATFORM = ["platform/input", "platform/dns", "platform/pki", "platform/package", "platform/terminal"];
 const STORAGE = ["db/mvcc", "db/wal", "db/auth"];
 const TRACES = ["lab/checker", "lab/trace"];
 
@@ -15,6 +15,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "platform/input": ["base"],
   "platform/dns": ["base"],
   "platform/pki": ["base"],
+  "platform/package": [],
   "platform/terminal": [],
 
   "protocol/etcd": ["base"],

@@ -1,11 +1,12 @@
-// Brings node_modules up to date with package-lock.json, and the bundle of the programs with src/; does nothing, at once, when they are.
+// Brings node_modules up to date with package-lock.json, and the bundle of the programs with src/; returns immediately if both are current.
 // `npm start` and `npm test` run it first.
-// Plain JavaScript for Node 18: it is what runs before the right Node is there.
+// Plain JavaScript for Node 18: it runs before Node 24 is installed.
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
+import { isCurrent } from "./build-stamp.mjs";
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
 const stampFile = path.join(root, "node_modules", ".keelson-setup");
@@ -47,9 +48,8 @@ if (installed !== wanted) {
   writeFileSync(stampFile, wanted);
 }
 
-// Without a bundle the programs run from their sources: that is slower, and else the same.
-const hasBundle = spawnSync("sh", ["-c", "root=.; . bin/run-with-node.sh; has_bundle"], { cwd: root });
-if (hasBundle.status === 1) {
+// Without a bundle the programs run from their sources, which is only slower.
+if (!isCurrent("bundle")) {
   const { status, stderr } = spawnSync(process.execPath, ["scripts/bundle/main.mjs", "--clone"], {
     cwd: root,
     encoding: "utf8",

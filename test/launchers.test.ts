@@ -142,12 +142,21 @@ function bundledClone(): { readonly clone: string; readonly ran: (clone: string)
   const clone = temporaryDirectory();
   for (const file of ["bin", "3700kvstore", "package-lock.json"])
     cpSync(path.join(root, file), path.join(clone, file), { recursive: true });
-  for (const directory of ["src", "scripts/bundle", "node_modules/commander", "node_modules/node/bin"])
+  for (const directory of [
+    "src",
+    "scripts/bundle",
+    "node_modules/commander",
+    "node_modules/node/bin",
+    "node_modules/bundle",
+  ])
     mkdirSync(path.join(clone, directory), { recursive: true });
   for (const file of ["src/a.ts", "src/b.ts", "scripts/bundle/main.mjs"]) writeFileSync(path.join(clone, file), "");
   const node = '#!/bin/sh\n[ "$1" = --version ] && echo v24.0.0 || echo "$1"\n';
   writeFileSync(path.join(clone, "node_modules/node/bin/node"), node, { mode: 0o755 });
-  writeFileSync(path.join(clone, "node_modules/.keelson-bundle"), `${statSync(path.join(clone, "src")).ino} bundle\n`);
+  writeFileSync(
+    path.join(clone, "node_modules/.keelson-bundle"),
+    `${statSync(path.join(clone, "src")).ino} node_modules/bundle\n`,
+  );
   const ran = (place: string): readonly string[] =>
     ["bin/keelson", "3700kvstore"].map((file) =>
       path.relative(place, path.resolve(workshop, run(path.join(place, file), []).stdout.trim())),
@@ -177,6 +186,29 @@ test("a copy of a clone, whose sources may be others, runs from them", () => {
   const copy = `${clone}-copy`;
   cpSync(clone, copy, { recursive: true, preserveTimestamps: true });
   assert.deepEqual(ran(copy), FROM_SOURCES);
+});
+
+test("the pages are current until one of their sources changes, which leaves the bundle current", async () => {
+  const { clone, ran } = bundledClone();
+  for (const directory of ["web", "dist/site"]) mkdirSync(path.join(clone, directory), { recursive: true });
+  for (const file of ["scripts/build-site.ts", "package.json", "web/a.ts"]) writeFileSync(path.join(clone, file), "");
+  const script = path.join(clone, "scripts", "build-stamp.mjs");
+  cpSync(path.join(root, "scripts", "build-stamp.mjs"), script);
+  const { buildAndStamp, isCurrent }: typeof import("../scripts/build-stamp.mjs") = await import(script);
+  const site = path.join(clone, "dist", "site");
+  const edit = async (): Promise<void> => {
+    await delay(50);
+    writeFileSync(path.join(clone, "web", "a.ts"), "1");
+    await delay(50);
+  };
+  assert.equal(isCurrent("site"), false, "never built");
+  await buildAndStamp("site", site, edit);
+  assert.equal(isCurrent("site"), false, "edited during the build");
+  await buildAndStamp("site", site, async () => {});
+  assert.equal(isCurrent("site"), true);
+  assert.deepEqual(ran(clone), FROM_BUNDLE);
+  rmSync(site, { recursive: true });
+  assert.equal(isCurrent("site"), false, "removed");
 });
 
 test("keelson says what to do in a clone that is not set up", () => {

@@ -1,18 +1,20 @@
-// Bundles what runs into few files: Node takes longer to load hundreds of small ones than to do all that a short command does.
+// Bundles the programs and the library. Loading hundreds of small files would take most of a short command's time.
 //
 //   node scripts/bundle/main.mjs           for the package (`npm run build`): dist/library, dist/programs, and the licenses of what they hold
 //   node scripts/bundle/main.mjs --clone   for this clone: the programs only. bin/run-with-node.sh runs them until a source changes
 //
 // Plain JavaScript for Node 18, because npm may run it under the user's Node.
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { SourceMap } from "node:module";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { jsonDescriptors, withoutImportsOfNode } from "./faster-start.mjs";
+import { buildAndStamp } from "../build-stamp.mjs";
+import { withoutBuiltinImports } from "./builtin-imports.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** Names stay as they are, and each file says which source a part comes from: that is what stack traces show. */
+/** Nothing is minified, so stack traces stay readable. */
 const OPTIONS = {
   absWorkingDir: root,
   bundle: true,
@@ -22,17 +24,30 @@ const OPTIONS = {
   target: "node24",
   legalComments: "none",
   metafile: true,
-  plugins: [jsonDescriptors],
   logLevel: "warning",
 };
 
-/** What programs import. */
+/**
+ * protobuf's `fromJson` imports the schemas of Any and Struct, which our API doesn't use. This makes them lazy, as proto/buf.gen.yaml does for
+ * ours. It saves about 25 ms of CPU, 6 % of a member's start (docs/dependencies.md).
+ */
+const lazyWellKnownTypes = {
+  name: "lazy-well-known-types",
+  setup({ onResolve }) {
+    const descriptors = path.join(root, "src/protocol/etcd/proto/descriptors.ts");
+    onResolve({ filter: /\/codegenv2\/(file|message|enum)\.js$/ }, ({ importer }) =>
+      /(any|struct)_pb\.js$/.test(importer) ? { path: descriptors } : undefined,
+    );
+  },
+};
+
+/** The entry points that other programs import. */
 function bundleLibrary(directory) {
   const entryPoints = ["src/index.ts", "src/raft/index.ts", "src/lab/checker/index.ts"];
   return build({ ...OPTIONS, entryPoints, outbase: "src", outdir: directory });
 }
 
-/** What runs: the command line, the replica of the course, and a worker of `keelson simulate`. Commands load their parts when they need them. */
+/** The command line, the course's replica, and the worker of `keelson simulate`. Each command loads only its own chunks. */
 async function bundlePrograms(directory) {
   const result = await build({
     ...OPTIONS,
@@ -48,13 +63,29 @@ async function bundlePrograms(directory) {
     external: ["lmdb", "@node-rs/bcrypt", "node-unix-socket"],
     // ws would use native code if it were there.
     define: { "process.env.WS_NO_BUFFER_UTIL": "'1'", "process.env.WS_NO_UTF_8_VALIDATE": "'1'" },
-    // For packages that are no modules yet.
+    // CommonJS packages require Node's built-in modules, and an ES module has no `require`.
     banner: { js: "const require = globalThis.process.getBuiltinModule;" },
+    plugins: [lazyWellKnownTypes],
+    sourcemap: "external",
+    sourcesContent: false,
     write: false,
   });
   mkdirSync(directory, { recursive: true });
-  for (const { path: file, text } of result.outputFiles) writeFileSync(file, withoutImportsOfNode(text));
+  const sources = {};
+  for (const { path: file, text } of result.outputFiles) {
+    if (file.endsWith(".map")) sources[path.basename(file, ".map")] = firstLinesOfSources(JSON.parse(text));
+    else writeFileSync(file, withoutBuiltinImports(text));
+  }
+  writeFileSync(path.join(directory, "sources.json"), JSON.stringify(sources));
   return result;
+}
+
+/** The line of a chunk at which each source begins, for src/server/log/log-caller.ts. */
+function firstLinesOfSources(payload) {
+  const map = new SourceMap(payload);
+  const sourceAt = (line) => map.findEntry(line, Number.POSITIVE_INFINITY).originalSource;
+  const sources = payload.mappings.split(";").map((_, line) => sourceAt(line));
+  return sources.flatMap((source, line) => (source === sources[line - 1] ? [] : [[line + 1, path.basename(source)]]));
 }
 
 /** The licenses of the packages that were bundled, as most of them demand. */
@@ -85,23 +116,18 @@ async function bundlePackage() {
   writeFileSync(path.join(dist, "LICENSES.txt"), licensesOf(results));
 }
 
-/** How long a bundle is kept that another one has replaced: a running server still loads parts of it. */
+/** How long a replaced bundle is kept: a running server may still load chunks of it. */
 const KEPT_MS = 86_400_000;
 
-/** Several may do this at the same time, and sources may change meanwhile: the file that names the bundle is replaced last, and has the time of the beginning. */
+/** Each bundle gets its own directory, because several may be built or in use at once. */
 async function bundleClone() {
   const packages = path.join(root, "node_modules");
-  const began = new Date();
-  const name = `.keelson-bundle-${began.getTime()}-${process.pid}`;
   for (const old of readdirSync(packages).filter((file) => file.startsWith(".keelson-bundle-"))) {
     if (Date.now() - statSync(path.join(packages, old)).mtimeMs > KEPT_MS)
       rmSync(path.join(packages, old), { recursive: true, force: true });
   }
-  await bundlePrograms(path.join(packages, name));
-  const stamp = path.join(packages, name, "stamp");
-  writeFileSync(stamp, `${statSync(path.join(root, "src")).ino} ${name}\n`);
-  utimesSync(stamp, began, began);
-  renameSync(stamp, path.join(packages, ".keelson-bundle"));
+  const directory = path.join(packages, `.keelson-bundle-${Date.now()}-${process.pid}`);
+  await buildAndStamp("bundle", directory, () => bundlePrograms(directory));
 }
 
 await (process.argv.includes("--clone") ? bundleClone() : bundlePackage());

@@ -1,11 +1,10 @@
-// This program as a package: where it lies, its version, and how its user starts it.
+// The running package as its user sees it: the version, the manual, and the name of the program.
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
-import { fileURLToPath } from "node:url";
+import { PACKAGE_ROOT } from "../platform/package/index.ts";
 import { shellWords } from "./shell-words.ts";
 
-/** The directory of package.json: two folders up from this file, and from a bundle (scripts/bundle/main.mjs). */
-export const PACKAGE_ROOT = fileURLToPath(new URL("../../", import.meta.url));
+export { PACKAGE_ROOT };
 
 /** The version in package.json. */
 export function packageVersion(): string {

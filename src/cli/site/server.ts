@@ -1,21 +1,21 @@
-// Serves the pages, and files for them, to the browser on this machine. It listens on loopback only, and answers only requests that name
-// it as their host: a page of another site that reaches it through a name of its own (DNS rebinding) is refused.
+// A local web server for the pages and the files that they show. It listens on loopback only. It refuses requests for another host name, so a
+// foreign page can't reach it by DNS rebinding.
 import { createReadStream, statSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import path from "node:path";
 import { pipeline } from "node:stream";
-import { readSite } from "./site-files.ts";
+import { readSiteFile, type SiteFile, sendSiteFile, siteHeaders } from "../../platform/package/site/index.ts";
+import { requireBuilt } from "./require-built.ts";
 
 /** A file's path, or its content. */
-export type SiteFile = string | { readonly name: string; readonly content: Buffer };
+type ShownFile = string | { readonly name: string; readonly content: Buffer };
 
-/** What to show. */
 export interface SiteOptions {
   /** The page to open, such as "trace.html". */
   readonly page: string;
-  /** Files that the page reads. Their places follow in its address, as `file=files/0/NAME`; those of several files as `list=files.json`. */
-  readonly files?: readonly SiteFile[];
+  /** Files that the page reads. Its address names one file as `file=files/0/NAME`, and several as `list=files.json`. */
+  readonly files?: readonly ShownFile[];
   /** What follows # in the address. */
   readonly fragment?: string;
   /** Default: any free one. */
@@ -28,43 +28,29 @@ export interface ServedSite {
   close(): Promise<void>;
 }
 
-const TYPES: Readonly<Record<string, string>> = {
-  ".html": "text/html; charset=utf-8",
-  ".js": "text/javascript; charset=utf-8",
-  ".css": "text/css; charset=utf-8",
-  ".svg": "image/svg+xml",
-  ".woff2": "font/woff2",
-  ".json": "application/json",
-};
+const BYTES = "application/octet-stream";
 
-/** Scripts and styles of the site's own files only; fonts are inside its style sheet, workers inside its scripts. */
-const HEADERS = {
-  "content-security-policy":
-    "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self' data:; img-src 'self' data:; " +
-    "connect-src 'self'; worker-src blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
-  "cross-origin-resource-policy": "same-origin",
-  "referrer-policy": "no-referrer",
-  "x-content-type-options": "nosniff",
-  "cache-control": "no-store",
-};
-
-/** The places of several files, which would make an address too long to print, and at some hundred too long to request. */
+/** Lists the paths of several files. In the address they would be too long to print, and a few hundred too long to request. */
 const LIST = "files.json";
 
 /** Serves the site until it is closed. */
 export async function serveSite({ page, files = [], fragment, port = 0 }: SiteOptions): Promise<ServedSite> {
-  const site = await readSite();
+  await requireBuilt(page);
   const places = new Map(files.map((file, number) => [`files/${number}/${nameOf(file)}`, file]));
-  const list = { name: LIST, content: Buffer.from(JSON.stringify([...places.keys()])) };
+  const contentOf = async (name: string): Promise<SiteFile | undefined> => {
+    if (name === LIST) return { type: "application/json", body: Buffer.from(JSON.stringify([...places.keys()])) };
+    const file = places.get(name);
+    return typeof file === "object" ? { type: BYTES, body: file.content } : await readSiteFile(name || "index.html");
+  };
   const server = createServer((request, response) => {
     const name = askedFor(request);
     if (typeof name === "number") return refuse(response, name);
-    const file = name === LIST ? list : places.get(name);
-    if (typeof file === "string") return sendFile(response, file);
-    const content = file?.content ?? site.get(name === "" ? "index.html" : name);
-    if (content === undefined) return refuse(response, 404);
-    const type = TYPES[path.extname(name)] ?? TYPES[".html"];
-    response.writeHead(200, { ...HEADERS, "content-type": type, "content-length": content.length }).end(content);
+    const file = places.get(name);
+    if (typeof file === "string") return streamFile(response, file);
+    contentOf(name).then(
+      (content) => (content === undefined ? refuse(response, 404) : sendSiteFile(request, response, content)),
+      () => refuse(response, 500),
+    );
   });
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject).listen(port, "127.0.0.1", resolve);
@@ -84,7 +70,7 @@ export async function serveSite({ page, files = [], fragment, port = 0 }: SiteOp
 }
 
 /** The course runner calls every trace trace.jsonl: the run's name is that of its directory. */
-function nameOf(file: SiteFile): string {
+function nameOf(file: ShownFile): string {
   if (typeof file !== "string") return file.name;
   const name = path.basename(file);
   const directory = path.basename(path.dirname(path.resolve(file)));
@@ -104,18 +90,18 @@ function askedFor({ method, url = "/", headers, socket }: IncomingMessage): stri
 }
 
 function refuse(response: ServerResponse, status: number): void {
-  response.writeHead(status, { ...HEADERS, "content-type": "text/plain" }).end(`${status}\n`);
+  sendSiteFile(response.req, response, { status, type: "text/plain", body: Buffer.from(`${status}\n`) });
 }
 
-/** Read anew for each request, so that reloading the page shows a file that has grown. */
-function sendFile(response: ServerResponse, file: string): void {
+/** Read again for each request, so that reloading the page shows a file that has grown. */
+function streamFile(response: ServerResponse, file: string): void {
   let size: number;
   try {
     size = statSync(file).size;
   } catch {
     return refuse(response, 404);
   }
-  response.writeHead(200, { ...HEADERS, "content-type": "application/octet-stream", "content-length": size });
+  response.writeHead(200, siteHeaders(BYTES, size));
   if (size === 0) {
     response.end();
     return;

@@ -1,13 +1,13 @@
-// Saves what the trace viewer shows as one HTML file.
+// Saves the trace viewer and its content as one HTML file.
 import { writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { messageOf } from "../../base/index.ts";
 import { savedPage } from "../../lab/trace/index.ts";
 import { ConfigError } from "../flags.ts";
-import { readSite } from "./site-files.ts";
+import { requireBuilt } from "./require-built.ts";
 
 export interface PageToWrite {
-  /** What the page calls its content. */
+  /** The title of the content. */
   readonly name: string;
   readonly kind: "trace" | "violation";
   /** Plain or gzipped. */
@@ -21,7 +21,7 @@ export interface PageToWrite {
 export async function writePage({ name, kind, content, file, flag }: PageToWrite): Promise<number> {
   const isPacked = content[0] === 0x1f && content[1] === 0x8b;
   const packed = Buffer.from(isPacked ? content : gzipSync(content)).toString("base64");
-  const script = (await readSite()).get("trace.js")?.toString() ?? "";
+  const script = (await requireBuilt("trace.js")).body.toString();
   const page = Buffer.from(savedPage({ name, kind, content: packed, script }));
   try {
     writeFileSync(file, page);

@@ -1,36 +1,28 @@
-// Names the place in the code that wrote a log line, as in etcd's log.
+// The field `caller` of a log line: the source file that wrote it, as in etcd's log.
+//
+// In a bundle, a stack trace names only a chunk such as "chunk-5NQ2.mjs:8120". So scripts/bundle/main.mjs reduces the source maps to sources.json:
+// for each chunk, the first line of each source. The full maps would add line numbers, but Node decodes a map as a whole, which is too slow for a
+// member's first log line.
 import { readFileSync } from "node:fs";
 
-/** By the URL of a bundle: where the part of each source begins. */
-const bundles = new Map<string, readonly Part[]>();
+/** By the name of a chunk. */
+type SourceIndex = Readonly<Record<string, readonly (readonly [firstLine: number, source: string])[]>>;
 
-interface Part {
-  readonly line: number;
-  readonly source: string;
+let ownIndex: SourceIndex | undefined;
+
+/** The file and line of a frame of a stack trace, such as "peers.ts:126". In a bundle it is the file alone: "peers.ts". */
+export function callerAt(frame: string, index = readOwnIndex()): string {
+  const [, file, line] = /([^/\\\s()]+):(\d+):\d+\)?$/.exec(frame) ?? [];
+  if (file === undefined) return "unknown";
+  return index[file]?.findLast(([firstLine]) => firstLine <= Number(line))?.[1] ?? `${file}:${line}`;
 }
 
-/**
- * The file and line of a location in a stack trace, such as "peers.ts:126". In a bundle it is the source alone: "peers.ts". A bundle's own name and
- * lines differ in each build.
- */
-export function callerAt(location: string): string {
-  const [, url = "", name = "unknown", line = ""] =
-    /((?:file:)?[^\s()]*?([^/\\\s()]+)):(\d+):\d+\)?$/.exec(location) ?? [];
-  if (!url.startsWith("file:") || name.endsWith(".ts")) return line === "" ? name : `${name}:${line}`;
-  const parts = bundles.get(url) ?? partsOf(url);
-  bundles.set(url, parts);
-  return parts.findLast((part) => part.line < Number(line))?.source ?? `${name}:${line}`;
-}
-
-/** The bundler puts the path of each source above its part. */
-function partsOf(url: string): readonly Part[] {
+/** Empty when the program runs from its sources. */
+function readOwnIndex(): SourceIndex {
   try {
-    const lines = readFileSync(new URL(url), "utf8").split("\n");
-    return lines.flatMap((text, index) => {
-      const source = text.startsWith("// src/") ? /([^/]+\.ts)$/.exec(text)?.[1] : undefined;
-      return source === undefined ? [] : [{ line: index + 1, source }];
-    });
+    ownIndex ??= JSON.parse(readFileSync(new URL("sources.json", import.meta.url), "utf8")) as SourceIndex;
   } catch {
-    return []; // a newer version may have replaced the file
+    ownIndex = {};
   }
+  return ownIndex;
 }

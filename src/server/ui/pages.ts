@@ -1,27 +1,8 @@
-// The pages of web/ below /ui/: the cluster page first, the others beside it.
+// GET /ui: the cluster page, with the other pages of web/ beside it.
+import { messageOf } from "../../base/index.ts";
 import type { HttpRequest, HttpResponse } from "../../db/api/index.ts";
-import { readSiteFile } from "./site-files.ts";
-
-/** No inline script, and nothing from another origin. Workers are made of text that the page's own script contains. */
-const CONTENT_SECURITY_POLICY = [
-  "default-src 'none'",
-  "script-src 'self'",
-  "style-src 'self'",
-  "font-src data:",
-  "img-src 'self' data: blob:",
-  "connect-src 'self' blob:",
-  "worker-src blob:",
-  "base-uri 'none'",
-  "form-action 'none'",
-  "frame-ancestors 'none'",
-].join("; ");
-
-const HEADERS = {
-  "content-security-policy": CONTENT_SECURITY_POLICY,
-  "x-content-type-options": "nosniff",
-  "referrer-policy": "no-referrer",
-  "cache-control": "no-cache",
-};
+import { readSiteFile, type SiteFile, sendSiteFile } from "../../platform/package/site/index.ts";
+import { processHost } from "../process-host.ts";
 
 /** Reloads itself, without a script. */
 const NOT_BUILT = `<!doctype html>
@@ -44,27 +25,23 @@ export async function servePage(path: string, request: HttpRequest, response: Ht
     return;
   }
   const name = path.slice("/ui/".length) || "cluster.html";
-  const file = await readSiteFile(name);
-  if (typeof file === "string") {
-    const body = Buffer.from(`${file}\nThe cluster serves its clients all the same.\n`);
-    send(request, response, { status: 500, type: "text/plain; charset=utf-8", body });
-  } else if (file !== undefined) send(request, response, { status: 200, ...file });
-  else if (name === "cluster.html") {
-    response.setHeader("retry-after", 1);
-    send(request, response, { status: 503, type: "text/html; charset=utf-8", body: Buffer.from(NOT_BUILT) });
-  } else
-    send(request, response, {
-      status: 404,
-      type: "text/plain; charset=utf-8",
-      body: Buffer.from("404 page not found\n"),
-    });
+  const answer = await answerFor(name);
+  if (answer.status === 503) response.setHeader("retry-after", 1);
+  sendSiteFile(request, response, answer);
 }
 
-function send(
-  { method }: HttpRequest,
-  response: HttpResponse,
-  { status, type, body }: { readonly status: number; readonly type: string; readonly body: Buffer },
-): void {
-  response.writeHead(status, { ...HEADERS, "content-type": type, "content-length": body.length });
-  response.end(method === "HEAD" ? undefined : body);
+async function answerFor(name: string): Promise<SiteFile & { readonly status: number }> {
+  const plain = (status: number, text: string) => ({
+    status,
+    type: "text/plain; charset=utf-8",
+    body: Buffer.from(text),
+  });
+  try {
+    const file = await processHost.poolShare.take(() => readSiteFile(name));
+    if (file !== undefined) return { status: 200, ...file };
+  } catch (error) {
+    return plain(500, `${messageOf(error)}\nThe cluster serves its clients all the same.\n`);
+  }
+  if (name !== "cluster.html") return plain(404, "404 page not found\n");
+  return { status: 503, type: "text/html; charset=utf-8", body: Buffer.from(NOT_BUILT) };
 }

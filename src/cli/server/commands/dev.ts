@@ -1,9 +1,9 @@
 // The command `keelson dev`: a cluster of three real members on this machine, to try things out.
 import path from "node:path";
 import { Command } from "commander";
-import { printableLines } from "../../../base/index.ts";
+import { messageOf, printableLines } from "../../../base/index.ts";
+import { buildSiteIfStale } from "../../../platform/package/site/index.ts";
 import { ConfigError, integer, listOf } from "../../flags.ts";
-import { buildPages } from "../dev/build-pages.ts";
 import {
   type ClusterPlan,
   keepPlan,
@@ -67,7 +67,9 @@ async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
   const end = await Promise.race([cluster.ready, signal, cluster.failed]);
   if (end === "ready") {
     print(`ready, ${cluster.leaderText}\n\n${whatToTry(plan, cluster.pids)}\n`);
-    if (flags.once !== true) buildPages((reason) => print(`cannot build the pages of /ui: ${reason}`));
+    // In the background: the members already serve their clients.
+    if (flags.once !== true)
+      buildSiteIfStale().catch((error) => print(`cannot build the pages of /ui: ${messageOf(error)}`));
     await Promise.race([signal, cluster.failed, ...stopAfter(flags)]);
   }
   print("stopping");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
+import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { readSiteFile } from "./site-files.ts";
 
 test("a file that is not built yet is absent; one that can't be read says why", async () => {
@@ -14,5 +14,7 @@ test("a file that is not built yet is absent; one that can't be read says why", 
   assert.equal(await readSiteFile("cluster.html", site), undefined);
   assert.equal(await readSiteFile("../style.css", site), undefined);
   const file = path.join(site, "trace.html");
-  assert.equal(await readSiteFile("trace.html", site), `cannot read ${file}: illegal operation on a directory`);
+  await assert.rejects(readSiteFile("trace.html", site), {
+    message: `cannot read ${file}: illegal operation on a directory`,
+  });
 });

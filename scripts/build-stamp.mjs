@@ -1,0 +1,27 @@
+// The stamps of a clone's builds. bin/is-current.sh explains and checks them.
+// Plain JavaScript for Node 18, because scripts/setup.mjs runs under the user's Node.
+import { spawnSync } from "node:child_process";
+import { renameSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import path from "node:path";
+import { fileURLToPath } from "node:url";
+
+const root = fileURLToPath(new URL("..", import.meta.url));
+
+/** Whether a build, "bundle" or "site", was made from the present sources. */
+export function isCurrent(name) {
+  return spawnSync("sh", ["-c", `root=.; . bin/is-current.sh; is_current ${name}`], { cwd: root }).status === 0;
+}
+
+/**
+ * Runs `build`, which fills `directory`, and then stamps it. The stamp has the time of the beginning, so an edit during the build makes it stale.
+ * It is replaced atomically, because several builds may run at once.
+ */
+export async function buildAndStamp(name, directory, build) {
+  const began = new Date();
+  await build();
+  const stamp = path.join(root, "node_modules", `.keelson-${name}`);
+  const draft = `${stamp}.${process.pid}`;
+  writeFileSync(draft, `${statSync(path.join(root, "src"), { bigint: true }).ino} ${path.relative(root, directory)}\n`);
+  utimesSync(draft, began, began);
+  renameSync(draft, stamp);
+}
