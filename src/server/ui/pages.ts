@@ -37,7 +37,7 @@ async function answerFor(name: string): Promise<SiteFile & { readonly status: nu
     body: Buffer.from(text),
   });
   try {
-    const file = await processHost.poolShare.take(() => readSiteFile(name));
+    const file = await processHost.poolShare.run(() => readSiteFile(name));
     if (file !== undefined) return { status: 200, ...file };
   } catch (error) {
     return plain(500, `${messageOf(error)}\nThe cluster serves its clients all the same.\n`);

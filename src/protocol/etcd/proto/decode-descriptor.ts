@@ -1,77 +1,96 @@
 // A decoder for the part of google/protobuf/descriptor.proto that our schemas use. Its test compares the result with the library's for every file.
-import { protoCamelCase } from "@bufbuild/protobuf/reflect";
 import type { FileDescriptorProto } from "@bufbuild/protobuf/wkt";
-import { assert, decodeText, MessageReader } from "../../../base/index.ts";
+import { AssertionError, MessageReader } from "../../../base/index.ts";
 
 type MessageName = "File" | "Message" | "Field" | "Oneof" | "Enum" | "EnumValue" | "Service" | "Method";
-/** A name and a type. Each field whose type is a message is repeated. */
-type Field = readonly [name: string, type: "string" | "number" | "boolean" | MessageName];
+
+interface Field {
+  readonly name: string;
+  /** Each field whose type is a message is repeated. */
+  readonly type: "string" | "number" | "boolean" | MessageName;
+}
 
 /** The fields of each message, by their numbers. */
 const FIELDS: Readonly<Record<MessageName, Readonly<Record<number, Field>>>> = {
   File: {
-    1: ["name", "string"],
-    2: ["package", "string"],
-    4: ["messageType", "Message"],
-    5: ["enumType", "Enum"],
-    6: ["service", "Service"],
-    7: ["extension", "Field"],
-    12: ["syntax", "string"],
+    1: { name: "name", type: "string" },
+    2: { name: "package", type: "string" },
+    4: { name: "messageType", type: "Message" },
+    5: { name: "enumType", type: "Enum" },
+    6: { name: "service", type: "Service" },
+    7: { name: "extension", type: "Field" },
+    12: { name: "syntax", type: "string" },
   },
   Message: {
-    1: ["name", "string"],
-    2: ["field", "Field"],
-    3: ["nestedType", "Message"],
-    4: ["enumType", "Enum"],
-    6: ["extension", "Field"],
-    8: ["oneofDecl", "Oneof"],
+    1: { name: "name", type: "string" },
+    2: { name: "field", type: "Field" },
+    3: { name: "nestedType", type: "Message" },
+    4: { name: "enumType", type: "Enum" },
+    6: { name: "extension", type: "Field" },
+    8: { name: "oneofDecl", type: "Oneof" },
   },
   Field: {
-    1: ["name", "string"],
-    3: ["number", "number"],
-    4: ["label", "number"],
-    5: ["type", "number"],
-    6: ["typeName", "string"],
-    9: ["oneofIndex", "number"],
-    10: ["jsonName", "string"],
+    1: { name: "name", type: "string" },
+    3: { name: "number", type: "number" },
+    4: { name: "label", type: "number" },
+    5: { name: "type", type: "number" },
+    6: { name: "typeName", type: "string" },
+    9: { name: "oneofIndex", type: "number" },
+    10: { name: "jsonName", type: "string" },
   },
-  Oneof: { 1: ["name", "string"] },
-  Enum: { 1: ["name", "string"], 2: ["value", "EnumValue"] },
-  EnumValue: { 1: ["name", "string"], 2: ["number", "number"] },
-  Service: { 1: ["name", "string"], 2: ["method", "Method"] },
+  Oneof: { 1: { name: "name", type: "string" } },
+  Enum: { 1: { name: "name", type: "string" }, 2: { name: "value", type: "EnumValue" } },
+  EnumValue: { 1: { name: "name", type: "string" }, 2: { name: "number", type: "number" } },
+  Service: { 1: { name: "name", type: "string" }, 2: { name: "method", type: "Method" } },
   Method: {
-    1: ["name", "string"],
-    2: ["inputType", "string"],
-    3: ["outputType", "string"],
-    5: ["clientStreaming", "boolean"],
-    6: ["serverStreaming", "boolean"],
+    1: { name: "name", type: "string" },
+    2: { name: "inputType", type: "string" },
+    3: { name: "outputType", type: "string" },
+    5: { name: "clientStreaming", type: "boolean" },
+    6: { name: "serverStreaming", type: "boolean" },
   },
 };
 
 /** Values of absent fields. They are inherited, because the library takes an own property for a field that is set. */
-const DEFAULTS = { package: "", typeName: "", clientStreaming: false, serverStreaming: false };
+const DEFAULTS = {
+  ...Object.fromEntries(
+    Object.values(FIELDS)
+      .flatMap(Object.values)
+      .filter(({ type }) => type in FIELDS)
+      .map(({ name }) => [name, []]),
+  ),
+  package: "",
+  typeName: "",
+  clientStreaming: false,
+  serverStreaming: false,
+};
 
 /** Throws AssertionError for a feature that FIELDS lacks, such as an option. */
-export function decodeFileDescriptor(bytes: Uint8Array): FileDescriptorProto {
-  const file = Object.assign(decode("File", bytes), { $typeName: "google.protobuf.FileDescriptorProto" });
+export function decodeFileDescriptor(bytes: Buffer): FileDescriptorProto {
+  const file = Object.assign(decode("File", new Uint8Array(bytes), bytes.toString("latin1")), {
+    $typeName: "google.protobuf.FileDescriptorProto",
+  });
   return file as FileDescriptorProto;
 }
 
-function decode(messageName: MessageName, bytes: Uint8Array): object {
-  const fields = FIELDS[messageName];
+/** `text` has a character for each of the `bytes`. Names are ASCII, and slicing them from it is the quickest way in code that runs once. */
+function decode(messageName: MessageName, bytes: Uint8Array, text: string): object {
   const message = Object.create(DEFAULTS);
-  for (const [name, type] of Object.values(fields)) if (type in FIELDS) message[name] = [];
   const reader = new MessageReader(bytes);
   for (let number = reader.next(); number !== 0; number = reader.next()) {
-    const field = fields[number];
-    assert(field !== undefined, `FIELDS has field ${number} of ${messageName}`);
-    const [name, type] = field;
-    if (type === "string") message[name] = decodeText(reader.bytes());
-    else if (type === "number") message[name] = reader.number();
+    const field = FIELDS[messageName][number];
+    if (field === undefined) throw new AssertionError(`FIELDS lacks field ${number} of ${messageName}`);
+    const { name, type } = field;
+    if (type === "number") message[name] = reader.number();
     else if (type === "boolean") message[name] = reader.number() !== 0;
-    else message[name].push(decode(type, reader.bytes()));
+    else {
+      const inner = reader.bytes();
+      const innerText = text.slice(reader.position - inner.length, reader.position);
+      message[name] = type === "string" ? innerText : message[name].concat(decode(type, inner, innerText));
+    }
   }
-  // The generator omits a JSON name that follows from the field's name.
-  if (messageName === "Field") message.jsonName ??= protoCamelCase(message.name);
+  // The generator omits a JSON name that follows from the field's name: range_end is rangeEnd.
+  if (messageName === "Field")
+    message.jsonName ??= message.name.replace(/_(.)/g, (_: string, next: string) => next.toUpperCase());
   return message;
 }
