@@ -1,5 +1,4 @@
-// The wire protocol of the course's world: one JSON object a datagram, between replicas and the simulator of clients and network.
-// Pure: texts in, values out. Both sides use it, the replica and the runner.
+// The course's wire protocol: one JSON object per datagram, between the replicas and the simulator. The replica and the runner both use it.
 import type { JsonValue } from "../lab/trace/index.ts";
 
 /** What JSON.parse gives for an object. */
@@ -8,7 +7,7 @@ export type JsonObject = { readonly [field: string]: JsonValue | undefined };
 /** Four upper-case hex digits: a replica ("0000", "0001", …) or a client (from "0015" on with five replicas). */
 export type CourseAddress = string;
 
-/** The destination of a broadcast, and the `leader` of somebody who knows none. */
+/** The destination of a broadcast. */
 export const BROADCAST: CourseAddress = "FFFF";
 
 /** `leader` when no leader is known; the same text as BROADCAST. */
@@ -21,12 +20,12 @@ const CLIENT_COUNT = 8;
 export interface Envelope {
   readonly src: CourseAddress;
   readonly dst: CourseAddress;
-  /** Whom the sender believes to be the leader, or NO_LEADER. */
+  /** The sender's current leader, or NO_LEADER. */
   readonly leader: CourseAddress;
   readonly type: string;
 }
 
-/** A replica's first message; it only tells the simulator the replica's UDP port. */
+/** A replica's first message. The simulator learns the replica's UDP port from it. */
 export interface HelloDatagram extends Envelope {
   readonly type: "hello";
 }
@@ -61,8 +60,8 @@ export interface AnswerDatagram extends Envelope {
 export type PeerDatagram = Envelope & JsonObject;
 
 /**
- * What a datagram from a replica turned out to be. `incorrect` says in words which rule it breaks, `warning` what the original simulator lets
- * pass although it is hardly meant.
+ * A classified datagram from a replica. `incorrect` names the rule that it breaks; `warning` names a likely mistake that the original
+ * simulator accepts.
  */
 export type ParsedDatagram =
   | { readonly kind: "hello"; readonly message: HelloDatagram }
@@ -163,7 +162,10 @@ function parseAnswer(
   return { kind: "answer", message, ...(warning && { warning }) };
 }
 
-/** A field that should be a string and need not be: nothing looks at a put's `value`, and replicas may number their types. */
+/**
+ * Converts a field to a string. Other types are tolerated: nothing reads the `value` in a put's answer, and replicas may number their
+ * types.
+ */
 function textOf(value: JsonValue): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }

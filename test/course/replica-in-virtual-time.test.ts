@@ -26,7 +26,7 @@ for (const name of names.sort()) {
   });
 }
 
-test("shared keys: nobody reads what another client's put has replaced, through a partition and the loss of two leaders", () => {
+test("shared keys: no client reads what another client's put has replaced, through a partition and the loss of two leaders", () => {
   const settings = JSON.parse(readFileSync(`${folder}crash-4.json`, "utf8"));
   const { events } = JSON.parse(readFileSync(`${folder}partition-4.json`, "utf8"));
   const text = JSON.stringify({ ...settings, mix: 0.5, shared_keys: 5, events: [...settings.events, ...events] });

@@ -1,4 +1,4 @@
-// What is answered, and by whom, when leaders die, are deposed, cut off or paused.
+// Answers to clients when leaders die, or are deposed, cut off or paused.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { courseSettings } from "../../src/course/replica/settings.ts";
@@ -162,7 +162,7 @@ test("puts are answered although a round trip takes longer than a lease lasts", 
   assert.deepEqual(cluster.answersTo("M"), ["ok"]);
 });
 
-test("everybody alive hears of a new leader at once, although its predecessor is dead", () => {
+test("every running replica hears of a new leader at once, although its predecessor is dead", () => {
   const { cluster, leader, followers } = elected();
   cluster.kill(leader);
   missLeader(cluster, followers[0] ?? "");
@@ -186,7 +186,7 @@ test("a deposed leader says nothing about a put while it may still commit, and s
 test("a deposed leader whose put survives in another log leaves the answer to the next leader", () => {
   const { cluster, leader, followers } = elected();
   let heir = "";
-  // One follower alone gets the put, and nobody learns of it.
+  // Only one follower gets the put, and the leader doesn't learn of it.
   cluster.isLost = ({ type, dst }) => {
     if (type === "AppendEntries" && heir === "") heir = dst;
     return type !== "AppendEntries" || dst !== heir;
@@ -246,7 +246,7 @@ test("a leader that was paused does not answer what its successor has answered",
   cluster.put(leader, { key: "K", value: "1", MID: "M" });
   cluster.run(20);
   cluster.pause(leader);
-  // The acknowledgements wait in the socket of the paused leader, which commits the moment it goes on.
+  // The acknowledgements wait in the socket of the paused leader, which commits as soon as it resumes.
   cluster.isLost = () => false;
   const acknowledgements = cluster.sent.filter(({ type, dst }) => type === "AppendEntriesResponse" && dst === leader);
   for (const message of acknowledgements) cluster.receive(leader, message);

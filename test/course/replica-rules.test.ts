@@ -1,4 +1,4 @@
-// The rules of the course's page for replicas, one test each, in clusters whose every message is under the test's hand.
+// The course's rules for replicas, one test each, in clusters whose messages the test controls.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { courseSettings } from "../../src/course/replica/settings.ts";

@@ -92,7 +92,7 @@ describe(`replicas under the runner (KEELSON_SEED=${seed}, runs in ${directory})
     ]);
   });
 
-  test("when nobody lives the run ends at once", () => {
+  test("when no replica is running, the run ends at once", () => {
     const { result, failed } = outcome("dies at once");
     assert.ok(failed.includes("replicas died"));
     assert.ok(codes(result).includes("no-replica-left"));

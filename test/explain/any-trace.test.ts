@@ -1,4 +1,4 @@
-// Whatever a trace holds, and wherever it begins, its explanations are sentences and never exceptions.
+// Explanations of any trace, wherever it begins: always sentences, never exceptions.
 //
 //   KEELSON_SEED=17   begins with this seed
 import assert from "node:assert/strict";

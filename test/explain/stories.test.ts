@@ -59,7 +59,7 @@ test("the story of a course run is its first cause, and marks advice that rests 
   assert.ok(told.toSeeMore);
 });
 
-test("nothing is told of a run in which nothing is broken", () => {
+test("a run without a violation has no story", () => {
   const run = new Run().elect(1, "0000", ["0001", "0002"], { term: 1 });
   const answer = run.ask(2, "put", { to: "0000", value: "v" });
   run.replicate(2.001, "0000", ["0001", "0002"]);

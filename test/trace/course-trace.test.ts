@@ -1,4 +1,4 @@
-// A replica in another language tells its inner state with printed lines, and the runner puts them into the trace.
+// State lines that a replica in another language prints, and their way into the trace.
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";

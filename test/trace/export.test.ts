@@ -66,7 +66,7 @@ test("--mermaid never lets a text end a statement or the diagram", () => {
   }
 });
 
-test("--mermaid refuses what nobody could read, and writes nothing", () => {
+test("--mermaid refuses an unreadably large diagram, and writes nothing", () => {
   const { status, stdout, stderr } = keelsonTrace(["export", long, "--mermaid"]);
   assert.deepEqual([status, stdout], [2, ""]);
   assert.match(stderr, /^keelson: more than 200 messages: .*narrow it by --from and --to.*\n$/);

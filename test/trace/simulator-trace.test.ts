@@ -1,4 +1,4 @@
-// What the simulator emits is a trace: every line is understood, and what it shows holds together.
+// The simulator's traces: every line parses, and the events are consistent.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { StatisticsCounter } from "../../src/lab/analysis/index.ts";

@@ -1,4 +1,4 @@
-// A chain of causes, from what is asked about back to what began it. Each step leads to its moment.
+// A chain of causes as a list. Each step links to its moment.
 import type { JSX } from "preact";
 import type { Phrase } from "../../src/lab/explain/index.ts";
 import { Words } from "./words.tsx";

@@ -12,7 +12,7 @@ export interface KeysDialogProps {
   readonly children?: ComponentChildren;
 }
 
-/** Behind the open list the page's own keys rest: Escape must reach the dialog. `?` closes it, too. */
+/** While the dialog is open, the page's shortcuts are disabled, so that Escape reaches the dialog. `?` passes, to close it. */
 function keep(event: KeyboardEvent): void {
   if (event.key !== "?") event.stopPropagation();
 }
@@ -22,7 +22,7 @@ export function KeysDialog({ keys, onClose, children }: KeysDialogProps): JSX.El
   useLayoutEffect(() => {
     const before = document.activeElement;
     dialog.current?.showModal();
-    // The browser doesn't do it when an open dialog is removed.
+    // Restore the focus: the browser doesn't when an open dialog is removed.
     return () => before instanceof HTMLElement && before.focus();
   }, []);
   return (

@@ -1,8 +1,8 @@
-// The standing and the text of an entry in a member's log.
+// The status and the text of an entry in a member's log.
 import { commandText } from "../../src/lab/explain/index.ts";
 import type { ReplicaView, TraceEntry } from "../../src/lab/trace/index.ts";
 
-/** How an entry stands in one member's log. */
+/** The status of an entry in one member's log. */
 export interface EntryStatus {
   readonly isCommitted: boolean;
   /** Not on this member's disk yet. */
@@ -11,7 +11,7 @@ export interface EntryStatus {
   readonly isConflicting: boolean;
 }
 
-/** How an entry of `view` stands; `leader` is the log of the member that leads the highest term. */
+/** The status of an entry of `view`. `leader` is the member that leads the highest term. */
 export function entryStatusOf({ index, term }: TraceEntry, view: ReplicaView, leader?: ReplicaView): EntryStatus {
   const { commitIndex = 0, durable } = view;
   const ofLeader = leader?.log?.entries.find((entry) => entry.index === index);

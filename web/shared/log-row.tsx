@@ -1,4 +1,4 @@
-// A member's log as a row of entries, which stand in one column with the same entries of the others.
+// One entry in a member's row of log entries. Entries with the same index share a column.
 import type { JSX } from "preact";
 import type { TraceEntry } from "../../src/lab/trace/index.ts";
 import { type EntryStatus, textOfEntry } from "./log-entry.ts";

@@ -1,4 +1,4 @@
-// A member: its name, and its role and term in form, colour and words.
+// A member's label: its name, and its role and term in shape, colour and words.
 import type { JSX } from "preact";
 import type { TraceRole } from "../../src/lab/trace/index.ts";
 import { termColour } from "./term-colour.ts";

@@ -1,4 +1,4 @@
-// The colour of a term: four in turn, so that neighbours differ. The number always stands beside it.
+// The colours of terms, and the theme's palette. Four colours rotate, so adjacent terms differ. The term's number is always shown, too.
 
 /** For `data-colour`: 1 to 4, or 0 where no term is known, or none has begun. */
 export function termColour(term: number | undefined): number {
@@ -54,7 +54,7 @@ export function readPalette(): Palette {
   return palette;
 }
 
-/** Calls back when the system changes between light and dark; returns how to stop. */
+/** Calls back when the system switches between light and dark. Returns a function that unsubscribes. */
 export function onThemeChange(changed: () => void): () => void {
   const dark = matchMedia("(prefers-color-scheme: dark)");
   dark.addEventListener("change", changed);

@@ -1,4 +1,4 @@
-// The bar above every page: where you are, a few facts, and the page's main act at its end.
+// The bar above every page: navigation, a few facts, and the page's main action.
 import type { ComponentChildren, JSX } from "preact";
 
 const PAGES = { playground: "Playground", trace: "Trace", cluster: "Cluster" } as const;

@@ -104,7 +104,7 @@ export function isStep(recording: Recording, number: number): boolean {
       return row === undefined || recording.messages.isQuiet.values[row] === 0;
     }
     case "state":
-      // The runner notes whom it takes for the leader. That is no act of a replica, and may contradict the lanes.
+      // The runner traces its belief about the leader. That is no action of a replica, and may contradict the lanes.
       return !isRoutine(event) && (event.role === undefined || !recording.isInferred(event.replica));
     default:
       return !isRoutine(event);

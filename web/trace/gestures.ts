@@ -1,4 +1,4 @@
-// What wheel, fingers and mouse do on a timeline: they zoom and pan its range of time, and click.
+// Zooming, panning and clicking on a timeline, by wheel, touch and mouse.
 import type { RefObject } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { msAt, type TimeRange, type TimeScale } from "../shared/timeline/time-scale.ts";
@@ -20,7 +20,7 @@ export interface GestureEffects {
 
 const CLICK_PX = 4;
 
-/** What the pointers hold: a scale as it was, and the time under each of them. */
+/** The scale when the gesture began, and the time under each pointer. */
 interface Held {
   readonly scale: TimeScale;
   readonly grips: readonly { readonly id: number; readonly ms: number }[];
@@ -77,7 +77,7 @@ export function useGestures(canvas: RefObject<HTMLCanvasElement | null>, effects
 }
 
 function useWheel(canvas: RefObject<HTMLCanvasElement | null>, effects: { readonly current: GestureEffects }): void {
-  // A listener that may keep the page from scrolling has to say so.
+  // A listener that prevents scrolling must be registered as not passive.
   useLayoutEffect(() => {
     const onWheel = (wheel: WheelEvent): void => {
       wheel.preventDefault();

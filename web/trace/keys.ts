@@ -1,4 +1,4 @@
-// The page's keys. The list that `?` shows is made of the same table.
+// The page's keyboard shortcuts, and the list that `?` shows.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 import type { KeyList } from "../shared/keys-dialog.tsx";

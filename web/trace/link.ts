@@ -1,4 +1,4 @@
-// What the user looks at is part of the address, so that copying it shows the same to somebody else.
+// The view's state in the URL fragment, so that a copied link shows the same view.
 import type { Question } from "../../src/lab/explain/index.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
 
@@ -27,7 +27,7 @@ export function readLink(): Link {
 const WAIT_MS = 300;
 let pending: ReturnType<typeof setTimeout> | undefined;
 
-/** Browsers limit how often an address may change: it follows when the user pauses. */
+/** Browsers rate-limit changes of the URL, so it is updated when the user pauses. */
 export function writeLink({ range, event, member }: Link): void {
   clearTimeout(pending);
   pending = setTimeout(() => {

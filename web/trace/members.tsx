@@ -1,4 +1,4 @@
-// The column to the left of the lanes: steps through the events, the members, and how many operations are shown.
+// The column left of the lanes: the event stepper, the members' labels, and the number of visible operations.
 import type { JSX } from "preact";
 import type { Recording } from "../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";

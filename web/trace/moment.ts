@@ -1,8 +1,11 @@
-// What the page takes a moment to be, and what it asks about it unless the user does.
+// The moment that the page shows for an event, and its default question.
 import type { Question, Recording, RoleState } from "../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 
-/** What a member does at one moment is several events: the page shows it as it is after them. All members start with the run. */
+/**
+ * The last of a member's events at the same time. The page shows the state after all of them. For the run event, that includes every
+ * member's start.
+ */
 export function momentEnd(recording: Recording, event: number): number {
   if (event < 1) return event;
   const first = recording.event(event);
@@ -41,7 +44,7 @@ export function electionsOf(recording: Recording): ReadonlySet<number> {
   return new Set(events.map(({ event }) => event));
 }
 
-/** Why did a member's role just change? Or else: why does the leader lead, or is there none? */
+/** The question about a role that just changed; otherwise about the leader, a candidate, or any member. */
 export function defaultQuestion(recording: Recording, event: number): Question | undefined {
   if (event < 1) return undefined;
   const end = momentEnd(recording, event);

@@ -1,4 +1,4 @@
-// A failed run opens at its cause: the steps that led to it, on one screen, with the time between them cut out.
+// The scene at which a failed run opens: the steps that led to the failure, on one screen, with the time between them cut out.
 import {
   type Cause,
   type RecordedOperation,
@@ -35,7 +35,7 @@ export function sceneOf(recording: Recording, cause: Cause | undefined, story: S
   const told = recording.violations.flatMap(({ violation }) => violation.operations ?? []);
   const misfits = new Set([...told, ...[order?.misfit, broken].flatMap((one) => one?.operation ?? [])]);
   const operations = new Set(steps.flatMap((step) => operationsOf(recording, step)));
-  // The order's own misfit is part of the story; the trace may tell of many more.
+  // The order's own misfit is part of the story; the trace may report many more.
   if (order !== undefined) operations.add(order.misfit.operation);
   const highlights = new Map<number, Highlight>();
   for (const operation of operations) {

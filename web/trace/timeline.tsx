@@ -1,4 +1,4 @@
-// The timeline as part of the page: a canvas that is painted when something changes, and what wheel, drag and click do on it.
+// The timeline component: its canvas, its gestures and its tooltip.
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import type { RecordedOperation } from "../../src/lab/explain/index.ts";

@@ -1,4 +1,4 @@
-// Reads a source for a component, which is drawn again now and then while the recording grows.
+// A hook that reads a source, and re-renders its component periodically while the recording grows.
 import { useEffect, useState } from "preact/hooks";
 import type { Recording } from "../../src/lab/explain/index.ts";
 import { type Progress, readTrace } from "./read/read-trace.ts";
@@ -12,7 +12,7 @@ export interface Reading {
   readonly stop: () => void;
 }
 
-/** Between two drawings while reading, at least; and so many times as long as a drawing takes. */
+/** Redraws during reading are at least REDRAW_MS apart, and at least REDRAW_SHARE times as long as one takes. */
 const REDRAW_MS = 200;
 const REDRAW_SHARE = 5;
 

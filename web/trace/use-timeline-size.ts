@@ -1,4 +1,4 @@
-// The timeline's room: its width, and the window's height shared between lanes and clients.
+// The timeline's size: its width, and the window's height divided between lanes and clients.
 import type { RefObject } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { TimelineHeights } from "./paint/timeline.ts";

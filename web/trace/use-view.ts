@@ -1,4 +1,4 @@
-// What the user looks at: a range of time, a moment, a member, a question. Keys, clicks and links change it.
+// The viewer's state: time range, cursor, member and question. Keys, clicks and links change it.
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Question } from "../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";

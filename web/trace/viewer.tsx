@@ -37,7 +37,7 @@ export interface ViewerProps {
   readonly runs?: JSX.Element | undefined;
 }
 
-/** From here on, the whole run opens with what is worth a look in it. */
+/** A run with this many messages opens with its notable moments. */
 const MANY_MESSAGES = 10_000;
 
 export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JSX.Element {
@@ -56,7 +56,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
   });
   const shownScene = isAtCause ? scene : undefined;
   const hasCursor = view.event !== undefined;
-  // Zooming leaves the steps' panels, but not their words.
+  // Zooming replaces the steps' panels, but keeps the diagnosis beside them.
   const isDiagnosisShown = scene !== undefined && !hasCursor;
   const isOverview = !hasCursor && scene === undefined && recording.messages.count >= MANY_MESSAGES;
   const settled = momentEnd(recording, isDiagnosisShown ? scene.event : event);

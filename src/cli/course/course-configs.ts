@@ -1,4 +1,4 @@
-// Finds and reads the configs that a user names: files, the course's own by their names, or all of them.
+// The lookup and loading of the configs that a user names: files, the course's configs by name, or `all`.
 import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
@@ -57,7 +57,7 @@ function textOf(file: string): string {
   }
 }
 
-/** Reports tell configs apart by their names: files of the same name in different folders get their paths as names. */
+/** Reports identify configs by name, so files with the same name in different folders are named by their paths. */
 function withOwnNames(loaded: readonly LoadedCourseConfig[]): readonly LoadedCourseConfig[] {
   return loaded.map(({ config, path: file }) => {
     const isOwn = loaded.filter((other) => other.config.name === config.name).length === 1;

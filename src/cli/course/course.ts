@@ -42,7 +42,7 @@ interface CourseOptions {
   readonly view?: boolean;
 }
 
-/** What makes runs; the rest has defaults. */
+/** The options of `makeRuns`. */
 interface RunOptions extends Partial<CourseOptions> {
   readonly out: string;
   readonly display: CourseDisplay;
@@ -113,7 +113,7 @@ export async function conclude(results: readonly RunResult[], { view }: Pick<Cou
   process.stdout.write("With --view, runs open in the browser when they end.\n");
 }
 
-/** Configs with a seed of their own keep it, unless --seed says otherwise. */
+/** Runs the configs. --seed overrides a config's own seed. */
 export async function makeRuns(
   configs: readonly LoadedCourseConfig[],
   command: ReplicaCommand,
@@ -140,7 +140,7 @@ export async function makeRuns(
   }
 }
 
-/** Without a flag: the replica in the working directory, where the course wants it, or else our own. */
+/** Resolves and builds the replica. The default is ./3700kvstore, as in the course, or else Keelson's own. */
 export function findReplica(given: string | undefined): ReplicaCommand {
   const own = path.join(PACKAGE_ROOT, "3700kvstore");
   const resolved = resolveReplica(given ?? (existsSync("3700kvstore") ? "./3700kvstore" : own));
@@ -164,7 +164,7 @@ function isReportFormat(text: string): text is ReportFormat {
   return Object.hasOwn(REPORT_FORMATS, text);
 }
 
-/** A mistake in a path is to show before the runs, not after them; missing directories are made. */
+/** Reports a bad path before the runs instead of after them. Creates missing directories. */
 function requireWritable(flag: string, file: string): void {
   if (file === "") throw new ConfigError(`${flag}: the file has no name`);
   requireDirectory(`${flag} ${file}: directory`, path.dirname(path.resolve(file)));
@@ -181,7 +181,7 @@ function requireDirectory(flag: string, directory: string): void {
   }
 }
 
-/** However this program ends, no replica outlives it. */
+/** Kills all replicas when this process exits or is interrupted. */
 export function endReplicasOnSignals(): void {
   process.on("exit", killAllReplicas);
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {

@@ -1,4 +1,4 @@
-// Many runs of a config as a distribution: what a student may expect of the next run, where one run is one draw. Pure.
+// The distribution of a config's results over many seeds. A single run is one draw from it.
 import { quantile } from "../../base/index.ts";
 import { type Interval, wilsonInterval } from "../report/summary.ts";
 import type { Tier } from "../runner/result/result.ts";
@@ -31,9 +31,9 @@ export interface ConfigDistribution {
   readonly config: string;
   readonly runs: number;
   readonly passes: number;
-  /** Bounds of the share of passing runs, 95 % sure. */
+  /** The 95 % confidence interval of the pass rate. */
   readonly passRate: Interval;
-  /** Passing runs with "full" or better in every graded measure; some thresholds of "bonus" are out of anybody's reach. */
+  /** Passing runs with "full" or better in every graded measure. Some thresholds of "bonus" can't be reached. */
   readonly fullScores: number;
   /** Those that were measured in at least one run. */
   readonly measures: readonly MeasureDistribution[];

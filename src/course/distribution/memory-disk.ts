@@ -1,11 +1,11 @@
-// A disk in memory, in place of a replica's state file: what a virtual run restarts from.
+// An in-memory stand-in for a replica's state file, for restarts in virtual time.
 import type { CourseReplicaOptions, DurableState } from "../replica/index.ts";
 
 /** Keeps what a replica persists, the way the state file does. */
 export class MemoryDisk {
   #state: DurableState = {};
 
-  /** What a replica with this disk starts from, and where it saves. */
+  /** The replica's options for restoring from this disk and persisting to it. */
   past(): Required<Pick<CourseReplicaOptions, "restored" | "persist">> {
     return { restored: this.#state, persist: (news) => this.#save(news) };
   }

@@ -1,4 +1,4 @@
-// A config in virtual time with this project's own replica: what `keelson course` does with processes, in a tenth of a second.
+// A run of Keelson's own replica in virtual time. It takes about a tenth of a second.
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import { CourseReplica, courseSettings } from "../replica/index.ts";
 import type { CourseConfig } from "../runner/config/config.ts";
@@ -6,7 +6,7 @@ import type { RunResult } from "../runner/result/result.ts";
 import { runVirtually, type VirtualReplicaFactory } from "../runner/virtual-host.ts";
 import { MemoryDisk } from "./memory-disk.ts";
 
-/** One run: a function of config and seed, nothing else. `observe` is told everything that happens. */
+/** One run, as a function of config and seed. `observe` receives every event. */
 export function runOwnReplica(
   config: CourseConfig,
   { seed, observe }: { readonly seed: string; readonly observe?: (event: TraceEvent) => void },

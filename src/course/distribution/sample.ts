@@ -1,9 +1,9 @@
-// What a distribution keeps of one run: a few numbers, so that thousands of runs fit into memory and pass between processes.
+// The few numbers that a distribution keeps of each run, so that thousands of runs fit into memory and pass between processes.
 import { failureReason } from "../report/summary.ts";
 import type { Metric, RunResult, Score, Tier } from "../runner/result/result.ts";
 import { failuresOf } from "../runner/result/scoring.ts";
 
-/** What is spread out: the four graded metrics, and the latency that a client feels. Counts, and milliseconds. */
+/** The four graded metrics and the end-to-end latency, as counts and in ms. */
 export const MEASURES = ["messages", "failures", "duplicates", "hop median ms", "end-to-end median ms"] as const;
 
 /** One of the MEASURES. */

@@ -1,4 +1,4 @@
-// Distributions for people. Pure: distributions in, text out.
+// Distributions as text tables.
 import Table from "cli-table3";
 import { type Paint, paintFor, type Style } from "../../platform/terminal/index.ts";
 import { formatCount, formatMs, formatShare } from "../report/number-format.ts";
@@ -58,7 +58,7 @@ function paintCount(count: number, style: Style, paint: Paint): string {
   return paint(count === 0 ? "faint" : style, String(count));
 }
 
-/** One decimal where rounding would say "all" or "nothing" wrongly. */
+/** Keeps one decimal where rounding would wrongly give 0 or 100. */
 function percent(share: number): string {
   const rounded = formatShare(share);
   const isExact = share === 0 || share === 1;

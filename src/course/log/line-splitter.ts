@@ -1,18 +1,18 @@
-// Cuts what a replica prints into lines. Pure: pieces in, whole lines out.
+// A splitter of a replica's output into lines of bounded length.
 
 /** A line longer than this is cut; the rest is counted, not kept. */
 export const LINE_CHARACTERS_MAX = 4000;
 
-/** Lines by which a replica tells its inner state may be longer: cut, they would tell nothing. */
+/** State lines may be longer, because a truncated one can't be parsed. */
 const STATE_LINE_CHARACTERS_MAX = 64 * 1024;
 const STATE_LINE_PREFIX = '{"keelson"';
 
-/** Puts a stream's pieces together again into lines, with bounded memory. */
+/** Reassembles a stream's chunks into lines, in bounded memory. */
 export class LineSplitter {
   #rest = "";
   #leftOut = 0;
 
-  /** Takes the next piece; returns the lines that it completes, without their ends. */
+  /** Takes the next chunk. Returns the lines that it completes, without their newlines. */
   push(chunk: string): readonly string[] {
     const parts = chunk.split("\n");
     const last = parts.pop() ?? "";
@@ -24,7 +24,7 @@ export class LineSplitter {
     return lines;
   }
 
-  /** What was printed after the last end of line; undefined when that is nothing. */
+  /** The text after the last newline; undefined if there is none. */
   end(): string | undefined {
     return this.#rest === "" ? undefined : this.#take();
   }

@@ -1,7 +1,6 @@
-// The merged log of a run: text with fixed columns, one line each, so that people can read, tail and grep it and programs can read it
-// back. Pure. See docs/course-runner.md.
+// The line format of a run's merged log. Fixed columns suit tail and grep, and can be parsed back. See docs/course-runner.md.
 
-/** A replica's part in the run, as far as the runner knows: the leader is whom the last message named. */
+/** A replica's role as the runner sees it: the leader is the one that the last message named. */
 export type LogRole = "leader" | "follower" | "paused" | "dead";
 
 /** Where a line came from: a replica's standard output or error, or the runner itself. */
@@ -11,12 +10,12 @@ export type LogSource = "out" | "err" | "run";
 export interface LogLine {
   /** In ms since the run began. */
   readonly at: number;
-  /** Whom it is about; undefined when it is about the whole run. */
+  /** The replica that it is about; undefined for the whole run. */
   readonly replica: string | undefined;
   /** The replica's role at that time; undefined when the line is about no replica. */
   readonly role: LogRole | undefined;
   readonly source: LogSource;
-  /** What was printed; of the runner's lines, the kind of event and then its details. */
+  /** The printed text. The runner's own lines have the kind of event, then its details. */
   readonly text: string;
 }
 

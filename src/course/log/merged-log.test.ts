@@ -1,4 +1,4 @@
-// The merged log: its lines, what a replica's output becomes, floods, and the files of a run.
+// The merged log: its line format, the replicas' output, floods, and the files of a run.
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";

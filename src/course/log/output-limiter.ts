@@ -1,4 +1,4 @@
-// Bounds how much of what one replica prints is kept. Pure: the time is an input.
+// Limits on the output that is kept of one replica, per second and per run.
 
 /** How much of one replica's output is kept: lines, and characters in them. */
 export interface OutputLimits {
@@ -28,7 +28,7 @@ export class OutputLimiter {
     this.#limits = limits;
   }
 
-  /** Whether a line of so many characters, printed at `at` (ms since the run began), is kept. */
+  /** Whether a line of this length, printed at `at` (ms since the run began), is kept. */
   admits({ at, characters }: { readonly at: number; readonly characters: number }): boolean {
     const second = Math.floor(at / 1000);
     if (second !== this.#second) {

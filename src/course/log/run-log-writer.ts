@@ -1,5 +1,4 @@
-// Writes a run's logs to its directory: all replicas' output in one file in order of time, and each replica's output as it printed it
-// in a file of its own. Process shell: owns files and a timer.
+// The writer of a run's logs: one merged file in order of time, and one file per replica with its raw output.
 
 import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
@@ -15,10 +14,10 @@ export const LOG_FILE = "run.log";
 /** The trace's name in a run's directory, where one was asked for. */
 export const TRACE_FILE = "trace.jsonl";
 
-/** And of one that is gzipped. */
+/** The name of a gzipped trace. */
 export const GZIPPED_TRACE_FILE = `${TRACE_FILE}.gz`;
 
-/** A piece of what a replica printed: any number of lines and parts of lines, already decoded. */
+/** A decoded chunk of a replica's output. It may begin and end inside a line. */
 export interface OutputChunk {
   readonly replica: string;
   readonly role: LogRole;
@@ -45,8 +44,8 @@ const FLUSH_INTERVAL_MS = 200;
 const FLUSH_CHARACTERS = 64 * 1024;
 
 /**
- * The logs of one run. Never throws after it was made: when the disk fails, it stops writing and `failure` says why. Floods are
- * bounded, and the log says how many lines were left out.
+ * The logs of one run. Only the constructor throws: after a disk error, writing stops and `failure` has the reason. Floods are bounded, and
+ * the log counts the omitted lines.
  */
 export class RunLogWriter {
   readonly #directory: string;
@@ -99,7 +98,7 @@ export class RunLogWriter {
     });
   }
 
-  /** Takes something that the runner did or saw. A leader who is named again without another in between is told once. */
+  /** Logs an event of the runner. The same leader twice in a row is logged once. */
   event(event: LogEvent): void {
     const { type, about } = event;
     if (type === "leader" && about?.replica === this.#lastLeader) return;
@@ -199,7 +198,7 @@ function sourceOf(stream: "stdout" | "stderr"): LogSource {
   return stream === "stdout" ? "out" : "err";
 }
 
-/** A file that is written in large pieces. */
+/** A file that is written in large chunks. */
 class BufferedFile {
   readonly #descriptor: number;
   #pending = "";

@@ -1,4 +1,4 @@
-// What the runner does to the replicas, as entries of the merged log. Pure.
+// The runner's actions and findings, as entries of the merged log.
 
 import { probeText, sidesText, verdictText } from "../../lab/analysis/index.ts";
 import type { PartitionEvent, TraceEvent } from "../../lab/trace/index.ts";
@@ -12,7 +12,7 @@ export interface LogEvent {
   readonly text: string;
   /** In ms since the run began. */
   readonly at: number;
-  /** Whom it is about, if it is about one, and that replica's role from now on. */
+  /** The replica that it is about, if any, and that replica's role from now on. */
   readonly about?: { readonly replica: string; readonly role: LogRole };
 }
 

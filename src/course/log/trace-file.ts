@@ -1,4 +1,4 @@
-// Writes a trace to a file, gzipped when its name ends in ".gz", with an index at its end. Process shell: owns a file.
+// The writer of a trace file, with an index at its end. A name that ends in ".gz" is gzipped.
 import { closeSync, mkdirSync, openSync, writeSync } from "node:fs";
 import path from "node:path";
 import { gzipSync } from "node:zlib";
@@ -11,12 +11,12 @@ import {
   TraceWriter,
 } from "../../lab/trace/index.ts";
 
-/** Text is written in pieces of about this many characters; of a gzipped file, each piece is a member that can be read alone. */
+/** The size of a write. In a gzipped file, each chunk is a gzip member that can be read alone. */
 const CHUNK_CHARACTERS = 128 * 1024;
 
 /**
- * A trace on its way to a file. Never throws after it was made: when the disk fails, it stops writing and `failure` says why.
- * Keyframes begin new pieces, so that a reader can start at one without reading what comes before.
+ * A trace file being written. Only the constructor throws: after a disk error, writing stops and `failure` has the reason. Each keyframe
+ * starts a new chunk, so that a reader can seek to it.
  */
 export class TraceFile {
   readonly #path: string;
@@ -30,7 +30,7 @@ export class TraceFile {
   #written = 0;
   #failure: string | undefined;
 
-  /** Begins the file anew, and makes its directory. Throws the file system's error when it cannot. */
+  /** Creates or truncates the file, and creates its directory. Throws the file system's error. */
   constructor(file: string, options: { readonly keyframeEvents?: number } = {}) {
     mkdirSync(path.dirname(file), { recursive: true });
     this.#path = file;

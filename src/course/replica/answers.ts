@@ -1,5 +1,5 @@
-// Who answers a committed put. The course counts a second answer as a fault, and a missing one makes later gets wrong. So when a leader dies,
-// its successor has to know which puts were answered.
+// The record of answered puts. The course counts a second answer as a fault, and a missing one makes later gets wrong. So when a leader
+// dies, its successor has to know which puts were answered.
 //
 // The leader answers a put when it has applied it, and notifies one follower. Say 1 answers put 7, notifies 2, and crashes; 3 is elected.
 // In the new term every replica reports what it knows: 2 reports put 7, so 3 does not answer it again. If 2 is cut off, put 7 stays in doubt
@@ -20,7 +20,7 @@ export interface Answered {
   readonly doubtful: readonly number[];
 }
 
-/** What every message to another replica reports: what its sender knows, and the sender's term. */
+/** The part of every message between replicas that reports the sender's record, and its term. */
 export interface AnsweredReport extends Answered {
   readonly term: number;
 }
@@ -55,7 +55,7 @@ export class Answers {
     this.#answered = answered;
   }
 
-  /** What is known; another object whenever there is news. */
+  /** The current record. It is a new object after each change. */
   get answered(): Answered {
     return this.#answered;
   }
@@ -94,8 +94,9 @@ export class Answers {
   }
 
   /**
-   * The leader takes the puts up to the index `through` that it has to answer now, in log order. It has applied all of them. Puts of earlier
-   * terms stay open while they are in doubt, and newer puts of their keys with them: a client takes the latest answer for the latest value.
+   * For the leader: removes and returns the puts up to the index `through` that it must answer now, in log order. It has applied all of
+   * them. Puts of earlier terms stay open while they are in doubt. So do newer puts of their keys, because a client takes the latest answer
+   * for the latest value.
    */
   takeDue(through: number, now: number): PutCommand[] {
     const inDoubt = !this.#haveAllReported() && now - this.#termBeganAt < this.#doubtMs;
@@ -119,7 +120,7 @@ function covers({ through, doubtful }: Answered, index: number): boolean {
   return index <= through && !doubtful.includes(index);
 }
 
-/** What two replicas know together: a put is answered if either knows it. Returns `one` itself if `other` adds nothing. */
+/** The union of two records: a put is answered if either one has it. Returns `one` itself if `other` adds nothing. */
 function merge(one: Answered, other: Answered): Answered {
   const isOpen = (index: number) => !covers(one, index) && !covers(other, index);
   const doubtful = [...new Set([...one.doubtful, ...other.doubtful])].filter(isOpen);

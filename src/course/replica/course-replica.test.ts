@@ -1,4 +1,4 @@
-// One replica by itself: when it speaks, and what it makes of nonsense. Clusters are in test/course/.
+// One replica by itself: its first messages, and its handling of invalid input. Clusters are in test/course/.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -10,11 +10,11 @@ const seed = Number(process.env["KEELSON_SEED"] ?? 20260718);
 const { quietMs, raft } = courseSettings;
 const ids = ["0000", "0001", "0002"];
 
-test("its first message is hello, to everybody, and knows no leader", () => {
+test("its first message is a broadcast hello, and names no leader", () => {
   assert.deepEqual(started().heard, [{ src: "0001", dst: "FFFF", leader: "FFFF", type: "hello" }]);
 });
 
-test("it speaks to nobody at first, but answers who speaks to it, and clients wait", () => {
+test("it sends nothing at first except responses, and clients wait", () => {
   const { replica, heard, passTo } = started();
   replica.receive({ src: "0015", dst: "0001", leader: "FFFF", type: "put", MID: "M", key: "K", value: "V" }, 0);
   passTo(quietMs - raft.tickMs);

@@ -1,10 +1,10 @@
-// One replica of the course's key-value store as a function of its inputs: datagrams and ticks in, datagrams out. Raft itself, with its
-// state and its handlers, is src/raft; here is what the course adds: who serves a client's request, and who answers it.
+// One replica of the course's key-value store, as a function of its inputs: datagrams and ticks in, datagrams out. Raft itself is in
+// src/raft. This file adds the course's rules on which replica serves a request, and which one answers it.
 //
 // Raft is driven in three steps. An event goes in: `step` (a message), `tick`, `propose` (a put). `ready` says what to do now: messages to
 // send, entries to persist, committed entries to apply. `advance` says that it is done.
 //
-// Before a leader answers anybody, it must know that it still leads: another could have been elected while it was cut off. `readIndex` asks
+// Before a leader answers a client, it must know that it still leads: another could have been elected while it was cut off. `readIndex` asks
 // for this proof; it arrives in a later `ready`, once a majority has answered, or at once while the answers of a majority are recent (a lease).
 import { Prng } from "../../base/index.ts";
 import { type Entry, type HardState, type Message, membershipOf, RaftNode, type Ready } from "../../raft/index.ts";
@@ -24,7 +24,7 @@ import { courseSettings, type ReplicaSettings } from "./settings.ts";
 import { CourseStore, decodePut, encodePut } from "./store.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
 
-/** What must survive a restart; each part replaces an earlier one, entries from their first index on. */
+/** The state that survives a restart. Each field replaces the earlier one; entries do so from their first index on. */
 export interface DurableState {
   readonly hardState?: HardState;
   readonly entries?: readonly Entry[];
@@ -46,7 +46,7 @@ export interface CourseReplicaOptions {
    * term, lose entries that it has acknowledged, or answer a put again.
    */
   readonly persist?: (changes: DurableState) => void;
-  /** Told what the replica does, in a few words. */
+  /** Receives a short description of each action. */
   readonly log?: (event: string) => void;
   /** Default: courseSettings. */
   readonly settings?: ReplicaSettings;
@@ -66,9 +66,9 @@ export class CourseReplica {
   readonly #answers: Answers;
   #persistedAnswered: Answered;
   readonly #search: LeaderSearch;
-  /** How many read indexes this replica has asked for. Each has its number as its context, so no old answer counts for a new question. */
+  /** The number of read indexes requested. Each uses its number as its context, so an old response never matches a new request. */
   #reads = 0;
-  /** What the leader does when a read index arrives, by its context. */
+  /** The continuation of each pending read index, by its context. */
   readonly #uses = new Map<string, (now: number) => void>();
   /** The other replicas, the one that has been silent for longest first. */
   #bySilence: readonly CourseAddress[];
@@ -232,7 +232,7 @@ export class CourseReplica {
   // ---- other replicas
 
   #receivePeer({ from, answered, raft: message }: ReplicaMessage, now: number): void {
-    // The others were started long enough ago, too: one of them has begun to send messages.
+    // Another replica has begun to send, so the quiet period is over for all of them.
     this.#quietUntil = now;
     this.#bySilence = [...this.#bySilence.filter((id) => id !== from), from];
     if (message !== undefined) this.#node.step(message, now);
@@ -246,7 +246,7 @@ export class CourseReplica {
     this.#redirect(this.#waiting.takeSince(now), from);
   }
 
-  // ---- what Raft wants done
+  // ---- effects of Raft
 
   #settle(now: number): void {
     while (this.#node.hasReady()) this.#execute(this.#node.ready(), now);
@@ -274,7 +274,7 @@ export class CourseReplica {
     this.#node.advance(ready);
   }
 
-  /** This replica led after it had asked for this read index. */
+  /** Runs the continuation of a read index, which proves that this replica led after requesting it. */
   #useProof(context: string, now: number): void {
     this.#uses.get(context)?.(now);
     this.#uses.delete(context);

@@ -1,4 +1,4 @@
-// What a replica says about itself, on request: a readable log (KEELSON_REPLICA_LOG) and state lines for traces (KEELSON_TRACE).
+// A replica's optional output: a readable log (KEELSON_REPLICA_LOG) and state lines for traces (KEELSON_TRACE).
 import { mkdirSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { RaftNode } from "../../raft/index.ts";
@@ -14,7 +14,7 @@ export class DebugLog {
   #role = "";
   #state = "";
 
-  /** `place`: a directory, in which `id`.log begins anew; "-" for standard output; undefined for no log. */
+  /** `place` is a directory, in which `id`.log is overwritten; "-" for standard output; undefined for no log. */
   constructor({ id, place, traces }: { id: string; place: string | undefined; traces: boolean }) {
     this.#traces = traces;
     if (place === "-") this.#descriptor = standardOutput;
@@ -44,7 +44,7 @@ export class DebugLog {
   }
 }
 
-/** The original simulator cuts output anywhere, and dies of half a character. */
+/** The original simulator splits output at arbitrary bytes, and crashes on half a UTF-8 character. */
 function toAscii(text: string): string {
   return text.replace(/[^ -~]/g, "?");
 }

@@ -1,5 +1,5 @@
-// Detects a crashed leader soon while clients wait. Raft's own election timeout is long here, so that idle replicas need few heartbeats
-// (settings.ts). A follower with a waiting client asks its leader for a sign of life, and starts an election if none comes.
+// Fast detection of a crashed leader while clients wait. The election timeout is long here, so that idle replicas need few heartbeats
+// (settings.ts). A follower with a waiting client pings its leader, and starts an election if no response comes.
 import type { Prng } from "../../base/index.ts";
 import type { ReplicaSettings } from "./settings.ts";
 
@@ -35,7 +35,7 @@ export class LeaderSearch {
     this.#elections = 0;
   }
 
-  /** Whether to ask the leader for a sign of life now. If so, the next question is due askMs later. */
+  /** Whether to ping the leader now. If so, the next ping is due askMs later. */
   takeQuestion(now: number): boolean {
     if (now < this.#askAt) return false;
     this.#askAt = now + this.#settings.askMs;
@@ -54,7 +54,10 @@ export class LeaderSearch {
     else this.#electionAt = this.#askAt = Number.POSITIVE_INFINITY;
   }
 
-  /** At random, so that two replicas seldom start together (§5.2); ever later, because without a majority no election succeeds. */
+  /**
+   * Randomized, so that two replicas seldom start together (§5.2). Backs off exponentially, because no election succeeds without a
+   * majority.
+   */
   #scheduleElection(now: number): void {
     this.#electionAt = now + this.#settings.searchTimeoutMs * (1 + this.#random.float()) * 4 ** this.#elections;
   }

@@ -1,4 +1,4 @@
-// The replica's process: what its environment and its arguments ask for. What it says is tested without a process.
+// The replica's process: its environment and its arguments. Its messages are tested without a process.
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { createSocket } from "node:dgram";

@@ -1,4 +1,4 @@
-// What travels must arrive unchanged, and whatever else arrives must be refused, not believed and not fatal.
+// The encoding of peer messages: valid ones arrive unchanged, and anything else is rejected without a crash.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";

@@ -1,4 +1,4 @@
-// What replicas say to each other, as the JSON of the course's datagrams: Raft's messages, and how far puts have been answered.
+// The JSON encoding of messages between replicas: Raft's messages, and the record of answered puts.
 import { crc32 } from "node:zlib";
 import type { JsonValue } from "../../lab/trace/index.ts";
 import type { Entry, Message } from "../../raft/index.ts";
@@ -17,7 +17,7 @@ export interface ReplicaMessage {
   readonly raft: Message | undefined;
 }
 
-/** The type of datagrams that only tell how far puts have been answered. */
+/** The type of datagrams that only report answered puts. */
 const NOTICE = "Answered";
 
 /** The datagram of a message to `to`; `leader` as the course's envelope wants it. */

@@ -15,7 +15,7 @@ export interface ReplicaSettings {
   readonly doubtMs: number;
   /** While requests come at shorter intervals than this, the leader sends no notice after an answer: the next append reports it. */
   readonly noticeGapMs: number;
-  /** So many followers receive a notice while links lose messages; otherwise one does. */
+  /** The number of followers that receive a notice while links lose messages. Otherwise one does. */
   readonly noticesUnderLoss: number;
   readonly raft: Omit<Partial<RaftConfig>, "id"> & Pick<RaftConfig, "tickMs">;
 }

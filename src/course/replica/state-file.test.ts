@@ -1,4 +1,4 @@
-// What a killed replica finds again, and what it refuses to believe.
+// The state file: recovery after a kill, and the rejection of damaged files.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";

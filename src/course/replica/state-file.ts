@@ -35,7 +35,7 @@ export class StateFile {
     this.#descriptor = openSync(path, "a");
   }
 
-  /** Appends news, as one write. */
+  /** Appends the changes in one write. */
   save(changes: DurableState): void {
     const lines = encode(changes);
     if (lines.length > 0) writeFileSync(this.#descriptor, `${lines.join("\n")}\n`);

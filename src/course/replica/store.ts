@@ -3,7 +3,7 @@
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** What stands in the log for a client's put. The client and MID let a later leader answer for a dead one. */
+/** The command in the log for a client's put. Client and MID let a later leader answer for a dead one. */
 export interface PutCommand {
   readonly client: string;
   readonly MID: string;

@@ -1,4 +1,4 @@
-// Ticks on a clock under the test's hand.
+// Ticks on a mocked clock.
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
 import type { CourseReplica } from "./course-replica.ts";

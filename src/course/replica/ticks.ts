@@ -4,15 +4,15 @@ import { courseSettings } from "./settings.ts";
 
 const { tickMs } = courseSettings.raft;
 
-/** With nothing to do, a replica wakes up once in so many ticks: waking costs 0.1 ms of processor time, more than all that it then does. */
+/** An idle replica wakes once per this many ticks. Waking costs 0.1 ms of CPU time, more than the work that follows. */
 const idleTicks = 5;
 
-/** The clock of the machine, which all replicas share; performance.now() begins anew in every process. */
+/** The machine's monotonic clock, which all replicas share. performance.now() restarts in every process. */
 export function machineClockMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
 
-/** Gives a replica its ticks: one by one while it is pressed, else several at once. */
+/** Delivers a replica's ticks: one by one while it is urgent, otherwise in batches. */
 export class Ticks {
   readonly #replica: CourseReplica;
   readonly #afterwards: () => void;
@@ -26,8 +26,8 @@ export class Ticks {
   }
 
   /**
-   * Sets the timer. If the replica was idle and is pressed now, the ticks of the idle time are left out: counted, they would make what it has
-   * just sent look lost.
+   * Sets the timer. When an idle replica becomes urgent, the ticks of the idle time are dropped. Counting them would make the messages that
+   * it has just sent look lost.
    */
   reschedule(): void {
     const ticks = this.#replica.isUrgent ? 1 : idleTicks;
@@ -37,7 +37,7 @@ export class Ticks {
     this.#timer = setTimeout(() => this.#pass(), ticks * tickMs);
   }
 
-  /** A timer that goes off late stands for no more ticks: on a busy machine, what is awaited is late as well, and not lost. */
+  /** A late timer delivers no extra ticks: on a busy machine, the awaited messages are late too, and not lost. */
   #pass(): void {
     for (let tick = 0; tick < this.#ticks; tick++) this.#replica.tick(machineClockMs());
     this.#afterwards();

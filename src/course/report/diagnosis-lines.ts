@@ -1,4 +1,4 @@
-// A run's diagnosis as lines of text, in the one order that every report uses: what failed the run, then why. Pure.
+// A run's diagnosis as lines of text, in the one order that every report uses: what failed the run, then why.
 import type { Paint } from "../../platform/terminal/index.ts";
 import { escapeControls } from "../log/index.ts";
 import type { RunResult } from "../runner/result/result.ts";

@@ -1,4 +1,4 @@
-// The report for Gradescope's autograder: results.json. Pure.
+// The report for Gradescope's autograder: results.json.
 
 import type { Metric, RunResult, Tier } from "../runner/result/result.ts";
 import { labelledLines } from "./diagnosis-lines.ts";

@@ -1,4 +1,4 @@
-// Reports on course runs: tables for people, and JSON, JUnit XML and Gradescope's results.json for programs. All pure.
+// Reports on course runs: tables for people, and JSON, JUnit XML and Gradescope's results.json for programs.
 
 import type { RunResult } from "../runner/result/result.ts";
 import { formatGradescope } from "./gradescope.ts";

@@ -1,4 +1,4 @@
-// The report for programs: versioned JSON. Pure. The format is described in docs/course-runner.md.
+// The versioned JSON report. The types here and in summary.ts define its fields.
 
 import type { RunResult } from "../runner/result/result.ts";
 import { type ConfigSummary, summarize } from "./summary.ts";

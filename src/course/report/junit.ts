@@ -1,4 +1,4 @@
-// The report for continuous integration: JUnit XML, a test suite for each config, a test case for each check and each metric. Pure.
+// The report for continuous integration: JUnit XML, a test suite for each config, a test case for each check and each metric.
 
 import type { Check, RunResult, Score } from "../runner/result/result.ts";
 import { labelledLines } from "./diagnosis-lines.ts";

@@ -1,9 +1,9 @@
-// How figures are written in tables. Pure.
+// The formatting of numbers and tiers in tables.
 
 import type { Paint, Style } from "../../platform/terminal/index.ts";
 import type { Metric, Tier } from "../runner/result/result.ts";
 
-/** Stands for a figure that does not exist. */
+/** The placeholder for a missing value. */
 export const NO_VALUE = "-";
 
 /** A count, or a mean of counts with at most one decimal. */

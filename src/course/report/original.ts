@@ -1,4 +1,4 @@
-// What the course's own simulator prints, under the same names and in the same order, so that scripts and eyes find it. Pure.
+// The output of the course's own simulator, with the same names and order, because scripts depend on them.
 
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import { type Paint, paintFor } from "../../platform/terminal/index.ts";
@@ -8,7 +8,7 @@ import type { Metric, RunResult, Score, Tier } from "../runner/result/result.ts"
 import { diagnosisLines } from "./diagnosis-lines.ts";
 import type { TableOptions } from "./tables.ts";
 
-/** A line for what a replica prints, or for what befalls the replicas; undefined for everything else. */
+/** The line for a replica's output or for an event of the runner; undefined for all other events. */
 export function formatOriginalLine(event: TraceEvent): string | undefined {
   const time = (event.at / 1000).toFixed(4);
   if (event.type === "replica-output") return `[${time}  Replica ${event.replica}]: ${escapeControls(event.text)}`;
@@ -89,7 +89,7 @@ function statisticsLines({ statistics: of, operations }: RunResult): readonly st
   ];
 }
 
-/** What the original says of a failed check; ours beyond those are called by their names. */
+/** The original's message for each failed check. Our additional checks use their names. */
 const ERRORS: Readonly<Record<string, string>> = {
   "incorrect answers": ">0 incorrect responses to get()",
   "replicas died": ">0 replicas died unexpectedly",

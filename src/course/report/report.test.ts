@@ -1,4 +1,4 @@
-// The reports for people on fixed results: exact tables, and the figures in them.
+// The terminal reports on fixed results: exact tables, and the numbers in them.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";

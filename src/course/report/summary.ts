@@ -1,4 +1,4 @@
-// Many runs of the same configs in a few numbers. Pure.
+// The summary of repeated runs, per config.
 
 import { median } from "../../base/index.ts";
 import type { Metric, RunResult, Tier } from "../runner/result/result.ts";

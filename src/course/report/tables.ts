@@ -1,4 +1,4 @@
-// The report for people: one run in full, many runs as one row for each config. Pure: results in, text out.
+// The report for the terminal: one run in full, or many runs with one row per config.
 
 import Table from "cli-table3";
 import { type Paint, paintFor } from "../../platform/terminal/index.ts";

@@ -1,4 +1,4 @@
-// Many runs: configs times repeats, some of them side by side. Process shell.
+// A campaign of course runs: each config with each of its seeds, some of them in parallel.
 import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -20,19 +20,19 @@ export interface PlannedConfig extends LoadedCourseConfig {
   readonly seeds: readonly string[];
 }
 
-/** Runs side by side begin this far apart: starting many processes at once would starve them all of their first seconds. */
+/** Parallel runs start this far apart. Starting many processes at once would starve them all in their first seconds. */
 const STAGGER_MS = 700;
 
 /** What to run. */
 export interface CourseCampaignOptions {
   readonly plan: readonly PlannedConfig[];
   readonly command: ReplicaCommand;
-  /** Runs side by side. */
+  /** The number of parallel runs. */
   readonly jobs: number;
   /** Every run gets a directory in this one. */
   readonly outDirectory: string;
   readonly traceFile?: string | undefined;
-  /** Judge what is sent to a replica before its hello as the original does; default true. */
+  /** Fails a replica that is sent a message before its hello, as the original does. Default: true. */
   readonly strict?: boolean | undefined;
   /** What a user types for this program. */
   readonly program: string;
@@ -41,9 +41,9 @@ export interface CourseCampaignOptions {
   readonly display: CourseDisplay;
 }
 
-/** Shows a campaign while it goes on. */
+/** Displays a campaign's progress. */
 export interface CourseDisplay {
-  /** Told everything that happens in the runs, what replicas print included. */
+  /** Receives every event of the runs, the replicas' output included. */
   observe?(event: TraceEvent): void;
   started(run: PlannedRun, live: ProcessRun): void;
   finished(run: PlannedRun, result: RunResult): void;
@@ -63,8 +63,8 @@ export interface PlannedRun {
 }
 
 /**
- * Makes all runs; the results are in the order of the plan, configs first, then seeds. Throws RunDirectoryError when a run's directory
- * cannot be had, and begins no further run then.
+ * Executes all runs. Results are in the order of the plan: configs first, then seeds. Throws RunDirectoryError if a run's directory is
+ * unavailable, and starts no further run then.
  */
 export async function runCampaign(options: CourseCampaignOptions): Promise<readonly RunResult[]> {
   const planned = planRuns(options);

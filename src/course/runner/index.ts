@@ -1,4 +1,4 @@
-// The course's world: configs in, replicas of any language driven through them, results out.
+// The course runner: it drives replicas in any language through configs, and judges the runs.
 export {
   type CourseCampaignOptions,
   type CourseDisplay,

@@ -1,4 +1,4 @@
-// Shows runs under way: live lines on a terminal, otherwise now and then a plain line. Process shell: owns a timer.
+// The progress display of `keelson course`.
 import { type DisplayStream, progressBar, StatusLines } from "../../platform/terminal/index.ts";
 import { NO_LEADER } from "../protocol.ts";
 import type { CourseDisplay, PlannedRun } from "./campaign.ts";

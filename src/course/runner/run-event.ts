@@ -1,4 +1,4 @@
-// How the trace of a course run begins.
+// The first event in the trace of a course run.
 import { type RunEvent, TRACE_FORMAT, TRACE_VERSION } from "../../lab/trace/index.ts";
 import { clientIds, replicaIds } from "../protocol.ts";
 import type { CourseConfig } from "./config/config.ts";

@@ -1,5 +1,5 @@
-// Runs a config in virtual time against replicas in memory: no processes, no sockets, milliseconds of real time for a whole run.
-// Everything is a function of config, seed and the replicas' code.
+// The host for in-memory replicas in virtual time, without processes or sockets. A run is a function of config, seed and the replicas'
+// code.
 import { Prng } from "../../base/index.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import { type CourseAddress, type JsonObject, parseMessage } from "../protocol.ts";
@@ -18,7 +18,7 @@ export interface VirtualReplica {
   takeMessages(): readonly object[];
 }
 
-/** Makes a replica, anew also after a restart. */
+/** Creates a replica, at the start and after each restart. */
 export type VirtualReplicaFactory = (options: {
   readonly id: CourseAddress;
   readonly others: readonly CourseAddress[];
@@ -38,7 +38,7 @@ export interface VirtualRunOptions {
   readonly hop?: { readonly base: number; readonly jitter: number };
   /** How often replicas tick, in ms. Default 5. */
   readonly tickMs?: number;
-  /** Told everything that happens, messages and operations too. */
+  /** Receives every event, messages and operations included. */
   readonly observe?: (event: TraceEvent) => void;
 }
 

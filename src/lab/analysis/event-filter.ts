@@ -1,8 +1,8 @@
-// Which events of a trace are printed. Pure.
+// The event filter of `keelson trace print` and `keelson trace export`.
 import { classifyMessage, isRoutine } from "../explain/index.ts";
 import { Heartbeats, type RunState, type SendEvent, type TraceEvent } from "../trace/index.ts";
 
-/** What to print; undefined fields let everything pass. */
+/** The events to select. An undefined field matches everything. */
 export interface EventFilter {
   readonly nodes?: readonly string[] | undefined;
   /** Kinds of events, or types of messages. */
@@ -14,11 +14,11 @@ export interface EventFilter {
   /** In ms since the run began, both included. */
   readonly fromMs?: number | undefined;
   readonly toMs?: number | undefined;
-  /** Also what is quiet: heartbeats, timers that are set, writes that begin. */
+  /** Includes heartbeats and routine events. */
   readonly all: boolean;
 }
 
-/** "heartbeat": it would be printed, but is only counted. */
+/** "heartbeat": the event matches the filter, but is only counted. */
 export type FilterDecision = "print" | "heartbeat" | "hide";
 
 interface Sent {
@@ -27,10 +27,10 @@ interface Sent {
   readonly isQuiet: boolean;
 }
 
-/** Decides event by event; it remembers which messages and operations belong to what was asked for. */
+/** Applies a filter event by event, and remembers which messages and operations belong to the selected keys. */
 export class EventSelector {
   readonly #filter: EventFilter;
-  /** Messages under way, for what their later fates do not say themselves. */
+  /** Messages in flight. Their deliver and drop events don't repeat the term or the body. */
   readonly #sends = new Map<number, Sent>();
   readonly #heartbeats = new Heartbeats();
   /** Operations on the keys that were asked for. */
@@ -42,7 +42,7 @@ export class EventSelector {
     this.#filter = filter;
   }
 
-  /** Judges the next event; `state` is what the run looks like after it. */
+  /** Decides on the next event. `state` is the run's state after it. */
   judge(event: TraceEvent, state: RunState): FilterDecision {
     const sent = this.#sendOf(event);
     const { fromMs = 0, toMs = Number.POSITIVE_INFINITY } = this.#filter;
@@ -132,7 +132,7 @@ export class EventSelector {
 function isAbout(event: TraceEvent, nodes: readonly string[]): boolean {
   if ("from" in event) return nodes.includes(event.from) || nodes.includes(event.to);
   if ("client" in event) return nodes.includes(event.client);
-  // What concerns the whole run concerns everybody.
+  // An event of the whole run concerns every node.
   return !("replica" in event) || event.replica === undefined || nodes.includes(event.replica);
 }
 

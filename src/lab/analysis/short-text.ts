@@ -1,4 +1,4 @@
-// What an event of a replica or a client says in its column, in few words. Pure.
+// Terse texts of events, for table cells, logs and exports. lab/explain has the full sentences.
 import type {
   ClientInvokeEvent,
   ClientReturnEvent,
@@ -117,7 +117,7 @@ export function returnText(
   return `${client}${what} ${outcome}${read}${took}${detail === undefined ? "" : `: ${detail}`}`;
 }
 
-/** Keys and values may be long; their beginnings tell them apart. */
+/** Longer keys and values are truncated: a prefix is enough to distinguish them. */
 const CHARACTERS_MAX = 16;
 
 function valueText(value: JsonValue): string {

@@ -1,4 +1,4 @@
-// Counts what happens in a trace. Pure.
+// The statistics of a trace, counted in one pass.
 import { quantile } from "../../base/index.ts";
 import { Heartbeats, type RunEvent, RunState, type SendEvent, type TraceEvent } from "../trace/index.ts";
 
@@ -12,19 +12,19 @@ export interface MessageCounts {
 /** One uninterrupted time in which a replica was the leader; pauses do not interrupt it. */
 export interface LeaderPeriod {
   readonly replica: string;
-  /** Undefined when the trace tells no terms. */
+  /** Undefined when the trace reports no terms. */
   readonly term: number | undefined;
   readonly fromMs: number;
   /** Undefined: until the end of the trace. */
   toMs: number | undefined;
 }
 
-/** What became of the operations of one name. */
+/** The outcomes of the operations with one name. */
 export interface OperationStatistics {
   readonly ok: number;
   readonly fail: number;
   readonly unknown: number;
-  /** Without an end in the trace: of unknown outcome, too. */
+  /** Operations without a return in the trace. Their outcome is unknown, too. */
   readonly open: number;
   /** Of those that ended ok, in ms; undefined when there are none. */
   readonly latencyMs: LatencySummary | undefined;
@@ -38,12 +38,12 @@ export interface LatencySummary {
   readonly max: number;
 }
 
-/** Everything that `keelson trace stats` tells. */
+/** The output of `keelson trace stats`. */
 export interface TraceStatistics {
   readonly run: Omit<RunEvent, "type" | "at" | "config"> | undefined;
   readonly events: number;
   readonly durationMs: number;
-  /** In a second of the run's time. */
+  /** Per second of the run's time. */
   readonly eventsPerSecond: number;
   readonly types: Readonly<Record<string, number>>;
   readonly messages: MessageCounts & { readonly heartbeats: number; readonly bytes: number };
@@ -127,7 +127,7 @@ export class StatisticsCounter {
     }
   }
 
-  /** What there is by now. */
+  /** The statistics so far. */
   summarize(): TraceStatistics {
     const { type: _type, at: _at, config: _config, ...run } = this.#run ?? { type: "run", at: 0 };
     const seconds = this.#at / 1000;
@@ -165,9 +165,9 @@ export class StatisticsCounter {
     countsOf(this.#links, `${from}/${to}`)[outcome] += 1;
   }
 
-  /** Begins and ends reigns, as the replica's role tells. */
+  /** Opens and closes a replica's leader period as its role changes. */
   #trackLeadership(replica: string): void {
-    // A paused leader goes on leading as far as it knows.
+    // A paused leader still considers itself the leader.
     if (this.#state.roleOf(replica) === "paused") return;
     const current = this.#leaderPeriods.findLast((period) => period.replica === replica && period.toMs === undefined);
     const [leads, term] = [this.#state.roleOf(replica) === "leader", this.#state.termOf(replica)];

@@ -1,10 +1,10 @@
-// What changed at an event in a replica's inner state.
+// The changes that an event makes to a replica's state, in words.
 import type { ReplicaView, TraceEntry, TraceEvent, TraceNodeId } from "../trace/index.ts";
 import type { Recording } from "./recording/recording.ts";
 import { type Phrase, say, strong } from "./text/phrase.ts";
 import { entryName, entryNames } from "./text/words.ts";
 
-/** "n3: candidate → leader", "n3: new entry 53, the first of term 6": all that changed in one replica at that very moment. */
+/** All changes in one replica at the event's time: "n3: candidate → leader", "n3: new entry 53, the first of term 6". */
 export function changesAt(recording: Recording, event: number): readonly Phrase[] {
   if (event < 1 || event > recording.eventCount) return [];
   const replica = replicaOf(recording.event(event));
@@ -20,13 +20,13 @@ export function changesAt(recording: Recording, event: number): readonly Phrase[
   ].map((change) => say`${replica}: ${change}`);
 }
 
-/** Whose state an event can change: of a message, its receiver's. */
+/** The replica whose state an event can change; for a message, its receiver. */
 function replicaOf(event: TraceEvent): TraceNodeId | undefined {
   if (event.type === "deliver") return event.to;
   return "replica" in event && event.type !== "client-return" ? event.replica : undefined;
 }
 
-/** The events of the same replica around an event, without a gap in time. */
+/** The range of adjacent events with the same replica and the same time. */
 function momentOf(recording: Recording, event: number, replica: TraceNodeId): readonly [first: number, last: number] {
   const { at } = recording.event(event);
   const isSame = (number: number): boolean => {

@@ -1,4 +1,4 @@
-// What a page says above its drawing: one sentence on what is going on, and one on why.
+// The headline above a page's drawing: one sentence on the cluster's state, and one on its cause.
 import type { ReplicaView, RunView, TraceEntry, TraceNodeId } from "../trace/index.ts";
 import { actingLeader } from "./recording/acting-leader.ts";
 import { holdersOf } from "./recording/entries.ts";
@@ -10,7 +10,7 @@ import { code, type Phrase, say } from "./text/phrase.ts";
 import { count, durationText, entryName, listText, seconds } from "./text/words.ts";
 import { leadershipEndBefore, leadershipEndOf } from "./why/leadership-end.ts";
 
-/** An entry that waits for longer than this is worth a word: messages and disks take milliseconds. */
+/** An entry that stays uncommitted for longer is mentioned: messages and disks take milliseconds. */
 const LONG_MS = 1000;
 
 export interface Headline {
@@ -28,12 +28,12 @@ export function headline(recording: Recording, event: number): Headline {
   return moment.hasJustWon(leader) ? afterElection(moment, leader) : underLeader(moment, leader);
 }
 
-/** A run as it is after an event. */
+/** The state of a run after an event. */
 class Moment {
   readonly recording: Recording;
   readonly event: number;
   readonly view: RunView;
-  /** Of several leaders the one of the highest term: the others have been replaced. */
+  /** The leader with the highest term; any others have been replaced. */
   readonly leader: TraceNodeId | undefined;
   readonly voters: readonly TraceNodeId[];
 
@@ -67,7 +67,7 @@ class Moment {
     return this.recording.isInferred(id) ? this.recording.lane(id).at(this.at) : undefined;
   }
 
-  /** The voters that live and can exchange messages with a replica; itself included. */
+  /** The running voters that can exchange messages with a replica, itself included. */
   reachOf(id: TraceNodeId): readonly TraceNodeId[] {
     return sideOf(this.view.partition, id, this.voters).filter((other) => this.replica(other).status === "up");
   }
@@ -109,7 +109,7 @@ function underLeader(moment: Moment, leader: TraceNodeId): Headline {
   return withDetail(say`${leader} ${leads}. It reaches ${reach.length} of ${voters.length} members, ${so}.`);
 }
 
-/** The first entry that has not committed, if it is there for a long time. */
+/** The first uncommitted entry, if it is older than LONG_MS. */
 function waitingEntry(
   { recording, view, at }: Moment,
   leader: TraceNodeId,
@@ -129,7 +129,7 @@ function oldLeaderDetail(moment: Moment, leader: TraceNodeId): Phrase | undefine
   return say`${old} still acts as the leader of term ${moment.termOf(old)}, and does not know of ${leader}.`;
 }
 
-/** Who is cut off or down, and what became of their newest entry. */
+/** The members that are cut off or down, and the outcome of their newest entry. */
 function cutOffDetail(
   { voters, recording, view, at }: Moment,
   { leader, reach }: { readonly leader: TraceNodeId; readonly reach: readonly TraceNodeId[] },
@@ -155,7 +155,7 @@ function absenceDetail({ replicas }: RunView, absent: readonly TraceNodeId[]): P
   return [[...groups].map(([state, ids]) => `${listText(ids)} ${ids.length === 1 ? "is" : "are"} ${state}.`).join(" ")];
 }
 
-/** The last entry of a member, where the leader has another one. */
+/** The last entry of one of these members, if it conflicts with the leader's log. */
 function replacedEntry(
   { replicas }: RunView,
   { leader, missing }: { readonly leader: TraceNodeId; readonly missing: readonly TraceNodeId[] },
@@ -169,7 +169,7 @@ function replacedEntry(
   return undefined;
 }
 
-/** How far the next entry is that will commit. */
+/** The replication progress of the first uncommitted entry. */
 function entryDetail({ view, voters }: Moment, leader: TraceNodeId): Phrase | undefined {
   const { log, commitIndex = 0, term } = view.replicas[leader] ?? {};
   const next = log?.entries.find(({ index }) => index > commitIndex);
@@ -182,7 +182,7 @@ function entryDetail({ view, voters }: Moment, leader: TraceNodeId): Phrase | un
   return say`${copies}: a majority has it.`;
 }
 
-/** As the beginning of a sentence. */
+/** Capitalizes a phrase. */
 function startOf([first, ...rest]: Phrase): Phrase {
   return typeof first === "string"
     ? [`${first.charAt(0).toUpperCase()}${first.slice(1)}`, ...rest]
@@ -208,7 +208,7 @@ function withoutLeader(moment: Moment): Headline {
   return { title: say`No leader. ${campaignWords(moment)}`, detail };
 }
 
-/** No member tells what it is: then there is only what it does. */
+/** The headline for a trace that reports no roles, taken from its messages. */
 function withoutRoles(recording: Recording, event: number): Headline {
   const acting = actingLeader(recording, event);
   const title =

@@ -1,4 +1,4 @@
-// Explains runs to people: any trace as something to look at, moment by moment, with words for what happens and why.
+// Explanations of any trace: a model of the whole run (`Recording`), and sentences on what happens in it and why.
 export { changesAt } from "./changes.ts";
 export type { Cause, Diagnosis } from "./course/diagnosis.ts";
 export { diagnose, diagnosing } from "./course/index.ts";

@@ -1,4 +1,4 @@
-// The order in which operations can have taken effect, and the one that fits nowhere.
+// A linearization of the clients' operations, up to the first one that doesn't fit.
 import { checkRecorded, readHistory } from "../checker/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
 import type { RecordedOperation } from "./recording/operations.ts";
@@ -7,12 +7,12 @@ import type { OrderSummary } from "./story-parts.ts";
 import { say } from "./text/phrase.ts";
 import { shortened, valueText } from "./text/words.ts";
 
-/** Model steps: what can't be decided within a second is left out. */
+/** The checker's budget in model steps, about one second. Without a result by then, no order is shown. */
 const STEPS_MAX = 1_000_000;
 
 const SHOWN_MAX = 5;
 
-/** Undefined when all operations fit, or none can be named in a short time. `key`: look at this one first. */
+/** Undefined when the operations are linearizable, or the budget runs out. The operations on `key` are checked first. */
 export function legalOrder(recording: Recording, key?: string): OrderSummary | undefined {
   const { all } = recording.operations;
   const ofKey = key === undefined ? undefined : all.filter(({ invoked }) => invoked.key === key);
@@ -20,7 +20,7 @@ export function legalOrder(recording: Recording, key?: string): OrderSummary | u
 }
 
 function orderOf(operations: readonly RecordedOperation[]): OrderSummary | undefined {
-  // By line of the history: what began there.
+  // The operation that each line of the history invokes.
   const begun = new Map<number, RecordedOperation>();
   const history = readHistory(historyText(operations, begun));
   if (history.kind !== "history") return undefined;
@@ -48,14 +48,14 @@ function historyText(operations: readonly RecordedOperation[], begun: Map<number
   return [run, ...events.map(({ line }) => line)].map((line) => JSON.stringify(line)).join("\n");
 }
 
-/** "c1 get v1": what was written, or read. */
+/** "c1 get v1", with the value that was written or read. */
 function named({ invoked, returned }: RecordedOperation): OrderSummary["misfit"] {
   const { client, name, value, operation } = invoked;
   const result = value ?? returned?.value;
   return { operation, text: say`${client} ${name} ${shortened(valueText(result))}` };
 }
 
-/** The proof in a few words, where there is a short one: another value had been written or read before. */
+/** A short proof, if there is one: a newer value had been written before the read began. */
 function reasonOf(operations: readonly RecordedOperation[], misfit: RecordedOperation): OrderSummary["reason"] {
   const { invoked, returned } = misfit;
   const earlier = operations.filter(

@@ -1,4 +1,4 @@
-// What happens between two events, one line each, folded so that people can follow.
+// A narration of a range of events. Similar events are merged into one line: "n1, n2 and n4 vote for n3".
 import type { SendEvent, StateEvent, TimerEvent, TraceEvent, TraceNodeId } from "../trace/index.ts";
 import { OUTCOME } from "./recording/messages.ts";
 import type { Recording } from "./recording/recording.ts";
@@ -7,23 +7,23 @@ import { code, type Phrase, say, strong } from "./text/phrase.ts";
 import { entryNames, listText, requestText, valueText } from "./text/words.ts";
 import { ruleWords } from "./violation/rules.ts";
 
-/** Something that happens, as a line. */
+/** One line of a narration. */
 export interface NarrationLine {
-  /** Where it begins. */
+  /** The first event that it covers. */
   readonly event: number;
   readonly at: number;
   readonly text: Phrase;
-  /** Of less interest: what clients do, and single steps of what another line says as a whole. */
+  /** Client activity, or a single step of something that another line summarizes. */
   readonly isMinor?: boolean;
 }
 
-/** The same thing done by several replicas within this time is one line. */
+/** Equal actions of several replicas within this time are merged into one line. */
 const TOGETHER_MS = 100;
 
-/** Of longer messages only the newest entries are new to anybody. */
+/** In a longer message, only the last entries are likely to be new. */
 const CARRIED_MAX = 20;
 
-/** A line before it is known how many take part in it. */
+/** A line that further replicas may still join. */
 interface Draft {
   readonly event: number;
   readonly at: number;
@@ -37,11 +37,11 @@ type Line = Pick<Draft, "text"> & {
   readonly key?: string;
   readonly name?: TraceNodeId;
   readonly isMinor?: boolean;
-  /** It begins a line of its own, or only ever adds to one. */
+  /** "begins" always starts a new line; "adds" only extends an existing one. */
   readonly role?: "begins" | "adds";
 };
 
-/** One line for each thing that happens after event `from` - 1, up to and including event `to`. */
+/** Narrates the events `from` to `to`, both included. */
 export function narrate(
   recording: Recording,
   range: { readonly from: number; readonly to: number },
@@ -109,7 +109,7 @@ function linesOf(recording: Recording, event: TraceEvent, number: number): reado
   }
 }
 
-/** "client c6": its short name alone doesn't say what it is. */
+/** "client c6": a short id alone doesn't show that it is a client. */
 function clientName(client: string): string {
   return client.includes("client") ? client : `client ${client}`;
 }
@@ -147,7 +147,7 @@ function stateLines(recording: Recording, event: StateEvent, number: number): re
     }
   }
   const commits = recording.entries.committedBy(number);
-  // Whoever has the last one has all of them.
+  // A replica that holds the last entry holds all of them.
   const last = commits.at(-1);
   if (last !== undefined) {
     const entries = commits.flatMap((commit) => recording.entries.origin(commit)?.entry ?? []);
@@ -165,7 +165,7 @@ function roleLines(recording: Recording, { replica, role, term }: StateEvent, nu
   const before = recording.transitions.roleStateBefore(replica, number).role;
   const inTerm = term ?? recording.transitions.roleStateAfter(replica, number).term;
   if (role === before) return [];
-  // Without a term nothing was told by the replica itself: its messages call it the leader, and it may be wrong.
+  // Without a term, the role was not reported by the replica itself. The runner took it from messages, and may be wrong.
   if (inTerm === undefined) return role === "leader" ? [{ text: () => say`${replica} acts as the leader` }] : [];
   switch (role) {
     case "leader":
@@ -201,7 +201,7 @@ function sendLines(recording: Recording, event: SendEvent): readonly Line[] {
   return [];
 }
 
-/** The entries that a message carries, as an addition to the lines that say who wrote them. */
+/** Adds the receiver to the lines that announced the entries in this message. */
 function carriedLines({ messages }: Recording, { id, at, from, to, summary = "" }: SendEvent): readonly Line[] {
   const row = messages.rowOf(id) ?? 0;
   const isStopped = messages.outcome.values[row] === OUTCOME.lost && messages.endedAt.values[row] === at;

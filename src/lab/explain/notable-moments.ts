@@ -1,11 +1,11 @@
-// Times worth a look in a long run.
+// Notable moments of a long run, as starting points for a reader.
 import type { TraceNodeId } from "../trace/index.ts";
 import type { NarrationLine } from "./narration.ts";
 import type { Recording } from "./recording/recording.ts";
 import { code, say, strong } from "./text/phrase.ts";
 import { durationText } from "./text/words.ts";
 
-/** Of each kind, the longest ones. */
+/** At most this many moments of each kind are listed. */
 const KIND_MAX = 4;
 
 /** Times without a leader, with two leaders, the slowest answer, broken rules; in order of time. */

@@ -1,4 +1,4 @@
-// How the story of a broken rule looks.
+// The structure of a story, which explains a failed run in a few steps.
 import type { Phrase } from "./text/phrase.ts";
 import type { ExplanationStep } from "./why/question.ts";
 
@@ -10,12 +10,12 @@ export interface Story {
   readonly detail?: Phrase;
   /** "Why did c1 read v1?" */
   readonly question: Phrase;
-  /** What led to it, in order of time; at most five. */
+  /** The steps that led to it, in order of time; at most five. */
   readonly steps: readonly StoryStep[];
   readonly toChange?: { readonly text: Phrase; readonly rule?: string };
   /** The operations in their only legal order, and the one that fits nowhere. */
   readonly order?: OrderSummary;
-  /** Set when the replicas tell no state: how to see more. */
+  /** Instructions for reporting state; set when the replicas report none. */
   readonly toSeeMore?: { readonly text: Phrase; readonly program: string };
 }
 
@@ -29,7 +29,7 @@ export interface StoryStep extends ExplanationStep {
 
 export interface OrderSummary {
   readonly operations: readonly { readonly operation: number; readonly text: Phrase }[];
-  /** It fits nowhere. */
+  /** The operation that fits nowhere in the order. */
   readonly misfit: { readonly operation: number; readonly text: Phrase };
   /** "v2 was read before". */
   readonly reason: Phrase;

@@ -1,4 +1,4 @@
-// What a broken rule or a wrong answer comes down to.
+// The story of a failed run: the steps that led to a broken rule or a wrong answer.
 import { diagnose } from "./course/index.ts";
 import { wrongGetsOf } from "./course/wrong-gets.ts";
 import { legalOrder } from "./legal-order.ts";
@@ -16,7 +16,7 @@ export function story(recording: Recording): Story | undefined {
   return { ...found, toSeeMore: TO_SEE_MORE };
 }
 
-/** Of a program that checks no answers itself: the first one that fits nowhere. */
+/** The story of the first non-linearizable answer, for a producer that doesn't check answers itself. */
 function wrongAnswerStory(recording: Recording): Story | undefined {
   const { run, operations } = recording;
   if (run?.producer === SIMULATOR || operations.all.length > CHECKED_MAX) return undefined;
@@ -49,7 +49,7 @@ function courseStory(recording: Recording): Story | undefined {
   };
 }
 
-/** It checks all answers, and notes what it finds. */
+/** This producer checks all answers itself, and reports violations in the trace. */
 const SIMULATOR = "keelson simulator";
 
 /** More operations would take more than a moment to check. */

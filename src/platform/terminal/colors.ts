@@ -1,6 +1,6 @@
-// Colours for terminals. Pure: whether there are colours is an input; `wantsColors` is how the command line decides it.
+// Terminal colors. The caller passes in whether to use them; commands decide that with `wantsColors`.
 
-/** What a text stands for; each has one look everywhere. */
+/** The meaning of a text. Each has the same color in all commands. */
 export type Style = "good" | "fair" | "bad" | "faint" | "strong" | "remark";
 
 const CODES: Readonly<Record<Style, string>> = {
@@ -12,7 +12,7 @@ const CODES: Readonly<Record<Style, string>> = {
   remark: "36",
 };
 
-/** Gives a text its look, or leaves it as it is. */
+/** Colors a text, or returns it unchanged. */
 export type Paint = (style: Style, text: string) => string;
 
 /** The painter for a terminal with colours, or for anything else. */

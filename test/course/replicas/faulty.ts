@@ -21,7 +21,7 @@ class Dies extends Primary {
   }
 }
 
-/** Serves well, but does not end when told to. Prints its process id. */
+/** Serves correctly, but ignores SIGTERM. Prints its process id. */
 class IgnoresSigterm extends Primary {
   override listen(): void {
     process.on("SIGTERM", () => {});
@@ -64,7 +64,7 @@ class Noisy extends Primary {
   }
 }
 
-/** Its backups print for ever beside their work. */
+/** Its backups print endlessly beside their work. */
 class Spews extends Primary {
   override listen(): void {
     super.listen();

@@ -8,7 +8,7 @@ export type Received = Parameters<VirtualReplica["receive"]>[0];
 export class MemoryPrimary implements VirtualReplica {
   readonly id: string;
   readonly primary: string;
-  /** Whom its messages name as the leader. */
+  /** The leader that its messages name. */
   leader: string;
   protected readonly store = new Map<string, string>();
   #outbox: object[] = [];

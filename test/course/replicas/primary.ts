@@ -1,4 +1,4 @@
-// A small replica: the lowest id serves all keys and copies puts to the others, which redirect to it. Right as long as nobody fails.
+// A small replica: the lowest id serves all keys and copies puts to the others, which redirect to it. Correct as long as no replica fails.
 import { createSocket } from "node:dgram";
 
 /** A message as it arrives; clients send all fields, replicas what they like. */
@@ -14,7 +14,7 @@ export interface Message {
 export class Primary {
   readonly id: string;
   readonly primary: string;
-  /** Whom its messages name as the leader. */
+  /** The leader that its messages name. */
   leader: string;
   protected readonly store = new Map<string, string>();
   readonly #port: number;

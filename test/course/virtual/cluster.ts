@@ -1,4 +1,4 @@
-// Course replicas side by side under a test's hand: time moves when the test says so, and every message is the test's to lose.
+// A cluster of course replicas in which the test advances time, and delivers or drops each message.
 import assert from "node:assert/strict";
 import { MemoryDisk } from "../../../src/course/distribution/index.ts";
 import { type JsonObject, parseDatagram, replicaIds } from "../../../src/course/protocol.ts";

@@ -21,7 +21,7 @@ export function elected(options: ConstructorParameters<typeof Cluster>[0] = {}):
   return { cluster, leader, followers: cluster.ids.filter((id) => id !== leader) };
 }
 
-/** Lets time pass until another than `old` leads; returns whom. */
+/** Advances time until a replica other than `old` leads, and returns it. */
 export function successor(cluster: Cluster, old: string): string {
   cluster.runUntil(() => !["", old].includes(cluster.leader()));
   return cluster.leader();

@@ -1,4 +1,4 @@
-// What clients ask, and how answers are judged. A world played by hand, one datagram at a time.
+// The clients' requests, and the checks of the answers. The test plays the host, one datagram at a time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replicaIds } from "../../../src/course/protocol.ts";
@@ -63,7 +63,7 @@ test("a second answer to a completed MID is a duplicate, not incorrect", () => {
   assert.equal(play.statistics().hopLatency.count, 1);
 });
 
-test("anybody may answer", () => {
+test("any replica may answer", () => {
   const play = started({ requests: 1 });
   const first = play.nextRequest();
   play.answer(first, { type: "ok", src: other(first.dst) });
@@ -71,7 +71,7 @@ test("anybody may answer", () => {
   assert.equal(play.statistics().incorrect, 0);
 });
 
-test("an answer to a MID that nobody used is incorrect", () => {
+test("an answer to a MID that no client used is incorrect", () => {
   const play = started({ requests: 1 });
   play.answer({ ...play.nextRequest(), MID: "XXXXXXXXXXXXXXXX" }, { type: "ok" });
   assert.equal(play.statistics().incorrect, 1);

@@ -1,4 +1,4 @@
-// How lives and runs end. A world played by hand, one datagram at a time.
+// The end of replicas and of runs. The test plays the host, one datagram at a time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replicaIds } from "../../../src/course/protocol.ts";
@@ -19,7 +19,7 @@ test("the exit of a killed replica is no death", () => {
   assert.equal(play.statistics().killed, 1);
 });
 
-test("the run ends when nobody lives", () => {
+test("the run ends when no replica is running", () => {
   const play = started({});
   for (const id of replicaIds(5)) play.world.exited(id, "SIGSEGV", play.now);
   play.drain();
@@ -35,7 +35,7 @@ test("the run ends at start_wait + lifetime + end_wait", () => {
   assert.ok(play.finished);
 });
 
-test("a run that ends before clients begin to ask blames nobody for a missing hello", () => {
+test("a run that ends before clients begin to ask blames no replica for a missing hello", () => {
   const play = new Play({});
   for (const id of replicaIds(5).slice(1)) play.world.exited(id, "SIGSEGV", play.now);
   play.world.exited("0000", "SIGSEGV", play.now);

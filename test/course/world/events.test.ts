@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { replicaIds } from "../../../src/course/protocol.ts";
 import { event, type Play, started } from "./play.ts";
 
-test("kill_leader kills whom the last message named, and nobody when that is FFFF", () => {
+test("kill_leader kills the replica that the last message named, and none when that is FFFF", () => {
   const play = started({ events: [event("kill_leader", 1), event("kill_leader", 2)] });
   play.send("0000", "0001", { leader: "0002" });
   play.until(1.5);

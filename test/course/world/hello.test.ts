@@ -1,4 +1,4 @@
-// What becomes of replicas that others speak to before they have said hello. A world played by hand, one datagram at a time.
+// Replicas that are sent a message before their hello. The test plays the host, one datagram at a time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replicaIds } from "../../../src/course/protocol.ts";

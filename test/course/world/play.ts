@@ -46,7 +46,7 @@ export class Play {
     this.now = until;
   }
 
-  /** Advances to so many seconds after start_wait. */
+  /** Advances to this many seconds after start_wait. */
   until(seconds: number): void {
     this.advance(5000 + seconds * 1000 - this.now);
   }
@@ -103,7 +103,7 @@ export class Play {
     return this.world.outcome().verdicts.map(({ code }) => code);
   }
 
-  /** Whom the verdicts of a kind are about. */
+  /** The replicas that the verdicts of a kind are about. */
   accused(wanted: string): (string | undefined)[] {
     return this.world
       .outcome()

@@ -1,4 +1,4 @@
-// Paints a time axis, and the cursor that marks a moment on it.
+// The time axis, and the cursor that marks a moment on it.
 import type { Palette } from "../term-colour.ts";
 import { font } from "./shapes.ts";
 import { type TimeScale, ticksOf, xAt } from "./time-scale.ts";

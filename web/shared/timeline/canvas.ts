@@ -8,7 +8,7 @@ export interface PaintedCanvas {
   readonly width: number;
 }
 
-/** Paints after each drawing of the component; with `causes`, only when one of them or the size has changed. */
+/** Paints after each render. With `causes`, paints only when one of them or the size has changed. */
 export function useCanvas(
   height: number,
   paint: (context: CanvasRenderingContext2D, width: number) => void,

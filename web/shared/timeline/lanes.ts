@@ -1,4 +1,4 @@
-// Paints what every member of a run was, from when to when: a lane for each. Colour is the term, form is the role.
+// The lanes of a timeline: each member's roles over time. Colour shows the term, shape the role.
 import type { LaneSpan, Recording } from "../../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../../src/lab/trace/index.ts";
 import { type Palette, termColour } from "../term-colour.ts";
@@ -77,7 +77,7 @@ function paintLane(
   }: { readonly spans: readonly LaneSpan[]; readonly layout: LanesLayout; readonly y: number; readonly endMs: number },
 ): void {
   const { scale } = layout;
-  // Much wider than the canvas, rectangles lose precision: they end a little beyond its edges.
+  // Rectangles much wider than the canvas lose precision, so they are clipped just beyond its edges.
   const [low, high] = [scale.left - 20, scale.left + scale.width + 20];
   const placed = spans.map((span) => {
     const x = Math.max(low, xAt(scale, span.from));
@@ -177,7 +177,7 @@ function fillBox(
   context.fill();
 }
 
-/** In the part of the bar that can be seen: what it is, shortened, or nothing. */
+/** Labels the visible part of a bar with the longest text that fits, if any. */
 function paintWords(context: CanvasRenderingContext2D, palette: Palette, { span, x, width, layout, y }: Painted): void {
   const { scale, barHeight } = layout;
   const pad = barHeight * 0.44;

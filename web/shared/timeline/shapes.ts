@@ -1,4 +1,4 @@
-// What the timeline draws more than once: hatches, crosses, words.
+// Shapes and fonts that several parts of the timeline use.
 
 export interface Box {
   readonly x: number;
@@ -57,7 +57,7 @@ export function cross(context: CanvasRenderingContext2D, { x, y, size }: { x: nu
   context.lineTo(x - arm, y + arm);
 }
 
-/** The type of the pages, as a canvas wants it. */
+/** The pages' font, as a canvas font string. */
 export function font({
   size,
   weight = 400,

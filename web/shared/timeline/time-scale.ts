@@ -1,4 +1,4 @@
-// Where moments of a run are on a page, and the round times that an axis names.
+// The mapping between a run's times and pixels, and the ticks of an axis.
 
 /** A part of a run, in ms. */
 export interface TimeRange {
@@ -34,7 +34,7 @@ export function ticksOf(scale: TimeScale, { apartPx = 90 } = {}): readonly Tick[
   if (!(least > 0) || !Number.isFinite(least)) return [];
   const power = 10 ** Math.floor(Math.log10(least));
   const step = power * ([1, 2, 5].find((times) => times * power >= least) ?? 10);
-  // A step of 20 ms is told in hundredths of a second.
+  // A step of 20 ms is labelled in hundredths of a second.
   const digits = Math.max(0, 3 - Math.floor(Math.log10(step) + 1e-9));
   const first = Math.ceil(scale.from / step - 1e-9);
   const last = Math.floor(scale.to / step + 1e-9);

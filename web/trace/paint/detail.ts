@@ -1,10 +1,10 @@
-// How much detail messages are drawn with: as much as fits between them.
+// The level of detail for messages, chosen by their density.
 
 export type Level = "arrows" | "thin" | "volume";
 
 /** In px for each message. */
 const LIMITS = { arrows: 15, thin: 4 } as const;
-/** Back to more detail only after so much more zoom: the level doesn't flicker. */
+/** Hysteresis: more detail needs this much more zoom, so that the level doesn't flicker. */
 const BACK = 1.2;
 
 export class Detail {

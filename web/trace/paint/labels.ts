@@ -1,11 +1,11 @@
-// Paints the labels of arrows. A label takes the first free place beside its arrow; without one, it is left out.
+// The labels of arrows. A label takes the first free place beside its arrow, or is left out.
 import type { Palette } from "../../shared/term-colour.ts";
 import { type Box, font } from "../../shared/timeline/shapes.ts";
 import { labelOf } from "../event-line.ts";
 import { type ArrowsPicture, type Way, wayOf } from "./arrows.ts";
 
 const HEIGHT = 14;
-/** The copies of a broadcast that start within so many px share one label. */
+/** The copies of a broadcast that start within this many px share one label. */
 const BROADCAST_WIDTH = 40;
 
 /** Highlighted arrows come first. Where arrows are dense, only they get labels. */

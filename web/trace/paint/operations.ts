@@ -1,4 +1,4 @@
-// Paints what clients asked, from call to return; where there are too many, the slowest answer and the number of unknown outcomes.
+// Client operations, from invocation to return. Where they are too dense: the slowest answer and the number of unknown outcomes.
 import type { RecordedOperation } from "../../../src/lab/explain/index.ts";
 import type { JsonValue } from "../../../src/lab/trace/index.ts";
 import type { Palette } from "../../shared/term-colour.ts";
@@ -11,7 +11,7 @@ export const ROW_HEIGHT = 28;
 const MORE_HEIGHT = 20;
 const COLUMN = 2;
 
-/** Of a key or value; and where there is little room. */
+/** The maximum length of a key or value: normally, and where space is short. */
 const CHARACTERS_MAX = 14;
 const CHARACTERS_FEW = 6;
 

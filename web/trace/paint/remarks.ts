@@ -1,4 +1,4 @@
-// Paints the times in which a lane is not part of the run: a spare machine outside the cluster, and the probes after the end.
+// Overlays for the times in which a lane is not part of the run: a spare machine outside the cluster, and the probes after the end.
 import type { Recording } from "../../../src/lab/explain/index.ts";
 import type { Palette } from "../../shared/term-colour.ts";
 import { type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";

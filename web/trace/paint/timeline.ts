@@ -1,4 +1,5 @@
-// Paints the timeline: lanes with their messages, and below them the clients' operations. One panel, or several with the time between cut out.
+// The timeline's drawing: lanes with their messages, and the clients' operations below. It has one panel, or several with the time between
+// them cut out.
 import { type RecordedOperation, type Recording, seconds } from "../../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../../src/lab/trace/index.ts";
 import type { Palette } from "../../shared/term-colour.ts";

@@ -1,4 +1,4 @@
-// Paints how many messages each member sent, where there are too many for arrows; the lost ones are dark.
+// Message volume per member as bars, where messages are too dense for arrows. Lost messages are dark.
 import type { Palette } from "../../shared/term-colour.ts";
 import { type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";
 import { type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";

@@ -1,4 +1,4 @@
-// What changed at the cursor, and why things are so.
+// The panel with the changes at the cursor, and their causes.
 import type { JSX } from "preact";
 import { changesAt, type Explanation, type Phrase, type Recording } from "../../../src/lab/explain/index.ts";
 import { Causes } from "../../shared/causes.tsx";
@@ -11,9 +11,9 @@ export interface ExplanationsProps {
   readonly event: number;
   /** The event itself, in words; undefined before one was chosen. */
   readonly line: Phrase | undefined;
-  /** Undefined where the trace doesn't tell. */
+  /** Undefined if the trace shows no cause. */
   readonly answer: Explanation | undefined;
-  /** The user asked: where the trace doesn't tell, the page says so. */
+  /** The user asked explicitly, so the page mentions a missing answer. */
   readonly isAsked: boolean;
   readonly goTo: (event: number) => void;
 }

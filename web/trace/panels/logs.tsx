@@ -17,7 +17,7 @@ const SLIVERS = 4;
 /** As many as leave room for the text of an entry; one less where older entries are folded beside them. */
 const COLUMNS_MAX = 4;
 
-/** Whether any member has told its log. */
+/** Whether any member has reported its log. */
 export function hasLogs({ replicas }: RunView): boolean {
   return Object.values(replicas).some(({ log }) => log !== undefined);
 }
@@ -110,7 +110,7 @@ function LogOf({
   );
 }
 
-/** The entries before the first column, as thin as they are old. */
+/** The entries before the first column, as thin stripes. */
 function Slivers({
   recording,
   view,

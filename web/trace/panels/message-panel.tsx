@@ -1,4 +1,4 @@
-// One message in full: its route, its fate, and every field that the trace has of it.
+// The panel for one message: its route, its outcome, and every field that the trace has.
 import type { JSX } from "preact";
 import { OUTCOME, type Recording, seconds } from "../../../src/lab/explain/index.ts";
 import type { JsonValue, SendEvent } from "../../../src/lab/trace/index.ts";

@@ -1,4 +1,4 @@
-// Where to begin in a long run.
+// The list of notable moments, as starting points in a long run.
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { notableMoments, type Recording } from "../../../src/lab/explain/index.ts";

@@ -1,15 +1,16 @@
-// Unpacks gzip in the browser. Our traces are sequences of gzip members, which DecompressionStream refuses: each is unpacked on its own.
+// Gzip decompression in the browser. Our traces have several gzip members, which DecompressionStream rejects, so each is decompressed
+// separately.
 
-/** Bytes of a member's head: ten of them are nearly constant, so that they don't appear in packed data by chance. */
+/** The length of a gzip header. Its bytes are nearly constant, so they are unlikely to occur in compressed data. */
 const HEAD = 10;
 
-/** The pieces of a stream. (Safari can't iterate over one.) */
+/** The chunks of a stream. Safari can't iterate over a ReadableStream. */
 export async function* chunksOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   const reader = stream.getReader();
   try {
     for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
   } finally {
-    // Whoever stops reading early wants no more of it.
+    // Release the source if the consumer stopped early.
     await reader.cancel().catch(() => {});
   }
 }
@@ -18,7 +19,7 @@ export function isGzip(bytes: Uint8Array): boolean {
   return bytes[0] === 0x1f && bytes[1] === 0x8b;
 }
 
-/** Throws TypeError when the data is damaged; what precedes the damage has been given by then. */
+/** Throws TypeError on damaged data, after yielding everything before the damage. */
 export async function* gunzip(packed: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const parts = splitMembers(packed);
   let next = await parts.next();
@@ -53,7 +54,7 @@ async function* splitMembers(packed: AsyncIterable<Uint8Array>): AsyncGenerator<
       yield { bytes: bytes.slice(from, place), begins };
       [from, begins] = [place, true];
     }
-    // A head may reach into the next piece.
+    // A header may span two chunks.
     const to = Math.max(from, bytes.length - HEAD + 1);
     if (to > from) {
       yield { bytes: bytes.slice(from, to), begins };
@@ -64,7 +65,7 @@ async function* splitMembers(packed: AsyncIterable<Uint8Array>): AsyncGenerator<
   if (rest.length > 0) yield { bytes: rest, begins };
 }
 
-/** Where a member's head is at or behind `from`; -1 without one. RFC 1952, 2.3. */
+/** The offset of the first gzip header at or after `from`, or -1 (RFC 1952, 2.3). */
 function headIn(bytes: Uint8Array, from: number): number {
   for (let place = bytes.indexOf(0x1f, from); place >= 0; place = bytes.indexOf(0x1f, place + 1)) {
     if (place + HEAD > bytes.length) return -1;

@@ -1,4 +1,4 @@
-// Reads a trace in portions, so that the page stays usable while its lanes fill up.
+// The trace reader of the page. It works in time slices, so that the page stays responsive while its lanes fill up.
 
 import { messageOf } from "../../../src/base/index.ts";
 import { Recording } from "../../../src/lab/explain/index.ts";
@@ -6,7 +6,7 @@ import { TraceReader } from "../../../src/lab/trace/index.ts";
 import { chunksOf, gunzip, isGzip } from "./gunzip.ts";
 import type { Content, Source } from "./source.ts";
 
-/** How far reading is. A trace that is damaged or was stopped can be used up to there. */
+/** The progress of reading. A damaged or stopped trace is usable up to that point. */
 export interface Progress {
   readonly state: "reading" | "complete" | "stopped" | "damaged" | "unavailable";
   /** Of the file's bytes, 0 to 1; undefined where its size isn't known. */
@@ -24,10 +24,10 @@ export interface Damage {
   readonly text?: string;
 }
 
-/** The page can answer its user after so many ms. */
+/** The reader yields to the browser after this long. */
 const SLICE_MS = 12;
 
-/** Reads `source` into a recording; `onProgress` is called after each portion, and at the end. */
+/** Reads `source` into a recording. Calls `onProgress` after each time slice, and at the end. */
 export function readTrace(
   source: Source,
   { signal, onProgress }: { readonly signal: AbortSignal; readonly onProgress: (progress: Progress) => void },

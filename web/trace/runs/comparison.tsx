@@ -1,4 +1,4 @@
-// Two runs, one above the other, at the moment where they part.
+// Two runs, one above the other, at their first difference.
 import type { CSSProperties, JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Palette } from "../../shared/term-colour.ts";
@@ -103,7 +103,7 @@ function Half({
 }: {
   readonly reading: Reading;
   readonly name: string;
-  /** Where the runs part. */
+  /** The first event at which the runs differ. */
   readonly event: number | undefined;
   readonly range: TimeRange;
   readonly palette: Palette;

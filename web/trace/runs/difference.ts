@@ -1,4 +1,4 @@
-// Where two runs part: the first event that isn't the same in both.
+// The first event at which two runs differ.
 import type { Recording } from "../../../src/lab/explain/index.ts";
 
 /** The event's number in both runs; undefined if one run is the beginning of the other, or both are equal. */
@@ -11,7 +11,7 @@ export function firstDifference(one: Recording, other: Recording): number | unde
   return undefined;
 }
 
-/** Whether two runs have anything in common to part from: the first event after the line that names them. */
+/** Whether two runs begin with the same event after their run events. */
 export function shareStart(one: Recording, other: Recording): boolean {
   if (Math.min(one.eventCount, other.eventCount) < 2) return false;
   return JSON.stringify(one.event(2)) === JSON.stringify(other.event(2));

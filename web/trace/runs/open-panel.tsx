@@ -1,4 +1,4 @@
-// What the page shows before a trace is open: how to open one.
+// The panel that the page shows until a trace is open.
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
 // The first seconds of `keelson simulate --seed 5 --replicas 3`: two elections, and a cut between them.

@@ -1,16 +1,16 @@
-// Finds and counts the messages of a part of a run quickly: they are almost in order of time, and there may be a million.
+// An index of messages by time. A run may have a million, roughly in order of time.
 import { countWhile } from "../../../src/base/index.ts";
 import { OUTCOME, type Recording } from "../../../src/lab/explain/index.ts";
 import type { TimeRange } from "../../shared/timeline/time-scale.ts";
 
 const ROWS_PER_GROUP = 256;
 
-/** Sorted times of the messages between members that no page folds. */
+/** Sorted times of the messages between members, without heartbeats. */
 export interface MessageTimes {
   /** When each member sent its messages, by its place in the recording; and when it sent those that were lost. */
   readonly sent: readonly Float64Array[];
   readonly lost: readonly Float64Array[];
-  /** When messages of any member ended. One that is under way ends where it begins. */
+  /** The end times of all of them. A message in flight ends at its send time. */
   readonly ended: Float64Array;
 }
 
@@ -80,7 +80,7 @@ export class MessageIndex {
     return (outcome.values[row] === OUTCOME.inFlight ? sentAt.values[row] : endedAt.values[row]) ?? 0;
   }
 
-  /** Whether a message is one between members that no page folds; with a search, whether that has found it, too. */
+  /** Whether a message is between members and no heartbeat; during a search, also whether it was found. */
   #isShown(row: number, found: Uint8Array | undefined): boolean {
     const { messages } = this.#recording;
     if (messages.isQuiet.values[row] === 1) return false;

@@ -1,4 +1,4 @@
-// Ways through a run: to the next event, election, commit or violation, and to a range of time that suits a moment.
+// Navigation through a run: to the next event, election, commit or violation, and to a time range that suits a moment.
 import type { Recording } from "../../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../../src/lab/trace/index.ts";
 import type { TimeRange } from "../../shared/timeline/time-scale.ts";

@@ -6,7 +6,7 @@ import { countBefore } from "./message-index.ts";
 /** A place in each column for each of `recording.operations.all`, in the order in which they began. */
 export interface OperationTimes {
   readonly invokedAt: Float64Array;
-  /** Infinity where nobody ever answered. */
+  /** Infinity for an operation without a return. */
   readonly returnedAt: Float64Array;
   /** 1 where the outcome is known. */
   readonly isKnown: Uint8Array;

@@ -1,4 +1,4 @@
-// Finds the events that a few words are about: members, types, terms, keys, or any text.
+// The search for events by member, type, term, key or any text.
 import type { Recording } from "../../../src/lab/explain/index.ts";
 import type { TraceEvent } from "../../../src/lab/trace/index.ts";
 import { isAbout } from "../event-line.ts";
@@ -11,7 +11,7 @@ export interface Found {
 
 const CHUNK_EVENTS = 20_000;
 
-/** Looks through a run in portions. Every word must match: a member's whole name, `term:6` or `t6`, or a part of the event's text. */
+/** Searches a run in chunks. Every word must match: a member's whole name, `term:6` or `t6`, or a part of the event's text. */
 export async function search(recording: Recording, query: string, signal: AbortSignal): Promise<Found | undefined> {
   const tests = testsOf(recording, query);
   if (tests.length === 0) return undefined;

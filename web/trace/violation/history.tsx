@@ -1,4 +1,4 @@
-// The operations of a history: a row for each process, and in it what it called, from call to return.
+// The operations of a history, with one row per process.
 import type { CSSProperties, JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { PicturedOperation, ViolationPicture } from "../../../src/lab/checker/index.ts";

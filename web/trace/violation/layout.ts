@@ -1,5 +1,4 @@
-// Where a history's operations stand along its picture. Time is only an order there: each operation is as wide as its words, and long pauses
-// take no room.
+// The horizontal layout of a history. Time is only an order there: each operation is as wide as its label, and pauses take no space.
 import type { PicturedOperation, ViolationPicture } from "../../../src/lab/checker/index.ts";
 
 /** All lengths are in characters. */

@@ -1,4 +1,4 @@
-// Explanations of src/lab/explain as text for terminals and logs.
+// The explanations of lab/explain, formatted as plain text.
 import { diagnosisLines } from "../../../course/report/index.ts";
 import {
   diagnose,
@@ -18,12 +18,12 @@ import {
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import { paintFor } from "../../../platform/terminal/index.ts";
 
-/** Around a moment, so much is told. */
+/** The time range and the maximum length of the narration around a moment. */
 const BEFORE_MS = 1000;
 const AFTER_MS = 100;
 const LINES_MAX = 20;
 
-/** What a broken rule comes down to, from its badge to what to change. */
+/** A story as text, from its badge to its advice. */
 function storyText(found: Story): string {
   const { badge, title, detail, question, steps, toChange, order } = found;
   const paper = toChange?.rule === undefined ? "" : ` (${toChange.rule})`;
@@ -39,8 +39,8 @@ function storyText(found: Story): string {
 }
 
 /**
- * What is going on at an event, what happens around it, and why. `replica`: whom to ask about; else the leader. `withEvent`: say why the
- * event itself happened, too.
+ * The headline, the narration and the causes at an event. `replica` is the member whose role is explained, by default the leader.
+ * `withEvent` also explains the event itself.
  */
 export function momentText(
   recording: Recording,
@@ -86,7 +86,7 @@ export function runText(recording: Recording): string {
 
 const VERDICTS = { passed: "passed", failed: "FAILED", "not recorded": "the trace has no verdict" } as const;
 
-/** How a run ends, and times worth a look. */
+/** The final headline of a run, and its notable moments. */
 function endText(recording: Recording): string {
   const { title, detail } = headline(recording, recording.eventCount);
   return [
@@ -95,7 +95,7 @@ function endText(recording: Recording): string {
   ].join("\n");
 }
 
-/** The story of a run that is done once more for it: runs are the same each time. Undefined when nothing is broken. */
+/** Repeats a deterministic run to record it, and returns its story. Undefined if no rule is broken. */
 export function storyOfRun(run: (observe: (event: TraceEvent) => void) => void): string | undefined {
   const recording = new Recording();
   run((event) => recording.add(event));

@@ -1,4 +1,4 @@
-// Opens traces: plain or gzipped files and standard input, read in pieces, from the start or from a keyframe. Shell: reads files.
+// The reader of trace files, plain or gzipped, and of standard input. It reads in chunks, from the start or from a keyframe.
 import { existsSync, statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import path from "node:path";
@@ -9,14 +9,14 @@ import { InputError, textPieces } from "../../../platform/input/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { findSeekPoint } from "./seek-point.ts";
 
-/** What reading a trace gives, in order. */
+/** An event or a keyframe. */
 export type TraceItem = Extract<TraceReadResult, { kind: "event" | "keyframe" }>;
 
 /** How to read. */
 export interface OpenTraceOptions {
   /** Events before this time, in ms, are not needed: the reader may begin at a keyframe before it. */
   readonly fromMs?: number | undefined;
-  /** Told, in one line, what a reader should know though the trace can be read. Default: to stderr. */
+  /** Receives one-line warnings about a trace that is still readable. Default: standard error. */
   readonly warn?: (text: string) => void;
 }
 
@@ -24,9 +24,8 @@ const STDIN = "-";
 const CHUNK_BYTES = 256 * 1024;
 
 /**
- * Reads a trace, many items at a time. Begins with the run event, also when it then goes on at a keyframe: that is its second item.
- * Throws ConfigError, naming file, line and reason, when it is no trace. A trace that ends in the middle of a line (its writer was
- * killed) ends before that line, with a warning on stderr.
+ * Reads a trace in batches of items. The first item is always the run event; after a seek, the second is the keyframe. Throws ConfigError
+ * with file, line and reason for invalid input. A truncated last line, left by a killed writer, is skipped with a warning.
  */
 export async function* readTrace(
   file: string,
@@ -77,7 +76,7 @@ async function openFile(file: string): Promise<FileHandle> {
   }
 }
 
-/** Turns bytes into items and names the place of what is wrong. */
+/** Parses text into items, and reports errors with file and line. */
 class TraceParser {
   readonly #file: string;
   readonly #warn: (text: string) => void;
@@ -95,7 +94,7 @@ class TraceParser {
     return this.#parseLines([line]);
   }
 
-  /** Goes on at a keyframe, whose line comes next. */
+  /** Resumes at a keyframe, whose line comes next. */
   continueAt({ at, events }: { readonly at: number; readonly events: number }): void {
     this.#reader.seek({ at, events });
     this.#origin = `(after event ${events})+`;
@@ -129,7 +128,7 @@ class TraceParser {
     return items;
   }
 
-  /** The last line has no end: it is whole or was cut off. */
+  /** Parses a last line without a newline, which may be complete or truncated. */
   #parseLast(line: string): readonly TraceItem[] {
     try {
       JSON.parse(line);

@@ -1,4 +1,4 @@
-// Prints a trace in columns. Shell: writes to standard output, reading on only as fast as that takes it.
+// The printer of `keelson trace print`. It reads the trace only as fast as the output drains.
 import { type EventFilter, EventSelector } from "../../../lab/analysis/index.ts";
 import { type RunEvent, RunState, type TraceEvent } from "../../../lab/trace/index.ts";
 import { paintFor } from "../../../platform/terminal/index.ts";
@@ -12,14 +12,14 @@ import { requireNodes } from "./selected-events.ts";
 /** How to print. */
 export interface PrintOptions {
   readonly filter: EventFilter;
-  /** Only what is near the event of this number: `context` events before and after, of those that pass the filter. */
+  /** Prints only the event with this number, and `context` matching events before and after it. */
   readonly around?: { readonly number: number; readonly context: number } | undefined;
   readonly width: number;
   readonly colors: boolean;
   readonly output: TextOutput;
 }
 
-/** Where text goes: a stream; `write` gives false when it wants to be waited for. */
+/** A writable stream. `write` returns false when the caller must wait for "drain". */
 export interface TextOutput {
   write(text: string): boolean;
   once(event: "drain", listener: () => void): unknown;
@@ -36,7 +36,7 @@ const CHUNK_LINES = 2000;
 /** Prints the events of a trace that pass the filter. Throws ConfigError when the file is no trace or has nothing of what is asked for. */
 export async function printTrace(file: string, options: PrintOptions): Promise<PrintResult> {
   const { filter, around, output } = options;
-  // What is followed from the start (keys), or counted in events, needs everything.
+  // Key filters and event numbers need the trace from its start.
   const canSeek = filter.keys === undefined && around === undefined;
   const printer = new TracePrinter(options);
   for await (const items of readTrace(file, { fromMs: canSeek ? filter.fromMs : undefined })) {
@@ -76,7 +76,7 @@ class TracePrinter {
   #rows: EventRows | undefined;
   #layout: ColumnLayout | undefined;
   #lines: string[] = [];
-  /** With `around`: what came before it. */
+  /** With `around`: the last matching events before the marked one. */
   #before: Shown[] = [];
   #after = 0;
   #events = 0;
@@ -92,7 +92,7 @@ class TracePrinter {
     return { events: this.#events, printed: this.#printed };
   }
 
-  /** What there is to write by now. */
+  /** Returns the buffered text, once there is a whole chunk or the trace has ended. */
   take(): string {
     if (this.#lines.length === 0 || (this.#lines.length < CHUNK_LINES && !this.#isEnding)) return "";
     const text = `${this.#lines.join("\n")}\n`;
@@ -102,7 +102,7 @@ class TracePrinter {
 
   #isEnding = false;
 
-  /** A keyframe that comes right after the run event is where reading went on: what it holds is all that is known. */
+  /** A keyframe right after the run event follows a seek, and provides the initial state. */
   keyframe(view: ConstructorParameters<typeof RunState>[0]): void {
     if (this.#events > 1 || view === undefined) return;
     this.#restart(new RunState(view));

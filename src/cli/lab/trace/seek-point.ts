@@ -1,10 +1,10 @@
-// Finds the keyframe to begin at, by the index at a trace's end: without it, a trace is read from its start. Shell: reads files.
+// The search for a keyframe to start reading at, using the index at a trace's end. A trace without an index is read from its start.
 import type { FileHandle } from "node:fs/promises";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 import { parseTraceLine, type TraceIndex } from "../../../lab/trace/index.ts";
 
-/** Where to go on reading. */
+/** The position at which reading resumes. */
 export interface SeekPoint {
   /** In bytes: the keyframe's line, or the gzip member that begins with it. */
   readonly offset: number;
@@ -24,7 +24,7 @@ const HEAD_BYTES = 1024 * 1024;
 const GZIP_MAGIC = Buffer.from([0x1f, 0x8b, 0x08]);
 const KEYFRAME_BEGIN = Buffer.from('{"type":"keyframe"');
 
-/** The last keyframe at or before a time; undefined when there is none, or no index, or the file cannot be read at will. */
+/** The last keyframe before a time. Undefined if there is none, if the trace has no index, or if the file is not seekable. */
 export async function findSeekPoint(handle: FileHandle, fromMs: number): Promise<SeekPoint | undefined> {
   const stat = await handle.stat();
   if (!stat.isFile()) return undefined;
@@ -50,7 +50,7 @@ async function bytesAt(
   return buffer.subarray(0, bytesRead);
 }
 
-/** The index is the last member, alone in it: its beginning is where the rest can be unpacked into one. */
+/** The index is alone in the last gzip member. Tries each gzip magic number from the end, until one starts a valid member. */
 async function gzippedIndex(tail: Buffer): Promise<TraceIndex | undefined> {
   for (
     let start = tail.lastIndexOf(GZIP_MAGIC);
@@ -73,7 +73,7 @@ function indexIn(text: string): TraceIndex | undefined {
 }
 
 async function unpackedStart(head: Buffer): Promise<Buffer> {
-  // Z_SYNC_FLUSH: what there is, although the member goes on behind this piece.
+  // Z_SYNC_FLUSH returns partial output, although the member continues beyond this chunk.
   return inflate(head, { finishFlush: 2 });
 }
 

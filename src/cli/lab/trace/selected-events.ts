@@ -1,4 +1,4 @@
-// Reads the events of a trace that a filter lets pass, with what viewers need beside each.
+// A trace file as a stream of filtered events, for the exporters.
 import { type EventFilter, EventSelector, type SelectedEvent } from "../../../lab/analysis/index.ts";
 import { RunState } from "../../../lab/trace/index.ts";
 import { ConfigError } from "../../flags.ts";

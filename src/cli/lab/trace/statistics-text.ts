@@ -1,4 +1,4 @@
-// The statistics of a trace as text for people. Pure.
+// The statistics of a trace as text tables.
 import type { MessageCounts, TraceStatistics } from "../../../lab/analysis/index.ts";
 
 /** Rows of a table; --json has them all. */

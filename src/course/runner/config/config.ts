@@ -1,4 +1,4 @@
-// Reads a config: from the text of a file to values in ms that the runner trusts, or to problems that name their place.
+// The config parser. It yields validated values in ms, or problems that name their place in the file.
 import type * as z from "zod";
 import { messageOf } from "../../../base/index.ts";
 import { type CourseAddress, isReplicaId } from "../../protocol.ts";
@@ -39,7 +39,7 @@ export interface LinkFaults {
   readonly duplicate: number;
 }
 
-/** Whom an event strikes: a replica's id, or the leader (or another than the leader) at that moment. */
+/** The target of an event: a replica's id, or the leader or a non-leader at that moment. */
 export type Target = "leader" | "non_leader" | CourseAddress;
 
 /** Something that happens to the world at `atMs` since the run began. */
@@ -51,7 +51,7 @@ export type ConfigEvent = { readonly atMs: number } & (
   | { readonly type: "part_oneway"; readonly from: Side; readonly to: Side }
 );
 
-/** One end of a one-way partition; "others" is everybody who is not at the other end. */
+/** One end of a one-way partition. "others" means all replicas that are not at the other end. */
 export type Side = readonly Target[] | "others";
 
 /** What a run is judged by. */

@@ -59,7 +59,7 @@ test("shared keys are as many as asked for", () => {
   assert.equal(new Set(requests.map(({ operation }) => (operation.type === "put" ? operation.key : ""))).size, 3);
 });
 
-test("the n-th fate of a link depends on the seed and the link alone, however links interleave", () => {
+test("the faults of a link's n-th message depend on the seed and the link alone, however links interleave", () => {
   const link = fc.constantFrom("0000/0001", "0001/0000", "0000/0002");
   fc.assert(
     fc.property(fc.string(), fc.array(link, { maxLength: 60 }), (seed, order) => {

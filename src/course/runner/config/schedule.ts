@@ -1,4 +1,4 @@
-// Everything a run does that does not depend on the replicas, as a function of config and seed: requests and events.
+// A run's schedule: its requests and events. It is a function of config and seed, and doesn't depend on the replicas.
 import { Prng } from "../../../base/index.ts";
 import { type CourseAddress, clientIds, replicaIds } from "../../protocol.ts";
 import type { ConfigEvent, CourseConfig } from "./config.ts";
@@ -21,8 +21,8 @@ export interface ScheduledPut {
 }
 
 /**
- * A put is known in full; which of the acknowledged keys a get asks for is decided by `choice`, a number in [0, 1).
- * When there is none yet, the client puts `instead`, as in the original (its rate of starved runs follows from that).
+ * A put is fully determined. A get picks one of the acknowledged keys by `choice`, a number in [0, 1). If there is none yet, the client
+ * puts `instead`, as in the original, whose rate of starved runs follows from that.
  */
 export type ScheduledOperation =
   | ScheduledPut
@@ -46,12 +46,12 @@ const OVERWRITE_PROBABILITY = 0.5;
 const ALPHANUMERIC = "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
 const HEX = "0123456789abcdef";
 
-/** Some configs starve their gets with any seed. After so many draws the last one has to do. */
+/** Some configs starve their gets with any seed. After this many draws, the last one is used. */
 const DRAWS_MAX = 20;
 
 /**
- * The schedule of `config` with `seed`: equal arguments give equal schedules. Requests are drawn again while so many gets would find no
- * acknowledged key that no replica could pass.
+ * The schedule of `config` with `seed`: equal arguments give equal schedules. Requests are redrawn as long as too many gets would find no
+ * acknowledged key, which would fail any replica.
  */
 export function makeSchedule(config: CourseConfig, seed: string): Schedule {
   let requests = drawRequests(config, seed);

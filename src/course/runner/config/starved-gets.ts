@@ -1,4 +1,4 @@
-// Foresees from the schedule alone how many gets will find no acknowledged key to ask for.
+// A prediction, from the schedule alone, of how many gets will find no acknowledged key to read.
 import type { CourseAddress } from "../../protocol.ts";
 import type { CourseConfig } from "./config.ts";
 
@@ -16,8 +16,8 @@ const ACKNOWLEDGEMENT_MS = 1000;
 const RECOVERY_MS = 5000;
 
 /**
- * Whether a replica can keep the limit on gets that cannot be made, even one that recovers slowly: puts from shortly before an event until some
- * time after it are taken to be lost. Seeds whose first requests leave too many clients without a key would fail every replica.
+ * Whether even a slowly recovering replica can stay within the limit on gets without a key. Puts from shortly before an event until
+ * RECOVERY_MS after it are assumed lost. A seed whose first requests leave too many clients without a key would fail every replica.
  */
 export function suppliesGets(config: CourseConfig, requests: readonly Request[]): boolean {
   const gets = requests.filter(({ operation }) => operation.type === "get").length;

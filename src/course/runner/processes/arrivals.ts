@@ -1,5 +1,5 @@
-// What has been read from the replicas' sockets and not yet handled, in the order in which the original takes it: one datagram of each replica
-// in turn. Node reads a socket to its end before the next one, so a replica's second message would come before another's hello, sent earlier.
+// A round-robin queue of received datagrams: one from each replica in turn, as in the original simulator. Node drains one socket before it
+// reads the next, so a replica's second message would otherwise overtake another replica's earlier hello.
 import type { CourseAddress } from "../../protocol.ts";
 
 /** Gathers datagrams until they are taken. */

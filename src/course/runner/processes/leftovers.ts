@@ -1,12 +1,12 @@
-// Processes that replicas started in sessions of their own. No signal to a replica's group reaches them, and they keep its port for the next run;
-// so they are found by a variable that they inherited. Process shell: reads /proc. Where there is none (macOS), they live on.
+// The cleanup of processes that replicas started in their own sessions. Signals to a replica's process group miss them, and they would keep
+// its port. They are found in /proc by an inherited environment variable. Without /proc (macOS), they survive.
 import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 
 /** The variable's name. */
 export const MARK_VARIABLE = "KEELSON_RUN";
 
-/** How the mark of everything begins that this program starts. */
+/** The prefix of the marks of all processes that this program starts. */
 export const PROGRAM_MARK = `${randomUUID()}:`;
 
 /** The mark of everything that belongs to the run in `directory`, an absolute path. */

@@ -1,12 +1,13 @@
-// The process groups of living replicas, so that none of them outlives this program, in whatever way it ends. Process shell.
+// The process groups of running replicas. None of them outlives this process, however it exits.
 import { type ChildProcess, spawn } from "node:child_process";
 import { killMarked, MARK_VARIABLE, PROGRAM_MARK } from "./leftovers.ts";
 
 const living = new Set<number>();
 
 /**
- * Reads "+PID" and "-PID" lines, and when they end, which is when this program does, kills the groups that are left, and the processes with
- * the variable that is its argument. It is no process of the terminal's group: what ends this program at the keyboard does not end it.
+ * The watchdog's script. It reads "+PID" and "-PID" lines until its input closes, which happens when this process exits, even by SIGKILL.
+ * Then it kills the remaining groups, and the processes with the variable given as its argument. It runs detached, so Ctrl-C doesn't reach
+ * it.
  */
 const WATCHDOG = `
 trap '' INT TERM HUP
@@ -33,7 +34,7 @@ export function addGroup(pid: number): void {
   watchdog.stdin?.write(`+${pid}\n`);
 }
 
-/** Ends what is left of a group, now that its leader has ended: it must not outlive the replica, nor keep its pipes open. */
+/** Kills the rest of a group whose leader has exited. Its children must not outlive the replica, nor keep its pipes open. */
 export function dissolveGroup(pid: number): void {
   if (!living.delete(pid)) return;
   signalGroup(pid, "SIGKILL");

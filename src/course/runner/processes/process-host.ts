@@ -1,4 +1,4 @@
-// Runs a config against real replica processes: moves bytes between sockets and the pure world, and runs the world's effects.
+// The host for real replica processes. It moves datagrams between sockets and the pure world, and performs the world's effects.
 import { isUtf8 } from "node:buffer";
 import { mkdirSync, readdirSync } from "node:fs";
 import path from "node:path";
@@ -46,7 +46,7 @@ export interface ProcessRunOptions {
   readonly logCommand: string;
   /** The program and its version, for traces. */
   readonly producer: string;
-  /** Told everything that happens, what replicas print included. */
+  /** Receives every event, the replicas' output included. */
   readonly observe: (event: TraceEvent) => void;
 }
 
@@ -55,10 +55,10 @@ interface Datagram {
   readonly port: number;
 }
 
-/** An ending that takes longer than this is worth a warning: the original simulator stands still meanwhile. */
+/** A slower exit gets a warning, because the original simulator stalls meanwhile. */
 const SLOW_TERMINATION_MS = 300;
 
-/** A run under way. */
+/** A run in progress. */
 export class ProcessRun {
   readonly #options: ProcessRunOptions;
   readonly #world: CourseWorld<Buffer>;
@@ -68,7 +68,7 @@ export class ProcessRun {
   readonly #replicas = new Map<CourseAddress, ReplicaProcess>();
   readonly #terminations: Promise<void>[] = [];
   readonly #arrivals = new Arrivals<Datagram>();
-  /** Whatever the replicas start carries it. */
+  /** The mark that every process started by a replica inherits. */
   readonly #mark: string;
   #machine: HostedMachine<Buffer>;
   #startedAt = performance.now();
@@ -99,7 +99,7 @@ export class ProcessRun {
     this.#machine = this.#world;
   }
 
-  /** How it stands. */
+  /** The run's progress. */
   get progress(): RunProgress & { readonly now: number; readonly endsAt: number } {
     return { ...this.#world.progress, now: this.#now(), endsAt: this.#world.endsAt };
   }
@@ -125,7 +125,7 @@ export class ProcessRun {
     return this.#result({ ...judgement, verdicts: this.#world.verdicts.list() }, durationMs);
   }
 
-  /** Puts into the run's directory what the replicas need. Gives the function that tidies it after them. */
+  /** Prepares the run's directory for the replicas. Returns the function that cleans it up after them. */
   async #prepareDirectory(): Promise<() => Promise<void>> {
     const { directory, command } = this.#options;
     const { project } = command;
@@ -261,7 +261,7 @@ export class ProcessRun {
     }
   }
 
-  /** Most replicas that forget their vote forget everything: they never wrote it down. */
+  /** Warns of a restart with an empty state directory: most replicas that forget their vote never wrote it. */
   #remarkEmptyState(replica: CourseAddress): void {
     if (readdirSync(this.#stateDirectory(replica)).length > 0) return;
     const text =

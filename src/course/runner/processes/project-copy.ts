@@ -1,4 +1,4 @@
-// A copy of the user's project in a run's directory, for commands that look for files in their working directory. Process shell.
+// A copy of the user's project in a run's directory, for commands that look for files in their working directory.
 //
 // Links to the project's files would do for reading, but a replica that writes `data/log.json` would write through them, into the project
 // and into every other run. So files are copied. Only what tools own, or what is too large, is linked. When the run is over the copy is

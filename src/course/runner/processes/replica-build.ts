@@ -1,4 +1,4 @@
-// The build of a replica whose command would compile it: `go run` and `cargo run`. Process shell: starts the compiler.
+// The build of a replica whose command would compile it: `go run` and `cargo run`.
 //
 // Five replicas that compile side by side say hello seconds apart, which fails the run. So the compiler runs once, before the first run.
 import { spawnSync } from "node:child_process";

@@ -1,4 +1,4 @@
-// The replica's command: from the text of --replica to a program that can be started in a run's directory. Process shell: looks at files.
+// The replica's command: from the text of --replica to a program that can be started in a run's directory.
 //
 // Replicas run in the run's directory, so that the files they write stay apart. The command's paths are relative to the project, the
 // directory in which it was typed. `python3 kv.py` names all its paths, and they are made absolute. `python3 -m kv`, `make run` or a

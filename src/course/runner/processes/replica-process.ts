@@ -1,4 +1,4 @@
-// One replica as a process with its own UDP socket: starting, talking, signalling, ending. Process shell.
+// One replica as a child process, with the runner's UDP socket for it.
 import { type ChildProcess, spawn } from "node:child_process";
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
@@ -10,11 +10,11 @@ import { addGroup, dissolveGroup, signalGroup } from "./process-groups.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
 import { CRLF_REMEDY, showsCrlf } from "./script-file.ts";
 
-/** What a replica's process tells its host. */
+/** The events of a replica's process. */
 export interface ReplicaListener {
   datagram(bytes: Buffer, port: number): void;
   output(stream: "stdout" | "stderr", text: string): void;
-  /** It ended although nobody ended it; `how` says how, in words. */
+  /** The process exited without being killed. `how` describes its exit. */
   died(how: string): void;
 }
 
@@ -28,7 +28,7 @@ export interface ReplicaProcessOptions {
   readonly listener: ReplicaListener;
 }
 
-/** How an ending went. */
+/** The course of a requested termination. */
 export interface Termination {
   /** From SIGTERM to the end of the process. */
   readonly tookMs: number;
@@ -37,15 +37,16 @@ export interface Termination {
 }
 
 const SIGTERM_TIMEOUT_MS = 2000;
-/** How long the last words of an ended process may take to arrive. */
+/** The time allowed for an exited process's last output to arrive. */
 const STDERR_TAIL_MS = 50;
 const STDERR_TAIL_CHARACTERS = 400;
 /** The kernel caps this at its own limit (net.core.rmem_max). */
 const RECEIVE_BUFFER_BYTES = 4 * 1024 * 1024;
 
 /**
- * What stands before a replica's program until a line comes. Node takes 5 to 30 ms to start a process, more on a busy machine: the
- * last of five would say hello 0.1 s after the first, which by then may speak to it, and with the original's rule that fails the run.
+ * A shell wrapper that delays the replica's program until a line arrives on descriptor 3, so that all replicas start together. Node takes 5
+ * to 30 ms to spawn a process, more on a busy machine. The fifth replica would say hello 0.1 s after the first, which may have sent it a
+ * message by then. That fails the run under the original's rule.
  */
 const GATE = 'read line <&3; exec "$@" 3<&-';
 
@@ -56,7 +57,7 @@ export class ReplicaProcess {
   #child: ChildProcess | undefined;
   #port: number | undefined;
   #stderrTail = "";
-  /** Set while an ending is under way, and kept after it. */
+  /** Set when termination begins, and kept until the next start. */
   #termination: Promise<Termination> | undefined;
 
   private constructor(options: ReplicaProcessOptions, socket: Socket) {
@@ -96,7 +97,7 @@ export class ReplicaProcess {
     this.#port = port;
   }
 
-  /** Starts the process, after an ending once that is over. Its program begins when `release` is called. */
+  /** Spawns the process, after any pending termination. Its program begins when `release` is called. */
   async start(): Promise<void> {
     await this.#termination;
     this.#termination = undefined;
@@ -175,7 +176,7 @@ export class ReplicaProcess {
     const startedAt = performance.now();
     const ended = once(child, "exit");
     signalGroup(child.pid, "SIGTERM");
-    // A stopped process notices nothing until it goes on.
+    // A stopped process handles no signal until it continues.
     signalGroup(child.pid, "SIGCONT");
     let ignoredSigterm = false;
     const { pid } = child;

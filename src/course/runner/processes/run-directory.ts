@@ -14,7 +14,7 @@ export const RESULT_FILE = "result.json";
 /** Lists what a run left beside the runner's files, for the next run in the directory to delete. A user's files are not on it. */
 const LEFTOVERS_FILE = ".replica-files";
 
-/** Names the process that writes to the directory, by its id and its birth; gone when the run is over. */
+/** Identifies the process that uses the directory, by its id and start time. Removed when the run is over. */
 const CLAIM_FILE = "running.pid";
 
 /** A directory that cannot be used, in one line for its user. */
@@ -45,7 +45,10 @@ export function noteLeftovers(
   else rmSync(list, { force: true });
 }
 
-/** Makes the directory, claims it, and deletes what earlier replicas wrote. Throws RunDirectoryError when it cannot be made, or a run that still goes on has it. */
+/**
+ * Creates and claims the directory, and deletes the files of earlier replicas. Throws RunDirectoryError if it can't be created, or an
+ * active run holds it.
+ */
 export function claimRunDirectory(directory: string): void {
   const holder = livingHolder(directory);
   if (holder !== undefined) {
@@ -62,7 +65,7 @@ export function claimRunDirectory(directory: string): void {
   });
 }
 
-/** Does something with files; what the file system refuses is thrown as RunDirectoryError. */
+/** Runs `action`, and rethrows its errors as RunDirectoryError. */
 export function inDirectory<T>(action: () => T): T {
   try {
     return action();
@@ -76,12 +79,12 @@ export function throwAsDirectoryError(error: unknown): never {
   throw new RunDirectoryError(messageOf(error), { cause: error });
 }
 
-/** Gives a claimed directory free. */
+/** Releases a claimed directory. */
 export function releaseDirectory(directory: string): void {
   rmSync(path.join(directory, CLAIM_FILE), { force: true });
 }
 
-/** The process that claims the directory, unless it has ended without saying so; another one may have its id by now. */
+/** The process that holds the claim, if it still runs. The start time detects a reused process id. */
 function livingHolder(directory: string): number | undefined {
   let claim: string;
   try {

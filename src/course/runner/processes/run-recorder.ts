@@ -1,4 +1,4 @@
-// Writes what happens in a run to its directory: the merged log and the trace. Process shell: owns files.
+// The recorder of a run, which writes the merged log and the trace to the run's directory.
 import { rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
 import { verdictText } from "../../../lab/analysis/index.ts";
@@ -15,7 +15,7 @@ import {
 import type { CourseAddress } from "../../protocol.ts";
 import { TracedErrors } from "./traced-errors.ts";
 
-/** Of longer messages, a trace that nobody asked for keeps only the plain fields: some replicas send their whole log each time. */
+/** Without --trace, longer messages keep only their scalar fields: some replicas send their whole log each time. */
 const BODY_BYTES_MAX = 2000;
 const PLAIN_CHARACTERS_MAX = 200;
 const PLAIN_DEPTH_MAX = 4;
@@ -29,14 +29,14 @@ export class RunRecorder {
   readonly #traced: (event: TraceEvent) => void;
   readonly #errors = new Map<CourseAddress, TracedErrors>();
   readonly #roleOf: (replica: CourseAddress) => LogRole;
-  /** Replicas that tell their own state, so that what others say about them is not needed. */
+  /** Replicas that print their own state. The runner's belief about their roles is left out of the trace. */
   readonly #selfReporting = new Set<string>();
   #isProbing = false;
 
   /**
-   * `roleOf` gives a replica's role at the moment of the call; `tell` gets every event, the replicas' lines included, and `traced`
-   * those of the trace, as its file has them. Without a `traceFile` the trace is in the directory only.
-   * Throws the file system's error when a file cannot be made.
+   * `roleOf` returns a replica's current role. `notify` receives every event, the replicas' lines included; `traced` receives the events as
+   * the trace file has them. Without `traceFile`, the trace is written to the directory. Throws the file system's error if a file can't be
+   * created.
    */
   constructor({
     directory,
@@ -60,7 +60,7 @@ export class RunRecorder {
     const traceFile = wanted ?? path.join(directory, TRACE_FILE);
     const traceInDirectory = path.join(directory, traceFile.endsWith(".gz") ? GZIPPED_TRACE_FILE : TRACE_FILE);
     this.#trace = new TraceFile(traceFile);
-    // So that whoever has the directory finds the trace, too.
+    // The link lets commands find the trace from the run's directory.
     if (path.resolve(traceFile) !== path.resolve(traceInDirectory))
       symlinkSync(path.resolve(traceFile), traceInDirectory);
   }
@@ -86,7 +86,7 @@ export class RunRecorder {
     this.#write(isTooLong ? { ...event, body: plainFieldsOf(event.body ?? {}) } : event);
   }
 
-  /** Takes what a replica printed. Lines that tell its inner state go into the trace, and not into the logs. */
+  /** Takes a replica's output. State lines go to the trace instead of the logs. */
   output({
     replica,
     stream,
@@ -125,7 +125,7 @@ export class RunRecorder {
     return errors;
   }
 
-  /** Whether a line told the replica's inner state; then it is in the trace. */
+  /** Passes a printed line to the trace. Returns true for a state line, which the logs omit. */
   #traceLine({ replica, stream, text, at }: PrintedLine): boolean {
     const line = parseReplicaLine(text, { replica, at });
     if (this.#isProbing) return line?.kind === "event";
@@ -146,7 +146,7 @@ export class RunRecorder {
       if (stream === "stderr") this.#write(...this.#errorsOf(replica).take(printed));
       return false;
     }
-    // What arrives after its end was printed before it.
+    // This line was printed before the replica died. Tracing it now would contradict the kill.
     if (this.#roleOf(replica) === "dead") return true;
     if (line.event.type === "state") this.#selfReporting.add(replica);
     this.#notify(line.event);

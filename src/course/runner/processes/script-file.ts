@@ -1,8 +1,8 @@
-// A replica's script: its interpreter, and what an editor on Windows may have done to it. Process shell: reads files.
+// Checks of a replica's script: its interpreter, and encodings or line endings from Windows.
 import { closeSync, openSync, readSync } from "node:fs";
 import path from "node:path";
 
-/** The cure for Windows line endings. */
+/** The advice for Windows line endings. */
 export const CRLF_REMEDY = "save it with LF, or run dos2unix on it";
 
 const HEAD_BYTES = 4096;
@@ -20,7 +20,9 @@ export function isShellScript(file: string): boolean {
   return firstLine(head).slice(2).split(/\s+/).some(isShell);
 }
 
-/** Why the file cannot run as it was saved; undefined if it can. `shell`: a shell is told to read it, whatever its first line says. */
+/**
+ * The reason why the file can't run as it was saved; undefined if it can. `shell` means that a shell reads it, whatever its first line is.
+ */
 export function scriptProblem(file: string, { shell = isShellScript(file) } = {}): string | undefined {
   const head = headOf(file);
   if (/^(?:\xff\xfe|\xfe\xff)/.test(head)) return `"${file}" is saved as UTF-16; save it as UTF-8`;

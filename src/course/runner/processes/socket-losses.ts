@@ -1,7 +1,7 @@
-// Datagrams that the kernel threw away because a socket's buffer was full; Linux counts them. Process shell.
+// The kernel's count of datagrams that were dropped because a socket's buffer was full (Linux only).
 import { readFileSync } from "node:fs";
 
-/** How many datagrams each local UDP port has lost so far; empty where the system does not tell. */
+/** The number of datagrams that each local UDP port has lost so far; empty if the system doesn't report it. */
 export function readSocketLosses(): ReadonlyMap<number, number> {
   let text: string;
   try {

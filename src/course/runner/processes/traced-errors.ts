@@ -1,9 +1,9 @@
-// The share of a replica's stderr that goes into the trace, where the diagnosis and the viewer look for exceptions. Pure.
+// The share of a replica's stderr that goes into the trace, where the diagnosis and the viewer look for exceptions.
 import type { ReplicaOutputEvent, TraceEvent } from "../../../lab/trace/index.ts";
 
 /** A replica's first lines are traced as they come. */
 const FIRST_LINES = 500;
-/** Of the later ones, so many are traced if it crashes. */
+/** If it crashes, this many of its last lines are traced, too. */
 const LAST_LINES = 100;
 
 /** The stderr of one replica. */

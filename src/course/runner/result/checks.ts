@@ -1,4 +1,4 @@
-// Correctness: the rules that a run must keep to pass at all, the original's and ours.
+// The correctness checks that a run must pass: the original simulator's, and ours.
 import type { CourseConfig } from "../config/config.ts";
 import type { WorldOutcome } from "../world/world.ts";
 import { checkOperations } from "./history.ts";

@@ -1,4 +1,4 @@
-// What a finished world comes to: everything in a result but who ran where.
+// The judgement of a finished run: checks, scores and verdicts.
 import type { VerdictEvent } from "../../../lab/trace/index.ts";
 import type { CourseConfig } from "../config/config.ts";
 import type { WorldOutcome } from "../world/world.ts";

@@ -1,4 +1,4 @@
-// What a run gives: the facts, the judgements on them, and the history of the clients' operations. Plain JSON values only.
+// The result of a run: statistics, checks, scores and the clients' history. It holds plain JSON values only.
 import type { CauseKind } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 
@@ -15,7 +15,7 @@ export interface RunResult {
   readonly passed: boolean;
   readonly checks: readonly Check[];
   readonly scores: readonly Score[];
-  /** Remarkable things about replicas; a failure among them also fails a check. */
+  /** Failures and warnings about replicas. A failure also fails a check. */
   readonly verdicts: readonly RunVerdict[];
   readonly statistics: Statistics;
   /** All operations of all clients by time of invocation. */
@@ -26,9 +26,9 @@ export interface RunResult {
   readonly directory?: string;
   /** The facts that failed the run, one sentence each, from the diagnosis. Reports show them before any cause. */
   readonly failures?: readonly string[];
-  /** Why it failed, or lost a tier, as far as that can be told; the most important first. */
+  /** The known causes of its failure or of a lost tier, the most important first. */
   readonly causes?: readonly ReportedCause[];
-  /** The command that runs the same schedule and link fates again. */
+  /** The command that repeats the run with the same schedule and link faults. */
   readonly replay?: string;
 }
 
@@ -90,7 +90,7 @@ export type VerdictCode =
   | "nothing-to-kill"
   | "log-incomplete";
 
-/** One remarkable thing that happened, in words for people. */
+/** A failure or a warning. */
 export interface RunVerdict {
   /** A failure fails the run; a warning says what may go wrong elsewhere. */
   readonly severity: "failure" | "warning";
@@ -100,7 +100,7 @@ export interface RunVerdict {
   /** When it happened first, in ms since the run began. */
   readonly at: number;
   readonly text: string;
-  /** How often it happened; `text` tells the first. */
+  /** The number of occurrences. `text` describes the first. */
   readonly times: number;
 }
 
@@ -119,7 +119,7 @@ export interface CourseOperation {
   readonly outcome: "ok" | "unanswered";
   /** How many times it was sent: 1 + redirects + fails. */
   readonly attempts: number;
-  /** Who gave the final answer. */
+  /** The replica that gave the final answer. */
   readonly replica?: CourseAddress;
 }
 
@@ -136,7 +136,7 @@ export interface Latency {
 export interface Statistics {
   /** Leaders in the order in which messages named them. */
   readonly leaders: readonly CourseAddress[];
-  /** Replicas that ended although nobody ended them, or that never said hello. */
+  /** Replicas that exited without being killed, or never said hello. */
   readonly died: number;
   readonly killed: number;
   /** Replica-to-replica messages routed, including the lost ones; a broadcast counts once for each receiver. */
@@ -162,7 +162,7 @@ export interface Statistics {
   /** Over every answered attempt, redirects and fails included: what the original measures and grades. */
   readonly hopLatency: Latency;
 
-  /** From an operation's first sending to its final `ok`: what a client feels. */
+  /** From an operation's first attempt to its final `ok`. */
   readonly endToEndLatency: Latency;
   /** Lost by chance, cut off by a partition, or addressed to a dead replica; the first two make up droppedMessages. */
   readonly messagesLost: { readonly byChance: number; readonly byPartition: number; readonly toDead: number };

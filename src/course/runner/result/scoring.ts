@@ -1,4 +1,4 @@
-// Tiers: how well a run did in each graded metric.
+// The tier that a run reaches in each graded metric.
 import type { CourseConfig } from "../config/config.ts";
 import { METRICS, type Metric, type Score, type Statistics, type Tier } from "./result.ts";
 

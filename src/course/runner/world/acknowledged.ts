@@ -1,4 +1,4 @@
-// What clients know to be stored: the last acknowledged put of each key, by client, or by all when they share their keys.
+// The last acknowledged put of each key: per client, or for all clients when they share their keys.
 import type { CourseAddress } from "../../protocol.ts";
 
 /** The acknowledged puts of a run. */
@@ -23,7 +23,7 @@ export class Acknowledged {
     return keys[Math.floor(choice * keys.length)];
   }
 
-  /** What a get must return now; undefined with shared keys, where only the whole history can tell. */
+  /** The value that a get must return now. Undefined with shared keys, where only the whole history decides. */
   expected(client: CourseAddress, key: string): string | undefined {
     return this.#shared ? undefined : this.last(client, key);
   }

@@ -1,4 +1,4 @@
-// The eight clients: whom they ask, how they retry, and what they make of the answers.
+// The eight simulated clients: their choice of replica, their retries, and their checks of the answers.
 import { Prng } from "../../../base/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import { type AnswerDatagram, type CourseAddress, NO_LEADER, type RequestDatagram } from "../../protocol.ts";
@@ -19,9 +19,9 @@ export interface ClientParts<Packet> {
   readonly counts: Counts;
   readonly verdicts: Verdicts;
   readonly numbers: MessageNumbers;
-  /** Told of broken rules. */
+  /** Receives violations. */
   readonly observe: ((event: TraceEvent) => void) | undefined;
-  /** Told of each operation and each message. */
+  /** Receives each operation and each message. */
   readonly observeMessage: ((event: TraceEvent) => void) | undefined;
 }
 
@@ -34,14 +34,14 @@ interface Request {
   /** The value to put, later the value that a get returned. */
   value: string | undefined;
   readonly invokedAt: number;
-  /** Its own stream of chance, so that its choices do not depend on other requests. */
+  /** Its own random stream, so that its choices don't depend on other requests. */
   readonly random: Prng;
   attempts: number;
   completedAt: number | undefined;
   answeredBy: CourseAddress | undefined;
 }
 
-/** One sending of a request; its MID is remembered to the end of the run, to judge late and second answers. */
+/** One attempt at a request. Its MID is kept until the run ends, to judge late and duplicate answers. */
 interface Attempt {
   readonly request: Request;
   readonly sentAt: number;
@@ -56,7 +56,7 @@ export class Clients<Packet> {
   readonly #parts: ClientParts<Packet>;
   readonly #requests: Request[] = [];
   readonly #attempts = new Map<string, Attempt>();
-  /** Whom each client believes to be the leader. */
+  /** The leader that each client knows. */
   readonly #beliefs = new Map<CourseAddress, CourseAddress>();
 
   constructor(parts: ClientParts<Packet>) {
@@ -64,7 +64,7 @@ export class Clients<Packet> {
     this.acknowledged = new Acknowledged({ shared: parts.config.sharedKeys > 0 });
   }
 
-  /** All clients forget whom they believe to be the leader. */
+  /** Makes all clients forget their leader. */
   forgetLeader(): void {
     this.#beliefs.clear();
   }
@@ -177,7 +177,7 @@ export class Clients<Packet> {
     observeMessage?.(lost === undefined ? { ...trace, type: "deliver" } : { ...trace, type: "drop", reason: lost });
   }
 
-  /** Whom a client believes to be the leader. It forgets a dead one as soon as it wants to ask it. */
+  /** A client's leader. It forgets a dead one when it next needs it. */
   #livingLeader(client: CourseAddress): CourseAddress {
     const believed = this.#beliefs.get(client);
     if (believed !== undefined && this.#parts.fleet.isLiving(believed)) return believed;

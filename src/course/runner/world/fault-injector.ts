@@ -1,9 +1,10 @@
-// What becomes of the n-th message on a directed link: a function of seed, sender, receiver and n, whatever happens elsewhere.
+// Message loss, delay, reordering and duplication. The faults of the n-th message on a directed link depend only on the seed, the link and
+// n, so the order in which links are used doesn't change them.
 import { Prng } from "../../../base/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import type { LinkFaults } from "../config/config.ts";
 
-/** The fate of one message. */
+/** The faults of one message. */
 export interface InjectedFaults {
   readonly lost: boolean;
   /** Delays in ms of the message and of its copies; one element unless it is duplicated. */
@@ -12,7 +13,7 @@ export interface InjectedFaults {
   readonly mayBeOvertaken: boolean;
 }
 
-/** Deals out the fates of all links of a run. */
+/** Draws the faults for all links of a run. */
 export class FaultInjector {
   readonly #seed: string;
   readonly #drops: number;
@@ -26,7 +27,7 @@ export class FaultInjector {
     this.#faults = faults;
   }
 
-  /** The fate of the next message from `from` to `to`. */
+  /** The faults of the next message from `from` to `to`. */
   next({ from, to }: { from: CourseAddress; to: CourseAddress }): InjectedFaults {
     const name = `${from}/${to}`;
     let random = this.#links.get(name);
@@ -37,7 +38,7 @@ export class FaultInjector {
     return this.#draw(random);
   }
 
-  /** Always draws the same number of values, so that the n-th fate does not depend on the earlier ones. */
+  /** Always draws the same number of values, so that the n-th message's faults don't depend on earlier outcomes. */
   #draw(random: Prng): InjectedFaults {
     const { delayMs, jitterMs, reorder, reorderMs, duplicate } = this.#faults;
     const lost = random.chance(this.#drops);

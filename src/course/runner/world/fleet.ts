@@ -1,4 +1,4 @@
-// The replicas as the world sees them: which run, which have said hello, which are paused; and what is held for a late hello.
+// The world's view of the replicas: running, ready or paused, and the messages held until a late hello.
 import type { DropReason } from "../../../lab/trace/index.ts";
 import { type CourseAddress, replicaIds } from "../../protocol.ts";
 import type { Effect } from "./effects.ts";
@@ -13,7 +13,7 @@ interface Replica<Packet> {
   everReady: boolean;
   /** Whether an event started it again: its first hello is no longer what counts. */
   restarted: boolean;
-  /** It still runs and may talk to the others, but clients and events pass it over for the rest of the run. */
+  /** It still runs and exchanges messages, but clients and events skip it for the rest of the run. */
   givenUp: boolean;
   /** Deliveries that wait for its hello. */
   held: Effect<Packet>[];
@@ -105,7 +105,7 @@ export class Fleet<Packet> {
     replica.held = [];
   }
 
-  /** Counts it among the dead although it goes on running. */
+  /** Counts it as dead, although it keeps running. */
   giveUp(id: CourseAddress): void {
     const replica = this.#replicas.get(id);
     if (replica !== undefined) replica.givenUp = true;
@@ -129,8 +129,8 @@ export class Fleet<Packet> {
   }
 
   /**
-   * Hands something to a running replica, at once or, while it has not said hello, then. Returns why it was lost, or undefined. Only a
-   * replica's first hello is judged by the rule for early sendings: the others cannot know that it is being restarted.
+   * Delivers to a running replica: immediately, or after its hello. Returns the reason if the message is lost. The rule for early messages
+   * applies only before a replica's first hello, because the others can't know of a restart.
    */
   hand(effect: Effect<Packet>, sending: Sending): DropReason | undefined {
     const replica = this.#replicas.get(sending.to);

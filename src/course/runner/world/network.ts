@@ -35,9 +35,9 @@ export interface NetworkParts<Packet> {
   readonly fleet: Fleet<Packet>;
   readonly counts: Counts;
   readonly numbers: MessageNumbers;
-  /** Told of partitions and their ends. */
+  /** Receives partitions and their ends. */
   readonly observe: ((event: TraceEvent) => void) | undefined;
-  /** Told of each message. */
+  /** Receives each message. */
   readonly observeMessage: ((event: TraceEvent) => void) | undefined;
 }
 
@@ -119,7 +119,7 @@ export class CourseNetwork<Packet> {
       bytes: sent.bytes,
       body: sent.message,
     });
-    // Every message uses up its link's fate, also a cut-off one: the n-th fate belongs to the n-th message.
+    // Every message consumes a draw, even across a partition, so that the n-th draw belongs to the n-th message.
     const injected = this.#injector.next({ from, to });
     if (!fleet.isRunning(to)) return this.#drop(transmission, "dead", now);
     if (this.#isSeparated(from, to)) return this.#drop(transmission, "partition", now);

@@ -1,4 +1,4 @@
-// The counts of a run while it goes on, and their summary in the end.
+// The counters of a run, and their final summary.
 import { median, quantile } from "../../../base/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import type { Latency, Statistics } from "../result/result.ts";
@@ -41,7 +41,7 @@ export class Counts {
     this.messagesBySender.set(from, (this.messagesBySender.get(from) ?? 0) + 1);
   }
 
-  /** The final figures; the unanswered requests are the clients' to know. */
+  /** The final statistics. The clients supply the numbers of unanswered requests. */
   summarize({ unansweredGets, unansweredPuts }: { unansweredGets: number; unansweredPuts: number }): Statistics {
     return {
       leaders: this.leaders,

@@ -1,4 +1,4 @@
-// Collects what is remarkable about replicas, each kind once per replica, with a count.
+// The verdicts on a run's replicas: one per kind and replica, with a count.
 import type { CourseAddress } from "../../protocol.ts";
 import type { RunVerdict, VerdictCode } from "../result/result.ts";
 

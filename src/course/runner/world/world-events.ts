@@ -1,4 +1,4 @@
-// What the events of a config do to the world: kills, restarts, pauses, partitions.
+// The effects of a config's events on the world: kills, restarts, pauses and partitions.
 import { unreachable } from "../../../base/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import { type CourseAddress, NO_LEADER } from "../../protocol.ts";
@@ -10,14 +10,14 @@ import type { CourseNetwork } from "./network.ts";
 import type { Counts } from "./statistics.ts";
 import type { Remark } from "./verdicts.ts";
 
-/** What events act on: the world, as far as they know it. */
+/** The part of the world that events act on. */
 export interface Stage<Packet> {
   readonly fleet: Fleet<Packet>;
   readonly network: CourseNetwork<Packet>;
   readonly clients: Clients<Packet>;
   readonly counts: Counts;
   readonly observe: ((event: TraceEvent) => void) | undefined;
-  /** Whom the last heard message named as the leader. */
+  /** The leader that the last observed message named. */
   leader: CourseAddress;
   kill(replica: CourseAddress, now: number): void;
   remark(remark: Remark): void;
@@ -142,7 +142,7 @@ function chosen<Packet>(
   return replica === undefined ? [] : [replica];
 }
 
-/** Who a target is at this moment; undefined when there is nobody. */
+/** The replica that a target means now; undefined if there is none. */
 function resolve<Packet>(
   world: Stage<Packet>,
   target: Target,

@@ -1,5 +1,5 @@
-// The simulated world of the course as a pure machine: datagrams, exits and time in; deliveries, kills and verdicts out.
-// The host reads the clock and moves the bytes; whatever decides about a run is here and in the files beside it.
+// The course's simulated world as a pure state machine: datagrams, exits and time in; deliveries, kills and verdicts out. The host reads
+// the clock and moves the bytes. All decisions about a run are made in this folder.
 import { unreachable } from "../../../base/index.ts";
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import { type CourseAddress, isClientId, NO_LEADER } from "../../protocol.ts";
@@ -23,13 +23,13 @@ export interface CourseWorldOptions {
   readonly seed: string;
   /** The original's rule, and the default: a replica that is sent something before its hello counts as died. Otherwise it gets it then. */
   readonly strict?: boolean | undefined;
-  /** Told everything but messages and operations, in order. */
+  /** Receives all events except messages and operations, in order. */
   readonly observe?: ((event: TraceEvent) => void) | undefined;
-  /** Told of messages and operations; leave it out where nobody reads it: it costs time on every message. */
+  /** Receives messages and operations. Omit it if they aren't needed: it costs time on every message. */
   readonly observeMessage?: ((event: TraceEvent) => void) | undefined;
 }
 
-/** How a run stands, for a display. */
+/** A run's progress, for a display. */
 export interface RunProgress {
   readonly answered: number;
   readonly messages: number;
@@ -50,12 +50,12 @@ export interface WorldOutcome {
   readonly verdicts: readonly RunVerdict[];
 }
 
-/** More answers to clients than this many times max_packets end the run: somebody bounces requests around. */
+/** The run stops after this many times max_packets answers to clients, which indicates a redirect loop. */
 const ANSWERS_PER_PACKET_MAX = 50;
 
 /**
- * The original looks at its schedule whenever a datagram has arrived, and after this long without one. So requests and events that fall due in
- * quiet moments happen together: a leader that is killed right after a request is lost with it.
+ * The original checks its schedule after each datagram, and after this long without one. So requests and events that fall due in a quiet
+ * period happen together: a request just before a leader's kill is lost with that leader.
  */
 const QUIET_TURN_MS = 100;
 
@@ -68,7 +68,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedMachine<Packet>
   readonly counts = new Counts();
   readonly verdicts = new Verdicts();
   readonly observe: ((event: TraceEvent) => void) | undefined;
-  /** Whom the last heard message named as the leader. */
+  /** The leader that the last observed message named. */
   leader: CourseAddress = NO_LEADER;
   readonly #seed: string;
   readonly #strict: boolean;
@@ -149,7 +149,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedMachine<Packet>
     return this.fleet.takeEffects();
   }
 
-  /** Records something remarkable, also for hosts. */
+  /** Records a verdict and traces its first occurrence. Hosts call it, too. */
   remark(remark: Remark): void {
     const isNew = this.verdicts.add(remark);
     if (!isNew || this.observe === undefined) return;
@@ -232,7 +232,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedMachine<Packet>
     this.#finish(now);
   }
 
-  /** When the schedule is to be looked at if no datagram arrives before: the first turn at which something is due. */
+  /** The next check of the schedule at which something is due, unless a datagram arrives first. */
   #nextTurn(): number {
     const wait = this.#nextScheduled() - this.#lastTurn;
     return this.#lastTurn + Math.max(0, Math.ceil(wait / QUIET_TURN_MS)) * QUIET_TURN_MS;
@@ -283,7 +283,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedMachine<Packet>
     if (leader !== NO_LEADER && this.counts.leaders.at(-1) !== leader) this.counts.leaders.push(leader);
   }
 
-  /** The original takes a replica whose port it does not know for dead. In lenient mode the message is held and the verdict warns. */
+  /** The original counts a replica as dead if its port is still unknown. In lenient mode the message is held, with a warning. */
   #judgeEarly({ from, to, now }: Sending): "held" | "lost" {
     const advice = isClientId(from, this.config.replicas)
       ? "say hello as soon as the replica starts"

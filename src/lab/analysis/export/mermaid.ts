@@ -1,4 +1,4 @@
-// A trace as a Mermaid sequence diagram. Pure.
+// The export of a trace as a Mermaid sequence diagram.
 import { invokeText, returnText, runWideText, stateText } from "../short-text.ts";
 import { type Exporter, ExportLimitError, type SelectedEvent } from "./exporter.ts";
 
@@ -13,7 +13,7 @@ export class MermaidExporter implements Exporter {
   #body = "";
   #messages = 0;
 
-  /** More messages than `messagesMax` nobody can read, and Mermaid refuses to draw. */
+  /** A diagram with more than `messagesMax` messages is unreadable, and Mermaid refuses to draw it. */
   constructor({ messagesMax }: { readonly messagesMax: number }) {
     this.#messagesMax = messagesMax;
   }
@@ -87,7 +87,7 @@ export class MermaidExporter implements Exporter {
     return `  Note over ${[...ends].join(",")}: ${mermaidText(text)}\n`;
   }
 
-  /** Whoever the run event does not name becomes a participant at first sight. */
+  /** A node that the run event doesn't list becomes a participant when it first appears. */
   #alias(id: string): string {
     this.#drawn.add(id);
     const known = this.#aliases.get(id);
@@ -98,7 +98,7 @@ export class MermaidExporter implements Exporter {
   }
 }
 
-/** Characters that end or begin something in Mermaid's texts, as its codes; lines are one. */
+/** Escapes Mermaid's syntax characters, and joins lines. */
 function mermaidText(text: string): string {
   return text
     .replaceAll(/[#;<>{}"]/g, (character) => `#${character.charCodeAt(0)};`)

@@ -1,4 +1,4 @@
-// A trace in the Trace Event Format (JSON), which Perfetto and Chrome's tracing page show. Pure. Times are in µs there.
+// The export of a trace in the Trace Event Format (JSON), for Perfetto and Chrome's tracing page. Its times are in µs.
 import type { RunState, SendEvent, TraceEvent } from "../../trace/index.ts";
 import { operationText, persistText, runWideText, stateText, timerText } from "../short-text.ts";
 import type { Exporter, SelectedEvent } from "./exporter.ts";
@@ -103,11 +103,11 @@ export class PerfettoExporter implements Exporter {
     }
   }
 
-  /** A short slice at one end of a message's way, and that end of its arrow inside it. */
+  /** A short slice for a message's sending or arrival, with that end of its arrow inside. */
   #message(event: SendEvent | Extract<TraceEvent, { type: "deliver" }>, at: string, name: string): TraceLine[] {
     const pid = this.#pids.get(at);
     if (pid === undefined) return [];
-    // A crowded track moves its slices by some µs; an arrival must not come to stand before its sending for that.
+    // Slices on a crowded track are delayed by a few µs. That must not put an arrival before its sending.
     const ts = Math.max(this.#at, this.#messagesUntil.get(pid) ?? 0, this.#sentAt.get(event.id) ?? 0);
     this.#messagesUntil.set(pid, ts + MESSAGE_US);
     if (event.type === "send") this.#sentAt.set(event.id, ts);
@@ -135,7 +135,7 @@ export class PerfettoExporter implements Exporter {
     );
   }
 
-  /** The end of a replica's slice, when its role or term has become another. */
+  /** Closes a replica's role slice when its role or term changes. */
   #roleLines(event: TraceEvent, state: RunState): readonly TraceLine[] {
     if (!("replica" in event) || event.replica === undefined || !this.#pids.has(event.replica)) return [];
     const { replica } = event;

@@ -1,10 +1,10 @@
-// Remembers something about the messages sent last, in bounded memory: more than any network holds at a time. Pure.
+// A map from the ids of recent messages to values, in bounded memory. It holds more messages than are ever in flight at once.
 
 const GENERATION = 50_000;
 
-/** Values by message id. The latest 50,000 are there for certain, earlier ones for some time longer. */
+/** The latest 50,000 values are always present; earlier ones may be. */
 export class RecentMessages<Value> {
-  // Two maps that take turns: deleting the oldest key of one map, again and again, is slow.
+  // Two generations, because repeatedly deleting the oldest key of one Map is slow.
   #recent = new Map<number, Value>();
   #earlier: ReadonlyMap<number, Value> = new Map();
 

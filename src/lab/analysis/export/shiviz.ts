@@ -1,10 +1,10 @@
-// A trace as a log for ShiViz: events with vector clocks. Pure.
+// The export of a trace as a ShiViz log: events with vector clocks.
 import type { TraceEvent } from "../../trace/index.ts";
 import { invokeText, persistText, returnText, runWideText, stateText, timerText } from "../short-text.ts";
 import { type Exporter, ExportLimitError, type SelectedEvent } from "./exporter.ts";
 import { RecentMessages } from "./recent-messages.ts";
 
-/** What ShiViz is told about the log, in its first line. */
+/** The expression with which ShiViz parses the log. It is the log's first line. */
 export const SHIVIZ_EXPRESSION = String.raw`(?<seconds>\d+\.\d+) (?<event>.*)\n(?<host>\S+) (?<clock>\{.*\})`;
 
 type Clock = Readonly<Record<string, number>>;
@@ -17,7 +17,7 @@ export class ShivizExporter implements Exporter {
   readonly #sent = new RecentMessages<Clock>();
   #events = 0;
 
-  /** More events than `eventsMax` ShiViz does not show in bearable time. */
+  /** ShiViz takes too long to show more than `eventsMax` events. */
   constructor({ eventsMax }: { readonly eventsMax: number }) {
     this.#eventsMax = eventsMax;
   }
@@ -26,7 +26,7 @@ export class ShivizExporter implements Exporter {
     if (event.type === "run") {
       // Ids that are names already keep them, whatever the others become.
       for (const id of [...event.replicas, ...event.clients]) if (wordOf(id) === id) this.#names.set(id, id);
-      // The second line would tell several executions apart; there is one.
+      // The second line is the delimiter between executions. It is empty, because there is only one.
       return `${SHIVIZ_EXPRESSION}\n\n`;
     }
     const host = hostOf(event);
@@ -49,7 +49,7 @@ export class ShivizExporter implements Exporter {
     return "";
   }
 
-  /** The host's name, which is no other one's: "node 1" and "node_1" may both be there. */
+  /** A unique name for the host: a trace may have both "node 1" and "node_1". */
   #named(host: string): string {
     const known = this.#names.get(host);
     if (known !== undefined) return known;
@@ -60,7 +60,7 @@ export class ShivizExporter implements Exporter {
     return name;
   }
 
-  /** The host's clock at its next event, which knows of all that `heard` knows of. */
+  /** Advances the host's vector clock, after merging the clock `heard` of a received message. */
   #advance(host: string, heard: Clock = {}): Clock {
     const before = this.#clocks.get(host) ?? {};
     const clock: Record<string, number> = { ...before };
@@ -77,7 +77,7 @@ function wordOf(id: string): string {
   return `${/^[0-9]/.test(id) ? "n" : ""}${id.replaceAll(/\s/g, "_")}`;
 }
 
-/** At whom an event happens; undefined for the network's and the run's own. A loss is nobody's. */
+/** The node at which an event happens; undefined for drops, and for events of the network or the whole run. */
 function hostOf(event: TraceEvent): string | undefined {
   switch (event.type) {
     case "send":

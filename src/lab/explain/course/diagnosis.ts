@@ -1,4 +1,4 @@
-// The diagnosis of a course run. It has three levels that are never mixed: what failed the run, what the trace proves, and a guess.
+// The diagnosis of a course run. It has three levels that are never mixed: the failed checks, the facts that the trace proves, and a guess.
 import type { StoryStep } from "../story-parts.ts";
 import type { CauseKind } from "./mistakes.ts";
 

@@ -1,4 +1,4 @@
-// Broken rules of terms and elections (§5.1, §5.2, §5.4.1).
+// Diagnosis rules for terms and elections (§5.1, §5.2, §5.4.1).
 import { isAppend, isVoteRequest, mayCarry, type RecordedPeerMessage } from "../recording/peer-messages.ts";
 import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
@@ -14,7 +14,7 @@ import {
 } from "./leadership.ts";
 import { type AnsweredOperation, answered, isUnconfirmed, markOf, putMoment } from "./replication.ts";
 
-/** The first of the reigns that no majority can have voted for. */
+/** The first leadership that no majority can have voted for. */
 export function minorityLeader(recording: Recording, leaderships: readonly Leadership[]): RuleFinding | undefined {
   const { length } = recording.replicas;
   // Votes may look exactly like their requests.
@@ -157,7 +157,7 @@ export function noStepDown(
   return undefined;
 }
 
-/** The first of the reigns whose leader lacked one of the puts, although a majority can have confirmed it in an earlier term. */
+/** The first leadership whose leader lacked one of the puts, although a majority can have confirmed it in an earlier term. */
 export function outdatedLeader(
   recording: Recording,
   leaderships: readonly Leadership[],

@@ -20,10 +20,10 @@ const NEXT_PLACE =
   /^\s+(?:at )?(?:(?<name>\S.*?) ?\()?(?:.*[/\\])?(?<file>[^\s()/\\]+\.\w+):(?<line>\d+)(?::\d+)?\)?(?: \+0x\w+)?$/;
 const HEADLINE = /^(?:panic: |Exception in thread |[\w.$]*(?:Error|Exception)\b)/;
 
-/** A replica that prints exceptions without end has the same ones again and again. */
+/** A replica that prints more exceptions than this is repeating itself. */
 const KEPT_MAX = 1000;
 
-/** A trace that is being printed. */
+/** A stack trace whose last line has not been seen yet. */
 interface OpenTrace {
   readonly at: number;
   /** Undefined for Python's, whose exception comes last. */

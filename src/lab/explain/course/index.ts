@@ -1,4 +1,5 @@
-// Diagnoses a course run from its trace alone: applies every rule, and orders the findings by how directly they explain the verdict.
+// The entry point of the diagnosis. It applies every rule to a course run's trace, and orders the findings by how directly they explain the
+// verdict.
 import { finish, type Steps } from "../../../base/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { count } from "../text/words.ts";
@@ -17,16 +18,16 @@ import { explainWrongGets } from "./wrong-gets.ts";
 /** The checks that fail when requests go unanswered. */
 const PROGRESS_CHECKS = /^(?:unanswered|state stored|gets generated|message floor)/;
 
-/** Any change of leader can expose these, so needless elections go before them. */
+/** Any change of leader can expose these mistakes, so needless elections are reported before them. */
 const EXPOSED = ["read-before-commit-in-term", "read-at-deposed-leader", "unacknowledged-put", "entries-not-applied"];
 
 /** A commit without a majority can make a lost put look like one of these. */
 const LOSSES = ["entries-not-applied", "vote-without-log-check"];
 
-/** So many needless elections matter even in a run with faults. */
+/** This many needless elections matter even in a run with faults. */
 const CONSTANT_ELECTIONS = 15;
 
-/** A shorter reign stalls few requests. */
+/** A shorter leadership stalls few requests. */
 const LASTING_MS = 2000;
 
 const TIER_RULES = new Map(Object.entries({ failures: unansweredRequests, total_msgs: messageCount }));

@@ -1,4 +1,4 @@
-// Campaigns and reigns, read from the messages of a recording.
+// Campaigns and leaderships, inferred from the messages of a recording.
 import { isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/peer-messages.ts";
 import { majoritySize, sideOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";

@@ -1,4 +1,4 @@
-// Replicas that crashed or hang, oversized messages, and broken rules of the course's protocol.
+// Diagnosis rules for crashes, hangs, oversized messages and violations of the course's protocol.
 import { ATTEMPTS_MAX } from "../recording/operations.ts";
 import type { Recording } from "../recording/recording.ts";
 import { listText, seconds } from "../text/words.ts";
@@ -12,7 +12,7 @@ const BAD_JSON = /JSON|unterminated string|unexpected end/i;
 /** The smallest receive buffer in common use. */
 const BUFFER_BYTES = 1024;
 
-/** A replica hangs if it ignores so many deliveries, a request among them, until the end of the run. */
+/** A replica hangs if it ignores at least this many deliveries, a request among them, until the end of the run. */
 const IGNORED_MIN = 20;
 const SILENT_MS = 3000;
 

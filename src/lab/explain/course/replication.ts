@@ -21,7 +21,10 @@ export function answered({ operations }: Recording, name: "get" | "put"): readon
   );
 }
 
-/** The replicas of which the sender of `answer` can have known that they had the put, or had heard of the get. */
+/**
+ * The replicas whose confirmation of the request can have reached the sender of `answer`. A forward pass finds when each replica can first
+ * have learned of the request; a backward pass finds its last message that can have influenced the answer.
+ */
 function possibleConfirmers(
   recording: Recording,
   request: RecordedOperation,

@@ -1,4 +1,4 @@
-// The reason why a get missed an acknowledged put. A missed put need not be lost: it may be in a log, and not in the store.
+// Diagnosis rules for a get that missed an acknowledged put. The put need not be lost: it may be in a log, but not yet in the store.
 import { isAppend, mayCarry, type RecordedPeerMessage } from "../recording/peer-messages.ts";
 import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";

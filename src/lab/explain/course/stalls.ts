@@ -1,4 +1,4 @@
-// Replication that makes no progress, and redirects that lead nowhere.
+// Diagnosis rules for stalled replication and wrong redirects.
 import { numberIn } from "../recording/message-meaning.ts";
 import { ATTEMPTS_MAX } from "../recording/operations.ts";
 import { isAppend, type RecordedPeerMessage } from "../recording/peer-messages.ts";

@@ -1,4 +1,4 @@
-// Elections that come too often, or never produce a leader.
+// Diagnosis rules for elections that come too often, or never produce a leader.
 import { isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/peer-messages.ts";
 import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
@@ -16,7 +16,7 @@ import {
 } from "./leadership.ts";
 import { answered, markOf } from "./replication.ts";
 
-/** A slow machine costs a leader now and then; a mistake does so all the time. */
+/** A slow machine causes an election now and then; a mistake causes them all the time. */
 const NEEDLESS_MIN = 4;
 
 /** Election timeouts below this compete with the scheduling of processes. */
@@ -106,7 +106,7 @@ function sendsHeartbeats(recording: Recording): boolean {
   });
 }
 
-/** Timeouts of a second, and two split votes, take less. */
+/** An election with timeouts of a second and two split votes takes less than this. */
 const LEADERLESS_MS = 3000;
 const SAMPLE_MS = 50;
 

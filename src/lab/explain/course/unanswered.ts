@@ -16,7 +16,7 @@ type Circumstance = Pick<RuleFinding, "kind" | "evidence" | "candidates"> & {
   readonly words: string;
 };
 
-/** The most frequent fate. Gets may wait for stalled puts, so a fate that suggests a mistake goes first. */
+/** The most frequent circumstance. Gets may wait for stalled puts, so a circumstance that suggests a mistake takes precedence. */
 export function unansweredRequests(recording: Recording): RuleFinding | undefined {
   const unanswered = recording.operations.all.flatMap((request) => {
     const last = request.returned === undefined ? request.attempts.at(-1) : undefined;

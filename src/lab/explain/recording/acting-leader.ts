@@ -1,18 +1,18 @@
-// Who behaves like a leader, where no member tells its role: it sends entries and heartbeats, and the others don't.
+// The acting leader in a trace that reports no roles: the replica that sends entries and heartbeats.
 import type { TraceNodeId } from "../../trace/index.ts";
 import { messageEndedBy } from "../why/election.ts";
 import type { Recording } from "./recording.ts";
 
-/** Heartbeats come several times in this time. */
+/** Any leader sends several heartbeats within this time. */
 const RECENT_MS = 1000;
 
 export interface ActingLeader {
   readonly replica: TraceNodeId;
-  /** Whom it has sent entries or heartbeats lately. */
+  /** The recent receivers of its entries or heartbeats. */
   readonly to: readonly TraceNodeId[];
 }
 
-/** The replica that sent the last entries or heartbeats before an event; undefined when nobody did lately. */
+/** The replica that sent the last entries or heartbeats before an event; undefined if there were none recently. */
 export function actingLeader(recording: Recording, event: number): ActingLeader | undefined {
   const { at: end } = recording.event(event);
   const to = new Set<TraceNodeId>();

@@ -1,8 +1,8 @@
-// A column of numbers that grows: a million of them take a few megabytes, and are read without touching an object each.
+// A growable typed array. A million numbers take a few megabytes, and are read without an object each.
 
 type Numbers = Float64Array | Uint32Array | Uint16Array | Uint8Array;
 
-/** Appended to like an array, read through `values`, which holds `length` numbers and unused room behind them. */
+/** The first `length` numbers of `values` are valid; the rest is spare capacity. */
 export class Column<T extends Numbers> {
   #values: T;
   #length = 0;
@@ -19,7 +19,7 @@ export class Column<T extends Numbers> {
     return this.#length;
   }
 
-  /** Another array after each growth: don't keep it. */
+  /** `push` may replace the array, so don't keep it. */
   get values(): T {
     return this.#values;
   }

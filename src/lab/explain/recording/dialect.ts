@@ -1,4 +1,4 @@
-// Learns what the messages of one course run mean, whatever the replica calls them.
+// The dialect of a course run: the meaning of its messages, learned from their behaviour instead of their names.
 //
 // Names mislead: "vote" is the request in one replica and the answer in another. Raft's behaviour is the same in all of them.
 // Messages with the same type and fields form a shape, and each shape is classified by what its messages do:
@@ -43,7 +43,7 @@ export function* learnDialect(
   const opening = openingShape(open);
   const asks = (shape: Shape): boolean => shape.some((message) => shapeOf(message) === opening) && !hasPuts(shape);
   classify(asks, { kind: "vote", isAnswer: false });
-  // What is only named like a vote request must not be paired with answers.
+  // A message that is only named like a vote request must not be paired with answers.
   const named = [...shapes].flat().filter((message) => opening !== undefined && isVoteRequest(message));
   for (const message of named) message.kind = "other";
   const votes = yield* pair(open, { isRequest: isVoteRequest, answersOnce: true });
@@ -82,7 +82,7 @@ export function* learnDialect(
   learnVerdicts(open, operations);
 }
 
-/** Only a flag may tell a pre-vote from a vote request. */
+/** A flag may be all that distinguishes a pre-vote from a vote request, so true flags are part of the shape. */
 function shapeOf({ label, fields, isAnswer }: RecordedPeerMessage): string {
   return [label, ...[...fields].map(([name, value]) => (value === true && !isAnswer ? `${name}!` : name))].join();
 }
@@ -91,7 +91,10 @@ function share(shape: Shape, passes: (message: RecordedPeerMessage) => boolean):
   return shape.filter(passes).length / shape.length;
 }
 
-/** Without a field named like a term: the one small number that other types repeat, and that only the first type raises. */
+/**
+ * Finds the term when no field is named like one. It is the only small number that the first message type raises, and that the other types
+ * only repeat.
+ */
 function learnTerms(peers: readonly RecordedPeerMessage[]): void {
   const [first] = peers;
   if (first === undefined || peers.some(({ term }) => term !== undefined)) return;
@@ -118,7 +121,7 @@ function openingShape(peers: readonly RecordedPeerMessage[]): string | undefined
   return byShape.toSorted(([, one], [, other]) => other.length - one.length)[0]?.[0];
 }
 
-/** The messages next to which their sender sent the same type to another replica. */
+/** The messages that are part of a broadcast: their sender sent the same type to another replica just before or after. */
 function broadcastsIn(peers: readonly RecordedPeerMessage[]): ReadonlySet<RecordedPeerMessage> {
   const found = new Set<RecordedPeerMessage>();
   const latest = new Map<string, RecordedPeerMessage>();
@@ -165,10 +168,14 @@ function* pair(
   return pairs;
 }
 
-/** A request is looked for among so many earlier messages of its link. */
+/** The search for a request covers this many earlier messages of its link. */
 const PAIRED_MAX = 16;
 
-/** Gives a verdict to the answers whose names have none. */
+/**
+ * Learns which answers mean yes, where their names don't show it. The last answer that a candidate receives before it leads, or a leader
+ * before it acknowledges a put, is usually a yes. If most of those have one wording, such as "reply, r=1", that wording means yes, and
+ * "reply, r=0" means no.
+ */
 function learnVerdicts(peers: readonly RecordedPeerMessage[], operations: readonly RecordedOperation[]): void {
   const acknowledgements = operations.flatMap(({ invoked, ok }) => (invoked.name === "put" && ok ? [ok] : []));
   const lastAsked = new Map<string, RecordedPeerMessage>();
@@ -198,7 +205,7 @@ function learnVerdicts(peers: readonly RecordedPeerMessage[], operations: readon
   }
 }
 
-/** So many elections and puts are enough to learn from. */
+/** This many elections and puts are enough to learn from. */
 const OUTCOMES_MAX = 200;
 
 /** The fields of each answer that can be its verdict: booleans, null, numbers that are only ever 0 or 1, and the receiver's id. */

@@ -1,4 +1,4 @@
-// What became of each entry of the replicated log: who wrote it first, and when it committed.
+// The history of each log entry: its first appearance, its commit, and the disks that hold it.
 import type { RunState, RunView, StateEvent, TraceEntry, TraceNodeId } from "../../trace/index.ts";
 
 /** An entry's first appearance in any log: its leader's. */
@@ -8,18 +8,18 @@ export interface EntryOrigin {
   readonly replica: TraceNodeId;
 }
 
-/** The first time that a replica called an entry committed. */
+/** The first time that any replica reported an entry as committed. */
 export interface EntryCommit {
   readonly index: number;
   readonly term: number;
   readonly event: number;
   readonly at: number;
   readonly replica: TraceNodeId;
-  /** The replicas whose disks held it at that moment; where a trace doesn't tell of disks, those whose logs did. */
+  /** The replicas whose disks held it at that moment, or whose logs did if the trace has no disk events. */
   readonly holders: readonly TraceNodeId[];
 }
 
-/** Index and term name an entry: Raft gives them to no other one. */
+/** Entries are identified by index and term, which Raft never reuses (§5.3). */
 export class EntryHistory {
   readonly #origins = new Map<string, EntryOrigin>();
   readonly #byOperation = new Map<number, EntryOrigin>();
@@ -29,7 +29,7 @@ export class EntryHistory {
   #last: EntryCommit | undefined;
   #commitIndex = 0;
 
-  /** Entries of operations that had one already: their clients had sent them again. */
+  /** Second entries for the same operation, caused by a client's retry. */
   get repeated(): readonly EntryOrigin[] {
     return this.#repeated;
   }
@@ -43,17 +43,17 @@ export class EntryHistory {
     return this.#origins.get(`${index}@${term}`);
   }
 
-  /** The entry that a client's operation became; of several the first. */
+  /** The first entry of a client's operation. */
   ofOperation(operation: number): EntryOrigin | undefined {
     return this.#byOperation.get(operation);
   }
 
-  /** The commit at an index; undefined while nobody has called it committed. */
+  /** The commit at an index; undefined until a replica reports it. */
   commitOf(index: number): EntryCommit | undefined {
     return this.#commits.get(index);
   }
 
-  /** What an event committed for the first time. */
+  /** The entries that an event committed for the first time. */
   committedBy(event: number): readonly EntryCommit[] {
     return this.#committedBy.get(event) ?? [];
   }
@@ -101,7 +101,7 @@ export class EntryHistory {
   }
 }
 
-/** The replicas whose logs have the entry, on disk as far as the trace tells of disks. */
+/** The replicas that hold the entry: on disk, or in their log if the trace has no disk events. */
 export function holdersOf(
   { replicas }: RunView,
   { index, term }: { readonly index: number; readonly term: number },

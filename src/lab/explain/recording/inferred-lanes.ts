@@ -1,9 +1,9 @@
-// Roles and terms of replicas as their messages show them: appends come from a leader, vote requests from a candidate.
+// Roles and terms inferred from messages: appends come from a leader, vote requests from a candidate.
 import type { TraceRole } from "../../trace/index.ts";
 import { Lane } from "./lanes.ts";
 import { isAppend, isVoteRequest, type RecordedPeerMessage } from "./peer-messages.ts";
 
-/** An event that shows something about a replica. */
+/** Evidence of a replica's role or term. */
 interface Sign {
   readonly event: number;
   readonly at: number;

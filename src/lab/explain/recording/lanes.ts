@@ -1,4 +1,4 @@
-// What each replica was, from when to when.
+// A replica's roles and terms over time.
 
 import { countWhile } from "../../../base/index.ts";
 import type { TraceRole } from "../../trace/index.ts";
@@ -10,12 +10,12 @@ export interface LaneSpan {
   /** In ms; the last span of a lane ends at Infinity. */
   readonly from: number;
   readonly to: number;
-  /** Undefined while nobody has told it. */
+  /** Undefined until the trace reports it. */
   readonly role: TraceRole | undefined;
   readonly term: number | undefined;
 }
 
-/** Follows one replica. */
+/** The spans of one replica. */
 export class Lane {
   readonly #spans: LaneSpan[] = [];
 
@@ -29,7 +29,7 @@ export class Lane {
     return this.#spans[this.placeAt(ms)];
   }
 
-  /** The place of the span that a time is in; -1 before the first. */
+  /** The index of the span that contains a time; -1 before the first. */
   placeAt(ms: number): number {
     return countWhile(this.#spans, ({ from }) => from <= ms) - 1;
   }
@@ -40,7 +40,7 @@ export class Lane {
     if (last !== undefined && last.role === role && last.term === term) return;
     if (last !== undefined) {
       const ended = { ...last, to: at };
-      // Of changes at the same moment only the last one can be seen.
+      // Only the last of several changes at the same time is visible.
       if (last.from === at) this.#spans.pop();
       else this.#spans[this.#spans.length - 1] = ended;
     }

@@ -7,7 +7,7 @@ export interface MessageMeaning {
   readonly kind: MessageKind;
   /** An answer, not a request. */
   readonly isAnswer: boolean;
-  /** The yes or no in an answer; undefined where it can't be told. */
+  /** Whether an answer accepts its request; undefined if that is unknown. */
   readonly isYes: boolean | undefined;
   readonly term: number | undefined;
 }

@@ -1,27 +1,27 @@
-// All messages of a run as columns: a timeline draws thousands of them at once.
+// All messages of a run, stored in columns because a timeline draws thousands per frame.
 import { type DeliverEvent, type DropEvent, Heartbeats, type SendEvent } from "../../trace/index.ts";
 import { Column } from "./column.ts";
 
-/** What became of a message. */
+/** The outcome of a message. */
 export const OUTCOME = { inFlight: 0, delivered: 1, lost: 2 } as const;
 
 /**
- * A row per message, in the order of sending. Each further copy of a duplicated message gets a row of its own when its fate is known, so
- * rows are only almost in order of time.
+ * One row per message, in the order of sending. Each extra copy of a duplicated message gets its own row when it arrives or is lost, so
+ * rows are only roughly in order of time.
  */
 export class Messages {
-  /** Number of the event that sent it, and of the one that ended it; 0 while it is under way. */
+  /** The numbers of the events that sent and ended it; `ended` is 0 while it is in flight. */
   readonly sent = new Column(Uint32Array);
   readonly ended = new Column(Uint32Array);
-  /** When, in ms. A message under way ends at Infinity. */
+  /** Their times in ms; `endedAt` is Infinity while it is in flight. */
   readonly sentAt = new Column(Float64Array);
   readonly endedAt = new Column(Float64Array);
-  /** Places in the names of the recording: replicas first, then clients. */
+  /** Node numbers from `Recording.placeOf`: replicas first, then clients. */
   readonly from = new Column(Uint16Array);
   readonly to = new Column(Uint16Array);
-  /** One of FATE. */
+  /** One of OUTCOME. */
   readonly outcome = new Column(Uint8Array);
-  /** 1: a heartbeat or the answer to one, which pages fold. */
+  /** 1 for a heartbeat or its response, which pages hide. */
   readonly isQuiet = new Column(Uint8Array);
   readonly #heartbeats = new Heartbeats();
   readonly #rows = new Map<number, number>();
@@ -46,7 +46,7 @@ export class Messages {
     this.#push({ number, at: event.at, from, to, isQuiet: this.#heartbeats.isQuiet(event) ? 1 : 0 });
   }
 
-  /** It arrived, or never will. The end of a message that was never sent is passed over: the trace began in the middle. */
+  /** Records a delivery or a drop. It is ignored if the trace began after the message was sent. */
   end(event: DeliverEvent | DropEvent, number: number): void {
     const first = this.#rows.get(event.id);
     if (first === undefined) return;

@@ -1,8 +1,8 @@
-// What clients asked and what they were told, from call to return.
+// The clients' operations, from invocation to return.
 import type { ClientInvokeEvent, ClientReturnEvent, SendEvent } from "../../trace/index.ts";
 import { fieldOf } from "./message-meaning.ts";
 
-/** Of a request that is sent more often, the first attempts and the last one are kept. */
+/** Only this many attempts of a request are kept: the first ones, and the last. */
 export const ATTEMPTS_MAX = 20;
 
 /** A replica's answer to a client of the course. */
@@ -16,7 +16,7 @@ export interface RecordedAnswer {
   readonly leader: string;
 }
 
-/** One sending of a request of the course. */
+/** One attempt at a request in a course run. */
 export interface RequestAttempt {
   readonly event: number;
   readonly at: number;
@@ -31,7 +31,7 @@ export interface RecordedOperation {
   /** The event that began it. */
   readonly event: number;
   readonly invoked: ClientInvokeEvent;
-  /** Absent while it is under way, and when nobody ever answered. */
+  /** Absent while it is pending, and if it was never answered. */
   returned?: ClientReturnEvent;
   /** The event that ended it. */
   returnedEvent?: number;
@@ -64,7 +64,7 @@ export class Operations {
     this.#byNumber.set(invoked.operation, operation);
   }
 
-  /** Takes a message. "retry": it belongs to a request that has been sent ATTEMPTS_MAX times, and does not end it. */
+  /** Observes a message. Returns "retry" if it belongs to a request with ATTEMPTS_MAX attempts, and does not end that request. */
   send({ at, from, to, message: type, body }: SendEvent, event: number): "retry" | undefined {
     const mid = fieldOf(body, "MID");
     if (typeof mid !== "string") return undefined;

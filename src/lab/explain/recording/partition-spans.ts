@@ -1,9 +1,9 @@
-// When the network was cut, and whom that left without a majority.
+// The network partitions of a run, and the replicas that each one leaves without a majority.
 import type { CutLink, PartitionEvent, TraceMembership, TraceNodeId } from "../../trace/index.ts";
 
-/** A time in which the network was cut in one way. */
+/** A period with one fixed partition. */
 export interface PartitionSpan {
-  /** The event that cut it. */
+  /** The partition event. */
   readonly event: number;
   /** In ms; Infinity: it was never healed. */
   readonly from: number;

@@ -1,4 +1,4 @@
-// The messages between the replicas of a course run, with their fates and the puts that they carry.
+// The messages between the replicas of a course run, with their arrivals and the puts that they carry.
 import type { Steps } from "../../../base/index.ts";
 import type { JsonValue, SendEvent, TraceEvent } from "../../trace/index.ts";
 import { classifyMessage, type MessageFields, type MessageMeaning, messageFieldsOf } from "./message-meaning.ts";
@@ -23,7 +23,7 @@ export interface RecordedPeerMessage extends Mutable<MessageMeaning> {
   readonly puts: readonly RecordedOperation[];
   /** It may carry other puts, too: the trace has only a part of it, or it is encoded. */
   isOpaque: boolean;
-  /** Of an answer: its request, if only one fits. */
+  /** For an answer: its request, if only one fits. */
   request?: RecordedPeerMessage;
 }
 

@@ -1,4 +1,4 @@
-// Who can talk with whom while the network is cut.
+// Reachability and quorums during a partition.
 import type { PartitionView, RunView, TraceNodeId } from "../../trace/index.ts";
 
 /** Whether messages of `from` don't reach `to`. */
@@ -9,7 +9,7 @@ export function isCut(partition: PartitionView | undefined, from: TraceNodeId, t
   return (side !== undefined && !side.includes(to)) || oneWay.some((link) => link.from === from && link.to === to);
 }
 
-/** Those of `others` with which a replica can exchange messages in both directions; itself included. */
+/** The members of `others` that can exchange messages with a replica in both directions, itself included. */
 export function sideOf(
   partition: PartitionView | undefined,
   replica: TraceNodeId,
@@ -27,14 +27,14 @@ export function reachesMajority(
   return sideOf(partition, replica, voters).length >= majoritySize(voters.length);
 }
 
-/** The members that decide, as `replica` knows them; all replicas that take part where the trace doesn't tell. */
+/** The voters, as `replica` knows them; all replicas if the trace reports no membership. */
 export function votersOf({ replicas }: RunView, replica?: TraceNodeId): readonly TraceNodeId[] {
   const views = replica === undefined ? Object.values(replicas) : [replicas[replica]];
   const voters = views.find((view) => view?.membership !== undefined)?.membership?.voters;
   return voters ?? Object.keys(replicas);
 }
 
-/** Whether replicas are enough to decide: a majority of the voters, and of the voters before while the members are changed. */
+/** Whether `ids` form a quorum: a majority of the voters, and during joint consensus also of the outgoing voters. */
 export function canDecide(view: RunView, ids: readonly TraceNodeId[], replica?: TraceNodeId): boolean {
   const before = replica === undefined ? undefined : view.replicas[replica]?.membership?.outgoing;
   return [votersOf(view, replica), ...(before === undefined || before.length === 0 ? [] : [before])].every(
@@ -42,7 +42,7 @@ export function canDecide(view: RunView, ids: readonly TraceNodeId[], replica?: 
   );
 }
 
-/** So many of `count` members are a majority. */
+/** The size of a majority of `count` members. */
 export function majoritySize(count: number): number {
   return Math.floor(count / 2) + 1;
 }

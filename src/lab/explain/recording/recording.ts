@@ -1,4 +1,7 @@
-// A whole run, to be looked at: every event, and the way to any moment. Events are added as they come, and what is there can be used at once.
+// The one model of a trace: all its events, indexes over them, and the state at any moment.
+//
+// Events are added one by one, and everything can be queried at any time, so a page shows a trace while it is still being read. To find the
+// state after event 2,500, `stateAfter` starts from the last checkpoint, say at event 2,000, and applies the 500 events since.
 import { countWhile, finish, type Steps } from "../../../base/index.ts";
 import {
   type RunEvent,
@@ -22,11 +25,11 @@ import { PartitionSpans } from "./partition-spans.ts";
 import { peerMessagesOf, type RecordedPeerMessage } from "./peer-messages.ts";
 import { RoleTransitions, roleStateOf } from "./role-transitions.ts";
 
-/** A state is kept after so many events at least, and only when they are many times what it holds: so states take little room and time. */
+/** Checkpoints are at least this many events apart, and further when the state is large. That bounds their memory and time per event. */
 const EVENTS_BETWEEN_STATES = 1000;
 const EVENTS_PER_ITEM = 8;
 
-/** What can change a replica's role, term or leader. */
+/** The event types that can change a replica's role, term or leader. */
 const ROLE_EVENTS: ReadonlySet<string> = new Set(["state", "kill", "crash", "restart", "pause", "resume"]);
 
 /** `skipsRetries` leaves out the messages of a redirect loop. Event numbers then differ from the trace's. */
@@ -40,7 +43,7 @@ export class Recording {
   readonly memberships = new Memberships();
   readonly entries = new EntryHistory();
   readonly transitions = new RoleTransitions();
-  /** The broken rules that the trace names, in order of time. */
+  /** The violations that the trace reports, in order of time. */
   readonly violations: { readonly event: number; readonly violation: ViolationEvent }[] = [];
   readonly lifeEvents: LifeEvent[] = [];
   readonly #events: TraceEvent[] = [];
@@ -56,10 +59,10 @@ export class Recording {
   #inferredLanes: ReadonlyMap<TraceNodeId, Lane> = new Map();
   /** The number of events when `complete` last ran. */
   #completed = 0;
-  /** Where the last question about a state ended: the next one is often a step further. */
+  /** The last result of `stateAfter`. The next call often asks for a slightly later event. */
   #reached: { event: number; state: RunState } | undefined;
 
-  /** Faults are the acts of the person who looks at the run, as in the playground: explanations say "you". */
+  /** The user injects the faults, as in the playground, so explanations say "you". */
   readonly isInteractive: boolean;
 
   constructor({ isOfVisitor = false, skipsRetries = false }: RecordingOptions = {}) {
@@ -165,7 +168,7 @@ export class Recording {
     return this.isInferred(replica) ? this.inferredLane(replica) : this.#reportedLane(replica);
   }
 
-  /** Whether `lane` comes from messages. The roles in `turns` and `stateAfter` are then only the runner's belief. */
+  /** Whether `lane` is inferred from messages. The roles in `transitions` and `stateAfter` are then only the runner's belief. */
   isInferred(replica: TraceNodeId): boolean {
     return (
       this.#inferredLanes.has(replica) && this.transitions.of(replica).every(({ after }) => after.term === undefined)
@@ -214,7 +217,7 @@ export class Recording {
     this.#nextKept = number + Math.max(EVENTS_BETWEEN_STATES, EVENTS_PER_ITEM * itemsIn(view));
   }
 
-  /** All that is known right after an event. */
+  /** The run's state right after an event. */
   stateAfter(number: number): RunView {
     const reached = this.#reached;
     const kept = this.#kept.findLast(({ event }) => event <= number);

@@ -1,13 +1,13 @@
-// The moments at which a replica's role, term or leader changed: what most questions are about.
+// Role transitions: the events that change a replica's role, term or leader.
 
 import { countWhile } from "../../../base/index.ts";
 import type { TraceNodeId, TraceRole, VisibleReplica } from "../../trace/index.ts";
 
-/** What a replica is, as far as the trace has told. "dead" and "paused" are roles here. */
+/** A replica's role, term and leader, as far as the trace has reported them. "dead" and "paused" count as roles. */
 export interface RoleState {
   readonly role: TraceRole | undefined;
   readonly term: number | undefined;
-  /** Whom it follows. */
+  /** The leader that it follows. */
   readonly leader: TraceNodeId | undefined;
 }
 
@@ -40,12 +40,12 @@ export class RoleTransitions {
     return this.#all;
   }
 
-  /** Those of one replica, in order of time. */
+  /** The transitions of one replica, in order of time. */
   of(replica: TraceNodeId): readonly RoleTransition[] {
     return this.#byReplica.get(replica) ?? [];
   }
 
-  /** The last turn of a replica at or before an event, of those that pass. */
+  /** A replica's last transition at or before an event that satisfies `passes`. */
   last(
     replica: TraceNodeId,
     event: number,
@@ -59,13 +59,13 @@ export class RoleTransitions {
     return undefined;
   }
 
-  /** The turn that an event is. */
+  /** The transition at exactly this event, if any. */
   at(event: number): RoleTransition | undefined {
     const transition = this.#all[placeOf(this.#all, event)];
     return transition?.event === event ? transition : undefined;
   }
 
-  /** What a replica was right before an event. */
+  /** A replica's state right before an event. */
   roleStateBefore(replica: TraceNodeId, event: number): RoleState {
     return this.last(replica, event - 1)?.after ?? { role: undefined, term: undefined, leader: undefined };
   }
@@ -74,7 +74,7 @@ export class RoleTransitions {
     return this.roleStateBefore(replica, event + 1);
   }
 
-  /** Takes what a replica was and is; keeps it if that differs. */
+  /** Records a transition, unless nothing changed. */
   observe(transition: RoleTransition): void {
     const { before, after, replica } = transition;
     if (before.role === after.role && before.term === after.term && before.leader === after.leader) return;
@@ -85,7 +85,7 @@ export class RoleTransitions {
   }
 }
 
-/** The place of the last turn at or before an event; -1 without one. */
+/** The index of the last transition at or before an event; -1 if there is none. */
 function placeOf(transitions: readonly RoleTransition[], event: number): number {
   return countWhile(transitions, (transition) => transition.event <= event) - 1;
 }

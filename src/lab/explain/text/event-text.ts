@@ -1,4 +1,4 @@
-// One event as a sentence: what a page shows under the pointer, and what steps of a chain say.
+// One event as a sentence, for tooltips and for the steps of an explanation.
 import type { DeliverEvent, DropEvent, PersistEvent, StateEvent, TraceEvent } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { messageEndedBy } from "../why/election.ts";
@@ -44,7 +44,7 @@ export function eventText(recording: Recording, number: number): Phrase {
   }
 }
 
-/** Why a message was lost, to follow upon "is lost". */
+/** The reason for a drop, as a continuation of "is lost". */
 function lossWords({ reason, to }: DropEvent): string {
   switch (reason) {
     case "partition":

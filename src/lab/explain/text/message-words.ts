@@ -1,4 +1,4 @@
-// What a message carries, in words that fit after "sends" and before "arrives".
+// The contents of a message as a noun phrase: "a vote", "entries 5 to 7".
 import type { SendEvent, TraceNodeId } from "../../trace/index.ts";
 import { fieldOf } from "../recording/message-meaning.ts";
 import type { Recording } from "../recording/recording.ts";
@@ -44,7 +44,7 @@ function appendAnswer({ summary = "" }: SendEvent, isYes: boolean | undefined): 
   return isYes === false ? say`word that its log differs` : say`its answer`;
 }
 
-/** Between a client and a replica. */
+/** The contents of a message between a client and a replica; undefined for other messages. */
 function clientContents(recording: Recording, event: SendEvent): Phrase | undefined {
   const isClient = (id: TraceNodeId): boolean => recording.run?.clients.includes(id) ?? false;
   const operation = event.operation === undefined ? undefined : recording.operations.of(event.operation)?.invoked;

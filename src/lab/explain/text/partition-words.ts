@@ -1,10 +1,10 @@
-// A cut of the network in words.
+// A network partition in words.
 import type { PartitionView, TraceNodeId } from "../../trace/index.ts";
 import { isCut } from "../recording/reach.ts";
 import { type Phrase, say } from "./phrase.ts";
 import { listText } from "./words.ts";
 
-/** "n1 and n2 are cut off" names those without a majority; a cut of single links, the replica that all of them lead to. */
+/** Names the replicas without a majority: "n1 and n2 are cut off". If only single links are cut, names the replica that they share. */
 export function partitionWords(
   partition: PartitionView,
   replicas: readonly TraceNodeId[],

@@ -1,6 +1,6 @@
-// Text for people whose parts say what they are, so that each page can set them its own way.
+// Sentences with marked parts, which a terminal prints plainly and a page sets in code or bold type.
 
-/** A sentence. `code` is what users and programs wrote: keys, values, commands; `strong` is what the sentence is about. */
+/** A sentence. `code` marks keys, values and commands from the trace; `strong` marks its main point. */
 export type Phrase = readonly PhrasePart[];
 
 export type PhrasePart = string | { readonly code: string } | { readonly strong: string };
@@ -35,7 +35,7 @@ function isPhrase(value: unknown): value is Phrase {
   return Array.isArray(value);
 }
 
-/** The same with neighbouring texts as one. */
+/** Merges adjacent plain strings. */
 function joined(parts: Phrase): Phrase {
   const result: PhrasePart[] = [];
   for (const part of parts) {

@@ -1,4 +1,4 @@
-// Words that all explanations share.
+// Formatting of times, lists, values and entries, shared by all explanations.
 import type { JsonValue, TraceEntry } from "../../trace/index.ts";
 import { code, type Phrase, say } from "./phrase.ts";
 
@@ -40,7 +40,7 @@ export function valueText(value: JsonValue | undefined): string {
   return shortened(typeof value === "string" ? value : JSON.stringify(value));
 }
 
-/** What a client asks for: "put k0=plum", "get k0", "cas k0=1 → 2". */
+/** A client's request: "put k0=plum", "get k0", "cas k0=1 → 2". */
 export function requestText({
   name,
   key,
@@ -55,7 +55,7 @@ export function requestText({
   return `${name} ${shortened(key)}${value === undefined ? "" : `=${what}`}`.trim();
 }
 
-/** An entry by what it does: k0=plum; the first entry of term 3. */
+/** An entry's name in a sentence: "k0=plum", "the first entry of term 3". */
 export function entryName({ index, term, kind, text }: TraceEntry): Phrase {
   if (kind === "noop") return say`the first entry of term ${term}`;
   if (kind === "membership") return say`the new list of members`;

@@ -1,4 +1,4 @@
-// An answer that no order of the operations explains.
+// Stories of an answer that is not linearizable, and of a write that was applied twice.
 import { legalOrder } from "../legal-order.ts";
 import type { Recording } from "../recording/recording.ts";
 import { code, say, strong } from "../text/phrase.ts";
@@ -27,7 +27,7 @@ export function answerStory(recording: Recording, { event }: BrokenRule): StoryD
   };
 }
 
-/** An operation whose second entry committed, too. */
+/** The story of an operation that was committed twice. */
 export function twiceStory(recording: Recording, broken: BrokenRule): StoryDraft | undefined {
   const again = recording.entries.repeated.findLast(({ event }) => event < broken.event);
   const first = again?.entry.operation === undefined ? undefined : recording.entries.ofOperation(again.entry.operation);

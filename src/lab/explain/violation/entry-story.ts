@@ -1,4 +1,4 @@
-// An entry that was called committed without a majority, lost although it had committed, or replaced.
+// The story of an entry that was committed without a majority, or lost after its commit.
 import type { TraceEntry, TraceNodeId } from "../../trace/index.ts";
 import { holdersOf } from "../recording/entries.ts";
 import { votersOf } from "../recording/reach.ts";

@@ -1,4 +1,4 @@
-// A read that returned less than had committed when it was asked for.
+// The story of a stale read, which missed an entry that had committed before the read began.
 import type { TraceEntry, TraceNodeId } from "../../trace/index.ts";
 import type { EntryCommit } from "../recording/entries.ts";
 import type { RecordedOperation } from "../recording/operations.ts";
@@ -11,7 +11,7 @@ import { durationText, entryName, listText, seconds } from "../text/words.ts";
 import { electionOf, messageEndedBy } from "../why/election.ts";
 import { type BrokenRule, brokenStep, type DraftStep, inOrder, type StoryDraft } from "./story-draft.ts";
 
-/** How the simulator words it. */
+/** The simulator's wording of this violation. */
 const DETAIL =
   /^(?<replica>\S+) answered \w+\((?<key>[^)]*)\) of (?<client>\S+) from its state at (?<had>\d+); (?<needed>\d+) was committed/;
 
@@ -22,7 +22,7 @@ interface StaleRead {
   /** The last entry that it had applied, and the last one that had committed. */
   readonly had: number;
   readonly needed: number;
-  /** Of those in between the one that matters most: the last write of the key, or of any. */
+  /** The most relevant entry in between: the last write of the key, or else of any key. */
   readonly missed: { readonly commit: EntryCommit; readonly entry: TraceEntry };
   /** The leader of a later term than the one that the replica leads. */
   readonly successor: RoleTransition | undefined;
@@ -110,7 +110,7 @@ function newerLeader({ transitions }: Recording, event: number, replica: TraceNo
   );
 }
 
-/** How another one came to lead, and why the old leader didn't notice. */
+/** The successor's election, and the reason why the old leader didn't notice it. */
 function successionSteps(recording: Recording, successor: RoleTransition, old: TraceNodeId): readonly DraftStep[] {
   const { handover } = electionOf(recording, successor.replica, successor.event);
   const { replicas, partitions } = recording;
@@ -143,7 +143,7 @@ function successionSteps(recording: Recording, successor: RoleTransition, old: T
   return steps;
 }
 
-/** The leader's word that a read may be served, when the replica had asked for it. */
+/** The leader's read index response, if the replica asked for one. */
 function confirmationSteps(
   recording: Recording,
   { event }: BrokenRule,
@@ -165,7 +165,7 @@ function confirmationSteps(
   return [];
 }
 
-/** Whom a leader heard from between question and answer tells whether it asked. */
+/** A leader confirmed its leadership only if it heard from a majority between the request and its answer. */
 function answerText(
   recording: Recording,
   { event }: BrokenRule,
@@ -180,7 +180,7 @@ function answerText(
   return say`${answered} at entry ${had}, without waiting for entry ${needed}`;
 }
 
-/** From how many replicas, itself included, it heard something that was said after the question had arrived. */
+/** The number of replicas, itself included, from which it received a message that was sent after the request arrived. */
 function heardSince(
   recording: Recording,
   {

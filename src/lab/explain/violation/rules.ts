@@ -3,12 +3,12 @@
 export interface RuleWords {
   /** What the rule protects: "fresh reads". */
   readonly name: string;
-  /** What went wrong; follows upon a replica's name. */
+  /** The violation, as a predicate that follows a replica's name. */
   readonly did: string;
-  /** What comes of it. */
+  /** Its consequence. */
   readonly harm: string;
   readonly toChange: string;
-  /** Where the paper says so. */
+  /** The section of the Raft paper. */
   readonly paper?: string;
 }
 
@@ -49,7 +49,7 @@ const EQUAL_STATES: RuleWords = {
   paper: "Raft §5.3",
 };
 
-/** By the beginning of the rule's name; the first that fits counts. */
+/** Keyed by a pattern for the start of the rule's name. The first match counts. */
 const RULES: readonly (readonly [string, RuleWords])[] = [
   [
     "R1 elected",

@@ -1,4 +1,4 @@
-// A cluster that could work and doesn't: what its members are, who asks for votes, and who refuses.
+// The story of a liveness violation: the last commit, the candidates since, and the voters that refused them.
 import type { TraceNodeId } from "../../trace/index.ts";
 import { headline } from "../headline.ts";
 import type { Recording } from "../recording/recording.ts";
@@ -42,7 +42,7 @@ export function stallStory(recording: Recording, broken: BrokenRule): StoryDraft
   };
 }
 
-/** For each member that asked for votes in vain: how often, and who refused at the end. */
+/** The two most frequent candidates: their number of campaigns, and the voters that refused the last one. */
 function campaignSteps(recording: Recording, { since, until }: { since: number; until: number }): readonly DraftStep[] {
   const asked = new Map<TraceNodeId, { times: number; event: number; refusedBy: Set<TraceNodeId> }>();
   for (let number = since; number < until; number++) {

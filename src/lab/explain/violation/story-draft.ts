@@ -1,4 +1,4 @@
-// What the tellers of broken rules are given, and what they give.
+// The input and output of the functions that draft the story of one kind of violation.
 import type { TraceNodeId, ViolationEvent } from "../../trace/index.ts";
 import type { Phrase } from "../text/phrase.ts";
 import type { ExplanationStep } from "../why/question.ts";
@@ -13,7 +13,7 @@ export interface BrokenRule {
   readonly words: RuleWords | undefined;
 }
 
-/** What a teller adds to the words of the rule. */
+/** The parts of a story that are specific to one violation. The rule's general words fill in the rest. */
 export interface StoryDraft {
   readonly title?: Phrase;
   readonly detail?: Phrase;
@@ -27,7 +27,7 @@ export interface DraftStep extends ExplanationStep {
   readonly name: string;
 }
 
-/** The moment itself. */
+/** The step at which the rule broke. */
 export function brokenStep({ event, violation: { at }, words }: BrokenRule, text: Phrase): DraftStep {
   return { event, at, name: "Broken", text, isBroken: true, ...(words?.paper !== undefined && { rule: words.paper }) };
 }

@@ -1,4 +1,4 @@
-// The story of a broken rule that the simulator, or a replica itself, has noticed.
+// The story of a violation that the simulator or a replica reported.
 import type { TraceNodeId, ViolationEvent } from "../../trace/index.ts";
 import { legalOrder } from "../legal-order.ts";
 import type { Recording } from "../recording/recording.ts";
@@ -17,7 +17,7 @@ import { voteStory } from "./vote-story.ts";
 
 const STEPS_MAX = 5;
 
-/** `first`: the broken rule to tell of; by default the first one that the trace names. */
+/** `first` is the violation to explain; by default the first one in the trace. */
 export function violationStory(
   recording: Recording,
   first: Pick<BrokenRule, "event" | "violation"> | undefined = recording.violations[0],
@@ -62,7 +62,7 @@ function titleOf({ violation, replicas: [replica], words }: BrokenRule): Phrase 
   return say`${replica ?? "A member"} ${words.did}`;
 }
 
-/** Without the numbers of stores that only their program understands, and without what follows in further lines. */
+/** The first line of a violation's detail, without its dumps of stores and members. */
 function detailOf({ detail }: ViolationEvent): string {
   const [line = ""] = detail.split("\n");
   return line
@@ -71,7 +71,7 @@ function detailOf({ detail }: ViolationEvent): string {
     .replace(/\.$/, "");
 }
 
-/** The last steps before the rule broke: what the replica received, and where that came from. */
+/** The default story: the causal chain of the replica's last event before the violation. */
 function chainStory(recording: Recording, broken: BrokenRule): StoryDraft {
   const { event, violation, replicas } = broken;
   const { oracle } = violation;
@@ -87,7 +87,7 @@ function chainStory(recording: Recording, broken: BrokenRule): StoryDraft {
   return { steps: [...before, brokenStep(broken, say`${strong(detailOf(violation))}`)] };
 }
 
-/** Restarts, crashes and received snapshots: what sets one replica apart from the others. */
+/** A replica's last restarts, crashes and installed snapshots, which can make its state differ from the others'. */
 function lifeSteps(recording: Recording, event: number, [replica]: readonly TraceNodeId[]): readonly DraftStep[] {
   const steps: DraftStep[] = [];
   for (let number = event - 1; number >= 1 && steps.length < 3; number--) {
@@ -142,7 +142,7 @@ function ownerOf(recording: Recording, number: number): TraceNodeId | undefined 
   return owner !== undefined && recording.replicas.includes(owner) ? owner : undefined;
 }
 
-/** At most so many steps: those nearest to the breach. Each is shown until the next one begins. */
+/** The last STEPS_MAX steps, each with the time range that a page shows for it. */
 function shown(steps: readonly DraftStep[]): readonly StoryStep[] {
   const last = steps.slice(-STEPS_MAX);
   return last.map((step, place) => {
@@ -155,7 +155,7 @@ function shown(steps: readonly DraftStep[]): readonly StoryStep[] {
   });
 }
 
-/** Where the first name is not the one that the rule is about: "... of n2 changed n3", "lost touch with the leader n5". */
+/** Details in which the culprit is not the first replica named: "... of n2 changed n3", "lost touch with the leader n5". */
 const CULPRIT = /(?:changed|touch with the leader) ([\w-]+)/;
 
 /** In the order in which the violation names them. */

@@ -1,4 +1,4 @@
-// A member that voted twice, forgot its vote or term, or led without the votes it needs.
+// The story of a member that voted twice, forgot its vote or term, or led without a majority of votes.
 import type { TraceNodeId } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { say, strong } from "../text/phrase.ts";

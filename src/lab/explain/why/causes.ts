@@ -1,9 +1,9 @@
-// From an event back to the one that made it happen: what its replica had just received, or what a timer, a client or a fault began.
+// Causal chains: from an event back through messages and disk writes to the timer, request or fault that began them.
 import type { TraceEvent, TraceNodeId } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { messageEndedBy } from "./election.ts";
 
-/** A real replica answers within this time, so its answer belongs to the last question. */
+/** A real replica responds within this time, so a response is attributed to the last request in it. */
 const ANSWER_MS_MAX = 1000;
 
 /** The events from one back to its first cause, itself first. */
@@ -39,7 +39,7 @@ function causeOf(recording: Recording, number: number): number | undefined {
   }
 }
 
-/** What the replica took in right before, at the same moment. */
+/** The input that the replica handled just before, at the same time: a delivery, a timer, a finished write or a restart. */
 function triggerOf(recording: Recording, number: number, replica: TraceNodeId): number | undefined {
   const { at } = recording.event(number);
   return lastBefore(
@@ -56,7 +56,7 @@ function triggerOf(recording: Recording, number: number, replica: TraceNodeId): 
   );
 }
 
-/** The question that an answer answers, of a replica that takes its time. */
+/** The request behind a response, for a replica that doesn't respond immediately. */
 function questionOf(recording: Recording, number: number): number | undefined {
   const event = recording.event(number);
   if (event.type !== "send") return undefined;
@@ -90,7 +90,7 @@ function isFor(event: TraceEvent, name: string): event is Extract<TraceEvent, { 
   return event.type === "deliver" && event.to === name;
 }
 
-/** The last event before another one that passes, not older than `from`. */
+/** The last event before `number` that satisfies `passes`, and is not earlier than `from`. */
 function lastBefore(
   recording: Recording,
   number: number,

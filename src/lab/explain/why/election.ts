@@ -1,9 +1,9 @@
-// How a replica came to lead, or to ask for votes: the messages and timers of one election.
+// The messages and timers of one election, found by scanning backwards from an event.
 import type { SendEvent, TraceEvent, TraceNodeId } from "../../trace/index.ts";
 import type { MessageKind } from "../recording/message-meaning.ts";
 import type { Recording } from "../recording/recording.ts";
 
-/** An election is looked for no further back than this. */
+/** The scan goes back at most this far. */
 const ELECTION_MS_MAX = 10_000;
 
 /** A message that arrived, with the replica at its other end. */
@@ -16,20 +16,20 @@ export interface Arrival {
 }
 
 export interface Election {
-  /** Yes to the request for votes, in time for the end. */
+  /** The granted votes that arrived before the event. */
   readonly votes: readonly Arrival[];
   readonly preVotes: readonly Arrival[];
   /** The leader asked it to take over. */
   readonly handover: Arrival | undefined;
   /** Its election timer went off. */
   readonly timer: { readonly event: number; readonly at: number } | undefined;
-  /** It was told that the leader had died. */
+  /** It was notified of the leader's death. */
   readonly deathNotice: { readonly event: number; readonly at: number; readonly dead: TraceNodeId } | undefined;
   /** Its first request for votes. */
   readonly asked: { readonly event: number; readonly at: number } | undefined;
 }
 
-/** What happened to a candidate in the election that was going on at an event. */
+/** The candidate's election that was in progress at an event. */
 export function electionOf(recording: Recording, candidate: TraceNodeId, event: number): Election {
   const [votes, preVotes]: [Arrival[], Arrival[]] = [[], []];
   const { at: end } = recording.event(event);
@@ -47,7 +47,7 @@ export function electionOf(recording: Recording, candidate: TraceNodeId, event: 
     if (each.type === "send" && each.from === candidate) {
       const { kind, isAnswer } = recording.meaningOf(each);
       if (kind === "vote" && !isAnswer) asked = { event: number, at: each.at };
-      // What it said before it asked for votes belongs to no election.
+      // Messages from before its vote requests are not part of this election.
       else if (asked !== undefined && asked.at !== each.at && kind !== "pre-vote") break;
     }
     if (each.type !== "deliver" || each.to !== candidate) continue;
@@ -64,13 +64,13 @@ export function electionOf(recording: Recording, candidate: TraceNodeId, event: 
   return { votes, preVotes, handover, timer: undefined, deathNotice: undefined, asked };
 }
 
-/** Who has died, according to what this replica was told. */
+/** The dead member, if this event is a death notice to the replica. */
 function deathNoticeFor(replica: TraceNodeId, event: TraceEvent): TraceNodeId | undefined {
   if (event.type !== "annotation" || event.text !== "death-notice" || event.replica !== replica) return undefined;
   return /"dead":"(\w+)"/.exec(event.detail ?? "")?.[1];
 }
 
-/** The message that a `deliver` event ends; undefined when the trace began after its sending. */
+/** The message that a `deliver` or `drop` event ends; undefined if the trace began after it was sent. */
 export function messageEndedBy(
   recording: Recording,
   event: number,
@@ -89,7 +89,7 @@ function isVote(wanted: MessageKind, { kind, isYes }: { kind: MessageKind; isYes
   return kind === wanted && isYes === true;
 }
 
-/** Found from the last to the first: earlier ones go in front, and copies are left out. */
+/** The scan runs backwards, so each vote goes in front, and replaces a later copy of itself. */
 function add(votes: Arrival[], vote: Arrival): void {
   const known = votes.findIndex(({ from }) => from === vote.from);
   if (known >= 0) votes.splice(known, 1);

@@ -1,4 +1,4 @@
-// How a leadership ended, and so why an election began.
+// The end of a leadership, which is the cause of the next election.
 import type { TraceNodeId } from "../../trace/index.ts";
 import { reachesMajority } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
@@ -15,8 +15,8 @@ export interface LeadershipEnd {
 }
 
 /**
- * What ended the last leadership before an event: a crash, a pause, isolation, or that it stepped down. Undefined when the trace shows
- * none of them. `except`: a replica whose own leadership doesn't count.
+ * The end of the last leadership before an event: a crash, a pause, a partition, or a step-down. Undefined if the trace shows none of them.
+ * Leaderships of `except` are ignored.
  */
 export function leadershipEndOf(
   recording: Recording,
@@ -59,7 +59,7 @@ export function leadershipEndOf(
   return { event: end.event, at: end.at, leader, text };
 }
 
-/** Of a replica that comes to lead, or wants to: how the leadership before ended. */
+/** For a new leader or a candidate: the end of the previous leadership. */
 export function leadershipEndBefore(
   recording: Recording,
   { event, at, replica }: RoleTransition,

@@ -1,4 +1,4 @@
-// What can be asked about a run, and how answers look.
+// The types of the questions that `why` takes, and of its answers.
 import type { TraceNodeId } from "../../trace/index.ts";
 import type { Phrase } from "../text/phrase.ts";
 
@@ -12,7 +12,7 @@ export type Question =
   /** Why this answer, or none? */
   | { readonly kind: "operation"; readonly operation: number };
 
-/** A chain of causes, from what was asked about back to what began it. */
+/** A chain of causes, from the subject of the question back to its origin. */
 export interface Explanation {
   /** "Why does n4 lead?" */
   readonly question: Phrase;
@@ -27,7 +27,7 @@ export interface ExplanationStep {
   readonly messages?: readonly number[];
   /** The number of the client operation that it is about. */
   readonly operation?: number;
-  /** Where the paper says so: "Raft §5.4.2". */
+  /** The section of the paper: "Raft §5.4.2". */
   readonly rule?: string;
   /** Here a rule was broken. */
   readonly isBroken?: boolean;

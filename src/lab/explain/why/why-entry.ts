@@ -1,4 +1,4 @@
-// Why an entry is committed, not committed yet, or replaced.
+// The explanation of a log entry: committed, not committed yet, or replaced.
 import type { RunView, TraceEntry, TraceNodeId } from "../../trace/index.ts";
 import { type EntryCommit, holdersOf } from "../recording/entries.ts";
 import { canDecide, majoritySize, sideOf, votersOf } from "../recording/reach.ts";
@@ -74,7 +74,7 @@ function waitingStep(
   return { event, at, text: say`${copies}: the leader commits it when it has heard so`, rule: "Raft §5.3" };
 }
 
-/** Who wrote it, and for whom. */
+/** The leader that appended the entry, and the client that requested it. */
 function beginningSteps(recording: Recording, entry: TraceEntry): readonly ExplanationStep[] {
   const origin = recording.entries.origin(entry);
   if (origin === undefined) return [];

@@ -1,4 +1,4 @@
-// Why an event happened: back from it to a timer, a client or a fault.
+// The explanation of an event: its causal chain back to a timer, a client or a fault.
 import type { DropEvent } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { changesRole } from "../recording/role-transitions.ts";
@@ -39,7 +39,7 @@ export function whyEvent(recording: Recording, number: number): Explanation | un
   }
 }
 
-/** A lost message: when it was sent, and what stood in its way. */
+/** A lost message: its sending, and the reason for its loss. */
 function whyLost(recording: Recording, { at, to, from, reason, detail }: DropEvent, number: number): Explanation {
   const steps: ExplanationStep[] = [];
   const cut = reason === "partition" ? recording.partitions.at(at) : undefined;

@@ -1,4 +1,4 @@
-// Why a follower knows no leader: what it heard or did last, and what became of the leaders.
+// The explanation of a follower without a leader: its last transition, and the state of the latest leader.
 import type { TraceNodeId } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { changesRole, type RoleTransition } from "../recording/role-transitions.ts";
@@ -18,7 +18,7 @@ export function whyLeaderless(
   };
 }
 
-/** What made it a follower without a leader. */
+/** The step that left it without a leader. */
 function ownStep(recording: Recording, { event, at, replica, before, after }: RoleTransition): ExplanationStep {
   const isNew = before.role === undefined || before.role === "dead";
   if (isNew) return { event, at, text: say`it started, and members start as followers`, rule: "Raft §5.2" };
@@ -34,7 +34,7 @@ function ownStep(recording: Recording, { event, at, replica, before, after }: Ro
   return { event, at, text, messages: [heard.heard.row], rule: "Raft §5.1" };
 }
 
-/** Where the leader is: not reached by it, gone, or not elected yet. */
+/** The state of the latest leader: out of contact, gone, or not elected yet. */
 function leaderStep(
   recording: Recording,
   { replica, event }: { readonly replica: TraceNodeId; readonly event: number },

@@ -1,4 +1,4 @@
-// Why a client got its answer, or none.
+// The explanation of a client operation's result.
 import type { DeliverEvent, DropEvent, SendEvent } from "../../trace/index.ts";
 import type { RecordedOperation } from "../recording/operations.ts";
 import { majoritySize, sideOf } from "../recording/reach.ts";
@@ -9,21 +9,21 @@ import { durationText, entryName, listText, requestText, valueText } from "../te
 import { messageEndedBy } from "./election.ts";
 import type { Explanation, ExplanationStep } from "./question.ts";
 
-/** Of a request that was sent again and again, so many sendings are told. */
+/** At most this many earlier attempts of a request are listed. */
 const ATTEMPTS_MAX = 3;
 
-/** The last write of a key is looked for among so many entries. */
+/** The search for a key's last write covers this many entries. */
 const WRITES_MAX = 10_000;
 
 /** A crash that comes later than this has nothing to do with the missing answer. */
 const CRASH_MS_MAX = 1000;
 
-/** One sending of a request, and what became of it. */
+/** One attempt at a request, and its outcome. */
 interface Attempt {
   readonly event: number;
   readonly sent: SendEvent;
   readonly row: number;
-  /** How the request itself ended. */
+  /** The delivery or loss of the request. */
   end?: DeliverEvent | DropEvent;
   answer?: { readonly event: number; readonly sent: SendEvent; readonly row: number };
 }
@@ -89,7 +89,7 @@ function answerSteps(
   return [...steps, ...before.toReversed().map((attempt) => attemptStep(recording, attempt))];
 }
 
-/** Of a read: the last write of the key that had committed when it was answered. */
+/** For a read: the last write of the key that had committed when it was answered. */
 function readSteps(recording: Recording, { invoked }: RecordedOperation, answered: number): readonly ExplanationStep[] {
   const { entries } = recording;
   const last = entries.last?.index ?? 0;
@@ -97,7 +97,7 @@ function readSteps(recording: Recording, { invoked }: RecordedOperation, answere
     const commit = entries.commitOf(index);
     const entry = commit && entries.origin(commit)?.entry;
     if (commit === undefined || commit.event > answered || entry?.key !== invoked.key) continue;
-    // An exchange may have been refused: only its client's answer tells.
+    // A compare-and-swap may have failed. Only the answer to its client shows that.
     const result =
       entry.operation === undefined ? undefined : recording.operations.of(entry.operation)?.returned?.value;
     if (result === "refused") continue;
@@ -182,7 +182,7 @@ function attemptsOf(
       attempts.push({ event: number, sent: event, row: recording.messages.rowOf(event.id) ?? 0 });
     } else if (event.type === "deliver" && event.to === client) {
       const heard = messageEndedBy(recording, number);
-      // After a change of leader another one may answer.
+      // After a change of leader, another replica may answer.
       const attempt = attempts.findLast(({ sent }) => sent.to === event.from) ?? attempts.at(-1);
       if (heard === undefined || attempt === undefined || (heard.sent.operation ?? operation) !== operation) continue;
       attempt.answer = { event: heard.sentEvent, sent: heard.sent, row: heard.heard.row };

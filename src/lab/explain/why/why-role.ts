@@ -1,4 +1,4 @@
-// Why a replica leads, asks for votes, follows or is down.
+// The explanation of a replica's role: leader, candidate, follower or down.
 import type { TraceNodeId } from "../../trace/index.ts";
 import { actingLeader, lastVoteFor } from "../recording/acting-leader.ts";
 import { votersOf } from "../recording/reach.ts";
@@ -41,7 +41,7 @@ export function whyRole(
   }
 }
 
-/** The turn that made a replica what it is. A pause changes nothing: behind it a leader still leads by its election. */
+/** The transition that gave a replica its current role. Pauses are skipped: a resumed leader still leads because of its election. */
 function lastChange(
   recording: Recording,
   { replica, event }: { readonly replica: TraceNodeId; readonly event: number },
@@ -54,7 +54,7 @@ function lastChange(
   return lastChange(recording, { replica, event: paused.event - 1 });
 }
 
-/** Where no member tells its role, the votes still show why one of them acts as the leader. */
+/** In a trace without roles, the votes still show why a replica acts as the leader. */
 function whyActing(
   recording: Recording,
   { replica, event }: { readonly replica: TraceNodeId; readonly event: number },
@@ -112,7 +112,7 @@ function electionSteps(
   const ending = leadershipEndBefore(recording, transition);
   if (ending !== undefined) steps.push({ event: ending.event, at: ending.at, text: ending.text });
   else if (!recording.transitions.all.some(({ event, after }) => event < transition.event && after.role === "leader")) {
-    // Term 1 is the first that can have one.
+    // No term before term 1 can have a leader.
     const isFirst = transition.after.term !== undefined && transition.after.term <= 1;
     steps.push({
       event: 1,

@@ -1,4 +1,4 @@
-// Why something is so: from the thing asked about back to what began it.
+// The entry point for explanations: a question in, a chain of causes out.
 import { unreachable } from "../../../base/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { Explanation, Question } from "./question.ts";
@@ -7,7 +7,7 @@ import { whyEvent } from "./why-event.ts";
 import { whyOperation } from "./why-operation.ts";
 import { whyRole } from "./why-role.ts";
 
-/** Undefined when the trace doesn't tell. */
+/** Undefined when the trace shows no cause. */
 export function why(recording: Recording, question: Question): Explanation | undefined {
   const explanation = explain(recording, question);
   if (explanation === undefined || explanation.steps.length === 0) return undefined;

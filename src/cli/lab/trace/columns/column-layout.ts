@@ -1,4 +1,4 @@
-// Draws entries in columns, one for each replica, with the time on the left. Pure: entries in, lines of text out.
+// The layout of the column view: one column per replica, with the time on the left.
 
 import { escapeControls } from "../../../../course/log/index.ts";
 import type { Paint, Style } from "../../../../platform/terminal/index.ts";
@@ -19,7 +19,7 @@ const TIME_WIDTH = 9;
 const NUMBER_WIDTH = 8;
 const FOLDED_WIDTH = 7;
 const GAP = " │ ";
-/** Narrower columns say nothing; the lines then grow longer than asked for. */
+/** Narrower columns are unreadable, so lines exceed the requested width instead. */
 const COLUMN_WIDTH_MIN = 10;
 /** A longer text is cut: it is in the log file in full. */
 const CELL_LINES_MAX = 6;
@@ -31,7 +31,7 @@ export function* drawColumns(entries: Iterable<ColumnEntry>, options: ColumnsOpt
   for (const entry of entries) yield* layout.draw(entry);
 }
 
-/** Draws entry by entry, for those who do not have them all at once. */
+/** Draws entries one at a time, for callers that stream them. */
 export class ColumnLayout {
   readonly #replicas: readonly string[];
   readonly #columnWidth: number;
@@ -50,7 +50,7 @@ export class ColumnLayout {
     this.#columnWidth = Math.max(COLUMN_WIDTH_MIN, Math.floor(room / Math.max(1, replicas.length)));
   }
 
-  /** The first line: what the columns are. */
+  /** The heading line. */
   heading(): string {
     const names = this.#replicas.map((replica) => this.#paint("strong", replica.padEnd(this.#columnWidth)));
     const numbers = this.#numbered ? "event".padStart(NUMBER_WIDTH) + " ".repeat(FOLDED_WIDTH) : "";
@@ -75,7 +75,7 @@ export class ColumnLayout {
     }
   }
 
-  /** What stands before the columns: the number, what was left out, the time unless it is that of the entry before. */
+  /** The left margin: event number, omitted heartbeats, and the time unless it repeats the previous one. */
   #head({ at, number, folded = 0, marked = false }: ColumnEntry): string {
     const time = (at / 1000).toFixed(3).padStart(TIME_WIDTH);
     const shownTime = this.#paint("faint", time === this.#lastTime ? " ".repeat(TIME_WIDTH) : time);

@@ -1,11 +1,11 @@
-// What the column view shows: one entry for each thing that happened. Pure.
+// The entries of the column view, made from trace events or from lines of a merged log.
 import type { LogLine, LogRole } from "../../../../course/log/index.ts";
 import type { TraceRole } from "../../../../lab/trace/index.ts";
 
-/** A replica's part, as the merged log or a trace tells it. */
+/** A replica's role, from the merged log or from a trace. */
 export type EntryRole = LogRole | TraceRole;
 
-/** What one entry writes into one replica's column. */
+/** An entry's text in one replica's column. */
 export interface EntryCell {
   readonly replica: string;
   readonly text: string;
@@ -15,7 +15,7 @@ export interface EntryCell {
   readonly tone?: "error" | "lost" | "runner";
 }
 
-/** One thing that happened. */
+/** One row of the column view, before line wrapping. */
 export interface ColumnEntry {
   /** In ms since the run began. */
   readonly at: number;
@@ -24,11 +24,11 @@ export interface ColumnEntry {
   /** Entries of the whole run have no cells, but this text across all columns. */
   readonly banner?: string;
   readonly cells: readonly EntryCell[];
-  /** Of a trace's event: its number. */
+  /** The event's number, if it comes from a trace. */
   readonly number?: number;
   /** How many heartbeats are left out before it. */
   readonly folded?: number;
-  /** The reader asked for this very one. */
+  /** It is the event named by --around. */
   readonly marked?: boolean;
 }
 

@@ -1,4 +1,4 @@
-// Turns events into entries of the column view, for `keelson trace print` and `keelson course log`. Pure.
+// The conversion of events to entries of the column view, for `keelson trace print` and `keelson course log`.
 import { lineOf, logEventOf } from "../../../../course/log/index.ts";
 import {
   clockText,
@@ -27,7 +27,7 @@ export class EventRows {
     this.#state = state;
   }
 
-  /** Counts a heartbeat that is not shown. It takes its place among the rows, so that the right row tells of it. */
+  /** Counts an omitted heartbeat. It is queued like a row, so that the count appears on the row that follows it. */
   fold({ at }: TraceEvent): readonly ColumnEntry[] {
     return this.#numbered(this.#rows.add({ at, type: HEARTBEAT, cells: [] }));
   }
@@ -50,7 +50,7 @@ export class EventRows {
     return this.#numbered(this.#rows.end());
   }
 
-  /** Tells the roles, and how many heartbeats were left out. */
+  /** Adds the roles and the number of omitted heartbeats to finished entries. */
   #numbered(entries: readonly ColumnEntry[]): readonly ColumnEntry[] {
     return entries.flatMap((entry) => {
       if (entry.type === HEARTBEAT && entry.cells.length === 0) {

@@ -1,5 +1,8 @@
-// Makes the entries of messages: a broadcast is one entry, and an arrival stands beside its sending when it follows at once. Pure; it
-// takes event by event and holds little back, so that traces of any length pass through.
+// Messages as entries of the column view. A broadcast is one entry, and an arrival within 1 ms shares the row of its sending:
+//
+//   ← append │ append →all │ ✗ append (loss)
+//
+// So a row is held back for 2 ms of trace time, and later entries queue behind it. Memory doesn't grow with the length of the trace.
 import { classifyMessage } from "../../../../lab/explain/index.ts";
 import type { DropReason, JsonValue, TraceEvent } from "../../../../lab/trace/index.ts";
 import type { ColumnEntry, EntryCell } from "./entries.ts";
@@ -15,13 +18,13 @@ interface Row {
   readonly at: number;
   readonly number: number | undefined;
   readonly sends: SendEvent[];
-  /** By receiver: what became of the message to it. */
+  /** The outcome of the message to each receiver. */
   readonly outcomes: Map<string, DropReason | "arrived">;
   /** Finished entries that wait for this one, because they come after it. */
   readonly behind: ColumnEntry[];
 }
 
-/** What this needs to know about one event beside it. */
+/** An event's number, and whether --around names it. */
 export interface EventContext {
   readonly number?: number | undefined;
   readonly marked?: boolean;
@@ -31,7 +34,7 @@ export interface EventContext {
 export class MessageRows {
   readonly #known: ReadonlySet<string>;
   readonly #rows: Row[] = [];
-  /** Messages whose fate is open, and the row that waits for it. */
+  /** Messages in flight, with their rows. */
   readonly #inFlight = new Map<number, { readonly send: SendEvent; readonly row: Row }>();
   #marked: number | undefined;
 
@@ -126,7 +129,7 @@ export class MessageRows {
   }
 }
 
-/** An entry's number, and whether the reader asked for it. */
+/** The optional fields `number` and `marked` of an entry. */
 export function named(number: number | undefined, marked: boolean): { number?: number; marked?: boolean } {
   return { ...(number !== undefined && { number }), ...(marked && { marked }) };
 }
@@ -151,18 +154,18 @@ function lateCell(event: EndEvent, sent: SendEvent | undefined): EntryCell {
   return { replica, text: `← ${message} ${from}${sent === undefined ? "" : noteOf(sent.body, sent.summary)}` };
 }
 
-/** What a message says beside its type. */
+/** The text after a message's type. */
 function noteOf(body: JsonValue | undefined, summary: string | undefined): string {
   return `${requestMark(body)}${electionMark(body)}${summary === undefined ? "" : `: ${summary}`}`;
 }
 
-/** The term of a message between replicas, and whether it refuses a vote or entries: " t5 refused". */
+/** A message's term and verdict: " t5 refused". Only the body is classified, because the type is printed beside it. */
 function electionMark(body: JsonValue | undefined): string {
   const { term, isYes } = classifyMessage({ message: "", body });
   return `${term === undefined ? "" : ` t${term}`}${isYes === false ? " refused" : ""}`;
 }
 
-/** The beginning of the MID that tells which request a client's message is, or an answer is to; empty for other messages. */
+/** The start of the MID in a client's request or in its answer; empty for other messages. */
 function requestMark(body: JsonValue | undefined): string {
   if (typeof body !== "object" || body === null || !("MID" in body)) return "";
   return typeof body.MID === "string" ? ` #${body.MID.slice(0, 4)}` : "";

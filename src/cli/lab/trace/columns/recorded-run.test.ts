@@ -1,4 +1,4 @@
-// What a run left behind, read as entries of the column view.
+// The files of a run, read as entries of the column view.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// Reads the merged log and the trace of a course run and makes entries for the column view of them. Shell: reads files.
+// The reader of a course run's merged log and trace, for the column view.
 import { existsSync, statSync } from "node:fs";
 import path from "node:path";
 import {

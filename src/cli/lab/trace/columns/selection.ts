@@ -1,8 +1,8 @@
-// Which entries the column view shows. Pure.
+// The filter of `keelson course log`.
 
 import type { ColumnEntry } from "./entries.ts";
 
-/** What to show; undefined fields let everything pass. */
+/** The entries to show. An undefined field matches everything. */
 export interface LogSelection {
   readonly replicas?: readonly string[] | undefined;
   readonly types?: readonly string[] | undefined;
