@@ -18,7 +18,7 @@ const minutes = positive("minutes");
 const roundMs = (1000 * WORKERS) / positive("rounds-per-second");
 
 const cluster = await Cluster.start({ product: "keelson", size: 3 });
-const endpoints = cluster.members.map(({ clientUrl }) => clientUrl);
+const endpoints = cluster.clientUrls;
 const rounds = { begun: 0, failed: 0 };
 let running = true;
 const load = Promise.all([compact(), ...Array.from({ length: WORKERS }, (_, worker) => work(worker))]);

@@ -35,7 +35,7 @@ const probe = pathToFileURL(path.join(import.meta.dirname, "turn-probe.ts"));
 const { NODE_OPTIONS = "" } = process.env;
 Object.assign(process.env, { NODE_OPTIONS: `${NODE_OPTIONS} --import=${probe}`, [DIRECTORY_VARIABLE]: notes });
 const cluster = await Cluster.start({ product: "keelson", size: 3 });
-const client = new Client({ endpoints: cluster.members.map(({ clientUrl }) => clientUrl) });
+const client = new Client({ endpoints: cluster.clientUrls });
 try {
   console.log(`${keys} keys, ${watchers} watcher(s) on each member`);
   console.log("phase                  seconds  elections  longest turn of each member, ms of CPU");

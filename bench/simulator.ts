@@ -3,9 +3,9 @@
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
+import { ROOT } from "../test/support/repository.ts";
 
-const root = path.dirname(import.meta.dirname);
-const outfile = path.join(root, "node_modules", ".cache", "simulator-rows.mjs");
+const outfile = path.join(ROOT, "node_modules", ".cache", "simulator-rows.mjs");
 await build({
   entryPoints: [path.join(import.meta.dirname, "simulator-rows.ts")],
   outfile,

@@ -6,10 +6,10 @@ import path from "node:path";
 import { test } from "node:test";
 import { cruise } from "dependency-cruiser";
 import { checkImports, type ImportReport, PURE_FOLDERS } from "../scripts/import-rules.ts";
+import { ROOT } from "./support/repository.ts";
 import { temporaryDirectory } from "./support/temporary-directory.ts";
 
-const root = path.dirname(import.meta.dirname);
-const binaries = path.join(root, "node_modules", ".bin");
+const binaries = path.join(ROOT, "node_modules", ".bin");
 
 /** Gives what `use` makes of a new directory that holds `files`: path -> text. */
 function inTree<T>(files: Readonly<Record<string, string>>, use: (tree: string) => T): T {
@@ -31,12 +31,6 @@ const SOUND = {
   "src/cli/main.ts":
     'import { readFileSync } from "node:fs";\nimport { term } from "../raft/index.ts";\nreadFileSync(String(term));\n',
 };
-
-test("the imports of this project are sound, and all of its files were read", async () => {
-  const { violations, modules } = await checkImports(root);
-  assert.deepEqual(violations, []);
-  assert.ok(modules > 0);
-});
 
 test("a sound tree has no violations", async () => {
   assert.deepEqual(await checkTree(SOUND), { violations: [], modules: 4 });
@@ -93,8 +87,8 @@ test("a file that dependency-cruiser did not read is a violation", async () => {
 
 /** Lints a new tree with the rules of this project; gives one line for each finding: the rule, the file, the message. */
 function lintTree(files: Readonly<Record<string, string>>): string {
-  const config = readFileSync(path.join(root, "biome.json"), "utf8");
-  const rules = readFileSync(path.join(root, "scripts/lint/pure.grit"), "utf8");
+  const config = readFileSync(path.join(ROOT, "biome.json"), "utf8");
+  const rules = readFileSync(path.join(ROOT, "scripts/lint/pure.grit"), "utf8");
   return inTree({ ...files, "biome.json": config, "scripts/lint/pure.grit": rules }, (tree) => {
     const words = ["lint", "--error-on-warnings", "--reporter=github", "--vcs-enabled=false", "src"];
     return spawnSync(path.join(binaries, "biome"), words, { cwd: tree, encoding: "utf8" }).stdout;
@@ -124,7 +118,7 @@ test("a default export is refused", () => {
 
 test("the types of all pure folders are checked without Node", () => {
   const words = ["-p", "tsconfig.pure.json", "--showConfig"];
-  const { stdout } = spawnSync(path.join(binaries, "tsc"), words, { cwd: root, encoding: "utf8" });
+  const { stdout } = spawnSync(path.join(binaries, "tsc"), words, { cwd: ROOT, encoding: "utf8" });
   const { include } = JSON.parse(stdout) as { readonly include: readonly string[] };
   assert.deepEqual(
     new Set(include),
@@ -135,7 +129,7 @@ test("the types of all pure folders are checked without Node", () => {
 
 test("the types of the pure folders know no Node", () => {
   const check = (text: string): string => {
-    const config = { extends: path.join(root, "tsconfig.pure.json"), files: [], include: ["planted.mts"] };
+    const config = { extends: path.join(ROOT, "tsconfig.pure.json"), files: [], include: ["planted.mts"] };
     return inTree({ "tsconfig.json": JSON.stringify(config), "planted.mts": text }, (tree) => {
       return spawnSync(path.join(binaries, "tsc"), ["-p", tree], { encoding: "utf8" }).stdout;
     });

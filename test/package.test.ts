@@ -11,10 +11,10 @@ import {
   packageJson,
   program,
   project,
-  root,
   run,
   workshop,
 } from "./support/installed-package.ts";
+import { ROOT } from "./support/repository.ts";
 
 const tarball = installPackage();
 
@@ -141,11 +141,11 @@ test("the package holds its docs and examples, but no sources, tests or tools", 
 });
 
 test("publint finds nothing", () => {
-  assert.match(run("publint", ["run", "--strict", tarball], root), /All good/);
+  assert.match(run("publint", ["run", "--strict", tarball], ROOT), /All good/);
 });
 
 test("are-the-types-wrong finds nothing", () => {
   // The package has ES modules only: what it would be for older ways of resolution is left out. A problem makes it fail.
-  const report = run("attw", [tarball, "--profile", "esm-only", "--exclude-entrypoints", "./package.json"], root);
+  const report = run("attw", [tarball, "--profile", "esm-only", "--exclude-entrypoints", "./package.json"], ROOT);
   for (const entry of entries) assert.ok(report.includes(`"${entry}"`), `${entry} is not in the report:\n${report}`);
 });

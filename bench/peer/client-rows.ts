@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import path from "node:path";
 import { promisify } from "node:util";
 import type { Cluster } from "../../test/support/cluster/cluster.ts";
+import { ROOT } from "../../test/support/repository.ts";
 import { certificatesFor } from "../../test/support/wire/certificates.ts";
 
 /** Processor time of the program, in us a call. */
@@ -17,7 +18,6 @@ export const CLIENT_ROWS = [
 ] as const;
 
 const run = promisify(execFile);
-const root = path.resolve(import.meta.dirname, "../..");
 const PROGRAM = path.join(import.meta.dirname, "client-program.ts");
 
 export async function measureClient(
@@ -34,7 +34,7 @@ export async function measureClient(
 
 /** Builds the package, whose bundle `measureImport` loads. */
 export async function buildLibrary(): Promise<void> {
-  await run("npm", ["run", "build"], { cwd: root });
+  await run("npm", ["run", "build"], { cwd: ROOT });
 }
 
 /** How long a program waits for the import of its client, ms. */
@@ -43,6 +43,6 @@ export async function measureImport({ product }: Cluster): Promise<number> {
     const begin = performance.now();
     await import(${JSON.stringify(product === "keelson" ? "keelson" : "etcd3")});
     console.log(performance.now() - begin);`;
-  const { stdout } = await run(process.execPath, ["--input-type=module", "-e", script], { cwd: root });
+  const { stdout } = await run(process.execPath, ["--input-type=module", "-e", script], { cwd: ROOT });
   return Number(stdout);
 }

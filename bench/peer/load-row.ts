@@ -22,21 +22,17 @@ export async function measureLoad(
   keys: number,
   onProgress: (done: number) => void,
 ): Promise<Loaded> {
-  const cluster = await Cluster.start({ product, secure, size: 3 });
-  try {
-    const connections = await connectTo(cluster, IN_FLIGHT);
-    const perSecond = await fill(connections, keys, onProgress);
-    for (const connection of connections) connection.close();
-    const resident = Math.max(...cluster.members.map(({ pid }) => (pid === undefined ? 0 : residentBytes(pid))));
-    const disk = Math.max(...cluster.members.map(({ name }) => bytesOnDisk(path.join(cluster.directory, name))));
-    const member = cluster.member(1);
-    await member.kill();
-    const begin = performance.now();
-    member.start();
-    await member.ready();
-    const restartSeconds = (performance.now() - begin) / 1000;
-    return { keys, perSecond, residentBytes: resident, diskBytes: disk, restartSeconds };
-  } finally {
-    await cluster.stop();
-  }
+  await using cluster = await Cluster.start({ product, secure, size: 3 });
+  const connections = await connectTo(cluster, IN_FLIGHT);
+  const perSecond = await fill(connections, keys, onProgress);
+  for (const connection of connections) connection.close();
+  const resident = Math.max(...cluster.members.map(({ pid }) => (pid === undefined ? 0 : residentBytes(pid))));
+  const disk = Math.max(...cluster.members.map(({ name }) => bytesOnDisk(path.join(cluster.directory, name))));
+  const member = cluster.member(1);
+  await member.kill();
+  const begin = performance.now();
+  member.start();
+  await member.ready();
+  const restartSeconds = (performance.now() - begin) / 1000;
+  return { keys, perSecond, residentBytes: resident, diskBytes: disk, restartSeconds };
 }

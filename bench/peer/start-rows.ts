@@ -1,13 +1,12 @@
 // How long somebody waits for a command, and for a new member: whole processes.
 import { execFile } from "node:child_process";
-import path from "node:path";
 import { promisify } from "node:util";
 import { Cluster } from "../../test/support/cluster/cluster.ts";
 import type { Product } from "../../test/support/cluster/member-process.ts";
+import { KEELSON } from "../../test/support/repository.ts";
 
 /** The quickest counts: nothing but another process makes one slower. */
 const COMMANDS = 10;
-const KEELSON = path.resolve(import.meta.dirname, "../../bin/keelson");
 
 const run = promisify(execFile);
 
@@ -26,14 +25,10 @@ export async function measureCommand({ product, members }: Cluster): Promise<num
 
 /** From starting a member alone, without data, to its answering a linearizable read, s. */
 export async function measureStart(product: Product): Promise<number> {
-  const cluster = await Cluster.create({ product });
-  try {
-    const member = cluster.member(0);
-    const begin = performance.now();
-    member.start();
-    await member.ready();
-    return (performance.now() - begin) / 1000;
-  } finally {
-    await cluster.stop();
-  }
+  await using cluster = await Cluster.create({ product });
+  const member = cluster.member(0);
+  const begin = performance.now();
+  member.start();
+  await member.ready();
+  return (performance.now() - begin) / 1000;
 }

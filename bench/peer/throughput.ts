@@ -26,7 +26,7 @@ export interface Loop {
 
 /** Connections to all members in turn, at most nine. The leader comes first: otherwise chance would decide how far a lone client's calls go. */
 export async function connectTo(cluster: Cluster, clients: number): Promise<readonly LeanClient[]> {
-  const urls = cluster.members.map(({ clientUrl }) => clientUrl);
+  const urls = cluster.clientUrls;
   const leader = await cluster.leader();
   const count = Math.min(clients, 9);
   return Promise.all(

@@ -4,20 +4,19 @@ import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { Cable } from "../support/cable.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
 import { freePorts } from "../support/cluster/ports.ts";
-import { type Outcome, RunningProgram, runProgram } from "../support/run-program.ts";
-import { Site } from "./lone-member.ts";
-
-const KEELSON = path.resolve(import.meta.dirname, "../../bin/keelson");
+import { KEELSON } from "../support/repository.ts";
+import { type Outcome, RunningProgram, runKeelson } from "../support/run-program.ts";
+import { postToGateway } from "../support/wire/gateway.ts";
 
 describe("commands on a database", () => {
-  let site: Site;
-  let ended: () => void = () => {};
-  let member: Promise<void>;
+  let cluster: Cluster;
+  let endpoint: string;
 
-  const environment = (): Readonly<Record<string, string>> => ({ KEELSON_ENDPOINTS: site.endpoint });
+  const environment = (): Readonly<Record<string, string>> => ({ KEELSON_ENDPOINTS: endpoint });
   const run = (words: readonly string[], input: string | Buffer = ""): Promise<Outcome> =>
-    runProgram(KEELSON, words, { env: environment(), input });
+    runKeelson(words, { env: environment(), input });
   const start = (...words: readonly string[]): RunningProgram =>
     new RunningProgram(KEELSON, words, { env: environment() });
   const ok = async (...words: readonly string[]): Promise<string> => {
@@ -27,27 +26,18 @@ describe("commands on a database", () => {
   };
 
   before(async () => {
-    site = await Site.choose();
-    await new Promise<void>((ready, failed) => {
-      const use = () =>
-        new Promise<void>((resolve) => {
-          ended = resolve;
-          ready();
-        });
-      member = site.withMember("keelson", use);
-      member.catch(failed);
-    });
+    cluster = await Cluster.start({ product: "keelson" });
+    endpoint = new URL(cluster.endpoints).host;
   });
 
-  after(async () => {
-    ended();
-    await member;
-    site.remove();
-  });
+  after(() => cluster.stop());
 
   test("alarm disarm disarms every alarm, and prints them", async () => {
-    const body = JSON.stringify({ action: "ACTIVATE", memberID: "7", alarm: "CORRUPT" });
-    await fetch(`http://${site.endpoint}/v3/maintenance/alarm`, { method: "POST", body });
+    await postToGateway(cluster.member(0), "maintenance/alarm", {
+      action: "ACTIVATE",
+      memberID: "7",
+      alarm: "CORRUPT",
+    });
     assert.match((await run(["put", "refused", "v"])).stderr, /corrupt cluster/);
     assert.equal(await ok("alarm", "disarm"), "memberID:7 alarm:CORRUPT \n");
     assert.equal(await ok("alarm", "list"), "");
@@ -66,7 +56,7 @@ describe("commands on a database", () => {
   });
 
   test("watch says on standard error when its connection is lost, and when it is back", async () => {
-    await using cable = await Cable.to(site.endpoint);
+    await using cable = await Cable.to(endpoint);
     const watch = start("watch", "cut", "--rev", "1", "--endpoints", cable.endpoint);
     await ok("put", "cut", "1");
     await watch.prints("PUT\ncut\n1\n");
@@ -152,10 +142,10 @@ describe("commands on a database", () => {
   });
 
   test("snapshot save leaves a whole file, or none", async () => {
-    const file = path.join(site.directory, "saved.db");
+    const file = path.join(cluster.directory, "saved.db");
     assert.equal(await ok("snapshot", "save", file), `Snapshot saved at ${file}\n`);
     assert.ok(readFileSync(file).length > 32 && !existsSync(`${file}.part`));
-    const nowhere = await run(["snapshot", "save", path.join(site.directory, "no", "where")]);
+    const nowhere = await run(["snapshot", "save", path.join(cluster.directory, "no", "where")]);
     assert.equal(nowhere.status, 1);
     assert.match(nowhere.stderr, /^Error: could not open .*where\.part \(ENOENT/);
   });
@@ -177,7 +167,7 @@ describe("commands on a database", () => {
     const both = await run(["user", "passwd", "zed", "--user", "zed"], "new\nsecret");
     assert.deepEqual(both, { status: 0, stdout: "Password updated\n", stderr: "" });
     const open = start("user", "passwd", "zed");
-    open.writes("newer\n");
+    open.write("newer\n");
     assert.equal(await open.ended(), 0);
   });
 
@@ -230,7 +220,7 @@ describe("commands on a database", () => {
   });
 
   test("a peer port is recognized as one", async () => {
-    const { stderr } = await run(["get", "k", "--endpoints", site.peerUrl, "--dial-timeout", "1s"]);
+    const { stderr } = await run(["get", "k", "--endpoints", cluster.member(0).peerUrl, "--dial-timeout", "1s"]);
     assert.match(stderr, /; this may be a peer port \(2380 by default\) or another service: give a client port/);
   });
 

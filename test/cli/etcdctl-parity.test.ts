@@ -1,36 +1,46 @@
 // keelson get, put, del, txn, lease, member, ... print what etcdctl prints, byte for byte: on the same member of etcd, and on our own.
 import assert from "node:assert/strict";
-import path from "node:path";
+import { rmSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
+import { Cluster } from "../support/cluster/cluster.ts";
+import type { Product } from "../support/cluster/member-process.ts";
+import { KEELSON } from "../support/repository.ts";
 import { skipWithout } from "../support/system-programs.ts";
-import { Site } from "./lone-member.ts";
 import { type Entry, type Program, transcript } from "./transcript.ts";
 
-const KEELSON = path.resolve(import.meta.dirname, "../../bin/keelson");
-
 describe("the database commands print what etcdctl prints", { skip: skipWithout("etcd", "etcdctl") }, () => {
-  let site: Site;
+  let cluster: Cluster;
   let expected: readonly Entry[];
 
+  /** Runs the script against an empty member. IDs are derived from the addresses, so they are the same in every run. */
+  async function transcriptAgainst(product: Product, program: Program): Promise<readonly Entry[]> {
+    const member = cluster.member(0);
+    await member.kill();
+    rmSync(member.dataDir, { recursive: true, force: true });
+    member.product = product;
+    await cluster.startMembers();
+    return transcript(program, cluster);
+  }
+
+  const endpoint = (): string => new URL(cluster.endpoints).host;
+
   before(async () => {
-    site = await Site.choose();
-    const etcdctl = program("etcdctl", { ETCDCTL_API: "3", ETCDCTL_ENDPOINTS: site.endpoint });
-    expected = await site.withMember("etcd", () => transcript(etcdctl, site));
+    cluster = await Cluster.create({ product: "etcd", flags: ["--bcrypt-cost=4"] });
+    const environment = { ETCDCTL_API: "3", ETCDCTL_ENDPOINTS: endpoint() };
+    expected = await transcriptAgainst("etcd", { command: "etcdctl", environment });
   });
 
-  after(() => site?.remove());
+  after(() => cluster?.stop());
 
   for (const product of ["etcd", "keelson"] as const) {
     test(`against ${product}`, async () => {
-      const keelson = program(KEELSON, { KEELSON_ENDPOINTS: site.endpoint });
-      const found = await site.withMember(product, () => transcript(keelson, site));
+      const found = await transcriptAgainst(product, {
+        command: KEELSON,
+        environment: { KEELSON_ENDPOINTS: endpoint() },
+      });
       for (const [index, entry] of found.entries()) assert.deepEqual(entry, expected[index], `line ${index + 1}`);
       assert.equal(found.length, expected.length);
       assert.ok(expected.some(({ failed }) => failed) && expected.some(({ stdout }) => stdout.includes("SUCCESS")));
     });
   }
 });
-
-function program(command: string, environment: Readonly<Record<string, string>>): Program {
-  return { command, environment };
-}

@@ -5,10 +5,8 @@ import { after, before, describe, test } from "node:test";
 import { createAuthority, issueCertificate, writeCredentials } from "../../src/server/certificates/index.ts";
 import { serveMember } from "../api/memory-member.ts";
 import { Cable } from "../support/cable.ts";
-import { type Outcome, runProgram } from "../support/run-program.ts";
+import { type Outcome, runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-
-const KEELSON = path.resolve(import.meta.dirname, "../../bin/keelson");
 
 describe("commands on a member that requires certificates", { concurrency: true }, () => {
   const directory = temporaryDirectory();
@@ -18,7 +16,7 @@ describe("commands on a member that requires certificates", { concurrency: true 
   let endpoint = "";
 
   const run = (words: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Outcome> =>
-    runProgram(KEELSON, words, { env, input: "" });
+    runKeelson(words, { env });
 
   before(async () => {
     const authority = await createAuthority();

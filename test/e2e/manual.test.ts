@@ -97,7 +97,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     const [a, b, c] = await site.cluster();
     await a.paste(section.next());
     await c.logs(section.next());
-    assert.equal(await c.member.ended, 0);
+    assert.equal(await c.member.ended(), 0);
     await assertCluster([a, b]);
   });
 

@@ -5,7 +5,6 @@ import { readFileSync, writeFileSync } from "node:fs";
 import net from "node:net";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../src/client/index.ts";
 import { productUnderTest } from "../etcd/clients/product.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
@@ -45,14 +44,9 @@ async function clientBehind(
     .replaceAll(/10\.0\.0\.(\d):2379/g, (_, member) => new URL(cluster.member(Number(member) - 1).clientUrl).host);
   const file = path.join(cluster.directory, `${name}.conf`);
   writeFileSync(file, PROXIES[name].file(settings, cluster.directory));
-  const proxy = new RunningProgram(name, PROXIES[name].words(file));
-  stack.defer(async () => {
-    proxy.kill();
-    await proxy.ended();
-  });
-  const ended = proxy.ended().then(() => true);
-  while (!(await accepts(port)))
-    assert.ok(!(await Promise.race([ended, delay(20)])), `${name} exited: ${proxy.stderr}`);
+  const proxy = stack.use(new RunningProgram(name, PROXIES[name].words(file)));
+  await eventually(`${name} listens`, () => proxy.hasEnded || accepts(port));
+  assert.ok(!proxy.hasEnded, `${name} exited: ${proxy.stderr}`);
   return stack.use(new Client({ endpoints: [`127.0.0.1:${port}`], dialTimeoutMs: 30_000, requestTimeoutMs: 30_000 }));
 }
 

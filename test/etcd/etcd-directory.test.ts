@@ -4,9 +4,9 @@ import { existsSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../src/client/index.ts";
-import { runKeelson } from "../server/run-serve.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { MemberProcess } from "../support/cluster/member-process.ts";
+import { runKeelson } from "../support/run-program.ts";
 import { skipWithout } from "../support/system-programs.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { Etcdctl } from "./clients/etcdctl.ts";
@@ -59,8 +59,7 @@ async function assertUsersHold(ctl: Etcdctl): Promise<void> {
 }
 
 async function stop(member: MemberProcess): Promise<void> {
-  member.signal("SIGTERM");
-  await member.ended();
+  await member.stop();
 }
 
 const hashOf = async (ctl: Etcdctl): Promise<string> =>
@@ -100,7 +99,6 @@ test("a cluster of one that was shut down goes on with its keys, history, lease,
     assert.match(await ctl.fails("get", "new"), /user name is empty/);
   } finally {
     await successor.kill();
-    successor.closeLog();
     await cluster.stop();
   }
 });
@@ -133,7 +131,6 @@ test("writes that are only in etcd's log are not lost: the directory is refused 
     assert.equal(await ctl.prints("get", "last"), "last\nwrite\n");
   } finally {
     await successor.kill();
-    successor.closeLog();
     await cluster.stop();
   }
 });
@@ -143,7 +140,7 @@ test("three members that etcdctl has restored become a cluster; those of a runni
 }, async () => {
   const directory = temporaryDirectory();
   const old = await Cluster.start({ product: "etcd", size: 3, flags: ["--bcrypt-cost=4"] });
-  const cluster = await Cluster.create({ product: "keelson", size: 3, directory: path.join(directory, "new") });
+  const cluster = await Cluster.create({ product: "keelson", size: 3 });
   try {
     await fill(old.member(0).clientUrl);
     const hash = await hashOf(new Etcdctl(old.member(0).clientUrl));

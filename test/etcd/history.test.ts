@@ -8,34 +8,30 @@ import { collect } from "../support/collect.ts";
 import { etcdVersion, skipWithout } from "../support/system-programs.ts";
 
 test("the history of a key in etcd ends, or is refused", { skip: skipWithout("etcd") }, async () => {
-  const cluster = await Cluster.start({ product: "etcd" });
-  try {
-    const endpoints = [cluster.endpoints];
-    await using anyone = new Client({ endpoints });
-    await anyone.put("a", "1");
-    await anyone.delete("a");
-    await anyone.put("b", "1"); // so that the history of "a" doesn't end with the newest revision
-    const types = (await collect(anyone.history("a"))).flatMap(({ events }) => events.map(({ type }) => type));
-    assert.deepEqual(types, ["put", "delete"], "a user who may read all keys gets it from every version");
-    for (const user of ["root", "ann"]) await anyone.auth.addUser(user, { password: user });
-    await anyone.auth.grantRole("root", "root");
-    await anyone.auth.addRole("reader");
-    await anyone.auth.grant("reader", "read", "a");
-    await anyone.auth.grantRole("ann", "reader");
-    await anyone.auth.enable();
+  await using cluster = await Cluster.start({ product: "etcd" });
+  const endpoints = [cluster.endpoints];
+  await using anyone = new Client({ endpoints });
+  await anyone.put("a", "1");
+  await anyone.delete("a");
+  await anyone.put("b", "1"); // so that the history of "a" doesn't end with the newest revision
+  const types = (await collect(anyone.history("a"))).flatMap(({ events }) => events.map(({ type }) => type));
+  assert.deepEqual(types, ["put", "delete"], "a user who may read all keys gets it from every version");
+  for (const user of ["root", "ann"]) await anyone.auth.addUser(user, { password: user });
+  await anyone.auth.grantRole("root", "root");
+  await anyone.auth.addRole("reader");
+  await anyone.auth.grant("reader", "read", "a");
+  await anyone.auth.grantRole("ann", "reader");
+  await anyone.auth.enable();
 
-    await using ann = new Client({ endpoints, credentials: { user: "ann", password: "ann" } });
-    const changes: string[] = [];
-    const read = async (): Promise<void> => {
-      for await (const { events } of ann.history("a")) changes.push(...events.map(({ type }) => type));
-    };
-    if (hasReliableProgress(etcdVersion())) {
-      await read();
-      assert.deepEqual(changes, ["put", "delete"]);
-    } else {
-      await assert.rejects(read, { code: "unimplemented", message: /doesn't tell when a history is complete/ });
-    }
-  } finally {
-    await cluster.stop();
+  await using ann = new Client({ endpoints, credentials: { user: "ann", password: "ann" } });
+  const changes: string[] = [];
+  const read = async (): Promise<void> => {
+    for await (const { events } of ann.history("a")) changes.push(...events.map(({ type }) => type));
+  };
+  if (hasReliableProgress(etcdVersion())) {
+    await read();
+    assert.deepEqual(changes, ["put", "delete"]);
+  } else {
+    await assert.rejects(read, { code: "unimplemented", message: /doesn't tell when a history is complete/ });
   }
 });

@@ -7,7 +7,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import ts from "typescript";
-import { ROOT } from "./releases.ts";
+import { ROOT } from "../support/repository.ts";
 
 /** The options of a strict program that uses the package. */
 const COMPILER_OPTIONS: ts.CompilerOptions = {

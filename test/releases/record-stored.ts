@@ -3,9 +3,9 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { cpSync, existsSync, globSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import type { StateFile } from "../../src/course/replica/state-file.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
+import { eventually } from "../support/eventually.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { fixtureOf, type Release } from "./releases.ts";
 import {
@@ -90,16 +90,10 @@ async function recordMembers(place: Place, hasAuth: boolean): Promise<Pick<Answe
   const add = { path: "cluster/member/add", request: { peerURLs: [PEER_URLS.second], isLearner: true } };
   const promote = { path: "cluster/member/promote", request: (await post(first, add, asRoot))["member"] ?? {} };
   const second = await start("second", ["--initial-cluster-state=existing", ...tokenFlags]);
-  const isPromoted = (): Promise<boolean> =>
-    post(first, promote, asRoot).then(
-      () => true,
-      () => false,
-    );
-  while (second.isRunning && !(await isPromoted())) await delay(100);
+  await eventually("the learner is promoted", () => post(first, promote, asRoot));
   await second.ready();
   const jwt = hasAuth ? await signIn(second, "reader") : undefined;
-  second.signal("SIGTERM");
-  await second.ended();
+  await second.stop();
   await first.kill();
   renameSync(path.join(directory, "second"), path.join(directory, "joined"));
   rmSync(path.join(directory, "first"), { recursive: true });

@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 /** The commits of the releases, oldest first. To add one, list it here and run `node test/releases/record.ts COMMIT`. */
@@ -10,7 +11,6 @@ export const RELEASES = ["d036a0c", "915ba75"] as const;
 export type Release = (typeof RELEASES)[number];
 
 /** Today's checkout. */
-export const ROOT = path.resolve(import.meta.dirname, "../..");
 
 /** The path of one of a release's fixtures. */
 export function fixtureOf(release: Release, name: string): string {

@@ -30,16 +30,14 @@ export async function candidateRoutes(checkout: string): Promise<readonly string
 
 /** Starts a member of a checkout, and returns those of the routes that it serves, sorted. */
 export async function servedRoutes(checkout: string, routes: readonly string[]): Promise<readonly string[]> {
-  await using cleanup = new AsyncDisposableStack();
-  const cluster = await Cluster.create({ product: "keelson" });
-  cleanup.defer(() => cluster.stop());
+  await using cluster = await Cluster.create({ product: "keelson" });
+  using cleanup = new DisposableStack();
   const member = cluster.member(0);
   member.checkout = checkout;
   member.start();
   await member.ready();
   const channel = await Channel.connect(member.clientUrl);
   cleanup.defer(() => channel.close());
-  const peerUrl = member.flags[member.flags.indexOf("--listen-peer-urls") + 1];
 
   const isServed = async (route: string): Promise<boolean> => {
     const [port, method = "", path = ""] = route.split(/:? /);
@@ -48,7 +46,7 @@ export async function servedRoutes(checkout: string, routes: readonly string[]):
       if (!answer.ok && answer.origin === "connection") throw new Error(`${route}: ${answer.message}`);
       return answer.ok || answer.code !== UNIMPLEMENTED;
     }
-    const url = `${port === "peer" ? peerUrl : member.clientUrl}${path}`;
+    const url = `${port === "peer" ? member.peerUrl : member.clientUrl}${path}`;
     const response = await fetch(url, { method, redirect: "manual", ...(method === "POST" && { body: GARBAGE }) });
     await response.body?.cancel();
     return ![404, 405, 501].includes(response.status);

@@ -4,11 +4,11 @@ import { execFileSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, type TestContext, test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { StateFile } from "../../src/course/replica/state-file.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
+import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { fixtureOf, RELEASES, ROOT } from "./releases.ts";
+import { fixtureOf, RELEASES } from "./releases.ts";
 import {
   type Answers,
   base64,
@@ -50,7 +50,7 @@ for (const release of RELEASES) {
 
     const start = async (t: TestContext, name: string, flags: readonly string[]): Promise<MemberProcess> => {
       const member = await memberOn(name, { directory, flags });
-      t.after(() => member.kill().then(() => member.closeLog()));
+      t.after(() => member.kill());
       member.start();
       return member;
     };
@@ -77,12 +77,7 @@ for (const release of RELEASES) {
     test("the data directory of a member that joined serves without a majority, and accepts its JWT", async (t) => {
       const flags = [...identityFlags("second"), "--initial-cluster-state=existing"];
       const member = await start(t, "joined", tokens === undefined ? flags : [...flags, jwtFlag(directory)]);
-      const isAlive = () =>
-        fetch(`${member.clientUrl}/livez`).then(
-          ({ ok }) => ok,
-          () => false,
-        );
-      while (member.isRunning && !(await isAlive())) await delay(50);
+      await member.alive();
       if (tokens === undefined)
         await assertAnswers(
           member,
@@ -90,7 +85,7 @@ for (const release of RELEASES) {
         );
       else assert.equal((await post(member, READ, tokens.jwt))["count"], "1");
       await member.kill();
-      member.flags = [...member.flags, "--force-new-cluster"];
+      member.addFlags("--force-new-cluster");
       member.start();
       await assertWhole(member);
       if (tokens !== undefined) await assertReader(member, tokens.jwt);

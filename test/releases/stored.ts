@@ -10,6 +10,7 @@ import path from "node:path";
 import type { StateFile } from "../../src/course/replica/state-file.ts";
 import { MemberProcess } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
+import { postToGateway } from "../support/wire/gateway.ts";
 
 /** A request to the JSON gateway, and the response without the parts that change by themselves. */
 export interface Exchange {
@@ -67,14 +68,13 @@ export function identityFlags(name: keyof typeof PEER_URLS): readonly string[] {
 
 /** Calls the JSON gateway. Of the header only the revision is kept, and nothing of a lease's remaining time. */
 export async function post(
-  { clientUrl }: MemberProcess,
+  member: MemberProcess,
   { path: route, request }: Omit<Exchange, "response">,
   token?: string,
 ): Promise<Record<string, unknown>> {
   const headers = token === undefined ? {} : { authorization: token };
-  const response = await fetch(`${clientUrl}/v3/${route}`, { method: "POST", headers, body: JSON.stringify(request) });
-  const { header, TTL: _, ...fields } = JSON.parse(await response.text());
-  if (!response.ok) throw new Error(`${route}: ${fields.message}`);
+  const { header, TTL: _, ...fields } = JSON.parse(await postToGateway(member, route, request, headers));
+  if (header === undefined) throw new Error(`${route}: ${fields.message}`);
   return { revision: header.revision, ...fields };
 }
 

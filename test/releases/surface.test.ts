@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { RELEASES, ROOT, readFacts } from "./releases.ts";
+import { RELEASES, readFacts } from "./releases.ts";
 import { servedRoutes } from "./routes.ts";
 import { surfaceOf } from "./surface.ts";
 

@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { ROOT } from "../support/repository.ts";
 import { declarationsOf } from "./declarations.ts";
-import { fixtureOf, RELEASES, type Release, ROOT } from "./releases.ts";
+import { fixtureOf, RELEASES, type Release } from "./releases.ts";
 import { typeBreaks } from "./type-breaks.ts";
 
 /** The differences that remain, with their reasons. All of them are between two releases, so today's types can match only one. */

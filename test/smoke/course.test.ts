@@ -5,16 +5,15 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { configText } from "../course/runs.ts";
+import { KEELSON } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-
-const root = path.resolve(import.meta.dirname, "../..");
 
 test("our replica passes a run of keelson course", () => {
   const directory = temporaryDirectory();
   writeFileSync(path.join(directory, "short.json"), configText({ requests: 30 }));
   // On a busy machine a replica may start late.
   const words = ["course", "short.json", "--seed", "1", "--lenient"];
-  const { status, stdout, stderr } = spawnSync(path.join(root, "bin", "keelson"), words, {
+  const { status, stdout, stderr } = spawnSync(KEELSON, words, {
     cwd: directory,
     encoding: "utf8",
   });

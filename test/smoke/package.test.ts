@@ -1,12 +1,11 @@
 // The installed package can be imported, and its program runs a cluster. test/package.test.ts goes into depth.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdirSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { freePortPairs } from "../support/cluster/ports.ts";
 import { entries, env, exportedNames, installPackage, program, run, workshop } from "../support/installed-package.ts";
+import { RunningProgram } from "../support/run-program.ts";
 
 installPackage();
 
@@ -19,23 +18,17 @@ test("the installed program runs a cluster in an empty directory", { timeout: 12
   const directory = path.join(workshop, "empty");
   mkdirSync(directory);
   const ports = await freePortPairs(3);
-  const dev = spawn(program, ["dev", `--ports=${ports.join(",")}`], { cwd: directory, env, stdio: "pipe" });
-  const ended = once(dev, "close");
-  let output = "";
-  dev.stderr.on("data", (text: Buffer) => {
-    output += text.toString();
+  const dev = new RunningProgram(program, ["dev", `--ports=${ports.join(",")}`], {
+    cwd: directory,
+    env,
+    inheritsEnv: false,
   });
   try {
-    for await (const text of dev.stdout) {
-      output += String(text);
-      if (/ready, /.test(output)) break;
-    }
-    assert.match(output, /ready, /);
+    await dev.prints("ready, ");
     const endpoints = `--endpoints=127.0.0.1:${ports[0]}`;
     assert.equal(run(program, ["put", endpoints, "greeting", "hello"], directory), "OK\n");
     assert.equal(run(program, ["get", endpoints, "greeting"], directory), "greeting\nhello\n");
   } finally {
-    dev.kill("SIGINT");
-    await ended;
+    await dev.stop("SIGINT");
   }
 });

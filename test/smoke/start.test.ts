@@ -2,19 +2,17 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import path from "node:path";
 import { test } from "node:test";
 import { freePortPairs } from "../support/cluster/ports.ts";
+import { KEELSON, ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-
-const root = path.resolve(import.meta.dirname, "../..");
 
 test("npm start runs a cluster whose members all have what one was given", async () => {
   const directory = temporaryDirectory();
   const ports = await freePortPairs(3);
   const words = ["start", "--", `--data-dir=${directory}`, `--ports=${ports.join(",")}`];
   // A process group of its own, as a terminal gives it: Ctrl-C reaches npm and the cluster.
-  const npm = spawn("npm", words, { cwd: root, detached: true, stdio: ["ignore", "pipe", "pipe"] });
+  const npm = spawn("npm", words, { cwd: ROOT, detached: true, stdio: ["ignore", "pipe", "pipe"] });
   const closed = once(npm, "close");
   const ready = Promise.withResolvers<void>();
   let output = "";
@@ -36,5 +34,5 @@ test("npm start runs a cluster whose members all have what one was given", async
 
 function keelson(port: number | undefined, ...words: string[]): string {
   const flags = [`--endpoints=127.0.0.1:${port}`, "--dial-timeout=60s", "--command-timeout=60s"];
-  return execFileSync(path.join(root, "bin", "keelson"), [...words, ...flags], { encoding: "utf8" });
+  return execFileSync(KEELSON, [...words, ...flags], { encoding: "utf8" });
 }

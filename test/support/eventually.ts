@@ -17,7 +17,7 @@ const INTERVAL_MS = { min: 5, max: 100 };
 export async function eventually<T>(
   condition: string,
   attempt: () => T | false | Promise<T | false>,
-  { timeoutMs = TIMEOUT_MS } = {},
+  { timeoutMs = TIMEOUT_MS, intervalMs }: { readonly timeoutMs?: number; readonly intervalMs?: number } = {},
 ): Promise<T> {
   const began = performance.now();
   let cause: unknown;
@@ -30,8 +30,8 @@ export async function eventually<T>(
     }
     const elapsedMs = performance.now() - began;
     if (elapsedMs >= timeoutMs) break;
-    // A short wait ends promptly, and a long one takes little processor time from the processes that it waits for.
-    await delay(Math.min(Math.max(elapsedMs / 10, INTERVAL_MS.min), INTERVAL_MS.max));
+    // By default a short wait ends promptly, and a long one takes little processor time from the processes that it waits for.
+    await delay(intervalMs ?? Math.min(Math.max(elapsedMs / 10, INTERVAL_MS.min), INTERVAL_MS.max));
   }
   const lastError = cause === undefined ? "" : `; last error: ${messageOf(cause)}`;
   throw new Error(`timed out after ${timeoutMs} ms waiting until ${condition}${lastError}`, { cause });

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
+import { ROOT } from "./repository.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 
-export const root = path.resolve(import.meta.dirname, "../..");
-const binaries = path.join(root, "node_modules", ".bin");
+const binaries = path.join(ROOT, "node_modules", ".bin");
 /** With a space in its path, as many home directories on Windows and macOS have. */
 export const workshop = temporaryDirectory("keelson package-");
 export const project = path.join(workshop, "project");
@@ -18,7 +18,7 @@ interface PackageJson {
   readonly exports: Readonly<Record<string, unknown>>;
 }
 
-export const packageJson = JSON.parse(readFileSync(path.join(root, "package.json"), "utf8")) as PackageJson;
+export const packageJson = JSON.parse(readFileSync(path.join(ROOT, "package.json"), "utf8")) as PackageJson;
 
 /** "keelson", "keelson/raft", …: the entries that hold code. */
 export const entries = Object.keys(packageJson.exports)
@@ -57,7 +57,7 @@ export function exportedNames(entry: string): string[] {
  * so only one test file of each tier may call this.
  */
 export function installPackage(): string {
-  run("npm", ["pack", "--pack-destination", workshop], root);
+  run("npm", ["pack", "--pack-destination", workshop], ROOT);
   const packed = readdirSync(workshop).filter((file) => file.endsWith(".tgz"));
   assert.equal(packed.length, 1);
   const tarball = path.join(workshop, String(packed[0]));

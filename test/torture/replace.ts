@@ -1,6 +1,5 @@
 // Replaces a member under load: removed, its directory wiped, added as a learner with a new id, started, promoted.
 import { rmSync } from "node:fs";
-import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../support/cluster/cluster.ts";
 import { Channel } from "../support/wire/channel.ts";
@@ -13,7 +12,7 @@ type Member = Message<"Member">;
 /** Replaces the member at `index`; all others must run. Rejects when a step does not succeed in a minute and a half. */
 export async function replaceMember(cluster: Cluster, index: number): Promise<void> {
   const process = cluster.member(index);
-  const peerUrl = process.flags[process.flags.indexOf("--initial-advertise-peer-urls") + 1] ?? "";
+  const peerUrl = process.peerUrl;
   const asked = cluster.member((index + 1) % cluster.members.length).clientUrl;
   const find = (members: readonly Member[]): Member | undefined =>
     members.find(({ peerURLs = [] }) => peerURLs.includes(peerUrl));
@@ -21,9 +20,9 @@ export async function replaceMember(cluster: Cluster, index: number): Promise<vo
 
   await until(asked, (members) => find(members)?.ID !== old?.ID, ["MemberRemove", { ID: old?.ID ?? 0 }]);
   await process.kill();
-  rmSync(path.join(cluster.directory, process.name), { recursive: true, force: true });
+  rmSync(process.dataDir, { recursive: true, force: true });
   await until(asked, (members) => find(members) !== undefined, ["MemberAdd", { peerURLs: [peerUrl], isLearner: true }]);
-  process.flags = process.flags.map((flag) => (flag === "new" ? "existing" : flag));
+  process.addFlags("--initial-cluster-state=existing");
   process.start();
   const added = find(await membersAt(asked));
   await until(asked, (members) => find(members)?.isLearner !== true, ["MemberPromote", { ID: added?.ID ?? 0 }]);

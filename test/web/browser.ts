@@ -5,11 +5,10 @@ import { mkdirSync } from "node:fs";
 import path from "node:path";
 import axe from "axe-core";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
-
-const root = path.dirname(path.dirname(import.meta.dirname));
+import { ROOT } from "../support/repository.ts";
 
 /** Where tests leave pictures of what they saw; not part of the repository. */
-const PICTURES = path.join(root, "test-output", "web");
+const PICTURES = path.join(ROOT, "test-output", "web");
 
 const WAIT_MS_MAX = 120_000;
 

@@ -11,6 +11,7 @@ import { buildSite } from "../../scripts/build-site.ts";
 import { Prng } from "../../src/base/index.ts";
 import { Client } from "../../src/client/index.ts";
 import { freePortPairs } from "../support/cluster/ports.ts";
+import { KEELSON } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 import { DevCluster, startMember, startServe } from "./dev-cluster.ts";
@@ -18,7 +19,6 @@ import { generatedValue } from "./generated-values.ts";
 
 const directory = temporaryDirectory();
 const accessLog = path.join(directory, "access.log");
-const keelson = path.join(import.meta.dirname, "../../bin/keelson");
 let browser: Browser;
 let cluster: DevCluster;
 let errors: string[] = [];
@@ -225,7 +225,7 @@ test("the backup is a snapshot that has the keys and can be restored", { skip },
   assert.ok(readFileSync(file).includes("must be in the backup"));
   // A restore checks the hash at the end of the file.
   const words = ["snapshot", "restore", file, `--data-dir=${path.join(directory, "restored")}`];
-  assert.deepEqual(await once(spawn(keelson, words, { stdio: ["ignore", "ignore", "inherit"] }), "exit"), [0, null]);
+  assert.deepEqual(await once(spawn(KEELSON, words, { stdio: ["ignore", "ignore", "inherit"] }), "exit"), [0, null]);
   assert.deepEqual(errors, []);
   await page.close();
 });

@@ -1,9 +1,7 @@
 // `keelson dev` and `keelson serve`, for the tests of the cluster page.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import path from "node:path";
-
-const PROGRAM = path.resolve(import.meta.dirname, "../../bin/keelson");
+import { KEELSON } from "../support/repository.ts";
 
 /** A member alone, with the defaults of `keelson serve`. Resolves when it serves clients. */
 export async function startMember(
@@ -29,7 +27,7 @@ export async function startMember(
 /** `keelson serve` with these flags. Resolves when it serves clients. */
 export async function startServe(flags: readonly string[]) {
   const words = ["serve", ...flags, "--log-outputs=stdout"];
-  const child = spawn(PROGRAM, words, { stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn(KEELSON, words, { stdio: ["ignore", "pipe", "inherit"] });
   const ended = once(child, "exit");
   let output = "";
   for await (const text of child.stdout.setEncoding("utf8").iterator({ destroyOnReturn: false })) {
@@ -53,7 +51,7 @@ export class DevCluster {
   /** Resolves when all members serve clients. `flags` are those of the members. */
   static async start(directory: string, ports: readonly number[], flags: readonly string[] = []): Promise<DevCluster> {
     const words = ["dev", `--data-dir=${directory}`, `--ports=${ports.join(",")}`, "--", ...flags];
-    const child = spawn(PROGRAM, words, { stdio: ["ignore", "pipe", "inherit"] });
+    const child = spawn(KEELSON, words, { stdio: ["ignore", "pipe", "inherit"] });
     const cluster = new DevCluster(child, ports);
     for await (const text of child.stdout.setEncoding("utf8").iterator({ destroyOnReturn: false })) {
       cluster.#output += text;

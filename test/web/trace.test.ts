@@ -13,13 +13,13 @@ import { diagnose, plainText, story } from "../../src/lab/explain/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../src/lab/trace/index.ts";
 import { REPLICAS, Run } from "../course/explain/events.ts";
 import { recordingOf, storedEvents } from "../explain/recordings.ts";
+import { KEELSON } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
 
 const directory = temporaryDirectory();
 const plain = path.join(directory, "run.jsonl");
 const packed = path.join(directory, "run.jsonl.gz");
-const keelson = path.join(import.meta.dirname, "../../bin/keelson");
 const sites: ServedSite[] = [];
 let browser: Browser;
 
@@ -413,7 +413,7 @@ test("beside seven lanes, steps and advice are on the first screen; spare machin
 
 test("`keelson trace html` writes one file that asks for nothing, and saves itself again", { skip }, async () => {
   const saved = path.join(directory, "saved.html");
-  const command = spawn(keelson, ["trace", "html", packed, "-o", saved], { stdio: "ignore" });
+  const command = spawn(KEELSON, ["trace", "html", packed, "-o", saved], { stdio: "ignore" });
   assert.deepEqual(await once(command, "exit"), [0, null]);
   const page = await newPage(browser);
   const asked: string[] = [];
@@ -439,7 +439,7 @@ test("`keelson check --html` writes one file that shows what fits nowhere", { sk
   ];
   writeFileSync(history, calls.map((call) => JSON.stringify(call)).join("\n"));
   const saved = path.join(directory, "violation.html");
-  const command = spawn(keelson, ["check", history, "--html", saved], { stdio: "ignore" });
+  const command = spawn(KEELSON, ["check", history, "--html", saved], { stdio: "ignore" });
   assert.deepEqual(await once(command, "exit"), [1, null]);
   const page = await newPage(browser, { viewport: { width: 1440, height: 900 } });
   const asked: string[] = [];
@@ -459,7 +459,7 @@ test("`keelson check --html` writes one file that shows what fits nowhere", { sk
 });
 
 test("`keelson trace view` prints an address that shows the file", { skip }, async () => {
-  const command = spawn(keelson, ["trace", "view", "--no-open", plain], { stdio: ["ignore", "ignore", "pipe"] });
+  const command = spawn(KEELSON, ["trace", "view", "--no-open", plain], { stdio: ["ignore", "ignore", "pipe"] });
   try {
     const [text] = await once(command.stderr.setEncoding("utf8"), "data");
     const page = await newPage(browser);

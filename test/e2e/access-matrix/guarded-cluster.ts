@@ -66,8 +66,8 @@ export class GuardedCluster {
     const common = this.#commonFlags();
     for (const [at, member] of this.members.entries()) {
       callWith(secureUrl(member), { ca: CA, ...CERTIFICATES.root });
-      addFlags(member, ...common, `--listen-client-urls=${member.clientUrl},${secureUrl(member)}`);
-      addFlags(member, `--listen-metrics-urls=http://127.0.0.1:${sparePorts[at]}`);
+      member.addFlags(...common, `--listen-client-urls=${member.clientUrl},${secureUrl(member)}`);
+      member.addFlags(`--listen-metrics-urls=http://127.0.0.1:${sparePorts[at]}`);
     }
     this.links.intercept((receiver) =>
       peerFilter((message) => (this.#rules.get(this.members[receiver ?? -1]) ?? deliverAll)(message)),
@@ -83,7 +83,7 @@ export class GuardedCluster {
   /** Starts member 1 alone, so that it leads at once, and adds voters until there are `size`. */
   async start({ size }: { readonly size: 2 | 3 }): Promise<void> {
     const [first, ...others] = this.members;
-    addFlags(first, this.#initialCluster(1));
+    first.addFlags(this.#initialCluster(1));
     first.start();
     await first.ready();
     for (const member of others.slice(0, size - 1)) {
@@ -120,7 +120,7 @@ export class GuardedCluster {
 
   /** The token keys in the log of member 1. No call reveals them, so they are read from its disk. */
   loggedTokenKeys(): readonly Uint8Array[] {
-    const layout = dataLayout({ dataDir: flagOf(this.members[0], "data-dir"), walDir: undefined });
+    const layout = dataLayout({ dataDir: this.members[0].dataDir, walDir: undefined });
     const identity = readIdentity(layout.identity);
     const log = identity && readLog(layout, identity);
     assert.ok(log !== undefined && "recovered" in log, "the log of member 1 is readable");
@@ -132,9 +132,9 @@ export class GuardedCluster {
 
   /** Adds the next member to the cluster, without starting it. */
   async add(member: MemberProcess, { isLearner }: { readonly isLearner: boolean }): Promise<void> {
-    const peerURLs = [flagOf(member, "initial-advertise-peer-urls")];
+    const peerURLs = [member.peerUrl];
     await this.admin.call(ClusterService.method.memberAdd, { peerURLs, isLearner });
-    addFlags(member, this.#initialCluster(this.members.indexOf(member) + 1), "--initial-cluster-state=existing");
+    member.addFlags(this.#initialCluster(this.members.indexOf(member) + 1), "--initial-cluster-state=existing");
   }
 
   /** From now on, `rule` decides which messages `receiver` gets. */
@@ -170,7 +170,7 @@ export class GuardedCluster {
 
   async #idOf(member: MemberProcess, ifAbsent = 0n): Promise<bigint> {
     const { members } = await this.admin.call(ClusterService.method.memberList, {});
-    const url = flagOf(member, "initial-advertise-peer-urls");
+    const url = member.peerUrl;
     return members.find(({ peerURLs }) => peerURLs.includes(url))?.ID ?? ifAbsent;
   }
 
@@ -220,17 +220,6 @@ export async function join(member: MemberProcess): Promise<void> {
   });
 }
 
-/** A later flag overrides an earlier one. */
-export function addFlags(member: MemberProcess, ...flags: readonly string[]): void {
-  member.flags = [...member.flags, ...flags];
-}
-
-/** The value of the last `--name value` or `--name=value`. */
-function flagOf({ flags }: MemberProcess, name: string): string {
-  const words = flags.flatMap((flag) => (flag.startsWith("--") ? flag.split(/=(.*)/s, 2) : flag));
-  return words[words.lastIndexOf(`--${name}`) + 1] ?? "";
-}
-
 export function secureUrl({ clientUrl }: MemberProcess): string {
   return clientUrl.replace(/^http:/, "https:");
 }
@@ -239,8 +228,8 @@ export function portsOf(member: MemberProcess): Ports {
   const port = (url: string): number => Number(new URL(url).port);
   return {
     client: port(member.clientUrl),
-    metrics: port(flagOf(member, "listen-metrics-urls")),
-    peer: port(flagOf(member, "listen-peer-urls")),
+    metrics: port(member.flag("listen-metrics-urls")),
+    peer: port(member.flag("listen-peer-urls")),
   };
 }
 

@@ -2,21 +2,12 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
-import { runKeelson } from "../../server/run-serve.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { eventually } from "../../support/eventually.ts";
+import { runKeelson } from "../../support/run-program.ts";
 import type { ClusterState } from "./admin.ts";
 import { type Caller, formerRoot } from "./callers.ts";
-import {
-  addFlags,
-  type GuardedCluster,
-  join,
-  portsOf,
-  QUICK,
-  raftStatus,
-  secureUrl,
-  type TokenKind,
-} from "./guarded-cluster.ts";
+import { type GuardedCluster, join, portsOf, QUICK, raftStatus, secureUrl, type TokenKind } from "./guarded-cluster.ts";
 import { commitsUpTo, entriesUpTo } from "./peer-filter.ts";
 import { Stage } from "./secrets.ts";
 
@@ -100,9 +91,8 @@ async function joining(cluster: GuardedCluster): Promise<Subject> {
 /** It restarts before it has caught up, and never does. The calls that wait for it time out. */
 async function joiningAfterRestart(cluster: GuardedCluster): Promise<Subject> {
   const { member, prove } = await joining(cluster);
-  member.signal("SIGTERM");
-  await member.ended();
-  addFlags(member, QUICK);
+  await member.stop();
+  member.addFlags(QUICK);
   member.start();
   await prove();
   return { member, prove };
@@ -136,7 +126,7 @@ export async function learner(cluster: GuardedCluster): Promise<Subject> {
 /** It has the whole history, and reaches no other member. The calls that need a majority wait until they time out. */
 async function cutOff(cluster: GuardedCluster): Promise<Subject> {
   const member = cluster.members[2];
-  addFlags(member, QUICK);
+  member.addFlags(QUICK);
   await cluster.start({ size: 3 });
   await cluster.write();
   await cluster.reaches(member, Stage.afterRevocation);
@@ -151,11 +141,11 @@ async function restored(cluster: GuardedCluster): Promise<Subject> {
   await cluster.start({ size: 2 });
   await cluster.write();
   const backup = cluster.file("backup.db");
-  const environment = { ETCDCTL_PASSWORD: cluster.history.rootPassword, ETCDCTL_USER: "root" };
-  const saved = await runKeelson(["snapshot", "save", backup, `--endpoints=${member.clientUrl}`], environment);
+  const env = { ETCDCTL_PASSWORD: cluster.history.rootPassword, ETCDCTL_USER: "root" };
+  const saved = await runKeelson(["snapshot", "save", backup, `--endpoints=${member.clientUrl}`], { env });
   assert.equal(saved.status, 0, saved.stderr);
   await Promise.all(cluster.members.map((each) => each.kill()));
-  addFlags(member, `--data-dir=${cluster.file("restored")}`, QUICK); // it waits for one election timeout
+  member.addFlags(`--data-dir=${cluster.file("restored")}`, QUICK); // it waits for one election timeout
   const written = await runKeelson(["snapshot", "restore", backup, ...member.flags]);
   assert.equal(written.status, 0, written.stderr);
   member.start();

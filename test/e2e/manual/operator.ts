@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { copyFileSync } from "node:fs";
 import path from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import * as z from "zod";
-import { type Machine, Network, type Process } from "../../support/cluster/machines.ts";
+import { type Machine, Network } from "../../support/cluster/machines.ts";
+import { eventually } from "../../support/eventually.ts";
+import type { RunningProgram } from "../../support/run-program.ts";
 import { assertShown, type Block, Section, stepsOf } from "./page.ts";
 
 const READY = "ready to serve client requests";
@@ -20,7 +21,7 @@ export class Host {
   readonly name: string;
   address: string;
   readonly machine: Machine;
-  #member: Process | undefined;
+  #member: RunningProgram | undefined;
 
   constructor(name: string, address: string, machine: Machine) {
     this.name = name;
@@ -29,7 +30,7 @@ export class Host {
   }
 
   /** The server that was started last. */
-  get member(): Process {
+  get member(): RunningProgram {
     return this.#member ?? assert.fail(`${this.name} was never started`);
   }
 
@@ -37,16 +38,16 @@ export class Host {
   async paste(block: Block): Promise<string> {
     let output = "";
     for (const { command, shown } of stepsOf(this.#adapted(block))) {
-      const finished = await this.#runPatiently(command);
+      const finished = await this.#runWithRetries(command);
       output = finished.output;
-      assert.equal(await finished.ended, shown?.startsWith("Error: ") ? 1 : 0, `${command}\n${output}`);
+      assert.equal(await finished.ended(), shown?.startsWith("Error: ") ? 1 : 0, `${command}\n${output}`);
       if (shown !== undefined) assertShown(output, shown);
     }
     return output;
   }
 
   /** Starts the member with a command, by default the one of operating.md. */
-  start(command = "keelson serve --config-file /etc/keelson/member.yaml"): Process {
+  start(command = "keelson serve --config-file /etc/keelson/member.yaml"): RunningProgram {
     this.#member = this.machine.start(`exec ${command}`);
     return this.#member;
   }
@@ -76,13 +77,13 @@ export class Host {
     };
   }
 
-  async #runPatiently(command: string): Promise<Process> {
-    for (;;) {
+  #runWithRetries(command: string): Promise<RunningProgram> {
+    const attempt = async (): Promise<RunningProgram | false> => {
       const started = this.machine.start(command);
-      await started.ended;
-      if (!started.output.startsWith(RETRY)) return started;
-      await delay(RETRY_MS);
-    }
+      await started.ended();
+      return !started.output.startsWith(RETRY) && started;
+    };
+    return eventually(`the cluster is healthy enough for ${command}`, attempt, { intervalMs: RETRY_MS });
   }
 }
 

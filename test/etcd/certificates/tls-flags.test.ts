@@ -32,9 +32,7 @@ async function start(t: TestContext, product: Product, flags: readonly string[])
   t.after(() => cluster.stop());
   const member = cluster.member(0);
   const [port = 0] = await freePorts(1);
-  member.flags = member.flags.map((flag, at) =>
-    member.flags[at - 1] === "--listen-client-urls" ? `${flag},https://127.0.0.1:${port}` : flag,
-  );
+  member.addFlags("--listen-client-urls", `${member.clientUrl},https://127.0.0.1:${port}`);
   member.start();
   await member.ready();
   return port;

@@ -46,15 +46,15 @@ async function outputs(t: TestContext, product: Product, authority: TestAuthorit
   const member = cluster.member(0);
   const url = `https://127.0.0.1:${(await freePorts(1))[0]}`;
   const { certFile, keyFile } = authority.issue(product); // not the files that the other server is reading
-  member.flags = [
-    ...member.flags.map((flag, at) => (member.flags[at - 1] === "--listen-client-urls" ? `${flag},${url}` : flag)),
+  member.addFlags(
+    `--listen-client-urls=${member.clientUrl},${url}`,
     ...[
       `--cert-file=${certFile}`,
       `--key-file=${keyFile}`,
       `--trusted-ca-file=${authority.caFile}`,
       "--client-cert-auth",
     ],
-  ];
+  );
   member.start();
   await member.ready();
   const printed: string[] = [];

@@ -135,13 +135,11 @@ class SetUp implements AsyncDisposable {
     return setUp;
   }
 
-  /** A flag that is given twice has its last value. */
   start(flags: readonly string[]): void {
     const { files, member } = this;
     const { revocations, allowed } = this.#pki;
     const url = `https://127.0.0.1:${this.peerPort}`;
-    member.flags = [
-      ...member.flags,
+    member.addFlags(
       ...["--listen-peer-urls", url, "--initial-advertise-peer-urls", url, "--initial-cluster", `m1=${url}`],
       ...["", "peer-"].flatMap((side) => [
         ...[`--${side}cert-file`, files.cert, `--${side}key-file`, files.key],
@@ -152,7 +150,7 @@ class SetUp implements AsyncDisposable {
       ...(allowed?.kind === "hostname" ? ["--client-cert-allowed-hostname", allowed.name] : []),
       ...(this.#cluster.product === "etcd" ? [] : ["--log-outputs", files.log]),
       ...flags,
-    ];
+    );
     member.start();
   }
 

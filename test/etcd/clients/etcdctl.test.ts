@@ -3,10 +3,8 @@ import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { Cluster } from "../../support/cluster/cluster.ts";
-import { MemberProcess } from "../../support/cluster/member-process.ts";
-import { freePorts } from "../../support/cluster/ports.ts";
+import { eventually } from "../../support/eventually.ts";
 import type { Outcome } from "../../support/run-program.ts";
 import { skipWithout } from "../../support/system-programs.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -18,7 +16,6 @@ const product = productUnderTest();
 describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
   let cluster: Cluster;
   let ctl: Etcdctl;
-  let learner: MemberProcess | undefined;
   const directory = temporaryDirectory();
 
   before(async () => {
@@ -27,7 +24,6 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
   });
 
   after(async () => {
-    await learner?.kill();
     await cluster?.stop();
   });
 
@@ -203,22 +199,14 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     assert.equal(new Set(hashes.map((line) => line.split(", ")[1])).size, 1, hashes.join("\n"));
   });
 
-  async function succeedsSoon(words: readonly string[]): Promise<string> {
-    const deadline = performance.now() + 60_000;
-    for (;;) {
-      const { status, stdout, stderr } = await ctl.run(words);
-      if (status === 0) return stdout;
-      assert.ok(performance.now() < deadline, stderr);
-      await delay(200);
-    }
-  }
+  const succeedsSoon = (words: readonly string[]): Promise<string> =>
+    eventually(`etcdctl ${words.join(" ")} succeeds`, () => ctl.prints(...words), { intervalMs: 200 });
 
   test("member list, add, update, promote and remove, with a learner that catches up", async () => {
     assert.equal((await ctl.lines("member", "list")).filter((line) => line.includes("started")).length, 3);
-    const [client = 0, peer = 0] = await freePorts(2);
-    const peerUrl = `http://127.0.0.1:${peer}`;
+    const learner = await cluster.createJoiner("m4");
     // A cluster whose members have not been connected for five seconds yet refuses changes.
-    const add = ["member", "add", "m4", "--learner", `--peer-urls=${peerUrl}`];
+    const add = ["member", "add", "m4", "--learner", `--peer-urls=${learner.peerUrl}`];
     const added = await succeedsSoon(add);
     const id = /Member\s+([0-9a-f]+) added to cluster/.exec(added)?.[1] ?? "";
     const initial = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(added)?.[1] ?? "";
@@ -230,24 +218,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
       await ctl.fails("member", "promote", id),
       /can only promote a learner member which is in sync with leader/,
     );
-    learner = new MemberProcess({
-      product,
-      name: "m4",
-      clientUrl: `http://127.0.0.1:${client}`,
-      logFile: path.join(cluster.directory, "m4.log"),
-      flags: [
-        ...["--name", "m4", "--data-dir", path.join(directory, "m4"), "--initial-cluster-state", "existing"],
-        ...[
-          "--listen-client-urls",
-          `http://127.0.0.1:${client}`,
-          "--advertise-client-urls",
-          `http://127.0.0.1:${client}`,
-        ],
-        ...["--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl],
-        ...["--initial-cluster", initial],
-        ...["--initial-cluster-token", "test"],
-      ],
-    });
+    learner.addFlags("--initial-cluster", initial);
     learner.start();
     await succeedsSoon(["member", "promote", id]);
     await learner.ready();

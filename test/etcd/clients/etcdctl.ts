@@ -1,7 +1,7 @@
 // Debian's etcdctl, talking to a cluster.
 import assert from "node:assert/strict";
 import type { Cluster } from "../../support/cluster/cluster.ts";
-import { type Outcome, type ProgramOptions, RunningProgram, runProgram } from "../../support/run-program.ts";
+import { type Outcome, RunningProgram, type RunOptions, runProgram } from "../../support/run-program.ts";
 
 /** Its own limits are 2 s for a connection and 5 s for a command: too short on a busy machine. */
 const ENVIRONMENT = { ETCDCTL_API: "3", ETCDCTL_DIAL_TIMEOUT: "60s", ETCDCTL_COMMAND_TIMEOUT: "60s" };
@@ -15,7 +15,7 @@ export class Etcdctl {
   }
 
   /** Runs a command to its end. */
-  run(words: readonly string[], { env = {}, ...options }: ProgramOptions = {}): Promise<Outcome> {
+  run(words: readonly string[], { env = {}, ...options }: RunOptions = {}): Promise<Outcome> {
     return runProgram("etcdctl", this.#words(words), { ...options, env: { ...ENVIRONMENT, ...env } });
   }
 

@@ -1,8 +1,6 @@
 // Every method of the typed client through `etcd grpc-proxy`, in front of one of our members.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import {
   Client,
@@ -16,6 +14,7 @@ import {
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { freePorts } from "../../support/cluster/ports.ts";
 import { collect } from "../../support/collect.ts";
+import { RunningProgram } from "../../support/run-program.ts";
 import { skipWithout } from "../../support/system-programs.ts";
 
 /** Starting takes long on a busy machine. */
@@ -57,15 +56,10 @@ test("the client through etcd's gRPC proxy", { skip: skipWithout("etcd") }, asyn
 async function startProxy(t: TestContext, { endpoints, directory }: Cluster) {
   const endpoint = `127.0.0.1:${(await freePorts(1))[0]}`;
   const flags = [`--endpoints=${endpoints}`, `--listen-addr=${endpoint}`, `--advertise-client-url=${endpoint}`];
-  const child = spawn("etcd", ["grpc-proxy", "start", ...flags, `--data-dir=${directory}/proxy`], {
-    stdio: ["ignore", "ignore", "pipe"],
-  });
-  const log = child.stderr.toArray();
-  const closed = once(child, "close");
+  const proxy = new RunningProgram("etcd", ["grpc-proxy", "start", ...flags, `--data-dir=${directory}/proxy`]);
   const stop = async (): Promise<string> => {
-    child.kill("SIGKILL");
-    await closed;
-    return (await log).join("");
+    await proxy.stop("SIGKILL");
+    return proxy.stderr;
   };
   t.after(stop);
   return { endpoint, stop };

@@ -10,6 +10,7 @@ import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../../support/cluster/cluster.ts";
 import { freePorts } from "../../support/cluster/ports.ts";
+import { eventually } from "../../support/eventually.ts";
 import { RunningProgram } from "../../support/run-program.ts";
 import { kubeApiServer } from "../../support/system-programs.ts";
 
@@ -48,14 +49,9 @@ export class KubeApiServer implements AsyncDisposable {
   static async start(cluster: Cluster, flags: readonly string[] = []): Promise<KubeApiServer> {
     const [port = 0] = await freePorts(1);
     const server = new KubeApiServer(cluster, port, flags);
-    const ended = server.#program.ended().then(() => true);
-    const serves = (resource: string): Promise<boolean> =>
-      server.get(resource).then(
-        () => true,
-        () => false,
-      );
-    while (!((await serves("/readyz")) && (await serves(NAMESPACE))))
-      assert.ok(!(await Promise.race([ended, delay(100)])), `kube-apiserver exited: ${server.log}`);
+    const serves = () => server.get("/readyz").then(() => server.get(NAMESPACE));
+    await eventually("kube-apiserver is ready", () => server.#program.hasEnded || serves().then(() => true));
+    assert.ok(!server.#program.hasEnded, `kube-apiserver exited: ${server.log}`);
     return server;
   }
 
@@ -101,8 +97,7 @@ export class KubeApiServer implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#program.kill();
-    await this.#program.ended();
+    await this.#program.stop("SIGKILL");
   }
 
   #request(method: string, resource: string, body?: ConfigMap): Promise<IncomingMessage> {

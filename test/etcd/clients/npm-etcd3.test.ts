@@ -16,7 +16,7 @@ describe(`npm etcd3 against ${product}`, { skip }, () => {
 
   before(async () => {
     cluster = await Cluster.start({ product, size: 3 });
-    client = new Etcd3({ hosts: cluster.members.map(({ clientUrl }) => clientUrl) });
+    client = new Etcd3({ hosts: [...cluster.clientUrls] });
   });
 
   after(async () => {

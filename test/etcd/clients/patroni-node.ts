@@ -1,9 +1,10 @@
 // A Patroni node: the agent, and the PostgreSQL server that it runs.
+import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { chownSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import http from "node:http";
 import path from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
+import { eventually } from "../../support/eventually.ts";
 import { type Outcome, RunningProgram, runProgram } from "../../support/run-program.ts";
 
 export interface PatroniOptions {
@@ -71,13 +72,8 @@ export class PatroniNode {
   }
 
   async becomes(role: "primary" | "replica", timeoutMs: number): Promise<void> {
-    const deadline = performance.now() + timeoutMs;
-    while (!(await this.is(role))) {
-      if (performance.now() > deadline) {
-        throw new Error(`${this.name} is no ${role} after ${timeoutMs} ms: ${this.log.slice(-3000)}`);
-      }
-      await delay(200);
-    }
+    const check = async () => assert.ok(await this.is(role), this.log.slice(-3000));
+    await eventually(`${this.name} is a ${role}`, check, { timeoutMs, intervalMs: 200 });
   }
 
   /** Runs SQL on this node's server. */

@@ -27,21 +27,17 @@ deleted 3
 `;
 
 test(`python3-etcd3 against ${product}`, { skip: skipWithoutPython("etcd3") }, async (t) => {
-  const cluster = await Cluster.start({ product, size: 3 });
-  try {
-    const { hostname, port } = new URL(cluster.member(1).clientUrl);
-    const script = path.join(import.meta.dirname, "python-client.py");
-    const snapshot = path.join(cluster.directory, "snapshot");
-    // The protobuf messages that Debian packs were generated for an older runtime.
-    const env = { PROTOCOL_BUFFERS_PYTHON_IMPLEMENTATION: "python" };
-    const { status, stdout, stderr } = await runProgram(PYTHON, [script, hostname, port, snapshot], { env });
-    assert.equal(status, 0, `${stdout}${stderr}`);
-    const [future = ""] = stdout.split("\n").filter((line) => line.startsWith("future"));
-    assert.equal(stdout.replace(`${future}\n`, ""), EXPECTED);
-    t.diagnostic(future);
-    assert.match(future, /future revision/);
-    assert.equal(statSync(snapshot).size % 512, 32);
-  } finally {
-    await cluster.stop();
-  }
+  await using cluster = await Cluster.start({ product, size: 3 });
+  const { hostname, port } = new URL(cluster.member(1).clientUrl);
+  const script = path.join(import.meta.dirname, "python-client.py");
+  const snapshot = path.join(cluster.directory, "snapshot");
+  // The protobuf messages that Debian packs were generated for an older runtime.
+  const env = { PROTOCOL_BUFFERS_PYTHON_IMPLEMENTATION: "python" };
+  const { status, stdout, stderr } = await runProgram(PYTHON, [script, hostname, port, snapshot], { env });
+  assert.equal(status, 0, `${stdout}${stderr}`);
+  const [future = ""] = stdout.split("\n").filter((line) => line.startsWith("future"));
+  assert.equal(stdout.replace(`${future}\n`, ""), EXPECTED);
+  t.diagnostic(future);
+  assert.match(future, /future revision/);
+  assert.equal(statSync(snapshot).size % 512, 32);
 });

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
-import { runKeelson } from "../../server/run-serve.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess, Product } from "../../support/cluster/member-process.ts";
+import { runKeelson } from "../../support/run-program.ts";
 import { skipWithout } from "../../support/system-programs.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { Etcdctl } from "./etcdctl.ts";
@@ -29,7 +29,7 @@ class Backups implements AsyncDisposable {
 
   /** A running cluster of one member that was restored from `file`. */
   async restored(product: Product, file: string): Promise<Etcdctl> {
-    const cluster = await Cluster.create({ product, directory: this.file(`${product}-restored`) });
+    const cluster = await Cluster.create({ product });
     this.#open.push(cluster);
     const member = cluster.member(0);
     await restore(product, { file, member });

@@ -166,13 +166,8 @@ function report(
   ].join("\n");
 }
 
-async function started(
-  product: Product,
-  size: number,
-  flags: readonly string[] = [],
-): Promise<Cluster & AsyncDisposable> {
-  const cluster = await Cluster.start({ product, size, flags: ["--bcrypt-cost", "4", ...flags] });
-  return Object.assign(cluster, { [Symbol.asyncDispose]: () => cluster.stop() });
+function started(product: Product, size: number, flags: readonly string[] = []): Promise<Cluster> {
+  return Cluster.start({ product, size, flags: ["--bcrypt-cost", "4", ...flags] });
 }
 
 /** A follower where there is one: what it says has come a longer way. */

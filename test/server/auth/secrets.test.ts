@@ -1,6 +1,6 @@
 // Passwords, tokens, values and private keys appear in nothing that a member prints or shows, whatever is done with them (as in CVE-2021-28235).
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import tls from "node:tls";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -61,9 +61,7 @@ async function startTalkative(
   const member = cluster.member(0);
   const [port] = await freePorts(1);
   const secureUrl = `https://127.0.0.1:${port}`;
-  member.flags = member.flags.map((flag, at) =>
-    member.flags[at - 1] === "--listen-client-urls" ? `${flag},${secureUrl}` : flag,
-  );
+  member.addFlags("--listen-client-urls", `${member.clientUrl},${secureUrl}`);
   member.start();
   await member.ready();
   const keys = [own, tokens].flatMap(({ key }) =>
@@ -139,13 +137,11 @@ test("no secret is in the log, the access log, the metrics or an error", async (
   await useTls(secureUrl);
   const paths = ["/metrics", "/debug/vars", "/health", "/readyz?verbose", "/version"];
   const shown = await Promise.all(paths.map(async (path) => (await fetch(`${member.clientUrl}${path}`)).text()));
-  member.signal("SIGTERM");
-  await member.ended();
+  await member.stop();
   member.start(); // with users and keys in its store
   await member.ready();
-  member.signal("SIGTERM");
-  await member.ended();
-  const output = [readFileSync(member.logFile, "utf8"), ...shown].join("\n");
+  await member.stop();
+  const output = [member.log, ...shown].join("\n");
 
   assert.ok(isIn(TOLD, output), "the access log tells the key");
   assert.match(output, /^etcd_server_has_leader 1$/m);

@@ -6,29 +6,30 @@ import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
-import type { MemberProcess } from "../../support/cluster/member-process.ts";
-import { runKeelson } from "../run-serve.ts";
+import { eventually } from "../../support/eventually.ts";
+import { runKeelson } from "../../support/run-program.ts";
+import { postToGateway } from "../../support/wire/gateway.ts";
 
 const INVALID = /invalid auth token/;
 
 /** A cluster with authentication on, a client of root, and another token of root. */
 async function withRoot(t: TestContext, { size, flags = [] }: { size: number; flags?: readonly string[] }) {
   const cluster = await Cluster.start({ product: "keelson", size, flags: ["--bcrypt-cost=4", ...flags] });
-  const endpoints = cluster.members.map(({ clientUrl }) => clientUrl);
+  const endpoints = cluster.clientUrls;
   const client = new Client({ endpoints, credentials: { user: "root", password: "1" } });
   t.after(() => client.close());
   t.after(() => cluster.stop());
-  const addRoot = () => post(cluster.member(0), "auth/user/add", { name: "root", password: "1" });
-  while ((await addRoot()).includes("not all members are known")) await delay(50); // until all members have reported their versions
+  const addRoot = () => postToGateway(cluster.member(0), "auth/user/add", { name: "root", password: "1" });
+  await eventually(
+    "all members have reported their versions",
+    async () => !(await addRoot()).includes("not all members are known"),
+  );
   await client.auth.grantRole("root", "root");
   await client.auth.enable();
-  const { token } = JSON.parse(await post(cluster.member(0), "auth/authenticate", { name: "root", password: "1" }));
+  const { token } = JSON.parse(
+    await postToGateway(cluster.member(0), "auth/authenticate", { name: "root", password: "1" }),
+  );
   return { cluster, client, token };
-}
-
-async function post({ clientUrl }: MemberProcess, call: string, body: object, token?: string): Promise<string> {
-  const headers = token === undefined ? {} : { authorization: token };
-  return (await fetch(`${clientUrl}/v3/${call}`, { method: "POST", headers, body: JSON.stringify(body) })).text();
 }
 
 test("`auth rotate-token-key` voids tokens at every member, also after a restart, and clients carry on", async (t) => {
@@ -39,18 +40,16 @@ test("`auth rotate-token-key` voids tokens at every member, also after a restart
   const requireVoid = async (): Promise<void> => {
     for (const member of cluster.members)
       for (const call of ["kv/put", "kv/range"])
-        assert.match(await post(member, call, { key: "aw==" }, token), INVALID);
+        assert.match(await postToGateway(member, call, { key: "aw==" }, { authorization: token }), INVALID);
   };
   const rotated = await runKeelson(["auth", "rotate-token-key", "--endpoints", cluster.endpoints, "--user", "root:1"]);
-  assert.deepEqual(rotated, { status: 0, stderr: "" });
+  assert.deepEqual([rotated.status, rotated.stderr], [0, ""]);
   await requireVoid();
   await client.auth.rotateTokenKey();
   await client.put("k", "after");
   assert.equal((await events.next()).done, false);
   await events.return?.();
-  await Promise.all(cluster.members.map((member) => member.kill()));
-  for (const member of cluster.members) member.start();
-  await Promise.all(cluster.members.map((member) => member.ready()));
+  await cluster.restart();
   await requireVoid();
 });
 
@@ -60,13 +59,12 @@ test("with --auth-token-ttl an idle token expires, also for the cluster page, an
   await delay(2100); // any look at the token would extend it
   const page = await fetch(`${cluster.member(0).clientUrl}/ui/figures`, { headers: { authorization: token } });
   assert.match(await page.text(), INVALID);
-  assert.match(await post(cluster.member(0), "kv/range", { key: "aw==" }, token), INVALID);
+  assert.match(await postToGateway(cluster.member(0), "kv/range", { key: "aw==" }, { authorization: token }), INVALID);
   await client.put("k", "after");
 });
 
-test("a member doesn't start with a key that can't sign its JWTs", async (t) => {
-  const cluster = await Cluster.create({ product: "keelson" });
-  t.after(() => cluster.stop());
+test("a member doesn't start with a key that can't sign its JWTs", async () => {
+  await using cluster = await Cluster.create({ product: "keelson" });
   const key = path.join(cluster.directory, "empty");
   writeFileSync(key, "");
   const flag = `--auth-token=jwt,sign-method=HS256,priv-key=${key}`;

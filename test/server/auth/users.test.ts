@@ -172,8 +172,7 @@ test("tokens survive the death of the leader, and the restart of all members", a
   await Promise.all(others.map((member) => member.ready()));
   for (const member of others) await call(member, "Put", key("ben"), ben);
   for (const member of others) await member.kill();
-  for (const member of cluster.members) member.start();
-  await Promise.all(cluster.members.map((member) => member.ready()));
+  await cluster.startMembers();
   for (const member of cluster.members) {
     await call(member, "Put", key("ben"), ben);
     await assert.rejects(call(member, "Put", key("ann"), ben), DENIED);

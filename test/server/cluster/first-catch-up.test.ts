@@ -1,15 +1,14 @@
 // A member that starts empty in a cluster with users serves no calls until it has caught up once.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { pino } from "pino";
 import { Client } from "../../../src/client/index.ts";
 import { loadConfig } from "../../../src/server/config/server-config.ts";
 import { startReadOnlyServer } from "../../../src/server/read-only-server.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
-import { freePorts } from "../../support/cluster/ports.ts";
-import { joiningMember } from "../joining-member.ts";
+import { eventually } from "../../support/eventually.ts";
+import { postToGateway } from "../../support/wire/gateway.ts";
 
 const FLAGS = ["--bcrypt-cost=4", "--heartbeat-interval=50", "--election-timeout=500"];
 const SECRET = "written before authentication was turned on";
@@ -20,14 +19,13 @@ let cluster: Cluster;
 let client: Client;
 
 /** The body of the response; empty while the member doesn't listen. */
-async function post({ clientUrl }: MemberProcess, path: string, body: object, headers = {}): Promise<string> {
-  const request = fetch(`${clientUrl}/v3/${path}`, { method: "POST", headers, body: JSON.stringify(body) });
-  return request.then((response) => response.text()).catch(() => "");
+function post(member: MemberProcess, route: string, request: object, headers = {}): Promise<string> {
+  return postToGateway(member, route, request, headers).catch(() => "");
 }
 
 async function startListening(member: MemberProcess): Promise<void> {
   member.start();
-  while ((await fetch(`${member.clientUrl}/livez`).catch(() => undefined))?.ok !== true) await delay(20);
+  await member.alive();
 }
 
 function startAsIfDiskFull({ flags }: MemberProcess): ReturnType<typeof startReadOnlyServer> {
@@ -39,8 +37,7 @@ function startAsIfDiskFull({ flags }: MemberProcess): ReturnType<typeof startRea
 before(async () => {
   cluster = await Cluster.create({ product: "keelson", size: 3, flags: FLAGS });
   const first = cluster.members.slice(0, 2);
-  for (const member of first) member.start();
-  await Promise.all(first.map((member) => member.ready()));
+  await cluster.startMembers(first);
   client = new Client({
     endpoints: first.map(({ clientUrl }) => clientUrl),
     credentials: { user: "root", password: "1" },
@@ -58,32 +55,35 @@ test("an initial member that starts late answers no read from the history that i
   const late = cluster.member(2);
   late.start();
   const ask = async (): Promise<void> => {
-    let answer = "";
-    for (; !answer.includes('"header"'); await delay(1))
-      answer = await post(late, "kv/range", { ...READ, key: btoa("last") });
-    assert.match(answer, /"kvs"/);
+    const read = async () => {
+      const answer = await post(late, "kv/range", { ...READ, key: btoa("last") });
+      return answer.includes('"header"') && answer;
+    };
+    assert.match(await eventually("it answers a read", read, { intervalMs: 1 }), /"kvs"/);
   };
   await Promise.all([ask(), ask(), late.ready()]);
 });
 
-test("a learner refuses calls until its first catch-up, also after a restart, and then needs no majority", async (t) => {
+test("a learner refuses calls until its first catch-up, also after a restart, and then needs no majority", async () => {
   const addRoot = () => post(cluster.member(0), "auth/user/add", { name: "root", password: "1" });
-  while ((await addRoot()).includes("not all members are known")) await delay(50); // until the late member has reported its version
+  await eventually(
+    "the late member has reported its version",
+    async () => !(await addRoot()).includes("not all members are known"),
+  );
   await client.auth.grantRole("root", "root");
   await client.auth.enable();
   const token = JSON.parse(await post(cluster.member(0), "auth/authenticate", { name: "root", password: "1" })).token;
-  const [clientPort = 0, peerPort] = await freePorts(2);
-  const peerUrl = `http://127.0.0.1:${peerPort}`;
-  const added = { peerURLs: [peerUrl], isLearner: true };
-  while (!(await post(cluster.member(0), "cluster/member/add", added, { authorization: token })).includes('"member"'))
-    await delay(100); // the leader must have been known for 5 s
-  const learner = await joiningMember(client, { name: "m4", peerUrl, clientPort, directory: cluster.directory });
-  learner.flags = [...learner.flags, ...FLAGS];
-  t.after(() => learner.kill().then(() => learner.closeLog()));
+  const learner = await cluster.createJoiner("m4");
+  learner.addFlags(...FLAGS);
+  const added = { peerURLs: [learner.peerUrl], isLearner: true };
+  await eventually("the leader has been known for 5 s, and adds the learner", async () =>
+    assert.match(await post(cluster.member(0), "cluster/member/add", added, { authorization: token }), /"member"/),
+  );
   await Promise.all([cluster.member(1).kill(), cluster.member(2).kill()]);
   const status = async (path: string) => (await fetch(learner.clientUrl + path)).status;
-  while (!(await fetch(`${cluster.member(0).clientUrl}/health`).then((got) => got.text())).includes("NO LEADER"))
-    await delay(50);
+  await eventually("m1 has no leader", async () =>
+    assert.match(await (await fetch(`${cluster.member(0).clientUrl}/health`)).text(), /NO LEADER/),
+  );
 
   for (const start of ["first start", "restart"]) {
     await learner.kill();

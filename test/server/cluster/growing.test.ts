@@ -3,17 +3,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
-import { freePorts } from "../../support/cluster/ports.ts";
-import { joiningMember } from "../joining-member.ts";
 
-test("a cluster of one takes writes while a second voter is added, has not started, and joins", async (t) => {
-  const cluster = await Cluster.start({ product: "keelson" });
-  t.after(() => cluster.stop());
-  const [clientPort = 0, peerPort = 0] = await freePorts(2);
-  const peerUrl = `http://127.0.0.1:${peerPort}`;
+test("a cluster of one takes writes while a second voter is added, has not started, and joins", async () => {
+  await using cluster = await Cluster.start({ product: "keelson" });
+  const second = await cluster.createJoiner("second");
   const first = cluster.member(0);
   await using client = new Client({ endpoints: [first.clientUrl] });
-  const { member } = await client.cluster.add([peerUrl]);
+  const { member } = await client.cluster.add([second.peerUrl]);
   assert.equal(member.isLearner, false);
   await client.put("alone", "1");
   await first.kill();
@@ -21,8 +17,6 @@ test("a cluster of one takes writes while a second voter is added, has not start
   await first.ready();
   await client.put("alone", "2");
 
-  const second = await joiningMember(client, { name: "second", peerUrl, clientPort, directory: cluster.directory });
-  t.after(() => second.kill());
   second.start();
   await second.ready();
   await using other = new Client({ endpoints: [second.clientUrl] });

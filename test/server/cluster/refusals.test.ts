@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
+import { eventually } from "../../support/eventually.ts";
 import { Channel } from "../../support/wire/channel.ts";
 import { callRpc } from "../../support/wire/rpcs.ts";
 
@@ -13,7 +14,7 @@ test("what no leader has taken is refused for certain", async (t) => {
   await cluster.member(1).kill();
   const isLeaderless = async (): Promise<boolean> =>
     (await (await fetch(`${clientUrl}/health`)).text()).includes("NO LEADER");
-  while (!(await isLeaderless())); // until it has noticed, it gives writes to its log
+  await eventually("it has no leader", isLeaderless); // until then, it appends writes to its log
   const channel = await Channel.connect(clientUrl);
   t.after(() => channel.close());
   const added = await callRpc(channel, "MemberAdd", { peerURLs: ["http://127.0.0.1:1"] });

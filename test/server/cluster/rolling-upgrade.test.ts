@@ -75,9 +75,7 @@ async function call<R extends Rpc>(
 
 /** Turns authentication on, as soon as the cluster has agreed on a version that has it. */
 async function enableAuth(member: MemberProcess, version: number): Promise<void> {
-  await eventually("the cluster version is logged", () =>
-    readFileSync(member.logFile, "utf8").includes(`cluster version ${version}`),
-  );
+  await eventually("the cluster version is logged", () => member.log.includes(`cluster version ${version}`));
   await call(member, "UserAdd", ROOT_USER);
   await call(member, "UserGrantRole", { user: "root", role: "root" });
   await call(member, "AuthEnable", {});
@@ -119,8 +117,7 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
     const [member, writer] = [cluster.member(at), writers[at]];
     assert.ok(writer !== undefined);
     writer.isRestarting = true;
-    member.signal("SIGTERM");
-    assert.equal(await member.ended(), 0);
+    assert.equal(await member.stop(), 0);
     member.checkout = checkout;
     member.start();
     await member.ready();
@@ -140,7 +137,7 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   );
   await assertTokensValid();
 
-  const endpoints = cluster.members.map(({ clientUrl }) => clientUrl);
+  const endpoints = cluster.clientUrls;
   const credentials = hasAuth ? { user: ROOT_USER.name, password: ROOT_USER.password } : undefined;
   await using client = new Client({ endpoints, credentials });
   const { kvs } = await client.get("load/", { prefix: true, keysOnly: true });
@@ -160,8 +157,7 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   );
 
   const late = cluster.member(2);
-  late.signal("SIGTERM");
-  await late.ended();
+  await late.stop();
   late.checkout = old;
   late.start();
   const refusal = `the cluster has version ${NEWEST_VERSION}, the refused member supports version ${VERSIONS[release]} only: start that member with a newer program`;

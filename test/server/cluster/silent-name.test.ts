@@ -5,9 +5,8 @@ import path from "node:path";
 import { test } from "node:test";
 import { runInNamespaces, withoutNamespaces as skip } from "../../support/namespaces.ts";
 import { issueCa, issueLeaf } from "../../support/pki/issuer.ts";
+import { KEELSON } from "../../support/repository.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-
-const PROGRAM = path.resolve(import.meta.dirname, "../../../bin/keelson");
 
 /** One lookup by the C library would outlast the script. */
 const RESOLV_CONF = "nameserver 127.0.0.1\nsearch db.test\noptions timeout:30 attempts:5\n";
@@ -46,6 +45,6 @@ test("a silent name neither keeps two members apart, nor delays their exit or th
     "m.key": key,
   };
   for (const [file, text] of Object.entries(files)) writeFileSync(path.join(cwd, file), text);
-  const { stdout, stderr } = runInNamespaces(SCRIPT, { args: [PROGRAM, process.execPath], cwd });
+  const { stdout, stderr } = runInNamespaces(SCRIPT, { args: [KEELSON, process.execPath], cwd });
   assert.equal(stdout, "OK\nexit status 0\nexit status 0\n", stderr);
 });

@@ -26,8 +26,7 @@ test("a put that fills the links for longer than an election timeout costs no el
         },
       }),
   );
-  for (const member of cluster.members) member.start();
-  await Promise.all(cluster.members.map((member) => member.ready()));
+  await cluster.startMembers();
   const clients = cluster.members.map(({ clientUrl }) => new Client({ endpoints: [clientUrl] }));
   t.after(() => Promise.all(clients.map((client) => client.close())));
   const leader = clients[await cluster.leader()] ?? assert.fail();
@@ -55,8 +54,7 @@ test("a leader whose large packets are lost is replaced, although its heartbeats
       },
     });
   });
-  for (const member of cluster.members) member.start();
-  await Promise.all(cluster.members.map((member) => member.ready()));
+  await cluster.startMembers();
   const leader = new Client({ endpoints: [cluster.member(await cluster.leader()).clientUrl] });
   t.after(() => leader.close());
   const { raftTerm } = await leader.maintenance.status();

@@ -3,7 +3,6 @@
 //   KEELSON_SEED=17 KEELSON_CASES=20000   draws other cases, and more
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import net from "node:net";
 import { type TestContext, test } from "node:test";
 import tls from "node:tls";
@@ -153,12 +152,10 @@ async function startMember(t: TestContext) {
   const cluster = await Cluster.create({ product: "keelson", flags });
   t.after(() => cluster.stop());
   const member = cluster.member(0);
-  member.flags = member.flags.map((flag, at) =>
-    member.flags[at - 1] === "--listen-client-urls" ? bothSchemes(flag) : flag,
-  );
+  member.addFlags("--listen-client-urls", bothSchemes(member.clientUrl));
   member.start();
   await member.ready();
-  const peerUrl = member.flags[member.flags.indexOf("--listen-peer-urls") + 1] ?? "";
+  const peerUrl = member.peerUrl;
   const ports = { client: portOf(member.clientUrl), peer: portOf(peerUrl), metrics: metricsPort };
   return { member, ports, ca: authority.ca };
 }
@@ -173,9 +170,8 @@ test(`a member outlives connections that end anywhere, and reports no internal e
   const secure = [ports.client, ports.client, ports.metrics].map((port) => ({ port, ca, settle }));
   await cutConnections([...plain, ...secure], CASES);
   await member.ready();
-  member.signal("SIGTERM");
-  assert.equal(await member.ended(), 0);
-  assert.deepEqual(readFileSync(member.logFile, "utf8").match(/^.*("level":"(error|fatal)"|Warning:).*$/gm) ?? [], []);
+  assert.equal(await member.stop(), 0);
+  assert.deepEqual(member.log.match(/^.*("level":"(error|fatal)"|Warning:).*$/gm) ?? [], []);
 });
 
 test(`the page server outlives connections that end anywhere (${replay})`, async (t) => {

@@ -1,15 +1,14 @@
 // A member under limits of its process: it serves within them, or refuses to start and names the limit that it needs.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { Client, op } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
-import { runKeelson } from "../run-serve.ts";
+import { eventually } from "../../support/eventually.ts";
+import { KEELSON } from "../../support/repository.ts";
+import { RunningProgram, runKeelson } from "../../support/run-program.ts";
 
-const PROGRAM = path.resolve(import.meta.dirname, "../../../bin/keelson");
 const MIB = 1024 * 1024;
 const onLinux = { skip: process.platform !== "linux" };
 
@@ -21,21 +20,11 @@ async function limited(t: TestContext) {
   parts.defer(() => cluster.stop());
   t.after(() => parts.disposeAsync());
   const start = async (limit: string) => {
-    const child = spawn("sh", ["-c", `ulimit -c 0; ${limit}; exec "$0" serve "$@"`, PROGRAM, ...flags]);
-    const closed = once(child, "close");
-    const stop = async (): Promise<void> => {
-      child.kill("SIGKILL");
-      await closed;
-    };
-    parts.defer(stop);
-    const ready = Promise.withResolvers<void>();
-    let log = "";
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      log += text;
-      if (log.includes("ready to serve client requests")) ready.resolve();
-    });
-    await Promise.race([ready.promise, closed]);
-    return { status: child.exitCode ?? child.signalCode ?? "serving", log, pid: child.pid, stop };
+    const script = `ulimit -c 0; ${limit}; exec "$0" serve "$@"`;
+    const member = parts.use(new RunningProgram("sh", ["-c", script, KEELSON, ...flags]));
+    await eventually("it serves or exits", () => member.hasEnded || member.stderr.includes("ready to serve client"));
+    const status = member.hasEnded ? await member.ended() : "serving";
+    return { status, log: member.stderr, pid: member.pid, stop: () => member.stop("SIGKILL") };
   };
   const connect = () => new Client({ endpoints: [clientUrl], requestTimeoutMs: 60_000 });
   return { start, connect, clientUrl, directory: cluster.directory };
@@ -91,11 +80,8 @@ test(
     const mib = neededMib(await start(`export NODE_OPTIONS=${small}`));
     assert.equal((await start(`export NODE_OPTIONS=--max-old-space-size=${mib}`)).status, "serving");
     const restore = ["snapshot", "restore", backup, `--data-dir=${path.join(directory, "restored")}`];
-    const { status, stderr } = await runKeelson(restore, { NODE_OPTIONS: small });
-    assert.equal(
-      (await runKeelson(restore, { NODE_OPTIONS: `--max-old-space-size=${neededMib({ status, log: stderr })}` }))
-        .status,
-      0,
-    );
+    const restoreWith = (NODE_OPTIONS: string) => runKeelson(restore, { env: { NODE_OPTIONS } });
+    const { status, stderr } = await restoreWith(small);
+    assert.equal((await restoreWith(`--max-old-space-size=${neededMib({ status, log: stderr })}`)).status, 0);
   },
 );

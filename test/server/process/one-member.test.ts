@@ -7,7 +7,8 @@ import { after, before, test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { freePorts } from "../../support/cluster/ports.ts";
-import { runKeelson } from "../run-serve.ts";
+import { runKeelson } from "../../support/run-program.ts";
+import { postToGateway } from "../../support/wire/gateway.ts";
 
 let cluster: Cluster;
 
@@ -18,11 +19,6 @@ after(() => cluster.stop());
 
 const url = (): string => cluster.member(0).clientUrl;
 const textOf = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
-
-async function post(rpc: string, body: object): Promise<unknown> {
-  const response = await fetch(`${url()}/v3/${rpc}`, { method: "POST", body: JSON.stringify(body) });
-  return response.json();
-}
 
 /** fetch decides about Host and Origin itself. */
 function getWith(headers: Record<string, string>): Promise<number | undefined> {
@@ -40,11 +36,10 @@ test("gRPC and JSON see the same store, and a restart keeps it", async () => {
   await using client = new Client({ endpoints: [url()] });
   await client.put("greeting", "hello");
   const range = { key: Buffer.from("greeting").toString("base64") };
-  const before = JSON.stringify(await post("kv/range", range));
+  const before = await postToGateway(cluster.member(0), "kv/range", range);
   assert.match(before, new RegExp(Buffer.from("hello").toString("base64")));
   const member = cluster.member(0);
-  member.signal("SIGTERM");
-  assert.equal(await member.ended(), 0, "an end in order");
+  assert.equal(await member.stop(), 0, "a clean shutdown");
   member.start();
   await member.ready();
   assert.equal(textOf((await client.getKey("greeting"))?.value), "hello");

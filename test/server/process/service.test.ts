@@ -8,10 +8,10 @@ import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { freePorts } from "../../support/cluster/ports.ts";
+import { KEELSON } from "../../support/repository.ts";
 import { PYTHON, skipWithout } from "../../support/system-programs.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
-const PROGRAM = path.resolve(import.meta.dirname, "../../../bin/keelson");
 const RECEIVER = path.join(import.meta.dirname, "notify-socket.py");
 const NEEDS_SOCKET = { skip: process.platform === "linux" ? skipWithout("python3") : "needs Linux" };
 
@@ -39,7 +39,7 @@ async function serve(t: TestContext, env: NodeJS.ProcessEnv): Promise<{ member: 
   const [client, peer] = await freePorts(2);
   const flags = [`--listen-client-urls=http://127.0.0.1:${client}`, `--listen-peer-urls=http://127.0.0.1:${peer}`];
   t.after(() => member.kill("SIGKILL"));
-  const member = spawn(PROGRAM, ["serve", ...flags], {
+  const member = spawn(KEELSON, ["serve", ...flags], {
     cwd: temporaryDirectory(),
     env: { PATH: process.env["PATH"], ...env },
   });

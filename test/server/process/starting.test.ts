@@ -2,44 +2,38 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Client, op } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { freePorts } from "../../support/cluster/ports.ts";
+import { eventually } from "../../support/eventually.ts";
+import { KEELSON } from "../../support/repository.ts";
 
 /** The status and the body. Retries until the port is open. */
 async function get(url: string): Promise<string> {
-  for (;;) {
-    const response = await fetch(url).catch((error: Error) => {
-      if (!String(error.cause).includes("ECONNREFUSED")) throw error;
-    });
-    if (response !== undefined) return `${response.status} ${await response.text()}`;
-    await delay(10);
-  }
+  const request = () =>
+    fetch(url).catch((error: Error) => (String(error.cause).includes("ECONNREFUSED") ? false : error));
+  const response = await eventually("the port is open", request, { intervalMs: 10 });
+  if (response instanceof Error) throw response;
+  return `${response.status} ${await response.text()}`;
 }
 
-async function waitForLine(file: string, pattern: RegExp): Promise<void> {
-  while (!pattern.test(readFileSync(file, "utf8"))) await delay(10);
-}
-
-test("a member that waits for its peers is alive and not ready, says why, and clients go elsewhere", async (t) => {
-  const cluster = await Cluster.create({ product: "keelson", size: 2 });
-  const other = await Cluster.start({ product: "keelson" });
-  t.after(() => Promise.all([cluster.stop(), other.stop()]));
+test("a member that waits for its peers is alive and not ready, says why, and clients go elsewhere", async () => {
+  await using cluster = await Cluster.create({ product: "keelson", size: 2 });
+  await using other = await Cluster.start({ product: "keelson" });
   const member = cluster.member(0);
   const metricsUrl = `http://127.0.0.1:${await freePorts(1)}`;
-  member.flags = [...member.flags, "--listen-metrics-urls", metricsUrl];
+  member.addFlags("--listen-metrics-urls", metricsUrl);
   member.start();
   const reason = "the member is starting: its data directory is empty, and it waits for m2 of --initial-cluster";
   for (const url of [member.clientUrl, metricsUrl]) {
     assert.equal(await get(`${url}/livez`), "200 ok\n");
     assert.match(await get(`${url}/readyz`), /^503 .*linearizable_read failed: the member is starting/s);
   }
-  await waitForLine(member.logFile, /waiting for other members/);
+  await member.logs(/waiting for other members/);
   for (const url of [member.clientUrl, metricsUrl]) {
     for (const route of ["/readyz", "/health", "/version", "/debug/vars"])
       assert.match(await get(url + route), new RegExp(`^503 .*${reason}`, "s"));
@@ -56,9 +50,8 @@ test("a member that waits for its peers is alive and not ready, says why, and cl
   assert.match(await get(`${metricsUrl}/metrics`), /^etcd_server_id\{server_id="[0-9a-f]+"\} 1$/m);
 });
 
-test("a member that reads its data is alive and not ready, and says why", async (t) => {
-  const cluster = await Cluster.start({ product: "keelson" });
-  t.after(() => cluster.stop());
+test("a member that reads its data is alive and not ready, and says why", async () => {
+  await using cluster = await Cluster.start({ product: "keelson" });
   const member = cluster.member(0);
   await using client = new Client({ endpoints: [member.clientUrl], requestTimeoutMs: 60_000 });
   const putMany = (_: unknown, txn: number) =>
@@ -67,7 +60,7 @@ test("a member that reads its data is alive and not ready, and says why", async 
       .do(...Array.from({ length: 125 }, (_op, at) => op.put(`${txn}/${at}`, "")))
       .commit();
   for (let round = 0; round < 8; round++) await Promise.all(Array.from({ length: 50 }, putMany));
-  const readingMark = path.join(cluster.directory, member.name, "member", "reading");
+  const readingMark = path.join(member.dataDir, "member", "reading");
   const answers = new Set<string>();
   // On a busy machine this process may miss a whole reading.
   for (let starts = 0; starts < 5 && answers.size === 0; starts++) {
@@ -84,13 +77,12 @@ test("a member that reads its data is alive and not ready, and says why", async 
 });
 
 test("a member that was forked with an IPC channel exits if it can't start", { timeout: 60_000 }, async (t) => {
-  const program = path.resolve(import.meta.dirname, "../../../bin/keelson");
   const words = [
     "serve",
-    `--data-dir=${path.join(program, "below-a-file")}`,
+    `--data-dir=${path.join(KEELSON, "below-a-file")}`,
     "--listen-client-urls=http://127.0.0.1:0",
   ];
-  const child = spawn(program, words, { stdio: ["ignore", "ignore", "ignore", "ipc"] });
+  const child = spawn(KEELSON, words, { stdio: ["ignore", "ignore", "ignore", "ipc"] });
   t.after(() => child.kill("SIGKILL"));
   assert.deepEqual(await once(child, "exit"), [2, null]);
 });

@@ -1,16 +1,15 @@
 // SIGTERM ends a member in every phase, whatever its peers do.
 import assert from "node:assert/strict";
-import { readFileSync, rmSync, symlinkSync } from "node:fs";
+import { rmSync, symlinkSync } from "node:fs";
 import net from "node:net";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../../src/client/index.ts";
 import { frameOf } from "../../../src/db/adapters/peers/frames.ts";
 import { PREAMBLE, writeHelloAnswer } from "../../../src/db/adapters/peers/hello.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { portOf } from "../../support/cluster/ports.ts";
-import { runKeelson } from "../run-serve.ts";
+import { runKeelson } from "../../support/run-program.ts";
 
 interface SilentPeer {
   readonly url: string;
@@ -51,10 +50,6 @@ async function silentPeer(t: TestContext): Promise<SilentPeer> {
   };
 }
 
-async function waitForLine(file: string, pattern: RegExp): Promise<void> {
-  while (!pattern.test(readFileSync(file, "utf8"))) await delay(5);
-}
-
 test("a member that is stopped ends, although a peer answers its call just then", async (t) => {
   const peer = await silentPeer(t);
   const cluster = await Cluster.start({ product: "keelson" });
@@ -64,7 +59,7 @@ test("a member that is stopped ends, although a peer answers its call just then"
   assert.equal((await runKeelson(add)).status, 0);
   await peer.called;
   member.signal("SIGTERM");
-  await waitForLine(member.logFile, /"msg":"stopped"/);
+  await member.logs(/"msg":"stopped"/);
   peer.answer();
   assert.equal(await member.ended(), 0);
 });
@@ -75,32 +70,29 @@ test("a member that waits for its peers before it has begun ends at once, and st
   t.after(() => cluster.stop());
   const member = cluster.member(0);
   const alone = member.flags;
-  const own = alone[alone.indexOf("--initial-cluster") + 1];
-  member.flags = [...alone, "--initial-cluster", `${own},m2=${peer.url}`];
+  member.addFlags(`--initial-cluster=m1=${member.peerUrl},m2=${peer.url}`);
   member.start();
   await peer.reached;
-  member.signal("SIGTERM");
-  assert.equal(await member.ended(), 0);
-  assert.match(readFileSync(member.logFile, "utf8"), /"msg":"stopped during startup"/);
+  assert.equal(await member.stop(), 0);
+  assert.match(member.log, /"msg":"stopped during startup"/);
   member.flags = alone;
   member.start();
   await member.ready();
 });
 
-test("a removed member stops cleanly while its data directory is being deleted", async (t) => {
-  const cluster = await Cluster.start({ product: "keelson", size: 2, flags: ["--strict-reconfig-check=false"] });
-  t.after(() => cluster.stop());
+test("a removed member stops cleanly while its data directory is being deleted", async () => {
+  await using cluster = await Cluster.start({ product: "keelson", size: 2, flags: ["--strict-reconfig-check=false"] });
   const member = cluster.member(1);
   await using client = new Client({ endpoints: [cluster.member(0).clientUrl] });
   const id = (await client.cluster.members()).find(({ name }) => name === member.name)?.id;
   assert.ok(id !== undefined);
-  const inData = (name: string): string => path.join(cluster.directory, member.name, "member", name);
+  const inData = (name: string): string => path.join(member.dataDir, "member", name);
   for (const name of ["wal", "store"]) rmSync(inData(name), { recursive: true });
   symlinkSync(inData("wal/gone"), inData("identity.json.new")); // the rest vanishes just when it records its removal
   await client.cluster.remove(id);
   assert.equal(await member.ended(), 0);
-  await waitForLine(member.logFile, /ENOENT/);
-  assert.doesNotMatch(readFileSync(member.logFile, "utf8"), /"level":"(fatal|error)"/);
+  await member.logs(/ENOENT/);
+  assert.doesNotMatch(member.log, /"level":"(fatal|error)"/);
 });
 
 /** Deletes the data directory of a follower, and writes until it needs a new file. */
@@ -113,22 +105,21 @@ async function loseDirectory(t: TestContext, flags: readonly string[]) {
   t.after(() => client.close());
   const id = (await client.cluster.members()).find(({ name }) => name === member.name)?.id;
   assert.ok(id !== undefined);
-  rmSync(path.join(cluster.directory, member.name), { recursive: true, maxRetries: 10 });
-  const log = (): string => readFileSync(member.logFile, "utf8");
-  while (!log().includes("ENOENT")) await client.put("a", new Uint8Array(1_000_000));
-  return { member, log, remove: () => client.cluster.remove(id) };
+  rmSync(member.dataDir, { recursive: true, maxRetries: 10 });
+  while (!member.log.includes("ENOENT")) await client.put("a", new Uint8Array(1_000_000));
+  return { member, remove: () => client.cluster.remove(id) };
 }
 
 test("a member whose data directory is deleted before it learns of its removal stops cleanly", async (t) => {
-  const { member, log, remove } = await loseDirectory(t, ["--election-timeout=10000", "--strict-reconfig-check=false"]);
+  const { member, remove } = await loseDirectory(t, ["--election-timeout=10000", "--strict-reconfig-check=false"]);
   await remove();
   assert.equal(await member.ended(), 0);
-  await waitForLine(member.logFile, /permanently removed/);
-  assert.doesNotMatch(log(), /"level":"(fatal|error)"/);
+  await member.logs(/permanently removed/);
+  assert.doesNotMatch(member.log, /"level":"(fatal|error)"/);
 });
 
 test("a member whose data directory is deleted fails if it wasn't removed", async (t) => {
   const { member } = await loseDirectory(t, []);
   assert.equal(await member.ended(), 1);
-  await waitForLine(member.logFile, /"level":"fatal".*ENOENT/);
+  await member.logs(/"level":"fatal".*ENOENT/);
 });

@@ -1,7 +1,7 @@
 // Members whose data has come apart.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { EngineDirectory } from "../../../src/db/adapters/index.ts";
@@ -24,34 +24,25 @@ function writeBackup(file: string): void {
 }
 
 test("a member with other data raises the alarm CORRUPT when it starts", async () => {
-  const cluster = await Cluster.create({ product: "keelson", size: 3 });
-  try {
-    const file = path.join(cluster.directory, "backup");
-    writeBackup(file);
-    for (const { flags, name } of cluster.members) {
-      const { config } = loadConfig(flags, {});
-      const { identity } = await restoreSnapshot(file, config);
-      if (name !== "m3") continue;
-      const engines = new EngineDirectory(dataLayout(config).store, { identity, onFailure: assert.fail });
-      const store = new Store(engines.open(FIRST_ENGINE));
-      store.apply(put("other"));
-      store.commit(store.appliedIndex);
-      await engines.close();
-    }
-    for (const member of cluster.members) member.start();
-    const { clientUrl, logFile } = cluster.member(0);
-    const readiness = (): Promise<string> =>
-      fetch(`${clientUrl}/readyz`).then(
-        (answer) => answer.text(),
-        () => "",
-      );
-    await eventually("the member is not ready", async () =>
-      (await readiness()).includes("[-]data_corruption failed: alarm activated: CORRUPT"),
-    );
-    await eventually("the alarm is logged", () =>
-      readFileSync(logFile, "utf8").includes("CORRUPT alarm: the cluster refuses writes"),
-    );
-  } finally {
-    await cluster.stop();
+  await using cluster = await Cluster.create({ product: "keelson", size: 3 });
+  const file = path.join(cluster.directory, "backup");
+  writeBackup(file);
+  for (const { flags, name } of cluster.members) {
+    const { config } = loadConfig(flags, {});
+    const { identity } = await restoreSnapshot(file, config);
+    if (name !== "m3") continue;
+    const engines = new EngineDirectory(dataLayout(config).store, { identity, onFailure: assert.fail });
+    const store = new Store(engines.open(FIRST_ENGINE));
+    store.apply(put("other"));
+    store.commit(store.appliedIndex);
+    await engines.close();
   }
+  for (const member of cluster.members) member.start();
+  const first = cluster.member(0);
+  await eventually("it is not ready", async () =>
+    (await (await fetch(`${first.clientUrl}/readyz`)).text()).includes(
+      "[-]data_corruption failed: alarm activated: CORRUPT",
+    ),
+  );
+  await first.logs("CORRUPT alarm: the cluster refuses writes");
 });

@@ -3,23 +3,22 @@ import assert from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../../src/client/index.ts";
 import { dataLayout } from "../../../src/server/bootstrap/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
+import { eventually } from "../../support/eventually.ts";
+import { postToGateway } from "../../support/wire/gateway.ts";
 
-test("a store from before the first user is not served without a user while the log is replayed", async (t) => {
-  const cluster = await Cluster.start({ product: "keelson", flags: ["--bcrypt-cost=4"] });
-  t.after(() => cluster.stop());
+test("a store from before the first user is not served without a user while the log is replayed", async () => {
+  await using cluster = await Cluster.start({ product: "keelson", flags: ["--bcrypt-cost=4"] });
   const member = cluster.member(0);
-  const { store } = dataLayout({ dataDir: path.join(cluster.directory, member.name), walDir: undefined });
+  const { store } = dataLayout({ dataDir: member.dataDir, walDir: undefined });
   const oldStore = path.join(cluster.directory, "old-store");
   const writeAndStop = async (write: (client: Client) => Promise<unknown>): Promise<void> => {
     await member.ready();
     await using client = new Client({ endpoints: [member.clientUrl], requestTimeoutMs: 60_000 });
     await write(client);
-    member.signal("SIGTERM");
-    await member.ended();
+    await member.stop();
   };
 
   await writeAndStop((client) => client.put("secret", "1"));
@@ -37,12 +36,10 @@ test("a store from before the first user is not served without a user while the 
   cpSync(oldStore, store, { recursive: true });
 
   member.start();
-  const body = JSON.stringify({ key: btoa("secret"), serializable: true });
-  let answer = "";
-  for (; answer === "" || answer.includes("not supported for learner"); await delay(1)) {
-    assert.ok(member.isRunning);
-    const response = fetch(`${member.clientUrl}/v3/kv/range`, { method: "POST", body });
-    answer = await response.then((one) => one.text()).catch(() => "");
-  }
-  assert.match(answer, /user name is empty/);
+  const read = async (): Promise<string | false> => {
+    if (!member.isRunning) return "the member has exited";
+    const answer = await postToGateway(member, "kv/range", { key: btoa("secret"), serializable: true });
+    return !answer.includes("not supported for learner") && answer;
+  };
+  assert.match(await eventually("it has replayed its log", read, { intervalMs: 1 }), /user name is empty/);
 });

@@ -7,8 +7,8 @@ import { after, before, test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { KEELSON } from "../../support/repository.ts";
 
-const PROGRAM = path.resolve(import.meta.dirname, "../../../bin/keelson");
 const KEYS = 40;
 
 let cluster: Cluster;
@@ -20,7 +20,7 @@ before(async () => {
   const [first] = cluster.members;
   assert.ok(first !== undefined);
   survivor = first;
-  dataDir = path.join(cluster.directory, survivor.name);
+  dataDir = survivor.dataDir;
   await using client = new Client({ endpoints: [survivor.clientUrl] });
   for (let number = 0; number < KEYS; number++) await client.put(`k${number}`, String(number));
   await client.get("k0"); // linearizable: the member has everything now
@@ -29,7 +29,7 @@ before(async () => {
 after(() => cluster.stop());
 
 function save(file: string): string {
-  return execFileSync(PROGRAM, ["snapshot", "save", file, `--data-dir=${dataDir}`], {
+  return execFileSync(KEELSON, ["snapshot", "save", file, `--data-dir=${dataDir}`], {
     encoding: "utf8",
   });
 }
@@ -55,7 +55,7 @@ test("--force-new-cluster keeps all that was acknowledged, takes writes, and is 
     assert.equal((await client.cluster.members()).length, 1);
     await survivor.kill();
   }
-  const log = readFileSync(survivor.logFile, "utf8");
+  const log = survivor.log;
   assert.equal(log.match(/the only one of its cluster now/g)?.length, 1);
   assert.equal(log.match(/obeyed before and is ignored/g)?.length, 1);
 });

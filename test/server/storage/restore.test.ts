@@ -5,8 +5,8 @@ import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
+import { runKeelson } from "../../support/run-program.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { runKeelson } from "../run-serve.ts";
 
 test("a backup becomes a new cluster that has its keys, leases and revision, and takes writes", async () => {
   const directory = temporaryDirectory();
@@ -22,37 +22,32 @@ test("a backup becomes a new cluster that has its keys, leases and revision, and
   } finally {
     await old.stop();
   }
-  const cluster = await Cluster.create({ product: "keelson", size: 3, directory: path.join(directory, "new") });
-  try {
-    const bytes = readFileSync(file);
-    bytes[2000] = (bytes[2000] ?? 0) ^ 1;
-    const broken = path.join(directory, "broken.db");
-    writeFileSync(broken, bytes);
-    const refused = await runKeelson(["snapshot", "restore", broken, ...cluster.member(0).flags]);
-    assert.equal(refused.status, 2);
-    assert.match(refused.stderr, /cannot restore \S+broken\.db: its checksum is wrong/);
-    const [blank, ...others] = cluster.members;
-    assert.ok(blank !== undefined);
-    for (const { flags, name } of others) {
-      const restored = await runKeelson(["snapshot", "restore", file, ...flags]);
-      assert.equal(restored.status, 0, `${name}: ${restored.stderr}`);
-    }
-    for (const member of others) member.start();
-    await Promise.all(others.map((member) => member.ready()));
-    blank.start();
-    await blank.ready();
-    await using forgotten = new Client({ endpoints: [blank.clientUrl] });
-    assert.equal((await forgotten.get("key1")).kvs.length, 1, "a member that was not restored is sent the data");
-    assert.doesNotMatch(readFileSync(blank.logFile, "utf8"), /can be called/, "it keeps its connections meanwhile");
-    await using client = new Client({ endpoints: cluster.members.map(({ clientUrl }) => clientUrl) });
-    assert.equal((await client.cluster.members()).length, 3);
-    assert.equal((await client.get("key1")).header.revision, revision);
-    assert.equal(await client.getKey("key0"), undefined);
-    assert.equal((await client.getKey("key49"))?.value.length, 1000);
-    assert.equal((await client.put("new", "key")).header.revision, revision + 1);
-    const again = await runKeelson(["snapshot", "restore", file, ...cluster.member(0).flags]);
-    assert.match(again.stderr, /^keelson: --data-dir .* is in use by process \d+\n$/);
-  } finally {
-    await cluster.stop();
+  await using cluster = await Cluster.create({ product: "keelson", size: 3 });
+  const bytes = readFileSync(file);
+  bytes[2000] = (bytes[2000] ?? 0) ^ 1;
+  const broken = path.join(directory, "broken.db");
+  writeFileSync(broken, bytes);
+  const refused = await runKeelson(["snapshot", "restore", broken, ...cluster.member(0).flags]);
+  assert.equal(refused.status, 2);
+  assert.match(refused.stderr, /cannot restore \S+broken\.db: its checksum is wrong/);
+  const [blank, ...others] = cluster.members;
+  assert.ok(blank !== undefined);
+  for (const { flags, name } of others) {
+    const restored = await runKeelson(["snapshot", "restore", file, ...flags]);
+    assert.equal(restored.status, 0, `${name}: ${restored.stderr}`);
   }
+  await cluster.startMembers(others);
+  blank.start();
+  await blank.ready();
+  await using forgotten = new Client({ endpoints: [blank.clientUrl] });
+  assert.equal((await forgotten.get("key1")).kvs.length, 1, "a member that was not restored is sent the data");
+  assert.doesNotMatch(blank.log, /can be called/, "it keeps its connections meanwhile");
+  await using client = new Client({ endpoints: cluster.clientUrls });
+  assert.equal((await client.cluster.members()).length, 3);
+  assert.equal((await client.get("key1")).header.revision, revision);
+  assert.equal(await client.getKey("key0"), undefined);
+  assert.equal((await client.getKey("key49"))?.value.length, 1000);
+  assert.equal((await client.put("new", "key")).header.revision, revision + 1);
+  const again = await runKeelson(["snapshot", "restore", file, ...cluster.member(0).flags]);
+  assert.match(again.stderr, /^keelson: --data-dir .* is in use by process \d+\n$/);
 });

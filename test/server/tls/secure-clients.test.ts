@@ -1,7 +1,6 @@
 // A member that serves clients over TLS, with the programs that people use: etcdctl, and curl as browsers and probes do.
 import assert from "node:assert/strict";
-import { copyFileSync, readFileSync } from "node:fs";
-import path from "node:path";
+import { copyFileSync } from "node:fs";
 import { test } from "node:test";
 import tls from "node:tls";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -36,11 +35,11 @@ test("etcdctl and curl use a member with TLS, a SAN names the user, and SIGHUP g
   const [metricsPort] = await freePorts(1);
   const metricsUrl = `https://127.0.0.1:${metricsPort}`;
   const url = member.clientUrl.replace("http:", "https:"); // on the port that serves clients without TLS
-  member.flags = [
-    ...member.flags.map((flag, at) => (member.flags[at - 1] === "--listen-client-urls" ? `${flag},${url}` : flag)),
+  member.addFlags(
+    `--listen-client-urls=${member.clientUrl},${url}`,
     ...[`--listen-metrics-urls=${metricsUrl}`, `--cert-file=${certFile}`, `--key-file=${keyFile}`],
     ...[`--trusted-ca-file=${authority.caFile}`, "--client-cert-auth", "--client-cert-identity=uri"],
-  ];
+  );
   member.start();
   await member.ready();
 
@@ -81,8 +80,8 @@ test("etcdctl and curl use a member with TLS, a SAN names the user, and SIGHUP g
     async () => (await nameAt(Number(new URL(url).port), authority.ca)) === "next",
   );
   assert.ok(member.isRunning);
-  const log = readFileSync(path.join(cluster.directory, `${member.name}.log`), "utf8");
+  await member.logs("reloaded changed files");
+  const { log } = member;
   assert.match(log, /rejected connection on client endpoint: TLS handshake failed/);
-  assert.match(log, /reloaded changed files/);
   assert.doesNotMatch(log, /PRIVATE KEY/);
 });

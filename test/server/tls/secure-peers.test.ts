@@ -1,18 +1,15 @@
 // TLS between members: a running cluster moves to it, and a new member joins over it.
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import http from "node:http";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { Client, IndeterminateError } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
-import type { MemberProcess } from "../../support/cluster/member-process.ts";
-import { freePorts } from "../../support/cluster/ports.ts";
+import { eventually } from "../../support/eventually.ts";
 import { TestAuthority } from "../../support/pki/openssl-authority.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { joiningMember } from "../joining-member.ts";
 
 /**
  * Puts a key again and again until `stop`, which resolves when the number of puts is right. The member that handles a put may stop and leave its
@@ -21,7 +18,7 @@ import { joiningMember } from "../joining-member.ts";
 function keepWriting(cluster: Cluster): { stop(): Promise<void> } {
   let isStopped = false;
   const write = async (): Promise<void> => {
-    await using client = new Client({ endpoints: cluster.members.map(({ clientUrl }) => clientUrl) });
+    await using client = new Client({ endpoints: cluster.clientUrls });
     let [written, unknown] = [0, 0];
     while (!isStopped) {
       try {
@@ -48,8 +45,7 @@ function keepWriting(cluster: Cluster): { stop(): Promise<void> } {
 /** Restarts one member after the other, with the flags that `change` makes of theirs. */
 async function restartEach(cluster: Cluster, change: (flags: readonly string[]) => readonly string[]): Promise<void> {
   for (const member of cluster.members) {
-    member.signal("SIGTERM");
-    assert.equal(await member.ended(), 0);
+    assert.equal(await member.stop(), 0);
     member.flags = change(member.flags);
     member.start();
     await member.ready();
@@ -65,20 +61,6 @@ function askPlainly(peerUrl: string): Promise<number | undefined> {
     });
     request.on("error", () => resolve(undefined));
   });
-}
-
-async function eventually(attempt: () => Promise<unknown>): Promise<void> {
-  for (const deadline = performance.now() + 60_000; ; await delay(100)) {
-    try {
-      return void (await attempt());
-    } catch (error) {
-      if (performance.now() > deadline) throw error;
-    }
-  }
-}
-
-function peerUrlOf({ flags }: MemberProcess): string {
-  return flags[flags.indexOf("--listen-peer-urls") + 1] ?? "";
 }
 
 async function startCluster(t: TestContext, flags: readonly string[] = []): Promise<Cluster> {
@@ -106,26 +88,27 @@ test("a running cluster moves to TLS and a secret without an outage, and a new m
   const listens = (flags: readonly string[]): readonly string[] =>
     flags.map((flag, at) => (flags[at - 1] === "--listen-peer-urls" ? flag.replace("http:", "https:") : flag));
   await restartEach(cluster, (flags) => [...listens(flags), ...tlsFlags, "--peer-allow-insecure"]);
-  await using client = new Client({ endpoints: cluster.members.map(({ clientUrl }) => clientUrl) });
+  await using client = new Client({ endpoints: cluster.clientUrls });
   for (const { id, peerUrls } of await client.cluster.members()) {
     const secure = peerUrls.map((url) => url.replace("http:", "https:"));
-    // The leader may just have changed; then nobody knows whether the update was made.
-    await eventually(() => client.cluster.update(id, secure));
+    // The outcome is unknown if the leader has just changed.
+    await eventually("the peer URL is updated", () => client.cluster.update(id, secure));
   }
-  assert.equal(await askPlainly(peerUrlOf(cluster.member(0))), 200);
+  assert.equal(await askPlainly(cluster.member(0).peerUrl), 200);
   await restartEach(cluster, (flags) => flags.filter((flag) => flag !== "--peer-allow-insecure"));
-  for (const member of cluster.members) assert.equal(await askPlainly(peerUrlOf(member)), undefined);
+  for (const member of cluster.members) assert.equal(await askPlainly(member.peerUrl), undefined);
   await writing.stop();
 
-  const [clientPort = 0, peerPort = 0] = await freePorts(2);
-  const peerUrl = `https://127.0.0.1:${peerPort}`;
-  await eventually(() => client.cluster.add([peerUrl])); // all members must have been healthy for five seconds
-  const fourth = await joiningMember(client, { name: "m4", peerUrl, clientPort, directory: cluster.directory });
-  t.after(() => fourth.kill());
-  fourth.flags = [...fourth.flags, ...tlsFlags];
+  const fourth = await cluster.createJoiner("m4");
+  for (const name of ["listen-peer-urls", "initial-advertise-peer-urls", "initial-cluster"])
+    fourth.addFlags(`--${name}=${fourth.flag(name).replaceAll("http:", "https:")}`);
+  fourth.addFlags(...tlsFlags);
+  await eventually("the cluster has been healthy for 5 s, and adds a member", () =>
+    client.cluster.add([fourth.peerUrl]),
+  );
   fourth.start();
   await fourth.ready();
-  assert.doesNotMatch(readFileSync(fourth.logFile, "utf8"), /PRIVATE KEY/);
+  assert.doesNotMatch(fourth.log, /PRIVATE KEY/);
 });
 
 test("members that share a secret start a cluster without TLS, and one without it can't join", async (t) => {
@@ -133,17 +116,14 @@ test("members that share a secret start a cluster without TLS, and one without i
   const file = path.join(directory, "secret");
   writeFileSync(file, `${randomBytes(32).toString("hex")}\n`);
   const cluster = await startCluster(t, [`--peer-secret-file=${file}`]);
-  assert.equal(await askPlainly(peerUrlOf(cluster.member(0))), 401);
-  await using client = new Client({ endpoints: cluster.members.map(({ clientUrl }) => clientUrl) });
-  const [clientPort = 0, peerPort = 0] = await freePorts(2);
-  const peerUrl = `http://127.0.0.1:${peerPort}`;
-  await eventually(() => client.cluster.add([peerUrl]));
-  const fourth = await joiningMember(client, { name: "m4", peerUrl, clientPort, directory: cluster.directory });
-  t.after(() => fourth.kill());
+  assert.equal(await askPlainly(cluster.member(0).peerUrl), 401);
+  await using client = new Client({ endpoints: cluster.clientUrls });
+  const fourth = await cluster.createJoiner("m4");
+  await eventually("a member is added", () => client.cluster.add([fourth.peerUrl]));
   fourth.start();
   assert.equal(await fourth.ended(), 2);
-  assert.match(readFileSync(fourth.logFile, "utf8"), /cannot fetch cluster info from peer urls/);
-  fourth.flags = [...fourth.flags, `--peer-secret-file=${file}`];
+  assert.match(fourth.log, /cannot fetch cluster info from peer urls/);
+  fourth.addFlags(`--peer-secret-file=${file}`);
   fourth.start();
   await fourth.ready();
 });

@@ -36,14 +36,13 @@ test("clients and peers reach members through proxies that terminate TLS", async
     cluster.members.map(async (member) => ({
       member,
       client: await terminate(t, member.clientUrl, certificate),
-      peer: await terminate(t, member.flags[member.flags.indexOf("--listen-peer-urls") + 1] ?? "", certificate),
+      peer: await terminate(t, member.peerUrl, certificate),
     })),
   );
   const all = fronts.map(({ member, peer }) => `${member.name}=${peer}`).join(",");
   for (const { member, client, peer } of fronts) {
-    // Of a repeated flag the last one counts.
     const advertised = [`--advertise-client-urls=${client}`, `--initial-advertise-peer-urls=${peer}`];
-    member.flags = [...member.flags, ...advertised, `--initial-cluster=${all}`];
+    member.addFlags(...advertised, `--initial-cluster=${all}`);
     member.start();
   }
   await Promise.all(cluster.members.map((member) => member.ready()));

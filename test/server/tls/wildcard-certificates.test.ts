@@ -5,9 +5,8 @@ import path from "node:path";
 import { test } from "node:test";
 import { runInNamespaces, withoutNamespaces as skip } from "../../support/namespaces.ts";
 import { issueCa, issueLeaf } from "../../support/pki/issuer.ts";
+import { KEELSON } from "../../support/repository.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-
-const PROGRAM = path.resolve(import.meta.dirname, "../../../bin/keelson");
 
 /** $1 is the program, $2 the host of both members. The members end with the namespace. */
 const SCRIPT = `mount --bind hosts /etc/hosts || exit
@@ -35,7 +34,7 @@ for (const [wildcard, host, hostsFile] of [
       "m.key": key,
     }))
       writeFileSync(path.join(cwd, file), text);
-    const { stdout, stderr } = runInNamespaces(SCRIPT, { args: [PROGRAM, host], cwd });
+    const { stdout, stderr } = runInNamespaces(SCRIPT, { args: [KEELSON, host], cwd });
     assert.equal(stdout, "OK\n", stderr);
     assert.doesNotMatch(stderr, /etcd would refuse/);
   });

@@ -1,7 +1,11 @@
-// A cluster of member processes of etcd or ours, on 127.0.0.1 or on hosts of their own, in a directory of its own that is removed at the end.
-import { mkdirSync, rmSync } from "node:fs";
+// A cluster of etcd or Keelson processes, on 127.0.0.1 or on one host each.
+//
+//     await using cluster = await Cluster.start({ product: "keelson", size: 3 });
+//     await cluster.member(await cluster.leader()).kill();
+import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
 import path from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
+import { eventually } from "../eventually.ts";
 import { temporaryDirectory } from "../temporary-directory.ts";
 import { callWith } from "../wire/certificates.ts";
 import { Channel } from "../wire/channel.ts";
@@ -13,7 +17,7 @@ import { secureFlags } from "./secure-flags.ts";
 
 /** A machine for one member. */
 export interface MemberHost {
-  /** Where this process calls the member. */
+  /** The address at which this process calls the member. */
   readonly address: string;
   /** The host of its peer URL. */
   readonly name: string;
@@ -26,49 +30,45 @@ export const PORTS = { client: 2379, peer: 2380 };
 
 export interface ClusterOptions {
   readonly product: Product;
-  /** How many members; 1 unless given. */
+  /** The number of members. Default: 1. */
   readonly size?: number;
-  /** One for each member, instead of `size` and `proxied`. */
+  /** One for each member. Replaces `size` and `proxied`. */
   readonly hosts?: readonly MemberHost[];
-  /** More flags for every member. */
+  /** Additional flags for every initial member. */
   readonly flags?: readonly string[];
   /** Whether the members reach each other through proxies that can cut links. */
   readonly proxied?: boolean;
-  /** Whether members and clients all need a certificate. Calls of this process show that of the user root. */
+  /** Whether members and clients all need a certificate. Calls from this process present that of the user root. */
   readonly secure?: boolean;
-  /** Where the data and logs are put; a new temporary directory, removed by `stop`, unless given. */
-  readonly directory?: string;
 }
 
-/** A running cluster. */
-export class Cluster {
+export class Cluster implements AsyncDisposable {
   readonly product: Product;
+  /** The initial members: m1, m2, and so on. */
   readonly members: readonly MemberProcess[];
+  /** A temporary directory with the members' data and logs. A test may put its own files there. */
   readonly directory: string;
-  /** Cuts and mends the links between members. */
+  /** Cuts and heals the links between members, if the cluster is proxied. */
   readonly links: PeerProxies | undefined;
-  readonly #keepDirectory: boolean;
+  readonly #joiners: MemberProcess[] = [];
 
-  private constructor(fields: {
-    readonly product: Product;
-    readonly members: readonly MemberProcess[];
-    readonly directory: string;
-    readonly links: PeerProxies | undefined;
-    readonly keepDirectory: boolean;
-  }) {
-    this.product = fields.product;
-    this.members = fields.members;
-    this.directory = fields.directory;
-    this.links = fields.links;
-    this.#keepDirectory = fields.keepDirectory;
+  private constructor({
+    product,
+    members,
+    directory,
+    links,
+  }: Pick<Cluster, "product" | "members" | "directory" | "links">) {
+    this.product = product;
+    this.members = members;
+    this.directory = directory;
+    this.links = links;
   }
 
-  /** Starts all members and waits until each of them is ready. */
+  /** Creates a cluster, starts all members and waits until they are ready. */
   static async start(options: ClusterOptions): Promise<Cluster> {
     const cluster = await Cluster.create(options);
     try {
-      for (const member of cluster.members) member.start();
-      await Promise.all(cluster.members.map((member) => member.ready()));
+      await cluster.startMembers();
     } catch (error) {
       await cluster.stop({ keepDirectory: true });
       throw error;
@@ -76,109 +76,127 @@ export class Cluster {
     return cluster;
   }
 
-  /** Lays a cluster out without starting it. */
+  /** Chooses addresses and flags, and starts no member. */
   static async create(options: ClusterOptions): Promise<Cluster> {
-    const { product, hosts, size = 1, flags = [], proxied = false, secure = false, directory } = options;
-    const place = directory ?? temporaryDirectory(`keelson-${product}-`);
-    mkdirSync(place, { recursive: true });
+    const { product, hosts, size = 1, flags = [], proxied = false, secure = false } = options;
+    const directory = temporaryDirectory(`keelson-${product}-`);
+    const scheme = secure ? "https" : "http";
     const pids = (): readonly (number | undefined)[] => members.map(({ pid }) => pid);
-    const { seats, links } =
-      hosts === undefined ? await onLoopback(size, proxied ? pids : undefined) : { seats: hosts.map(seatOn) };
-    const url = (address: string): string => `${secure ? "https" : "http"}://${address}`;
-    const security = secure
-      ? await secureFlags(
-          place,
-          seats.map(({ hostNames }) => hostNames),
-        )
-      : undefined;
-    if (security !== undefined) for (const { client } of seats) callWith(url(client.advertised), security.root);
-    const nameOf = (index: number): string => `m${index + 1}`;
-    const all = seats.map(({ peer }, index) => `${nameOf(index)}=${url(peer.advertised)}`).join(",");
-    const members = seats.map(({ client, peer, prefix }, index) => {
-      const name = nameOf(index);
-      return new MemberProcess({
-        product,
-        name,
-        prefix,
-        clientUrl: url(client.advertised),
-        logFile: path.join(place, `${name}.log`),
-        flags: [
-          ...["--name", name, "--data-dir", path.join(place, name)],
-          ...["--listen-client-urls", url(client.listened), "--advertise-client-urls", url(client.advertised)],
-          ...["--listen-peer-urls", url(peer.listened), "--initial-advertise-peer-urls", url(peer.advertised)],
-          ...["--initial-cluster", all, "--initial-cluster-token", "test", "--initial-cluster-state", "new"],
-          ...(security?.flags[index] ?? []),
-          ...flags,
-        ],
-      });
-    });
-    return new Cluster({ product, members, directory: place, links, keepDirectory: directory !== undefined });
+    const { placements, links } =
+      hosts === undefined ? await onLoopback(size, proxied ? pids : undefined) : { placements: hosts.map(placementOn) };
+    const members = placements.map((placement, index) =>
+      memberAt(placement, { product, name: `m${index + 1}`, directory, scheme }),
+    );
+    const hostNames = placements.map((placement) => placement.hostNames);
+    const security = secure ? await secureFlags(directory, hostNames) : undefined;
+    for (const [index, member] of members.entries()) {
+      member.addFlags(...initialClusterFlags(members, "new"), ...(security?.flags[index] ?? []), ...flags);
+      if (security !== undefined) callWith(member.clientUrl, security.root);
+    }
+    return new Cluster({ product, members, directory, links });
   }
 
-  /** As etcdctl's --endpoints wants it. */
+  get clientUrls(): readonly string[] {
+    return this.members.map(({ clientUrl }) => clientUrl);
+  }
+
+  /** The value for --endpoints. */
   get endpoints(): string {
-    return this.members.map(({ clientUrl }) => clientUrl).join(",");
+    return this.clientUrls.join(",");
   }
 
-  /** The member of this position, from 0. */
+  /** The member at this index, from 0. */
   member(index: number): MemberProcess {
     const member = this.members[index];
     if (member === undefined) throw new RangeError(`no member ${index}`);
     return member;
   }
 
-  /** Position of the member that leads, as a majority's worth of asking says; waits until there is one. `token`: of a user, if there are users. */
-  async leader({
-    timeoutMs = 60_000,
-    token,
-  }: {
-    readonly timeoutMs?: number;
-    readonly token?: string;
-  } = {}): Promise<number> {
-    const deadline = performance.now() + timeoutMs;
-    for (;;) {
-      const found = await this.#findLeader(token);
-      if (found !== undefined) return found;
-      if (performance.now() > deadline) throw new Error(`no leader in ${timeoutMs} ms; see ${this.directory}`);
-      await delay(50);
-    }
+  /** Starts members, by default all, and waits until they are ready. */
+  async startMembers(members = this.members): Promise<void> {
+    for (const member of members) member.start();
+    await Promise.all(members.map((member) => member.ready()));
   }
 
-  async #findLeader(token: string | undefined): Promise<number | undefined> {
+  /** Kills all members, and then starts them again. */
+  async restart(): Promise<void> {
+    await Promise.all(this.members.map((member) => member.kill()));
+    await this.startMembers();
+  }
+
+  /**
+   * A further member on 127.0.0.1, with the flags to join the initial members and no others. The test adds its `peerUrl` to the cluster, and
+   * starts it. `stop` kills it.
+   */
+  async createJoiner(name: string): Promise<MemberProcess> {
+    const { placements } = await onLoopback(1, undefined);
+    const { product, directory } = this;
+    const joiner = memberAt(placements[0] ?? assert.fail(), { product, name, directory, scheme: "http" });
+    joiner.addFlags(...initialClusterFlags([...this.members, joiner], "existing"));
+    this.#joiners.push(joiner);
+    return joiner;
+  }
+
+  /** Waits until a member reports that it leads, and returns its index. With authentication on, the request needs a `token`. */
+  leader({ token, ...wait }: { readonly timeoutMs?: number; readonly token?: string } = {}): Promise<number> {
+    return eventually(`the cluster in ${this.directory} has a leader`, () => this.#findLeader(token), wait);
+  }
+
+  /** Kills all members, and removes the directory. One that is kept stays only if this process fails. */
+  async stop({ keepDirectory = false } = {}): Promise<void> {
+    await Promise.all([...this.members, ...this.#joiners].map((member) => member.kill()));
+    await this.links?.close();
+    if (!keepDirectory) rmSync(this.directory, { recursive: true, force: true });
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  async #findLeader(token: string | undefined): Promise<number | false> {
     const statuses = await Promise.all(
       this.members.map((member) => (member.isRunning ? statusOf(member, token) : undefined)),
     );
     const leading = statuses.flatMap((status, index) =>
-      status?.leader === status?.own && status ? [{ status, index }] : [],
+      status !== undefined && status.leader === status.own ? [{ term: status.term, index }] : [],
     );
-    // A deposed leader that does not know it yet has an older term.
-    return leading.sort((left, right) => right.status.term - left.status.term)[0]?.index;
-  }
-
-  /** Kills every member, starts it again, and waits until all are ready. */
-  async restart(): Promise<void> {
-    await Promise.all(this.members.map((member) => member.kill()));
-    for (const member of this.members) member.start();
-    await Promise.all(this.members.map((member) => member.ready()));
-  }
-
-  /** Kills every member and removes the directory, unless it was given or is asked to be kept. */
-  async stop({ keepDirectory = this.#keepDirectory } = {}): Promise<void> {
-    await Promise.all(this.members.map((member) => member.kill()));
-    for (const member of this.members) member.closeLog();
-    await this.links?.close();
-    if (!keepDirectory) rmSync(this.directory, { recursive: true, force: true });
+    // A deposed leader that doesn't know it yet has an older term.
+    return leading.sort((left, right) => right.term - left.term)[0]?.index ?? false;
   }
 }
 
+function memberAt(
+  { client, peer, prefix }: Placement,
+  { product, name, directory, scheme }: { product: Product; name: string; directory: string; scheme: string },
+): MemberProcess {
+  const url = (address: string): string => `${scheme}://${address}`;
+  return new MemberProcess({
+    product,
+    name,
+    prefix,
+    clientUrl: url(client.advertised),
+    logFile: path.join(directory, `${name}.log`),
+    flags: [
+      ...["--name", name, "--data-dir", path.join(directory, name)],
+      ...["--listen-client-urls", url(client.listened), "--advertise-client-urls", url(client.advertised)],
+      ...["--listen-peer-urls", url(peer.listened), "--initial-advertise-peer-urls", url(peer.advertised)],
+    ],
+  });
+}
+
+function initialClusterFlags(members: readonly MemberProcess[], state: "new" | "existing"): readonly string[] {
+  const list = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
+  return ["--initial-cluster", list, "--initial-cluster-token", "test", "--initial-cluster-state", state];
+}
+
 /** A member's addresses, as host:port. */
-interface Seat extends Record<"client" | "peer", { readonly listened: string; readonly advertised: string }> {
+interface Placement extends Record<"client" | "peer", { readonly listened: string; readonly advertised: string }> {
   /** For its certificate. */
   readonly hostNames: readonly string[];
   readonly prefix: readonly string[];
 }
 
-function seatOn({ address, name, prefix }: MemberHost): Seat {
+function placementOn({ address, name, prefix }: MemberHost): Placement {
   return {
     client: { listened: `0.0.0.0:${PORTS.client}`, advertised: `${address}:${PORTS.client}` },
     peer: { listened: `0.0.0.0:${PORTS.peer}`, advertised: `${name}:${PORTS.peer}` },
@@ -191,10 +209,10 @@ function seatOn({ address, name, prefix }: MemberHost): Seat {
 async function onLoopback(
   size: number,
   pids: PeerProxiesOptions["pids"] | undefined,
-): Promise<{ readonly seats: readonly Seat[]; readonly links?: PeerProxies | undefined }> {
+): Promise<{ readonly placements: readonly Placement[]; readonly links?: PeerProxies | undefined }> {
   const ports = await freePorts(2 * size);
   const links = pids && (await PeerProxies.listen({ targets: ports.slice(size), pids }));
-  const seats = Array.from({ length: size }, (_, index) => {
+  const placements = Array.from({ length: size }, (_, index) => {
     const [client, peer] = [`127.0.0.1:${ports[index]}`, `127.0.0.1:${ports[size + index]}`];
     return {
       client: { listened: client, advertised: client },
@@ -203,7 +221,7 @@ async function onLoopback(
       prefix: [],
     };
   });
-  return { seats, links };
+  return { placements, links };
 }
 
 async function statusOf(

@@ -3,13 +3,14 @@
 //
 // A test either stays outside the network and runs scripts on the machines, or runs on the network's hub (`spawnOnHub`), where it can call them.
 import assert from "node:assert/strict";
-import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { mkdirSync, readFileSync } from "node:fs";
 import path from "node:path";
+import { KEELSON } from "../repository.ts";
+import { RunningProgram } from "../run-program.ts";
+import { temporaryDirectory } from "../temporary-directory.ts";
 
-const BIN = path.resolve(import.meta.dirname, "../../../bin");
+const BIN = path.dirname(KEELSON);
 const NEW_NETWORK = ["unshare", "--user", "--map-root-user", "--net"];
 
 const NEW_HUB = "ip link add name hub up type bridge";
@@ -69,41 +70,6 @@ export function failureOnHub(script: string): string | undefined {
   return status === 0 ? undefined : (error?.message ?? stderr.split("\n")[0]);
 }
 
-/** A running or finished process. Scripts send both streams to its standard output, which keeps their order. */
-export class Process {
-  output = "";
-  readonly ended: Promise<number | null>;
-  readonly #child: ChildProcessWithoutNullStreams;
-
-  constructor([program = "", ...words]: readonly string[], directory: string) {
-    this.#child = spawn(program, words, { cwd: directory, env: ENVIRONMENT });
-    for (const stream of [this.#child.stdout, this.#child.stderr])
-      stream.setEncoding("utf8").on("data", (text: string) => {
-        this.output += text;
-      });
-    this.ended = once(this.#child, "close").then(() => this.#child.exitCode);
-  }
-
-  get pid(): string {
-    return String(this.#child.pid);
-  }
-
-  /** Resolves when the output contains `text`. Rejects if the process exits without printing it. */
-  async prints(text: string): Promise<void> {
-    const ended = this.ended.then(() => "ended");
-    while (!this.output.includes(text)) {
-      const event = await Promise.race([once(this.#child.stdout, "data"), ended]);
-      if (event === "ended") assert.ok(this.output.includes(text), `exited without "${text}":\n${this.output}`);
-    }
-  }
-
-  /** Resolves with the exit status. */
-  stop(signal: NodeJS.Signals): Promise<number | null> {
-    this.#child.kill(signal);
-    return this.ended;
-  }
-}
-
 /** A shell for root in a set of namespaces. */
 export interface Machine {
   /** The working directory, which the test can reach as well. */
@@ -111,7 +77,7 @@ export interface Machine {
   /** The words before a command that run it on this machine, in the same process. */
   readonly prefix: readonly string[];
   /** Starts a script, which stops at the first command that fails. */
-  start(script: string): Process;
+  start(script: string): RunningProgram;
   /** Resolves with the output of a script, and rejects if it fails. */
   run(script: string): Promise<string>;
 }
@@ -123,15 +89,10 @@ export function cableOf(address: string): string {
 
 /** The network 10.0.0.0/24. */
 export class Network implements AsyncDisposable {
-  readonly #directory = mkdtempSync(path.join(tmpdir(), "keelson-machines-"));
-  readonly #processes: Process[] = [];
+  readonly #directory = temporaryDirectory();
+  readonly #processes: RunningProgram[] = [];
   #hub: Promise<string> | undefined; // created with the first machine: a promise that is never awaited would reject unhandled
   #enterUser: readonly string[] = ["--preserve-credentials", "--user"]; // a process can't enter the namespace that it is in
-  readonly #killAll = (): Promise<unknown> => Promise.all(this.#processes.map((started) => started.stop("SIGKILL")));
-
-  constructor() {
-    process.once("exit", this.#killAll); // a test that dies leaves no servers behind
-  }
 
   /** The network of a program that `spawnOnHub` started, and the hub as a machine. Throws in any other program. */
   static fromHub(): { readonly network: Network; readonly hub: Machine } {
@@ -157,18 +118,16 @@ export class Network implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#killAll();
-    process.off("exit", this.#killAll);
-    rmSync(this.#directory, { recursive: true, force: true });
+    await Promise.all(this.#processes.map((started) => started.stop("SIGKILL")));
   }
 
   #machine(name: string, prefix: readonly string[]): Machine {
     const directory = path.join(this.#directory, name);
     mkdirSync(directory);
-    const start = (script: string): Process => this.#start(prefix, script);
+    const start = (script: string): RunningProgram => this.#start(prefix, script);
     const run = async (script: string): Promise<string> => {
       const started = start(script);
-      assert.equal(await started.ended, 0, `on ${name}: ${script}\n${started.output}`);
+      assert.equal(await started.ended(), 0, `on ${name}: ${script}\n${started.output}`);
       return started.output;
     };
     return { directory, prefix, start, run };
@@ -178,11 +137,12 @@ export class Network implements AsyncDisposable {
   async #hold(prefix: readonly string[], setup: string): Promise<string> {
     const holder = this.#start(prefix, `${setup}\necho set up\nexec cat`);
     await holder.prints("set up");
-    return holder.pid;
+    return String(holder.pid);
   }
 
-  #start(prefix: readonly string[], script: string): Process {
-    const started = new Process([...prefix, "sh", "-ec", `exec 2>&1\n${script}`], this.#directory);
+  #start(prefix: readonly string[], script: string): RunningProgram {
+    const [program = "", ...words] = [...prefix, "sh", "-ec", `exec 2>&1\n${script}`]; // one stream keeps the order of both
+    const started = new RunningProgram(program, words, { cwd: this.#directory, env: ENVIRONMENT, inheritsEnv: false });
     this.#processes.push(started);
     return started;
   }

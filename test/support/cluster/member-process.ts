@@ -1,13 +1,14 @@
-// One member of a cluster as a process: etcd from Debian, or ours with the same flags.
+// One member of a cluster as a process: etcd, or Keelson with the same flags.
 import { type ChildProcess, spawn } from "node:child_process";
-import { createWriteStream, type WriteStream } from "node:fs";
+import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
 import path from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
+import { eventually } from "../eventually.ts";
+import { ROOT } from "../repository.ts";
+import { inheritedEnvironment, killOnExit } from "../run-program.ts";
 import { certificatesFor } from "../wire/certificates.ts";
 
-/** Whose server is started. */
 export type Product = "etcd" | "keelson";
 
 export const PRODUCTS: readonly Product[] = ["etcd", "keelson"];
@@ -17,51 +18,69 @@ export interface MemberOptions {
   readonly name: string;
   readonly clientUrl: string;
   readonly flags: readonly string[];
-  /** Where our program is, if not here. */
-  readonly checkout?: string;
-  /** The words before the command that run it on another machine. */
+  /** The words before the command, which run it on another machine or under a limit. */
   readonly prefix?: readonly string[];
-  /** Everything that the process prints goes to this file. */
+  /** Receives everything that the process prints. */
   readonly logFile: string;
 }
 
-const root = path.resolve(import.meta.dirname, "../../..");
-/** Starting takes a second on an idle machine, and much longer on a busy one. */
-const READY_TIMEOUT_MS = 120_000;
-const SAID_CHARS_MAX = 4000;
+/** Constant, because the benchmark's time to start is measured with it. */
+const READY_INTERVAL_MS = 30;
+const LOG_TAIL_CHARS = 4000;
 
-/** A member that can be started, killed and started again; it keeps its data directory. */
+/** A member that can be started, killed and restarted. It keeps its data directory and its log. */
 export class MemberProcess {
   readonly name: string;
   readonly clientUrl: string;
   readonly logFile: string;
-  #options: MemberOptions;
-  #log: WriteStream | undefined;
+
+  // A change of these four takes effect at the next start.
+  product: Product;
+  flags: readonly string[];
+  prefix: readonly string[];
+  /** The checkout of a release to run. Undefined: this repository. */
+  checkout: string | undefined;
+
   #child: ChildProcess | undefined;
+  #ended: Promise<number | null> = Promise.resolve(0);
 
-  constructor(options: MemberOptions) {
-    this.#options = options;
-    this.name = options.name;
-    this.clientUrl = options.clientUrl;
-    this.logFile = options.logFile;
+  constructor({ product, name, clientUrl, flags, prefix = [], logFile }: MemberOptions) {
+    this.name = name;
+    this.clientUrl = clientUrl;
+    this.logFile = logFile;
+    this.product = product;
+    this.flags = flags;
+    this.prefix = prefix;
   }
 
-  get flags(): readonly string[] {
-    return this.#options.flags;
+  /** A later flag overrides an earlier one, in both products. */
+  addFlags(...flags: readonly string[]): void {
+    this.flags = [...this.flags, ...flags];
   }
 
-  /** The flags that it is started with from now on. */
-  set flags(flags: readonly string[]) {
-    this.#options = { ...this.#options, flags };
+  /** The value of the last `--name value` or `--name=value`. */
+  flag(name: string): string {
+    const words = this.flags.flatMap((word) => (word.startsWith("--") ? word.split(/=(.*)/s, 2) : word));
+    const at = words.lastIndexOf(`--${name}`);
+    if (at < 0) throw new Error(`${this.name} has no flag --${name}`);
+    return words[at + 1] ?? "";
   }
 
-  /** Whose program it is started with from now on; undefined: this one. */
-  set checkout(checkout: string | undefined) {
-    const { checkout: _, ...options } = this.#options;
-    this.#options = checkout === undefined ? options : { ...options, checkout };
+  get dataDir(): string {
+    return this.flag("data-dir");
   }
 
-  /** Undefined while it does not run. */
+  /** The URL that it advertises to its peers. */
+  get peerUrl(): string {
+    return this.flag("initial-advertise-peer-urls");
+  }
+
+  /** Everything that it has printed, in all its runs. */
+  get log(): string {
+    return readFileSync(this.logFile, "utf8");
+  }
+
+  /** Undefined while it doesn't run. */
   get pid(): number | undefined {
     return this.isRunning ? this.#child?.pid : undefined;
   }
@@ -70,82 +89,79 @@ export class MemberProcess {
     return this.#child !== undefined && this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** Starts the process; it may not serve yet. */
+  /** Starts the process, and doesn't wait until it serves. */
   start(): void {
-    if (this.isRunning) throw new Error(`${this.name} runs already`);
-    const [program = "", ...words] = [...(this.#options.prefix ?? []), ...commandOf(this.#options)];
-    this.#log ??= createWriteStream(this.logFile, { flags: "a" });
-    const child = spawn(program, words, { stdio: ["ignore", "pipe", "pipe"], env: environment() });
-    child.stdout.pipe(this.#log, { end: false });
-    child.stderr.pipe(this.#log, { end: false });
-    child.on("error", (error) => this.#log?.write(`${error.message}\n`));
-    const killIt = (): void => void child.kill("SIGKILL");
-    process.once("exit", killIt); // a test that dies leaves no servers behind
-    child.once("exit", () => process.off("exit", killIt));
-    this.#tellWhatItSaid(child);
+    if (this.isRunning) throw new Error(`${this.name} is already running`);
+    const command = this.product === "etcd" ? ["etcd"] : [path.join(this.checkout ?? ROOT, "bin/keelson"), "serve"];
+    const [program = "", ...words] = [...this.prefix, ...command, ...this.flags];
+    const child = spawn(program, words, { stdio: ["ignore", "pipe", "pipe"], env: inheritedEnvironment() });
+    killOnExit(child);
+    const log = openSync(this.logFile, "a");
+    let tail = "";
+    const record = (chunk: Buffer): void => {
+      writeSync(log, chunk);
+      tail = (tail + chunk.toString()).slice(-LOG_TAIL_CHARS);
+    };
+    child.stdout.on("data", record);
+    child.stderr.on("data", record);
+    child.on("error", ({ message }) => record(Buffer.from(`${message}\n`)));
     this.#child = child;
-  }
-
-  /** A member that ends by itself takes its reason along when the test's directory is removed. */
-  #tellWhatItSaid(child: ChildProcess): void {
-    let said = "";
-    for (const stream of [child.stdout, child.stderr])
-      stream?.on("data", (piece: Buffer) => {
-        said = (said + piece.toString()).slice(-SAID_CHARS_MAX);
+    this.#ended = new Promise((resolve) => {
+      child.once("close", (status, signal) => {
+        closeSync(log);
+        // The log file is removed with the cluster, so the reason goes to the test's output.
+        if (!child.killed) process.stderr.write(`${this.name} exited (${signal ?? `status ${status}`}):\n${tail}\n`);
+        resolve(status);
       });
-    child.once("close", (status, signal) => {
-      if (!child.killed)
-        process.stderr.write(`${this.name} ended by itself (${signal ?? `status ${status}`}); it said:\n${said}\n`);
     });
   }
 
-  /** Resolves when it answers linearizable reads; rejects when the process ends, or takes too long. */
-  async ready(): Promise<void> {
-    const deadline = performance.now() + READY_TIMEOUT_MS;
-    while (!(await isHealthy(this.clientUrl))) {
-      if (!this.isRunning) throw new Error(`${this.name} ended before it was ready; see ${this.logFile}`);
-      if (performance.now() > deadline)
-        throw new Error(`${this.name} is not ready in ${READY_TIMEOUT_MS} ms; see ${this.logFile}`);
-      await delay(30);
-    }
+  /** Waits until it answers linearizable reads. Rejects if it exits. */
+  ready(): Promise<void> {
+    return this.#until("ready", () => isHealthy(this.clientUrl), { intervalMs: READY_INTERVAL_MS });
   }
 
-  /** Sends a signal, by default the one that cannot be caught. Does nothing when the process has ended. */
-  signal(name: NodeJS.Signals = "SIGKILL"): void {
+  /** Waits until its client port answers /livez, which needs no leader. Rejects if it exits. */
+  alive(): Promise<void> {
+    return this.#until("alive", async () => (await fetch(`${this.clientUrl}/livez`)).ok);
+  }
+
+  /** Waits until its log contains or matches `text`. */
+  async logs(text: string | RegExp): Promise<void> {
+    await eventually(`${this.name} logs ${text}`, () =>
+      typeof text === "string" ? this.log.includes(text) : text.test(this.log),
+    );
+  }
+
+  /** Does nothing if the process has exited. */
+  signal(name: NodeJS.Signals): void {
     if (this.isRunning) this.#child?.kill(name);
   }
 
-  /** Resolves when the process has ended, with its exit status (null after a signal). */
-  async ended(): Promise<number | null> {
-    const child = this.#child;
-    if (child === undefined) return 0;
-    if (this.isRunning) await new Promise((resolve) => child.once("exit", resolve));
-    return child.exitCode;
+  /** Resolves with the exit status (null after a signal) when the process has exited and its log is complete. */
+  ended(): Promise<number | null> {
+    return this.#ended;
+  }
+
+  /** Shuts it down gracefully, and resolves with its exit status. */
+  stop(): Promise<number | null> {
+    this.signal("SIGTERM");
+    return this.#ended;
   }
 
   /** Kills the process, whatever state it is in. */
   async kill(): Promise<void> {
     this.signal("SIGKILL");
-    await this.ended();
+    await this.#ended;
   }
 
-  closeLog(): void {
-    this.#log?.end();
-    this.#log = undefined;
+  async #until(state: string, isReached: () => Promise<boolean>, wait = {}): Promise<void> {
+    await eventually(`${this.name} is ${state} (see ${this.logFile})`, () => !this.isRunning || isReached(), wait);
+    if (!this.isRunning) throw new Error(`${this.name} exited before it was ${state}; see ${this.logFile}`);
   }
 }
 
-function commandOf({ product, flags, checkout = root }: MemberOptions): readonly string[] {
-  if (product === "etcd") return ["etcd", ...flags];
-  return [path.join(checkout, "bin/keelson"), "serve", ...flags];
-}
-
-/** Our environment without what would configure a member. */
-function environment(): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("ETCD_")));
-}
-
-/** Whether the member at this address says that it is healthy: it has a leader and answers a linearizable read. */
+/** Whether the member at this address reports that it is healthy: it has a leader and answers a linearizable read. */
 function isHealthy(clientUrl: string): Promise<boolean> {
   return new Promise((resolve) => {
     const { get } = clientUrl.startsWith("https:") ? https : http;

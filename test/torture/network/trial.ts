@@ -49,7 +49,7 @@ const POLL_MS = 50;
 
 /** The members' URLs, by address and by name. */
 export function addressesOf(cluster: Cluster, hosts: Hosts | undefined): Addresses {
-  const urls = cluster.members.map(({ clientUrl }) => clientUrl);
+  const urls = cluster.clientUrls;
   const named = (url: string, index: number): string =>
     url.replace(new URL(url).hostname, hosts?.members[index]?.name ?? "localhost");
   return { urls, endpoints: urls.map(named) };
