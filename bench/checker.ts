@@ -1,6 +1,7 @@
 // How fast the linearizability checker is: model steps (calls of the model's step function) a second on one core, on register histories.
 // Usage: node bench/checker.ts [runs per workload, default 7]
 import Table from "cli-table3";
+import { median } from "../src/base/index.ts";
 import { casRegisterModel, checkHistory } from "../src/lab/checker/index.ts";
 import { type RegisterWorkload, registerHistory, withWrongRead } from "./checker-histories.ts";
 
@@ -66,7 +67,7 @@ function row(workload: Workload): string[] {
     checkHistory(request);
     return performance.now() - began;
   });
-  const median = times.sort((left, right) => left - right)[Math.floor(runs / 2)] ?? 0;
-  const rate = steps / median / 1000;
-  return [workload.name, verdict, String(history.length), String(steps), median.toFixed(1), rate.toFixed(2)];
+  const medianMs = median(times) ?? 0;
+  const rate = steps / medianMs / 1000;
+  return [workload.name, verdict, String(history.length), String(steps), medianMs.toFixed(1), rate.toFixed(2)];
 }

@@ -1,6 +1,7 @@
 // Where the course replica could stand between messages and latency: variants of its settings over the same configs and seeds, in virtual time.
 // Usage: node bench/course-frontier.ts [seeds per config, default 10]
 import { readFileSync } from "node:fs";
+import { quantile } from "../src/base/index.ts";
 import { CourseReplica, courseSettings, type ReplicaSettings } from "../src/course/replica/index.ts";
 import { parseConfig, type RunResult, runVirtually } from "../src/course/runner/index.ts";
 
@@ -63,9 +64,9 @@ function run(config: string, seed: string, settings: ReplicaSettings): RunResult
   });
 }
 
+/** Always a value that a run had. */
 function median(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN;
+  return quantile(values, 0.5) ?? Number.NaN;
 }
 
 function mean(values: readonly number[]): number {

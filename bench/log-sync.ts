@@ -7,6 +7,7 @@ import os from "node:os";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { isMainThread, Worker, workerData } from "node:worker_threads";
+import { quantile } from "../src/base/index.ts";
 
 const SEGMENT_BYTES = 16 * 1024 * 1024;
 const { values: flags } = parseArgs({
@@ -107,12 +108,10 @@ async function measure(way: string, file: string): Promise<void> {
     began = now;
   }
   const { user, system } = process.cpuUsage(before);
-  milliseconds.sort((a, b) => a - b);
-  const quantile = (q: number): number => milliseconds[Math.floor(milliseconds.length * q)] ?? 0;
   const figures = {
     appends: milliseconds.length,
-    p50: quantile(0.5),
-    p99: quantile(0.99),
+    p50: quantile(milliseconds, 0.5) ?? 0,
+    p99: quantile(milliseconds, 0.99) ?? 0,
     cpuUs: (user + system) / milliseconds.length,
   };
   console.log(JSON.stringify(figures));

@@ -1,5 +1,6 @@
 // The results as a table for people and as JSON for programs.
 import Table from "cli-table3";
+import { median } from "../../src/base/index.ts";
 
 /** One figure of a row, of both products. */
 export interface Figure {
@@ -21,7 +22,7 @@ export interface Compared extends Figure {
 }
 
 export function compare(figure: Figure): Compared {
-  const [keelsonMedian, peerMedian] = [median(figure.keelson), median(figure.peer)];
+  const [keelsonMedian = Number.NaN, peerMedian = Number.NaN] = [median(figure.keelson), median(figure.peer)];
   const ratio = figure.higherIsBetter ? keelsonMedian / peerMedian : peerMedian / keelsonMedian;
   return { ...figure, keelsonMedian, peerMedian, ratio };
 }
@@ -50,13 +51,6 @@ export function markdownOf(figures: readonly Compared[], peer: string): string {
     return `| ${row} | ${figure} | ${short(keelsonMedian)} ${unit} | ${short(peerMedian)} ${unit} | ${times(ratio)} |`;
   });
   return [`| row | figure | keelson | ${peer} | times as good |`, "|---|---|---:|---:|---:|", ...lines].join("\n");
-}
-
-export function median(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  const middle = sorted.length >> 1;
-  const [low = Number.NaN, high = Number.NaN] = [sorted[middle - 1], sorted[middle]];
-  return sorted.length % 2 === 1 ? high : (low + high) / 2;
 }
 
 /** Without failures on either side there is nothing to compare. */

@@ -1,4 +1,6 @@
 // Closed loops: so many clients, each with one call under way, over a few connections to every member.
+
+import { quantile } from "../../src/base/index.ts";
 import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import { LeanClient } from "./lean-client.ts";
 import { cpuSeconds } from "./usage.ts";
@@ -79,11 +81,8 @@ export async function measureLoop(
   };
 }
 
-export function percentiles(latencies: number[]): { readonly p50: number; readonly p99: number } {
-  latencies.sort((a, b) => a - b);
-  const at = (share: number): number =>
-    latencies[Math.min(latencies.length - 1, Math.floor(share * latencies.length))] ?? Number.NaN;
-  return { p50: at(0.5), p99: at(0.99) };
+export function percentiles(latencies: readonly number[]): { readonly p50: number; readonly p99: number } {
+  return { p50: quantile(latencies, 0.5) ?? Number.NaN, p99: quantile(latencies, 0.99) ?? Number.NaN };
 }
 
 /** The listener of a unary call whose answer does not matter. */

@@ -3,10 +3,10 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
 import Table from "cli-table3";
+import { median } from "../../src/base/index.ts";
 import { Cluster } from "../../test/support/cluster/cluster.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 import { LOOP_ROWS } from "./loop-rows.ts";
-import { median } from "./report.ts";
 import { connectTo, measureLoop } from "./throughput.ts";
 import { DIRECTORY_VARIABLE, now, type Step } from "./timeline-probe.ts";
 
@@ -134,8 +134,13 @@ function placesOf(calls: readonly Call[], steps: readonly WordedStep[]): readonl
 function tableOf(calls: readonly Call[], places: readonly Place[]): string {
   const chars = { mid: "", "left-mid": "", "mid-mid": "", "right-mid": "" };
   const table = new Table({ head: ["ms", "of calls", "who", "what"], chars, style: { head: [], border: [] } });
-  const rows = places.map(({ member, words, times }) => ({ at: median(times), share: times.length, member, words }));
-  const answered = { at: median(calls.map(({ begin, end }) => end - begin)), share: calls.length };
+  const rows = places.map(({ member, words, times }) => ({
+    at: median(times) ?? Number.NaN,
+    share: times.length,
+    member,
+    words,
+  }));
+  const answered = { at: median(calls.map(({ begin, end }) => end - begin)) ?? Number.NaN, share: calls.length };
   rows.push({ ...answered, member: "client", words: "has its answer" });
   rows.sort((a, b) => a.at - b.at);
   for (const { at, share, member, words } of rows)

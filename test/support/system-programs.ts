@@ -1,9 +1,9 @@
-// Which of the programs that these tests need are installed, and what to say when one is not.
+// The system's programs that e2e tests need: their paths, and the reason to skip a test if one is missing.
 import { spawnSync } from "node:child_process";
 import { existsSync, globSync } from "node:fs";
 import path from "node:path";
 
-const HOW: Readonly<Record<string, string>> = {
+const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
   etcd: "apt-get install etcd-server",
   etcdctl: "apt-get install etcd-client",
   curl: "apt-get install curl",
@@ -36,9 +36,9 @@ export function postgresPrograms(): string | undefined {
 
 /** False when all programs are there, else the reason to skip a test: what is missing, and how to get it. */
 export function skipWithout(...programs: readonly string[]): string | false {
-  const missing = programs.filter((program) => !isOnPath(program));
+  const missing = programs.filter((program) => findProgram(program) === undefined);
   if (missing.length === 0) return false;
-  const how = [...new Set(missing.map((program) => HOW[program] ?? `install ${program}`))];
+  const how = [...new Set(missing.map((program) => INSTALL_COMMANDS[program] ?? `install ${program}`))];
   return `${missing.join(", ")} not found; on Debian: ${how.join(" && ")}`;
 }
 
@@ -47,15 +47,17 @@ export const WITHOUT_KUBERNETES =
 
 /** The Kubernetes API server, on the PATH or where .ci/run puts it; undefined when it is not installed. */
 export function kubeApiServer(): string | undefined {
-  return isOnPath("kube-apiserver") ? "kube-apiserver" : globSync("/opt/k8s/bin/kube-apiserver")[0];
+  return findProgram("kube-apiserver") ?? globSync("/opt/k8s/bin/kube-apiserver")[0];
 }
 
 /** As skipWithout, for a package of the system's Python. */
 export function skipWithoutPython(module: string): string | false {
   const { status } = spawnSync(PYTHON, ["-c", `import ${module}`], { stdio: "ignore" });
-  return status === 0 ? false : `Python's ${module} not found; on Debian: ${HOW["python3"]}`;
+  return status === 0 ? false : `Python's ${module} not found; on Debian: ${INSTALL_COMMANDS["python3"]}`;
 }
 
-function isOnPath(program: string): boolean {
-  return (process.env["PATH"] ?? "").split(path.delimiter).some((folder) => existsSync(path.join(folder, program)));
+/** The path of a program on the PATH; undefined if there is none. */
+export function findProgram(program: string): string | undefined {
+  const folders = (process.env["PATH"] ?? "").split(path.delimiter);
+  return folders.map((folder) => path.join(folder, program)).find(existsSync);
 }

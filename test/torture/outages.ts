@@ -1,4 +1,5 @@
 // How long nobody could write after each fault: from the fault to the first acknowledgement of a write that was sent after it.
+import { quantile } from "../../src/base/index.ts";
 
 /** A fault of a kind, when it began, in ms. */
 export interface Fault {
@@ -38,9 +39,9 @@ export function outagesByKind(faults: readonly Fault[], writes: readonly Acknowl
     return {
       kind,
       count: list.length,
-      median: quantile(list, 0.5),
-      p99: quantile(list, 0.99),
-      worst: quantile(list, 1),
+      median: quantile(list, 0.5) ?? 0,
+      p99: quantile(list, 0.99) ?? 0,
+      worst: Math.max(...list),
     };
   });
 }
@@ -63,9 +64,4 @@ export function timeWithoutService(writes: readonly AcknowledgedWrite[], period:
     previous = at;
   }
   return total;
-}
-
-/** The smallest value that at least this share of the values doesn't exceed. */
-export function quantile(values: readonly number[], share: number): number {
-  return values.toSorted((left, right) => left - right)[Math.ceil(share * values.length) - 1] ?? 0;
 }

@@ -1,6 +1,8 @@
 // A run in words.
+
+import { quantile } from "../../src/base/index.ts";
 import type { Trial } from "./network/trial.ts";
-import { type Outages, quantile } from "./outages.ts";
+import type { Outages } from "./outages.ts";
 import type { TortureOptions, TortureResult } from "./run.ts";
 
 /** The counts of a run, what is wrong, and how to repeat it. */
@@ -43,8 +45,8 @@ function trialLines(trials: readonly Trial[]): readonly string[] {
         fault,
         own.length,
         own.reduce((sum, { hits }) => sum + hits, 0),
-        quantile(times, 0.5),
-        quantile(times, 1),
+        quantile(times, 0.5) ?? 0,
+        Math.max(...times),
       ];
     }),
   );

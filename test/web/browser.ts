@@ -1,11 +1,15 @@
-// Opens the pages in Chromium, as people do. Without Chromium the tests of the pages are skipped.
+// Chromium for the tests of the pages, which are skipped without it.
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import path from "node:path";
+import { after, afterEach, before } from "node:test";
+import { pathToFileURL } from "node:url";
 import axe from "axe-core";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
+import { buildSite } from "../../scripts/build-site.ts";
 import { ROOT } from "../support/repository.ts";
+import { findProgram } from "../support/system-programs.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 /** Where tests leave pictures of what they saw; not part of the repository. */
 const PICTURES = path.join(ROOT, "test-output", "web");
@@ -13,7 +17,7 @@ const PICTURES = path.join(ROOT, "test-output", "web");
 const WAIT_MS_MAX = 120_000;
 
 /** Debian's Chromium, or the one that KEELSON_CHROMIUM names; undefined where there is none. */
-const chromiumPath = process.env["KEELSON_CHROMIUM"] ?? onPath("chromium");
+const chromiumPath = process.env["KEELSON_CHROMIUM"] ?? findProgram("chromium");
 
 /** For `test(name, { skip }, ...)`. */
 export const skip = chromiumPath === undefined ? "needs Chromium: install it, or name it in KEELSON_CHROMIUM" : false;
@@ -25,11 +29,37 @@ export function openBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath: chromiumPath, args });
 }
 
-/** A page with a context of its own, which closes with it. It waits long enough for a busy machine. */
-export async function newPage(browser: Browser, options: BrowserContextOptions = {}): Promise<Page> {
-  const page = await browser.newPage(options);
-  page.context().setDefaultTimeout(WAIT_MS_MAX);
-  return page;
+/**
+ * Gives the calling test file one browser, and returns a function that opens a page with a context of its own. Pages are closed after each
+ * test: an open one would keep simulating or polling while the later tests run.
+ */
+export function useBrowser(): (options?: BrowserContextOptions) => Promise<Page> {
+  let opened: Promise<Browser> | undefined;
+  afterEach(async () => {
+    for (const context of (await opened)?.contexts() ?? []) await context.close();
+  });
+  after(async () => (await opened)?.close());
+  return async (options = {}) => {
+    opened ??= openBrowser();
+    const page = await (await opened).newPage(options);
+    page.context().setDefaultTimeout(WAIT_MS_MAX);
+    return page;
+  };
+}
+
+/** Builds the site for the calling test file, and returns the file: URL of its directory, with a slash at the end. */
+export function useBuiltSite(): string {
+  const outDirectory = temporaryDirectory();
+  before(() => skip === false && buildSite({ outDirectory }));
+  return `${pathToFileURL(outDirectory)}/`;
+}
+
+/** A list that receives the page's uncaught exceptions and console errors from now on. */
+export function errorsOf(page: Page): string[] {
+  const errors: string[] = [];
+  page.on("pageerror", (error) => errors.push(String(error)));
+  page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
+  return errors;
 }
 
 /** Keeps a picture of a page in test-output/web/NAME.png. */
@@ -49,9 +79,4 @@ export async function assertAccessible(page: Page): Promise<void> {
     nodes.map(({ target, failureSummary }) => `${id} at ${target.join(" ")}: ${failureSummary}`),
   );
   assert.deepEqual(findings, []);
-}
-
-function onPath(program: string): string | undefined {
-  const { stdout, status } = spawnSync("sh", ["-c", `command -v ${program}`], { encoding: "utf8" });
-  return status === 0 ? stdout.trim() : undefined;
 }

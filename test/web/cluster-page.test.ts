@@ -1,46 +1,50 @@
 // The cluster page on a real cluster of three: a member that is killed, a write and its history, users, and a page that only reads.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Browser, Page } from "playwright-core";
+import type { Page } from "playwright-core";
 import { buildSite } from "../../scripts/build-site.ts";
 import { Prng } from "../../src/base/index.ts";
 import { Client } from "../../src/client/index.ts";
+import { Cluster } from "../support/cluster/cluster.ts";
+import { DevProcess } from "../support/cluster/dev-process.ts";
 import { freePortPairs } from "../support/cluster/ports.ts";
 import { KEELSON } from "../support/repository.ts";
+import { RunningProgram, runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
-import { DevCluster, startMember, startServe } from "./dev-cluster.ts";
+import { assertAccessible, errorsOf, keepPicture, skip, useBrowser } from "./browser.ts";
 import { generatedValue } from "./generated-values.ts";
 
 const directory = temporaryDirectory();
 const accessLog = path.join(directory, "access.log");
-let browser: Browser;
-let cluster: DevCluster;
+const newPage = useBrowser();
+let cluster: DevProcess;
 let errors: string[] = [];
 
 before(async () => {
   if (skip !== false) return;
   await buildSite();
-  cluster = await DevCluster.start(directory, await freePortPairs(3), [`--access-log=${accessLog}`]);
-  browser = await openBrowser();
+  cluster = await DevProcess.start({ memberFlags: [`--access-log=${accessLog}`] });
+  await cluster.prints("Ctrl-C stops");
 });
-after(async () => {
-  await browser?.close();
-  await cluster?.stop();
-});
+after(() => cluster?.stop("SIGINT"));
+
+async function whileSuspended(pids: readonly number[], look: () => Promise<void>): Promise<void> {
+  try {
+    for (const pid of pids) process.kill(pid, "SIGSTOP");
+    await look();
+  } finally {
+    for (const pid of pids) process.kill(pid, "SIGCONT");
+  }
+}
 
 /** The page of a member. Everything that the browser complains about goes to `errors`. */
 async function openPage(member: number | string = 0, { width = 1440, height = 900 } = {}): Promise<Page> {
-  const page = await newPage(browser, { viewport: { width, height } });
-  errors = [];
-  page.on("pageerror", (error) => errors.push(String(error)));
-  page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
-  await page.goto(`${typeof member === "string" ? member : cluster.endpoints[member]}/ui/`);
+  const page = await newPage({ viewport: { width, height } });
+  errors = errorsOf(page);
+  await page.goto(`${typeof member === "string" ? member : cluster.clientUrls[member]}/ui/`);
   return page;
 }
 
@@ -88,7 +92,7 @@ test("by keyboard alone: create a key, change it, and go through its history", {
 });
 
 test("a value that has changed meanwhile is not overwritten", { skip }, async () => {
-  await using client = new Client({ endpoints: cluster.endpoints });
+  await using client = new Client({ endpoints: cluster.clientUrls });
   await client.put("shared", "1");
   const page = await openPage();
   await page.getByRole("button", { name: "shared" }).click();
@@ -102,7 +106,7 @@ test("a value that has changed meanwhile is not overwritten", { skip }, async ()
 });
 
 test("keys and values are text, never markup; other bytes are shown as such", { skip }, async () => {
-  await using client = new Client({ endpoints: cluster.endpoints });
+  await using client = new Client({ endpoints: cluster.clientUrls });
   await client.put("<b>bold</b>", "<img src=x onerror=alert(1)>");
   await client.put("picture", Uint8Array.of(0x89, 0x50, 0x4e, 0x47));
   const page = await openPage();
@@ -115,7 +119,7 @@ test("keys and values are text, never markup; other bytes are shown as such", { 
 });
 
 test("an edit keeps every other byte, and the key's lease", { skip }, async () => {
-  await using client = new Client({ endpoints: cluster.endpoints });
+  await using client = new Client({ endpoints: cluster.clientUrls });
   const { id } = await client.grantLease(3600);
   const random = new Prng(1);
   const generated = Array.from({ length: 12 }, () => generatedValue(random)).join("");
@@ -123,7 +127,7 @@ test("an edit keeps every other byte, and the key's lease", { skip }, async () =
   for (const [place, value] of ["a=1\r\nb=2\r\n", "\xef\xbb\xbfa\r\nb\nc\r", generated].entries()) {
     const key = `edited-${place}`;
     await client.put(key, Buffer.from(value, "latin1"), { lease: id });
-    await page.goto(`${cluster.endpoints[0]}/ui/#${new URLSearchParams({ key: btoa(key) })}`);
+    await page.goto(`${cluster.clientUrls[0]}/ui/#${new URLSearchParams({ key: btoa(key) })}`);
     await page.getByRole("heading", { name: key }).waitFor();
     await page.getByRole("button", { name: "Edit", exact: true }).press("Enter");
     await page.keyboard.press("ControlOrMeta+End");
@@ -139,7 +143,7 @@ test("an edit keeps every other byte, and the key's lease", { skip }, async () =
 });
 
 test("binary and long keys can be distinguished, and JSON is shown as it was written", { skip }, async () => {
-  await using client = new Client({ endpoints: cluster.endpoints });
+  await using client = new Client({ endpoints: cluster.clientUrls });
   const long = `odd/${"long".repeat(750)}`;
   await client.put(`odd/${"tenant/".repeat(5)}\0\x01`, "a=1\r\nb=2");
   await client.put(`${long}-1`, `{"price":1.10,"big":1e400,"a":1,"a":2,"2":[${"0,".repeat(40)}0],"1":0}`);
@@ -161,7 +165,7 @@ test("binary and long keys can be distinguished, and JSON is shown as it was wri
 });
 
 test("a long list is one tab stop, and the focus survives saving, deleting and closing", { skip }, async () => {
-  await using client = new Client({ endpoints: cluster.endpoints });
+  await using client = new Client({ endpoints: cluster.clientUrls });
   await Promise.all(Array.from({ length: 100 }, (_, number) => client.put(`list/${100 + number}`, "v")));
   const page = await openPage();
   const focused = (name: string) =>
@@ -189,7 +193,7 @@ test("a long list is one tab stop, and the focus survives saving, deleting and c
 });
 
 test("a watch shows the changes below its prefix, newest first, and no others", { skip }, async () => {
-  await using client = new Client({ endpoints: cluster.endpoints });
+  await using client = new Client({ endpoints: cluster.clientUrls });
   const page = await openPage();
   await page.getByRole("searchbox").fill("jobs/");
   await page.getByRole("button", { name: "Watch jobs/" }).click();
@@ -211,7 +215,7 @@ test("a watch shows the changes below its prefix, newest first, and no others", 
 });
 
 test("the backup is a snapshot that has the keys and can be restored", { skip }, async () => {
-  await using client = new Client({ endpoints: cluster.endpoints });
+  await using client = new Client({ endpoints: cluster.clientUrls });
   await client.put("precious", "must be in the backup");
   const page = await openPage();
   await page.getByRole("button", { name: "precious" }).waitFor();
@@ -225,13 +229,14 @@ test("the backup is a snapshot that has the keys and can be restored", { skip },
   assert.ok(readFileSync(file).includes("must be in the backup"));
   // A restore checks the hash at the end of the file.
   const words = ["snapshot", "restore", file, `--data-dir=${path.join(directory, "restored")}`];
-  assert.deepEqual(await once(spawn(KEELSON, words, { stdio: ["ignore", "ignore", "inherit"] }), "exit"), [0, null]);
+  const { status, stderr } = await runKeelson(words);
+  assert.equal(status, 0, stderr);
   assert.deepEqual(errors, []);
   await page.close();
 });
 
 test("a lock shows its holder and its waiter, and a lease its time left", { skip }, async () => {
-  await using client = new Client({ endpoints: cluster.endpoints });
+  await using client = new Client({ endpoints: cluster.clientUrls });
   const lease = await client.grantLease(500);
   await client.put("session", "open", { lease: lease.id });
   // The times to live distinguish the holder from the waiter.
@@ -258,13 +263,13 @@ test("a lock shows its holder and its waiter, and a lease its time left", { skip
 });
 
 test("behind 250 leases, every member shows the lock, and the lease that ends next", { skip }, async () => {
-  await using client = new Client({ endpoints: cluster.endpoints });
+  await using client = new Client({ endpoints: cluster.clientUrls });
   const leases = await Promise.all(Array.from({ length: 250 }, () => client.grantLease(7200)));
   const next = await client.grantLease(3600);
   await client.put("ends-next", "", { lease: next.id });
   const held = await client.lock("locks/deploy", { ttlSeconds: 9000 });
   const page = await openPage();
-  for (const endpoint of cluster.endpoints) {
+  for (const endpoint of cluster.clientUrls) {
     await page.goto(`${endpoint}/ui/`);
     await page.locator(".contests li").filter({ hasText: "locks/deploy" }).waitFor();
     await page.getByRole("heading", { name: "Leases 252, next to end first" }).waitFor();
@@ -272,7 +277,7 @@ test("behind 250 leases, every member shows the lock, and the lease that ends ne
     await page.getByText("and 222 more").waitFor();
   }
   await page.close();
-  assert.equal((await fetch(`${cluster.endpoints[0]}/ui/leases?time=xyz`)).status, 400);
+  assert.equal((await fetch(`${cluster.clientUrls[0]}/ui/leases?time=xyz`)).status, 400);
   await held.release();
   await Promise.all([next, ...leases].map(({ id }) => client.revokeLease(id)));
 });
@@ -361,10 +366,10 @@ async function handOver(page: Page, name: string): Promise<void> {
   }
 }
 
-test("from a follower's page: add a member, give it a vote, remove it, hand leadership over", { skip }, async (t) => {
+test("from a follower's page: add a member, give it a vote, remove it, hand leadership over", { skip }, async () => {
   const page = await openPage();
   const follower = (await leaderSince(page, 0)).name === "m1" ? 1 : 0;
-  await page.goto(`${cluster.endpoints[follower]}/ui/`);
+  await page.goto(`${cluster.clientUrls[follower]}/ui/`);
   // The promotion takes effect but times out, as it can on a busy machine.
   await page.route("**/v3/cluster/member/promote", async (route) => {
     const response = await route.fetch({ timeout: 0 });
@@ -376,15 +381,15 @@ test("from a follower's page: add a member, give it a vote, remove it, hand lead
   const words = command.replaceAll("NAME", "m4").split(/[\s\\]+/);
   await page.getByRole("button", { name: "Close" }).click();
   await page.getByText("It was added, and has not started yet.").waitFor();
-  const member = await startServe([...words.slice(2), `--data-dir=${path.join(directory, "m4")}`]);
-  t.after(() => member.child.kill("SIGKILL"));
+  await using member = new RunningProgram(KEELSON, [...words.slice(1), `--data-dir=${path.join(directory, "m4")}`]);
+  await member.prints("ready to serve client requests", { on: "stderr" });
   await page.locator(".members tbody tr").filter({ hasText: "m4" }).filter({ hasText: "learner" }).waitFor();
   await changeMember(page, "m4", { option: /Give it a vote/, button: "Give m4 a vote" });
   await page.getByRole("heading", { name: /^All 4 members are up/ }).waitFor();
   await keepPicture(page, "cluster-four");
   await changeMember(page, "m4", { option: /Remove it/, button: "Remove m4" });
   await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
-  await member.ended;
+  await member.ended();
 
   // Last: an election would make the other changes wait.
   for (const place of [follower, follower + 1]) await handOver(page, `m${place + 1}`);
@@ -392,13 +397,13 @@ test("from a follower's page: add a member, give it a vote, remove it, hand lead
 });
 
 test("without a majority: the last known locks, and no offer to write", { skip }, async () => {
-  await using client = new Client({ endpoints: cluster.endpoints });
+  await using client = new Client({ endpoints: cluster.clientUrls });
   const { id } = await client.grantLease(3600);
   await client.put(`locks/backup/${id.toString(16)}`, "", { lease: id });
   const page = await openPage();
   await page.getByText("can write").waitFor();
   await page.locator(".contests li").getByText("min left").waitFor();
-  await cluster.whileSuspended(["m2", "m3"], async () => {
+  await whileSuspended(cluster.memberPids.slice(1, 3), async () => {
     await page.getByRole("banner").getByText("no majority").waitFor();
     await page.getByText("No majority confirms this.").waitFor();
     assert.equal(await page.locator(".contests li").textContent(), `locks/backupheld by lease ${id.toString(16)}`);
@@ -413,7 +418,8 @@ test("without a majority: the last known locks, and no offer to write", { skip }
 test("a killed member is named, and what still works; the last seconds open as a trace", { skip }, async () => {
   const page = await openPage(1);
   await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
-  await cluster.whileKilled("m1", async () => {
+  await whileSuspended([cluster.pid ?? assert.fail()], async () => {
+    process.kill(cluster.memberPids[0] ?? assert.fail(), "SIGKILL"); // the suspended `keelson dev` can't restart m1 yet
     await page
       .getByRole("heading", { name: "m1 does not answer. Writes still commit, but no other member may fail." })
       .waitFor();
@@ -433,7 +439,7 @@ test("a killed member is named, and what still works; the last seconds open as a
 });
 
 test("with users: nothing without signing in, and then what the user may see", { skip }, async () => {
-  await using client = new Client({ endpoints: cluster.endpoints });
+  await using client = new Client({ endpoints: cluster.clientUrls });
   await client.auth.addUser("root", { password: "secret" });
   await client.auth.grantRole("root", "root");
   await client.auth.addUser("ann", { password: "word" });
@@ -482,11 +488,9 @@ test("with users: nothing without signing in, and then what the user may see", {
 
 test("a member as `keelson serve` starts it: its page reads, and the member refuses it everything else", {
   skip,
-}, async (t) => {
-  const [port = 0] = await freePortPairs(1);
-  const member = await startMember(path.join(directory, "alone"), port);
-  t.after(() => member.stop());
-  const page = await openPage(member.url, { width: 390, height: 800 });
+}, async () => {
+  await using alone = await Cluster.start({ product: "keelson" });
+  const page = await openPage(alone.member(0).clientUrl, { width: 390, height: 800 });
   await page.getByRole("heading", { name: /^The only member is up/ }).waitFor();
   assert.equal(await page.getByRole("button", { name: /New key|Add a member/ }).count(), 0);
   const statusOf = (call: string): Promise<number> =>

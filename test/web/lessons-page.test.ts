@@ -1,29 +1,16 @@
 // The lessons in a browser: the way in from the first screen, what an open question leaves on the screen, and a visitor who interferes.
 import assert from "node:assert/strict";
-import path from "node:path";
-import { after, before, test } from "node:test";
-import { pathToFileURL } from "node:url";
-import type { Browser, BrowserContextOptions, Page } from "playwright-core";
-import { buildSite } from "../../scripts/build-site.ts";
-import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
+import { test } from "node:test";
+import type { BrowserContextOptions, Page } from "playwright-core";
+import { assertAccessible, keepPicture, skip, useBrowser, useBuiltSite } from "./browser.ts";
 
-const directory = temporaryDirectory();
-let browser: Browser;
-
-before(async () => {
-  if (skip !== false) return;
-  await buildSite({ outDirectory: directory });
-  browser = await openBrowser();
-});
-after(async () => {
-  await browser?.close();
-});
+const site = useBuiltSite();
+const newPage = useBrowser();
 
 async function visit(hash: string, options: BrowserContextOptions = {}): Promise<Page> {
-  const page = await newPage(browser, { viewport: { width: 1280, height: 720 }, ...options });
+  const page = await newPage({ viewport: { width: 1280, height: 720 }, ...options });
   page.on("pageerror", (error) => assert.fail(String(error)));
-  await page.goto(pathToFileURL(path.join(directory, "index.html")).href + hash);
+  await page.goto(`${site}index.html${hash}`);
   return page;
 }
 

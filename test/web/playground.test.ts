@@ -2,34 +2,23 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, before, test } from "node:test";
-import { pathToFileURL } from "node:url";
-import type { Browser, BrowserContextOptions, Page } from "playwright-core";
-import { buildSite } from "../../scripts/build-site.ts";
+import { test } from "node:test";
+import type { BrowserContextOptions, Page } from "playwright-core";
 import { serveSite } from "../../src/cli/site/index.ts";
 import { runScenario } from "../../src/lab/simulator/index.ts";
 import { parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.ts";
 import { readLink } from "../../web/playground/link.ts";
 import { scenarioFor } from "../../web/playground/plan.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
+import { assertAccessible, keepPicture, skip, useBrowser, useBuiltSite } from "./browser.ts";
 
 const directory = temporaryDirectory();
-const place = pathToFileURL(path.join(directory, "index.html")).href;
-let browser: Browser;
-
-before(async () => {
-  if (skip !== false) return;
-  await buildSite({ outDirectory: directory });
-  browser = await openBrowser();
-});
-after(async () => {
-  await browser?.close();
-});
+const place = `${useBuiltSite()}index.html`;
+const newPage = useBrowser();
 
 /** The page in a browser of its own, without any error. */
 async function visit(hash = "", options: BrowserContextOptions = {}): Promise<Page> {
-  const page = await newPage(browser, { viewport: { width: 1440, height: 900 }, ...options });
+  const page = await newPage({ viewport: { width: 1440, height: 900 }, ...options });
   page.on("pageerror", (error) => assert.fail(String(error)));
   await page.goto(place + hash);
   return page;
@@ -263,7 +252,7 @@ test("keelson playground FILE opens the file, served under a strict policy", { s
   const scenario = { format: "keelson-scenario", version: 1, seed: "5", system: "members", expect: "passes" };
   writeFileSync(file, JSON.stringify({ ...scenario, settings, decisions }));
   const site = await serveSite({ page: "index.html", files: [file] });
-  const page = await newPage(browser);
+  const page = await newPage();
   const errors: string[] = [];
   page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
   try {

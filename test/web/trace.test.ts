@@ -1,12 +1,10 @@
 // The trace viewer as its users meet it, in Chromium, on real runs. Each test leaves a picture in test-output/web.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
-import { after, afterEach, before, test } from "node:test";
+import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
-import type { Browser, Page } from "playwright-core";
+import type { Page } from "playwright-core";
 import { type ServedSite, serveSite } from "../../src/cli/site/index.ts";
 import { TraceFile } from "../../src/course/log/index.ts";
 import { diagnose, plainText, story } from "../../src/lab/explain/index.ts";
@@ -14,27 +12,23 @@ import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../../src/lab/trac
 import { REPLICAS, Run } from "../course/explain/events.ts";
 import { recordingOf, storedEvents } from "../explain/recordings.ts";
 import { KEELSON } from "../support/repository.ts";
+import { RunningProgram, runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { assertAccessible, keepPicture, newPage, openBrowser, skip } from "./browser.ts";
+import { assertAccessible, errorsOf, keepPicture, skip, useBrowser } from "./browser.ts";
 
 const directory = temporaryDirectory();
 const plain = path.join(directory, "run.jsonl");
 const packed = path.join(directory, "run.jsonl.gz");
 const sites: ServedSite[] = [];
-let browser: Browser;
+const newPage = useBrowser();
 
 before(async () => {
   if (skip !== false) return;
   const files = [new TraceFile(plain), new TraceFile(packed)];
   for (const event of await storedEvents("elections")) for (const file of files) file.write(event);
   for (const file of files) file.close();
-  browser = await openBrowser();
-});
-afterEach(async () => {
-  for (const context of browser?.contexts() ?? []) await context.close();
 });
 after(async () => {
-  await browser?.close();
   for (const site of sites) await site.close();
 });
 
@@ -42,10 +36,8 @@ after(async () => {
 async function open(files: readonly string[], fragment?: string): Promise<{ page: Page; errors: readonly string[] }> {
   const site = await serveSite({ page: "trace.html", files, ...(fragment !== undefined && { fragment }) });
   sites.push(site);
-  const page = await newPage(browser, { viewport: { width: 1440, height: 900 } });
-  const errors: string[] = [];
-  page.on("pageerror", (error) => errors.push(String(error)));
-  page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
+  const page = await newPage({ viewport: { width: 1440, height: 900 } });
+  const errors = errorsOf(page);
   await page.goto(site.url);
   return { page, errors };
 }
@@ -413,9 +405,8 @@ test("beside seven lanes, steps and advice are on the first screen; spare machin
 
 test("`keelson trace html` writes one file that asks for nothing, and saves itself again", { skip }, async () => {
   const saved = path.join(directory, "saved.html");
-  const command = spawn(KEELSON, ["trace", "html", packed, "-o", saved], { stdio: "ignore" });
-  assert.deepEqual(await once(command, "exit"), [0, null]);
-  const page = await newPage(browser);
+  assert.equal((await runKeelson(["trace", "html", packed, "-o", saved])).status, 0);
+  const page = await newPage();
   const asked: string[] = [];
   page.on("request", (request) => asked.push(request.url()));
   const address = pathToFileURL(saved).href;
@@ -439,9 +430,8 @@ test("`keelson check --html` writes one file that shows what fits nowhere", { sk
   ];
   writeFileSync(history, calls.map((call) => JSON.stringify(call)).join("\n"));
   const saved = path.join(directory, "violation.html");
-  const command = spawn(KEELSON, ["check", history, "--html", saved], { stdio: "ignore" });
-  assert.deepEqual(await once(command, "exit"), [1, null]);
-  const page = await newPage(browser, { viewport: { width: 1440, height: 900 } });
+  assert.equal((await runKeelson(["check", history, "--html", saved])).status, 1);
+  const page = await newPage({ viewport: { width: 1440, height: 900 } });
   const asked: string[] = [];
   page.on("request", (request) => asked.push(request.url()));
   await page.goto(pathToFileURL(saved).href);
@@ -459,13 +449,9 @@ test("`keelson check --html` writes one file that shows what fits nowhere", { sk
 });
 
 test("`keelson trace view` prints an address that shows the file", { skip }, async () => {
-  const command = spawn(KEELSON, ["trace", "view", "--no-open", plain], { stdio: ["ignore", "ignore", "pipe"] });
-  try {
-    const [text] = await once(command.stderr.setEncoding("utf8"), "data");
-    const page = await newPage(browser);
-    await page.goto(/http:\S+/.exec(text)?.[0] ?? "");
-    await title(page, WHOLE);
-  } finally {
-    command.kill();
-  }
+  await using command = new RunningProgram(KEELSON, ["trace", "view", "--no-open", plain]);
+  await command.prints(/http:\S+\s/, { on: "stderr" });
+  const page = await newPage();
+  await page.goto(/http:\S+/.exec(command.stderr)?.[0] ?? "");
+  await title(page, WHOLE);
 });

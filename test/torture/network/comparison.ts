@@ -1,10 +1,9 @@
 // Times without service of Keelson beside etcd. In each round, a new cluster of each product meets the same faults, side by side.
 import { availableParallelism, loadavg } from "node:os";
-import { Prng } from "../../../src/base/index.ts";
+import { Prng, quantile } from "../../../src/base/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { PRODUCTS, type Product } from "../../support/cluster/member-process.ts";
 import { etcdVersion } from "../../support/system-programs.ts";
-import { quantile } from "../outages.ts";
 import { NETWORK_FAULTS, type NetworkFault } from "./catalogue.ts";
 import { Hosts } from "./hosts.ts";
 import { hubJob } from "./hub-job.ts";
@@ -68,7 +67,7 @@ export async function compareProducts(
     trials[product].flatMap(({ violations }) => violations.map((violation) => `${product}: ${violation}`));
   const text = [
     `Seconds without service, Keelson / etcd ${etcdVersion()}: medians of ${rounds} rounds, ${Math.min(parallel, rounds)} at a time, seed ${seed}.`,
-    `It took ${((performance.now() - began) / 60_000).toFixed(1)} minutes on ${availableParallelism()} cores, at a median load of ${quantile(loads, 0.5).toFixed(1)}.`,
+    `It took ${((performance.now() - began) / 60_000).toFixed(1)} minutes on ${availableParallelism()} cores, at a median load of ${quantile(loads, 0.5)?.toFixed(1)}.`,
     `Bold: Keelson's median is more than ${seconds(TOLERANCE_MS)} s longer.`,
     "",
     tableOf(trials),
@@ -109,7 +108,7 @@ function tableOf(trials: Trials): string {
         quantile(
           trials[product].filter(({ fault }) => fault === name).map(({ downtime }) => downtime[phase][view]),
           0.5,
-        );
+        ) ?? 0;
       const cell = `${seconds(median("keelson"))} / ${seconds(median("etcd"))}`;
       return median("keelson") > median("etcd") + TOLERANCE_MS ? `**${cell}**` : cell;
     });

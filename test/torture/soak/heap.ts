@@ -1,6 +1,7 @@
 // Whether a process keeps more and more memory: its heap is measured after collections.
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { median } from "../../../src/base/index.ts";
 
 setFlagsFromString("--expose-gc");
 const collect: () => void = runInNewContext("gc");
@@ -21,7 +22,10 @@ export class Heap {
   /** The medians of the second and of the last quarter; the first one warms up. */
   get quarters(): { readonly second: number; readonly last: number } {
     const quarter = Math.ceil(this.#samples.length / 4);
-    return { second: median(this.#samples.slice(quarter, 2 * quarter)), last: median(this.#samples.slice(-quarter)) };
+    return {
+      second: median(this.#samples.slice(quarter, 2 * quarter)) ?? 0,
+      last: median(this.#samples.slice(-quarter)) ?? 0,
+    };
   }
 
   violations(): readonly string[] {
@@ -29,8 +33,4 @@ export class Heap {
     if (last - second <= GROWTH_BYTES_MAX) return [];
     return [`the heap grew: ${this.#samples.map((bytes) => (bytes / 1e6).toFixed(1)).join(", ")} MB`];
   }
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((left, right) => left - right)[Math.floor(values.length / 2)] ?? 0;
 }
