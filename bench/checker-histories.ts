@@ -1,12 +1,12 @@
-// Histories whose verdict is known, made from a seed: clients work on one true object, every operation takes effect at one moment
-// between its call and its return, so that the history is linearizable unless a fault is put into it.
+// Register histories with a known verdict, generated from a seed. Clients work on one real object, and every operation takes effect at one
+// moment between its call and its return. So a history is linearizable unless a fault is planted in it.
 import { Prng } from "../src/base/index.ts";
 import type { CasRegisterInput, CasRegisterOutput, Operation } from "../src/lab/checker/index.ts";
 
 /** An operation on a register. */
 export type RegisterOperation = Operation<CasRegisterInput, CasRegisterOutput>;
 
-/** How a history is made; fractions are of all operations. */
+/** The parameters of a history. Fractions are of all operations. */
 export interface RegisterWorkload {
   readonly seed: string;
   readonly clients: number;
@@ -15,7 +15,7 @@ export interface RegisterWorkload {
   readonly values: number;
   readonly reads: number;
   readonly cas: number;
-  /** Operations whose client never hears of them; half of them take effect, at any later time. */
+  /** Operations with an unknown outcome. Half of them take effect, at any later time. */
   readonly unknown: number;
 }
 
@@ -28,7 +28,7 @@ interface Pending {
   readonly isLost: boolean;
 }
 
-/** A linearizable history of a register that first holds nothing. */
+/** A linearizable history of a register that is initially empty. */
 export function registerHistory(workload: RegisterWorkload): readonly RegisterOperation[] {
   const prng = new Prng(workload.seed);
   const history: RegisterOperation[] = [];
@@ -95,7 +95,7 @@ function inputOf({ values, reads, cas }: RegisterWorkload, prng: Prng): CasRegis
   return { kind: "write", value: prng.integer({ from: 0, to: values - 1 }) };
 }
 
-/** The history with one read made to see another value, if it has a read in its later half; else unchanged. */
+/** Changes the value of one read in the later half of the history. Without such a read, the history is unchanged. */
 export function withWrongRead(
   history: readonly RegisterOperation[],
   { seed, value }: { readonly seed: string; readonly value: CasRegisterOutput },

@@ -1,4 +1,4 @@
-// How large a history the checker decides, by kind of object and number of operations of unknown outcome, and how long that takes.
+// The largest histories that the checker decides, and its time for them, by kind of object and number of operations with an unknown outcome.
 // Usage: node bench/checker-limits.ts [seconds per history, default 20]
 import Table from "cli-table3";
 import {
@@ -26,7 +26,7 @@ const table = new Table({
   style: { head: [], border: [] },
 });
 
-/** Checks a history, and the same one after `spoil`, which nobody can have seen. */
+/** Checks a history, and a copy in which `spoil` has planted an impossible result. */
 function measure<Input, Output>(
   object: string,
   { clients, operations }: Workload,
@@ -37,7 +37,7 @@ function measure<Input, Output>(
   }: {
     readonly model: Model<Input, Output>;
     readonly history: readonly Operation<Input, Output>[];
-    /** What an operation of the later half answers instead, where that can be wrong. */
+    /** A wrong result for an operation in the later half; undefined if none of its results could be wrong. */
     readonly wrong: (operation: Operation<Input, Output>) => { readonly output: Output } | undefined;
   },
 ): void {
@@ -55,7 +55,7 @@ function measure<Input, Output>(
   process.stderr.write(`${object}\n`);
 }
 
-/** The verdict and the processor time that it took, which other programs do not lengthen as they do the time on the wall. */
+/** The verdict and its CPU time, which depends less on other programs than wall time does. */
 function timed<Input, Output>(model: Model<Input, Output>, history: readonly Operation<Input, Output>[]): string {
   const began = process.cpuUsage();
   const spent = (): number => {

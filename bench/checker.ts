@@ -1,4 +1,4 @@
-// How fast the linearizability checker is: model steps (calls of the model's step function) a second on one core, on register histories.
+// The speed of the linearizability checker on register histories: calls of the model's step function per second, on one core.
 // Usage: node bench/checker.ts [runs per workload, default 7]
 import Table from "cli-table3";
 import { median } from "../src/base/index.ts";
@@ -7,7 +7,7 @@ import { type RegisterWorkload, registerHistory, withWrongRead } from "./checker
 
 interface Workload extends Omit<RegisterWorkload, "seed"> {
   readonly name: string;
-  /** One read is made to see this value instead of its own. */
+  /** One read returns this value instead of the right one. */
   readonly wrong?: number;
 }
 

@@ -1,4 +1,4 @@
-// Where the course replica could stand between messages and latency: variants of its settings over the same configs and seeds, in virtual time.
+// The course replica's trade-off between messages and latency: variants of its settings over the same configs and seeds, in virtual time.
 // Usage: node bench/course-frontier.ts [seeds per config, default 10]
 import { readFileSync } from "node:fs";
 import { quantile } from "../src/base/index.ts";
@@ -10,7 +10,7 @@ const { raft } = courseSettings;
 const withRaft = (changes: Partial<ReplicaSettings["raft"]>) => ({ ...courseSettings, raft: { ...raft, ...changes } });
 const never = Number.MAX_SAFE_INTEGER;
 
-/** As shipped, then without one of the tricks, then with other values. */
+/** The shipped settings, then each optimization turned off, then other values. */
 const variants: readonly (readonly [string, ReplicaSettings])[] = [
   ["as shipped", courseSettings],
   ["appends to all four", withRaft({ replication: "eager" })],

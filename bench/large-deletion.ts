@@ -113,7 +113,7 @@ async function phase(name: string, work: () => Promise<unknown>): Promise<void> 
   console.log(`${name.padEnd(22)} ${seconds.padStart(7)} ${String(elections).padStart(10)}  ${turns.join(", ")}`);
 }
 
-/** Since the last call. */
+/** The longest turn since the last call. */
 async function longestTurnMs(member: MemberProcess): Promise<number> {
   const file = path.join(notes, String(member.pid));
   rmSync(file, { force: true });

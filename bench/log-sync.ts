@@ -73,7 +73,7 @@ const WAYS: Readonly<Record<string, (file: string) => Promise<Append>>> = {
   },
 };
 
-/** The thread: writes and syncs with blocking calls whenever it is told to. */
+/** The worker thread: on each request, it writes and syncs with blocking calls. */
 function serve({ shared, file }: { readonly shared: SharedArrayBuffer; readonly file: string }): never {
   const signals = new Int32Array(shared, 0, 4);
   const descriptor = fs.openSync(file, "r+");

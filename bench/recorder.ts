@@ -1,4 +1,4 @@
-// What the recorder of the cluster page costs a member: processor time per turn, per message and per call.
+// The cost of the cluster page's recorder to a member: CPU time per turn, per message and per call.
 // Usage: node bench/recorder.ts
 import { Recorder } from "../src/server/ui/recorder.ts";
 

@@ -1,5 +1,5 @@
-// Histories whose verdict is known, made from a seed: clients work on one true object, and every operation takes effect at one moment
-// between its call and its return.
+// Histories of several kinds of objects with a known verdict, generated from a seed. Clients work on one real object, and every operation
+// takes effect at one moment between its call and its return.
 import { Prng } from "../src/base/index.ts";
 import type {
   CellValue,
@@ -15,16 +15,16 @@ import type {
   TransactionStep,
 } from "../src/lab/checker/index.ts";
 
-/** How a history is made. */
+/** The parameters of a history. */
 export interface Workload {
   readonly seed: string;
   readonly clients: number;
   readonly operations: number;
-  /** Part of the operations whose client never hears of them; half of them take effect. */
+  /** The share of operations with an unknown outcome. Half of them take effect. */
   readonly unknown: number;
 }
 
-/** The true object: what its clients call, and what that answers when it takes effect. */
+/** The real object: it draws the clients' calls, and answers each when it takes effect. */
 interface TrueObject<Input, Output> {
   draw(prng: Prng): Input;
   take(input: Input): Output;
@@ -67,7 +67,7 @@ function historyOf<Input, Output>(
   return history;
 }
 
-/** Steps of a transaction, at most. */
+/** The maximum number of steps in a transaction. */
 const STEPS_MAX = 4;
 
 /** Transactions on a store that is empty at first. Writes add to the key's list, or replace its value; each value is written once. */

@@ -1,4 +1,4 @@
-// How long the trace viewer takes to open a trace, and how smoothly it moves: `node bench/viewer.ts [events...]`.
+// The trace viewer's time to open a trace, and its frame times: `node bench/viewer.ts [events...]`.
 // Long traces are made of one real run, repeated with later times, terms and log entries.
 import path from "node:path";
 import type { Page } from "playwright-core";
@@ -75,7 +75,7 @@ try {
   await browser.close();
 }
 
-/** The time that the page's thread computes for a frame, whatever else the machine does; and the median of what the user waits. */
+/** The CPU time of the page's thread per frame, and the median wall time. */
 async function frameTimes(page: Page): Promise<string> {
   const session = await page.context().newCDPSession(page);
   await session.send("Performance.enable", { timeDomain: "threadTicks" });
@@ -105,7 +105,7 @@ function writeLong(file: string, count: number): void {
   trace.close();
 }
 
-/** The same event later in a longer run; `last` follows what has been used. */
+/** The same event, shifted to a later part of a longer run. `last` tracks the highest values used. */
 function shifted(event: TraceEvent, by: Shift, last: Shift): TraceEvent {
   const change = (name: string, field: unknown): unknown => {
     if (Array.isArray(field)) return field.map((one) => change("", one));

@@ -11,18 +11,17 @@ import { temporaryDirectory } from "./support/temporary-directory.ts";
 
 const binaries = path.join(ROOT, "node_modules", ".bin");
 
-/** Gives what `use` makes of a new directory that holds `files`: path -> text. */
-function inTree<T>(files: Readonly<Record<string, string>>, use: (tree: string) => T): T {
+/** Writes `files`, which maps paths to texts, into a new directory, and returns that. */
+function treeOf(files: Readonly<Record<string, string>>): string {
   const tree = temporaryDirectory();
   for (const [file, text] of Object.entries(files)) {
     mkdirSync(path.dirname(path.join(tree, file)), { recursive: true });
     writeFileSync(path.join(tree, file), text);
   }
-  return use(tree);
+  return tree;
 }
 
-const checkTree = (files: Readonly<Record<string, string>>): Promise<ImportReport> =>
-  inTree(files, (tree) => checkImports(tree));
+const checkTree = (files: Readonly<Record<string, string>>): Promise<ImportReport> => checkImports(treeOf(files));
 
 const SOUND = {
   "src/base/index.ts": "export const one = 1;\n",
@@ -81,18 +80,17 @@ test("a tree in which no file was seen is a violation", async () => {
 
 test("a file that dependency-cruiser did not read is a violation", async () => {
   const blind: typeof cruise = async (_files, options) => cruise([], options);
-  const { violations } = await inTree(SOUND, (tree) => checkImports(tree, { cruiser: blind }));
+  const { violations } = await checkImports(treeOf(SOUND), { cruiser: blind });
   assert.equal(violations.filter((violation) => violation.startsWith("unread: ")).length, Object.keys(SOUND).length);
 });
 
-/** Lints a new tree with the rules of this project; gives one line for each finding: the rule, the file, the message. */
+/** Lints a new tree with the rules of this project. Returns one line for each finding: the rule, the file, the message. */
 function lintTree(files: Readonly<Record<string, string>>): string {
   const config = readFileSync(path.join(ROOT, "biome.json"), "utf8");
   const rules = readFileSync(path.join(ROOT, "scripts/lint/pure.grit"), "utf8");
-  return inTree({ ...files, "biome.json": config, "scripts/lint/pure.grit": rules }, (tree) => {
-    const words = ["lint", "--error-on-warnings", "--reporter=github", "--vcs-enabled=false", "src"];
-    return spawnSync(path.join(binaries, "biome"), words, { cwd: tree, encoding: "utf8" }).stdout;
-  });
+  const tree = treeOf({ ...files, "biome.json": config, "scripts/lint/pure.grit": rules });
+  const words = ["lint", "--error-on-warnings", "--reporter=github", "--vcs-enabled=false", "src"];
+  return spawnSync(path.join(binaries, "biome"), words, { cwd: tree, encoding: "utf8" }).stdout;
 }
 
 for (const [use, rule] of [
@@ -128,14 +126,14 @@ test("the types of all pure folders are checked without Node", () => {
 });
 
 test("the types of the pure folders know no Node", () => {
-  const check = (text: string): string => {
-    const config = { extends: path.join(ROOT, "tsconfig.pure.json"), files: [], include: ["planted.mts"] };
-    return inTree({ "tsconfig.json": JSON.stringify(config), "planted.mts": text }, (tree) => {
-      return spawnSync(path.join(binaries, "tsc"), ["-p", tree], { encoding: "utf8" }).stdout;
-    });
-  };
-  assert.equal(check("export const a: number = 1;\n"), "");
-  for (const name of ["process", "setTimeout", "console", "Buffer"]) {
-    assert.match(check(`export const a: unknown = ${name};\n`), new RegExp(`Cannot find name '${name}'`));
-  }
+  const config = { extends: path.join(ROOT, "tsconfig.pure.json"), files: [], include: ["planted.mts"] };
+  const names = ["process", "setTimeout", "console", "Buffer"];
+  const planted = `export const one: number = 1;\nexport const all: unknown[] = [${names.join(", ")}];\n`;
+  const tree = treeOf({ "tsconfig.json": JSON.stringify(config), "planted.mts": planted });
+  const { stdout } = spawnSync(path.join(binaries, "tsc"), ["-p", tree], { encoding: "utf8" });
+  const errors = stdout.trim().split("\n");
+  assert.deepEqual(
+    errors.map((error) => /Cannot find name '(\w+)'/.exec(error)?.[1] ?? error),
+    names,
+  );
 });

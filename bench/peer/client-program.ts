@@ -1,4 +1,5 @@
-// A program with 100 calls in flight through a typed client; prints what they cost it. `node client-program.ts keelson|etcd3 put|get SECONDS CERTIFICATES ENDPOINT...`; CERTIFICATES is JSON, {} without TLS
+// A program that keeps 100 calls in flight through a typed client, and prints their rate and CPU cost.
+// Usage: node client-program.ts keelson|etcd3 put|get SECONDS CERTIFICATES ENDPOINT... (CERTIFICATES is JSON, {} without TLS)
 import { Etcd3 } from "etcd3";
 import { Client } from "../../src/index.ts";
 import type { CallerCertificates } from "../../test/support/wire/certificates.ts";
@@ -14,7 +15,7 @@ interface Calls {
   readonly close: () => void;
 }
 
-/** How a program writes and reads one key with each library. */
+/** A put and a get of one key, in each library. */
 const LIBRARIES: Readonly<Record<string, (endpoints: readonly string[], certificates?: CallerCertificates) => Calls>> =
   {
     keelson: (endpoints, tls) => {

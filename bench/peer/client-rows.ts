@@ -1,4 +1,4 @@
-// The typed client beside npm's `etcd3`, each on its own product: what one Node program gets done, and what a call costs it.
+// The rows that compare the typed client with npm's `etcd3`, each on its own product: the throughput of one Node program, and its cost per call.
 import { execFile } from "node:child_process";
 import path from "node:path";
 import { promisify } from "node:util";
@@ -6,7 +6,7 @@ import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import { ROOT } from "../../test/support/repository.ts";
 import { certificatesFor } from "../../test/support/wire/certificates.ts";
 
-/** Processor time of the program, in us a call. */
+/** The program's CPU time per call, in µs. */
 export interface ClientMeasured {
   readonly perSecond: number;
   readonly cpu: number;
@@ -37,7 +37,7 @@ export async function buildLibrary(): Promise<void> {
   await run("npm", ["run", "build"], { cwd: ROOT });
 }
 
-/** How long a program waits for the import of its client, ms. */
+/** The time to import a client, in ms. */
 export async function measureImport({ product }: Cluster): Promise<number> {
   const script = `
     const begin = performance.now();

@@ -1,13 +1,13 @@
-// Puts many keys, as fast as a cluster takes them from 200 clients.
+// A bulk load: 200 clients put keys as fast as the cluster accepts them.
 import type { LeanClient } from "./lean-client.ts";
 import { keyOf, METHODS, putOf } from "./requests.ts";
 import { answered } from "./throughput.ts";
 
-/** What members take without refusing: etcd's limit of entries that are not applied yet is 5,000. */
+/** Few enough that no put is refused: etcd allows 5,000 unapplied entries. */
 export const IN_FLIGHT = 200;
 const PROGRESS_EVERY = 10_000;
 
-/** Puts the keys with numbers from 0 up to `keys`, excluded; gives how many a second. */
+/** Puts the keys with numbers in [0, `keys`), and returns the puts per second. */
 export async function fill(
   connections: readonly LeanClient[],
   keys: number,

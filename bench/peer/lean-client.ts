@@ -1,5 +1,5 @@
-// A gRPC client that costs a load generator as little as possible: requests are bytes made beforehand, frames are cut by hand, and all that
-// one turn of the event loop brings leaves in one write. Only for measuring: it trusts the server.
+// A gRPC client with minimal cost for the load generator. Requests are encoded in advance, frames are parsed by hand, and the output of one
+// turn of the event loop leaves in one write. It trusts the server, so it is only for measuring.
 import net from "node:net";
 import tls from "node:tls";
 import { FLAG, FRAME, PREFACE, readUint32, SETTING } from "../../src/protocol/http2/frames.ts";
@@ -24,20 +24,20 @@ export function headersOf(path: string): Uint8Array {
   ]);
 }
 
-/** What comes back on a stream. */
+/** The receiver of a stream's responses. */
 export interface Listener {
   /** A whole message, valid during the call. */
   message(bytes: Uint8Array): void;
-  /** The stream is over; 0 is success, -1 a lost connection. */
+  /** The stream has ended. 0 is success, -1 a lost connection. */
   ended(status: number): void;
 }
 
 interface Stream {
   readonly listener: Listener;
   readonly prefix: Uint8Array;
-  /** A message that is not whole yet; undefined while its prefix is read. */
+  /** The incomplete message; undefined while its prefix is being read. */
   message: Uint8Array | undefined;
-  /** Bytes of the message, or of its prefix, that have come. */
+  /** The bytes received of the message, or of its prefix. */
   filled: number;
 }
 
@@ -81,14 +81,14 @@ export class LeanClient {
     });
   }
 
-  /** A unary call with a request that `framed` made. */
+  /** A unary call. The request comes from `framed`. */
   call(headers: Uint8Array, request: Uint8Array, listener: Listener): void {
     const stream = this.#open(headers, listener);
     this.#output.frame(FRAME.data, { flags: FLAG.endStream, stream }, request);
     this.#planWrite();
   }
 
-  /** Opens a stream; gives what sends requests on it. */
+  /** Opens a stream, and returns a function that sends requests on it. */
   stream(headers: Uint8Array, listener: Listener): (request: Uint8Array) => void {
     const stream = this.#open(headers, listener);
     this.#planWrite();
@@ -168,7 +168,7 @@ export class LeanClient {
     }
   }
 
-  /** Most messages lie whole in one frame, and are not copied. */
+  /** Most messages fit in one frame, and are not copied. */
   #readPrefix(stream: Stream, payload: Uint8Array, at: number): number {
     if (stream.filled === 0 && payload.length - at >= PREFIX_BYTES) {
       const end = at + PREFIX_BYTES + readUint32(payload, at + 1);

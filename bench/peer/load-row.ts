@@ -1,4 +1,4 @@
-// A cluster that is filled: how fast, what it holds in memory and on the disk, and how soon a member is back.
+// The rows of a bulk load: its rate, the members' memory and disk use, and the time to restart a member.
 import path from "node:path";
 import { Cluster } from "../../test/support/cluster/cluster.ts";
 import type { Product } from "../../test/support/cluster/member-process.ts";
@@ -12,11 +12,11 @@ export interface Loaded {
   /** The largest of the three members. */
   readonly residentBytes: number;
   readonly diskBytes: number;
-  /** From starting a killed member to its answering a linearizable read. */
+  /** From the restart of a killed member to its first linearizable read. */
   readonly restartSeconds: number;
 }
 
-/** Fills a new cluster of three with `keys` keys, and kills and starts a member. */
+/** Fills a new cluster of three with `keys` keys, and then kills and restarts a member. */
 export async function measureLoad(
   { product, secure }: { readonly product: Product; readonly secure: boolean },
   keys: number,

@@ -5,7 +5,7 @@ import type { LeanClient } from "./lean-client.ts";
 import { getOf, keepAliveOf, keyOf, leaseGrantOf, leaseOf, METHODS, putOf, rangeOf, txnOf } from "./requests.ts";
 import { answered, connectTo, type Loop, type Measured, measureLoop } from "./throughput.ts";
 
-/** Different keys of the rows that read and write single ones. */
+/** The number of distinct keys in the rows that read and write single keys. */
 const KEYS = 10_000;
 const RANGE_KEYS = 10_000;
 const PUTS_PER_TXN = 10;
@@ -13,7 +13,7 @@ const PUTS_PER_TXN = 10;
 export interface LoopRow {
   readonly name: string;
   readonly clients: number;
-  /** Makes the calls; `prepare` does what has to be there before. */
+  /** Makes the calls. `prepare` creates the data that they need. */
   readonly prepare: (cluster: Cluster, connections: readonly LeanClient[]) => Promise<Loop["call"]>;
 }
 
@@ -95,7 +95,7 @@ function grant(connection: LeanClient): Promise<bigint> {
   });
 }
 
-/** All 10,000 keys are there before any range is asked for. */
+/** Writes all 10,000 keys before the first range request. */
 async function ranges(_: Cluster, connections: readonly LeanClient[]): Promise<Loop["call"]> {
   await fill(connections, RANGE_KEYS);
   const request = rangeOf(RANGE_KEYS);

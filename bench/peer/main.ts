@@ -1,4 +1,4 @@
-// npm run bench: three members of ours and three of a peer on this machine, the same client program, in turns.
+// `npm run bench`: three members of Keelson and three of a peer product on this machine, measured alternately with the same client.
 import { writeFileSync } from "node:fs";
 import os from "node:os";
 import { parseArgs } from "node:util";
@@ -103,7 +103,7 @@ interface Pair {
   readonly peer: Cluster;
 }
 
-/** Measures both sides in every round, each first as often as the other. */
+/** Measures both sides in every round. They take turns going first. */
 async function inTurns<Result>(
   name: string,
   { keelson, peer }: Pair,
@@ -118,7 +118,7 @@ async function inTurns<Result>(
   return results;
 }
 
-/** Servers run for months: the first seconds, in which code is compiled and caches are filled, do not count on either side. */
+/** The warm-up. Servers run for months, so the first seconds, which compile code and fill caches, count on neither side. */
 async function warmUp({ keelson, peer }: Pair): Promise<void> {
   for (const row of LOOP_ROWS) {
     progress(`warming up: ${row.name}`);

@@ -1,4 +1,4 @@
-// How long no write is acknowledged after the leader was killed.
+// The row for the write outage after the leader is killed.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import { LeanClient } from "./lean-client.ts";
@@ -10,7 +10,7 @@ const WATCHED_MS_MAX = 30_000;
 const LATE_MS = 100;
 const REQUEST = putOf(keyOf(900_000_002));
 
-/** The longest time without an acknowledged put, at the members that live, around the death of the leader; seconds. */
+/** The longest time without an acknowledged put at the surviving members, around the leader's death, in seconds. */
 export async function measureOutage(cluster: Cluster): Promise<number> {
   const leader = await cluster.leader();
   const others = cluster.members.filter((_, index) => index !== leader);
@@ -26,7 +26,7 @@ export async function measureOutage(cluster: Cluster): Promise<number> {
   await delay(1000);
   cluster.member(leader).signal("SIGKILL");
   const killedAt = performance.now();
-  // What the dead leader acknowledged may arrive for a while: the next leader's answers are those that come later.
+  // Acknowledgements from the dead leader may still arrive for a while. Only later ones come from the next leader.
   const isOver = (): boolean => (acknowledgedAt.at(-1) ?? 0) > killedAt + LATE_MS;
   while (!isOver() && performance.now() - killedAt < WATCHED_MS_MAX) await delay(INTERVAL_MS);
   clearInterval(timer);

@@ -2,7 +2,7 @@
 import Table from "cli-table3";
 import { median } from "../../src/base/index.ts";
 
-/** One figure of a row, of both products. */
+/** One metric of a row, for both products. */
 export interface Figure {
   readonly row: string;
   readonly figure: string;
@@ -17,7 +17,7 @@ export interface Figure {
 export interface Compared extends Figure {
   readonly keelsonMedian: number;
   readonly peerMedian: number;
-  /** How many times as good as the peer: above 1 is better, whichever way the figure counts. */
+  /** The advantage over the peer: above 1 is better, whether the metric is a rate or a cost. */
   readonly ratio: number;
 }
 

@@ -1,4 +1,4 @@
-// The requests of the benchmark as bytes, made before anything is measured.
+// The benchmark's requests, encoded before anything is measured.
 import { create, type DescMessage, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import * as pb from "../../src/protocol/etcd/proto/index.ts";
 import { prefixOf } from "../../src/protocol/http2/index.ts";
@@ -13,7 +13,7 @@ export const METHODS = {
   watch: headersOf("/etcdserverpb.Watch/Watch"),
 };
 
-/** Bytes of a value, and different keys, in every row. */
+/** The size of a value, and the number of distinct keys, in every row. */
 const VALUE_BYTES = 256;
 const VALUE = new Uint8Array(VALUE_BYTES).fill(0x61);
 
@@ -35,7 +35,7 @@ export function getOf(key: Uint8Array, { serializable }: { readonly serializable
   return request(pb.RangeRequestSchema, { key, serializable });
 }
 
-/** The keys with numbers from 0 up to `count`, excluded. */
+/** The keys with numbers in [0, `count`). */
 export function rangeOf(count: number): Uint8Array {
   return request(pb.RangeRequestSchema, { key: keyOf(0), rangeEnd: keyOf(count) });
 }
@@ -64,7 +64,7 @@ export function watchOf(key: Uint8Array, rangeEnd: Uint8Array = new Uint8Array(0
   return request(pb.WatchRequestSchema, { requestUnion: { case: "createRequest", value: { key, rangeEnd } } });
 }
 
-/** How many events a response to a watcher holds: fields with number 11. They are only counted, so that it costs both sides' rows little. */
+/** Counts the events (field 11) in a watch response. Not decoding them keeps the client's cost low for both products. */
 export function eventsIn(watchResponse: Uint8Array): number {
   let events = 0;
   for (let at = 0; at < watchResponse.length; ) {

@@ -1,16 +1,16 @@
-// How long somebody waits for a command, and for a new member: whole processes.
+// The rows for start-up times of whole processes: a command, and a new member.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { Cluster } from "../../test/support/cluster/cluster.ts";
 import type { Product } from "../../test/support/cluster/member-process.ts";
 import { KEELSON } from "../../test/support/repository.ts";
 
-/** The quickest counts: nothing but another process makes one slower. */
+/** The fastest run counts: only other processes make a run slower. */
 const COMMANDS = 10;
 
 const run = promisify(execFile);
 
-/** Reading a key, as `keelson get` and `etcdctl get` do, ms. */
+/** The time of `keelson get` or `etcdctl get`, in ms. */
 export async function measureCommand({ product, members }: Cluster): Promise<number> {
   const program = product === "keelson" ? KEELSON : "etcdctl";
   const env = { ...process.env, ETCDCTL_API: "3", ETCDCTL_ENDPOINTS: members[0]?.clientUrl };
@@ -23,7 +23,7 @@ export async function measureCommand({ product, members }: Cluster): Promise<num
   return Math.min(...times);
 }
 
-/** From starting a member alone, without data, to its answering a linearizable read, s. */
+/** From the start of a single empty member to its first linearizable read, in seconds. */
 export async function measureStart(product: Product): Promise<number> {
   await using cluster = await Cluster.create({ product });
   const member = cluster.member(0);

@@ -1,11 +1,11 @@
-// Closed loops: so many clients, each with one call under way, over a few connections to every member.
+// Closed-loop load: a fixed number of clients, each with one call in flight, over a few connections to every member.
 
 import { quantile } from "../../src/base/index.ts";
 import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import { LeanClient } from "./lean-client.ts";
 import { cpuSeconds } from "./usage.ts";
 
-/** Latencies in ms, processor time in us an operation: of all members together, and of this load generator. */
+/** Latencies are in ms. CPU times are in µs per operation: of all members together, and of this load generator. */
 export interface Measured {
   readonly operations: number;
   readonly failures: number;
@@ -19,7 +19,7 @@ export interface Measured {
 export interface Loop {
   readonly clients: number;
   readonly seconds: number;
-  /** Begins the next call of a client; `done` says whether it succeeded. */
+  /** Begins a client's next call. `done` reports whether it succeeded. */
   readonly call: (
     connection: LeanClient,
     options: { client: number; call: number; done: (ok: boolean) => void },

@@ -1,16 +1,16 @@
-// Loaded into a member by `npm run bench -- --timeline`: notes when it reads and writes sockets, and writes its log.
+// A probe that `npm run bench -- --timeline` loads into a member. It records the times of socket reads, socket writes and log writes.
 import fs, { writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
 import path from "node:path";
 import type { Readable } from "node:stream";
 
-/** What a member did. Times are ms of the machine's monotonic clock, which all processes share. */
+/** One action of a member. Times are in ms of the machine's monotonic clock, which all processes share. */
 export type Step =
   | { readonly at: number; readonly what: "reads" | "writes"; readonly localPort: number; readonly remotePort: number }
   | { readonly at: number; readonly what: "begins to write the log" | "has written the log" };
 
-/** Where the notes go: DIRECTORY/PID.json. */
+/** Names the directory for the records, which go to DIRECTORY/PID.json. */
 export const DIRECTORY_VARIABLE = "KEELSON_TIMELINE_DIRECTORY";
 
 export function now(): number {

@@ -1,4 +1,4 @@
-// npm run bench -- --timeline put: where the time of a lone client's call goes, step by step through all members.
+// `npm run bench -- --timeline put`: the latency of a single client's call, broken down into steps across all members.
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
@@ -11,10 +11,10 @@ import { connectTo, measureLoop } from "./throughput.ts";
 import { DIRECTORY_VARIABLE, now, type Step } from "./timeline-probe.ts";
 
 const WARM_UP_SECONDS = 3;
-/** Steps that fewer calls have are left out. */
+/** Steps that occur in a smaller share of the calls are left out. */
 const SHARE_MIN = 0.25;
 
-/** What can be shown: the rows with one client, by their first words. */
+/** The rows that have a timeline, by their first words: those with one client. */
 export const TIMELINES: ReadonlyMap<string, (typeof LOOP_ROWS)[number]> = new Map(
   LOOP_ROWS.filter(({ clients }) => clients === 1).map((row) => [row.name.replace(/, 1 client$/, ""), row]),
 );
@@ -31,7 +31,7 @@ interface Place {
   readonly times: number[];
 }
 
-/** Runs the calls of a row, one after the other, on a cluster of three whose members take notes. Returns a table. */
+/** Runs the calls of a row sequentially on a cluster of three with the probe loaded. Returns a table. */
 export async function timelineOf(row: (typeof LOOP_ROWS)[number], seconds: number): Promise<string> {
   const notes = temporaryDirectory();
   const probe = pathToFileURL(path.join(import.meta.dirname, "timeline-probe.ts"));
@@ -86,13 +86,13 @@ interface WordedStep {
   readonly words: string;
 }
 
-/** Names members and, for what they read and write, the other end. In the order of time. */
+/** Labels each step with its member and the other end of its socket, in order of time. */
 function wordedSteps(
   steps: readonly (readonly Step[])[],
   { ports, leader }: { readonly ports: readonly { client: number; peer: number }[]; readonly leader: number },
 ): readonly WordedStep[] {
   const names = ports.map((_, member) => (member === leader ? "leader" : `follower m${member + 1}`));
-  // Who calls from a port, and who listens at it.
+  // The process that connects from each port, and the one that listens on it.
   const owners = new Map(ports.map(({ peer }, member) => [peer, names[member]]));
   const peerPorts = new Set(owners.keys());
   for (const [member, own] of steps.entries())

@@ -1,15 +1,15 @@
-// What processes use, as Linux tells it in /proc.
+// The resource use of processes, from Linux's /proc.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 
 const TICKS_PER_SECOND = Number(execFileSync("getconf", ["CLK_TCK"], { encoding: "utf8" }));
 
-/** Processor time of these processes together so far, seconds. */
+/** The total CPU time of these processes so far, in seconds. */
 export function cpuSeconds(pids: readonly (number | undefined)[]): number {
   return pids.reduce((sum: number, pid) => sum + (pid === undefined ? 0 : ticksOf(pid)), 0) / TICKS_PER_SECOND;
 }
 
-/** Memory that a process holds, bytes. */
+/** The resident memory of a process, in bytes. */
 export function residentBytes(pid: number): number {
   return statusBytes(pid, "VmRSS");
 }
@@ -19,7 +19,7 @@ export function anonymousBytes(pid: number): number {
   return statusBytes(pid, "RssAnon");
 }
 
-/** What the files below a directory take on the disk, bytes. */
+/** The disk space of the files below a directory, in bytes. */
 export function bytesOnDisk(directory: string): number {
   return Number(execFileSync("du", ["-sk", directory], { encoding: "utf8" }).split("\t")[0]) * 1024;
 }
@@ -30,7 +30,7 @@ function statusBytes(pid: number, field: string): number {
 }
 
 function ticksOf(pid: number): number {
-  // The name of the program is in parentheses and may hold anything.
+  // The program's name is in parentheses, and may contain any character.
   const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" ") ?? [];
   return Number(fields[11]) + Number(fields[12]);
 }

@@ -1,4 +1,4 @@
-// What watchers see and how soon: many of one key, and one under a steady rate of puts.
+// The rows for watch throughput and latency: many watchers of one key, and one watcher under a steady rate of puts.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import type { LeanClient } from "./lean-client.ts";
@@ -62,7 +62,7 @@ export async function measureFanOut(
   };
 }
 
-/** One watcher while `rate` puts a second are made. */
+/** One watcher, under `rate` puts per second. */
 export async function measureWatchLatency(
   cluster: Cluster,
   { rate, seconds }: { readonly rate: number; readonly seconds: number },
@@ -109,7 +109,7 @@ export async function measureWatchLatency(
   };
 }
 
-/** Resolves when all are created, with their number. */
+/** Resolves with the number of watchers when all are created. */
 async function openWatchers(
   connections: readonly LeanClient[],
   {

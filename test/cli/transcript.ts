@@ -1,4 +1,4 @@
-// What a program prints for each line of the script.
+// The transcript of a program's output for each line of the script.
 import { type Outcome, runProgram } from "../support/run-program.ts";
 import { SCRIPT, type Step } from "./script.ts";
 

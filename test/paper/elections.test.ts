@@ -49,7 +49,7 @@ test("§5.2 hearing from the leader begins a whole new election timeout", () => 
   assert.deepEqual(replica.tick(9), []);
 });
 
-test("§5.2 election timeouts are drawn anew from an interval of the election timeout and twice that", () => {
+test("§5.2 election timeouts are redrawn from an interval of the election timeout and twice that", () => {
   const timeouts = new Set<number>();
   for (let seed = 0; seed < 200; seed++) {
     const replica = new TestReplica({ seed });
@@ -122,7 +122,7 @@ test("§5.2 a vote outweighs an older refusal of the same voter that overtook it
   assert.equal(replica.status.role, "leader");
 });
 
-test("§5.2 a leader tells everybody at once", () => {
+test("§5.2 a new leader notifies all peers at once", () => {
   const replica = new TestReplica({ voters: FIVE, learners: ["L"] });
   assert.deepEqual(
     only(elect(replica), "AppendEntries").map((message) => message.to),
@@ -162,7 +162,7 @@ test("§5.2 a candidate ignores a leader of an older term and stays a candidate"
   assert.equal(replica.status.role, "candidate");
 });
 
-test("§5.2 when votes are split nobody wins, and the candidate tries again after another timeout", () => {
+test("§5.2 when votes are split no candidate wins, and the candidate tries again after another timeout", () => {
   const replica = candidate();
   const again = replica.tick(20);
   assert.equal(replica.status.role, "pre-candidate");
@@ -187,7 +187,7 @@ test("§5.2 a leader does not vote in its own term", () => {
   assert.equal(replica.status.role, "leader");
 });
 
-test("§5.2 a follower of a term's leader votes for nobody else in that term", () => {
+test("§5.2 a follower of a term's leader votes for no other server in that term", () => {
   const replica = new TestReplica({});
   replica.step(append({ term: 1, from: "C" }));
   assert.equal(one(replica.step(requestVote({ term: 1 })), "RequestVoteResponse").voteGranted, false);

@@ -1,4 +1,4 @@
-// What the paper takes for granted and operators get wrong: wiped disks, members of another cluster, messages that no member sends. No
+// Violations of the paper's assumptions: wiped disks, members of another cluster, messages that no member sends. No
 // message ends a node, and the leader says what is wrong.
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -226,7 +226,7 @@ test("dissertation §6.4.1 nor when it is told to campaign", () => {
   assert.equal(only(follower.campaign(), "PreVote").length, 2);
 });
 
-test("dissertation §6.4.1 a restarted voter may have promised its loyalty just before, so it protects a leader anew", () => {
+test("dissertation §6.4.1 a restarted voter may have made a promise just before, so it protects a leader again", () => {
   const voter = new TestReplica({ past: pastOf([1]), now: 5_000 });
   const question = preVote({ term: 2, from: "C", lastLogIndex: 1, lastLogTerm: 1 });
   voter.now = 5_899;

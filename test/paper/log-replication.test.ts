@@ -254,7 +254,7 @@ test("§5.3 entries travel one after the other without waiting for answers", () 
   );
 });
 
-test("§5.3 the leader retries for ever: a lost message is sent again", () => {
+test("§5.3 the leader retries forever: a lost message is sent again", () => {
   const replica = leader({ heartbeatTicks: 4, resendTicks: 3 });
   replica.propose("lost");
   assert.deepEqual(replica.tick(2), []);

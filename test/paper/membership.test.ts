@@ -325,7 +325,7 @@ test("§6 a removed server hears once more, so that it learns of its removal, an
   );
 });
 
-test("§6 a removed server cannot disturb the cluster: nobody who hears the leader enters its term", () => {
+test("§6 a removed server cannot disturb the cluster: no server that hears the leader enters its term", () => {
   const member = new TestReplica({});
   member.step(append({ term: 1, entries: [membershipEntry(1, 1, ["A", "B"])] }));
   assert.deepEqual(member.step(requestVote({ term: 7, from: "C", lastLogIndex: 9, lastLogTerm: 1 })), []);

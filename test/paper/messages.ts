@@ -88,7 +88,7 @@ export function only<Type extends Message["type"]>(messages: readonly Message[],
   return messages.filter((message): message is Extract<Message, { type: Type }> => message.type === type);
 }
 
-/** The only message of the type to `to` (or to anybody). */
+/** The only message of the type to `to` (or to any peer). */
 export function one<Type extends Message["type"]>(messages: readonly Message[], type: Type, to?: NodeId) {
   const found = only(messages, type).filter((message) => to === undefined || message.to === to);
   const [message] = found;

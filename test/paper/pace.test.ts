@@ -1,4 +1,4 @@
-// How often the leader speaks, to whom, and for whose answer it asks: what decides speed and traffic, not safety (replication.ts, progress.ts).
+// The leader's pacing: when it sends, to which peers, and which must reply. It affects speed and traffic, not safety (replication.ts, progress.ts).
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message } from "../../src/raft/index.ts";
@@ -46,7 +46,7 @@ test("one Ready takes along as many messages as fit into the window", () => {
   );
 });
 
-test("a leader that is about to lose its quorum asks the silent ones more often, and nobody else", () => {
+test("a leader that is about to lose its quorum asks only the silent peers more often", () => {
   const replica = leader({ voters: FIVE, heartbeatTicks: 4, electionTimeoutTicks: 40, resendTicks: 40 });
   const during = (ticks: number) => {
     const sent: Message[] = [];
@@ -69,7 +69,7 @@ test("thrifty: an idle leader asks just as many as it takes with itself to have 
   assert.equal(heartbeats.filter(({ replyWanted }) => replyWanted).length, 2);
 });
 
-test("thrifty: where most questions stay without an answer everybody is asked, until answers come again", () => {
+test("thrifty: where most questions stay without an answer all peers are asked, until answers come again", () => {
   const replica = thriftyLeader();
   assert.equal(receivers(replica.propose("thrifty")).length, 2);
   settle(replica, replica.tick(4));
@@ -93,7 +93,7 @@ test("thrifty: on bad links, too, what is committed is repeated only with the ne
   assert.deepEqual(replica.tick(4), []);
 });
 
-test("thrifty: whoever is to take over hears of a commit at once, the others with their heartbeats", () => {
+test("thrifty: the transfer target hears of a commit at once, the others with their heartbeats", () => {
   const replica = thriftyLeader();
   const first = replica.propose("x");
   settle(replica, first);
@@ -150,7 +150,7 @@ test("§6.2 a leader that lost its quorum waits a whole election timeout before 
   }
 });
 
-test("§5.2 a member that may not campaign lets its timeout begin anew", () => {
+test("§5.2 a member that may not campaign restarts its timeout", () => {
   const learner = new TestReplica({ voters: ["B", "C"], learners: ["A"], electionTimeoutTicks: 10 });
   assert.deepEqual(learner.tick(100), []);
   assert.ok(learner.node.electionElapsedTicks < 20);

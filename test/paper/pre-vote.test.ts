@@ -1,4 +1,4 @@
-// Dissertation §9.6 (PreVote) and §6.2 (CheckQuorum): nobody disturbs a leader that works, and a leader that does not steps down.
+// Dissertation §9.6 (PreVote) and §6.2 (CheckQuorum): no server disrupts a working leader, and a leader without a quorum steps down.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { accepted, append, log, one, only, pastOf, preVote, requestVote } from "./messages.ts";
@@ -27,12 +27,12 @@ test("dissertation §9.6 a new pre-election begins without the answers to the on
   replica.tick(20);
   replica.step({ type: "PreVoteResponse", from: "B", to: "A", term: 1, voteGranted: true });
   const askedAgain = only(replica.tick(20), "PreVote").map((message) => message.to);
-  assert.ok(askedAgain.includes("B"), "who granted before is asked anew");
+  assert.ok(askedAgain.includes("B"), "a peer that granted before is asked again");
   replica.step({ type: "PreVoteResponse", from: "C", to: "A", term: 1, voteGranted: true });
   assert.deepEqual([replica.status.role, replica.status.term], ["pre-candidate", 0]);
 });
 
-test("dissertation §9.6 a server that is cut off asks for ever and never raises its term", () => {
+test("dissertation §9.6 a server that is cut off asks forever and never raises its term", () => {
   const replica = new TestReplica({ past: pastOf([1]) });
   replica.tick(200);
   assert.deepEqual([replica.status.role, replica.status.term], ["pre-candidate", 1]);
@@ -128,7 +128,7 @@ test("§6 protection is judged by the clock: ticks that were missed during a pau
   assert.equal(one(voter.step(requestVote({ term: 2, from: "C" })), "RequestVoteResponse").voteGranted, true);
 });
 
-test("§6 a new server, which has promised nothing yet, protects nobody", () => {
+test("§6 a new server, which has promised nothing yet, protects no leader", () => {
   const voter = new TestReplica({ now: 0 });
   assert.equal(one(voter.step(requestVote({ term: 1 })), "RequestVoteResponse").voteGranted, true);
 });

@@ -127,7 +127,7 @@ test("dissertation §6.4 a lost round is repeated until a majority answers", () 
   assert.deepEqual(replica.reads, [{ context: "r", readIndex: 1 }]);
 });
 
-test("dissertation §6.4 a single voter needs to ask nobody", () => {
+test("dissertation §6.4 a single voter needs no round of heartbeats", () => {
   const replica = leader({ voters: ["A"] });
   assert.deepEqual(replica.read("r"), []);
   assert.deepEqual(replica.reads, [{ context: "r", readIndex: 1 }]);

@@ -90,7 +90,7 @@ test("§5.4.2 a follower commits entries of earlier terms when the leader says s
   assert.equal(replica.status.commitIndex, 2);
 });
 
-test("§5.4.3 a majority that holds the entry keeps everybody without it from being elected", () => {
+test("§5.4.3 a majority that holds the entry keeps every server without it from being elected", () => {
   const holders = ["A", "B"].map((id) => new TestReplica({ id, past: pastOf([1, 2], { commitIndex: 2 }) }));
   const granted = holders.map((holder) => {
     holder.now = 1_000;

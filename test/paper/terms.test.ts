@@ -104,7 +104,7 @@ test("§5.1 a leader or candidate that steps down within its term keeps its vote
   assert.equal(answer.voteGranted, false);
 });
 
-test("§5.1 messages for somebody else are ignored", () => {
+test("§5.1 messages for another server are ignored", () => {
   const replica = new TestReplica({});
   assert.deepEqual(replica.step(append({ term: 9, to: "C" })), []);
   assert.equal(replica.status.term, 0);

@@ -133,7 +133,7 @@ export class TestReplica {
   }
 }
 
-/** Lets the peers in `from` answer until nothing more is said; whoever is not among them is dead. Gives all messages sent. */
+/** Lets the peers in `from` answer until no message is left. The other peers are dead. Returns all messages sent. */
 export function settle(replica: TestReplica, messages: readonly Message[], from?: readonly NodeId[]): Message[] {
   const all = [...messages];
   for (let at = 0; at < all.length; at++) {
@@ -145,7 +145,7 @@ export function settle(replica: TestReplica, messages: readonly Message[], from?
   return all;
 }
 
-/** Elects the node with the votes of `from` (default: everybody); stops as soon as it leads. Gives its first messages as leader. */
+/** Elects the node with the votes of `from` (default: all peers), and stops as soon as it leads. Returns its first messages as leader. */
 export function elect(replica: TestReplica, from?: readonly NodeId[]): Message[] {
   let messages: Message[] = [];
   const leads = () => replica.status.role === "leader";

@@ -41,7 +41,7 @@ test("thrifty: the next entry goes to those that rested", () => {
   assert.deepEqual([...receivers(first), ...receivers(second)].sort(), ["B", "C", "D", "E"]);
 });
 
-test("thrifty: whoever was left out gets everything with its next turn", () => {
+test("thrifty: a skipped follower gets everything with its next turn", () => {
   const replica = thriftyLeader();
   settle(replica, replica.tick());
   settle(replica, replica.propose("x"));
@@ -54,7 +54,7 @@ test("thrifty: whoever was left out gets everything with its next turn", () => {
   assert.equal(replica.status.commitIndex, 3);
 });
 
-test("thrifty: in an idle period whoever was left out gets entries and commit index with its heartbeat", () => {
+test("thrifty: in an idle period a skipped follower gets entries and commit index with its heartbeat", () => {
   const replica = thriftyLeader();
   settle(replica, replica.propose("x"));
   const heartbeats = only(settle(replica, replica.tick(4)), "AppendEntries");

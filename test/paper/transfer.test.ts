@@ -99,7 +99,7 @@ test("dissertation §3.10 the old leader votes for the target and follows it", (
   assert.deepEqual([replica.status.role, replica.status.leader], ["follower", "B"]);
 });
 
-test("dissertation §3.10 a target that fails tries again like everybody, with PreVote", () => {
+test("dissertation §3.10 a target that fails tries again like any server, with PreVote", () => {
   const target = new TestReplica({});
   target.step(append({ term: 1 }));
   target.step({ type: "TimeoutNow", from: "B", to: "A", term: 1 });

@@ -1,4 +1,4 @@
-// How scenarios write what happens: one short line for a message, a state, an entry.
+// The notation of scenarios: one short line for a message, a state or an entry.
 import type { Entry, Membership, Message, RaftStatus } from "../../src/raft/index.ts";
 
 /** `3@2 x`: index, term, and what the entry says. */

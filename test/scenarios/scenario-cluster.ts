@@ -65,7 +65,7 @@ export class ScenarioCluster {
     }
   }
 
-  /** Time passes and nobody notices. */
+  /** Time passes, and no node ticks. */
   wait(ms: number): void {
     this.#now += ms;
   }

@@ -1,4 +1,4 @@
-// The way to a server, as a cable that tests can hold or cut: a process that hangs still accepts connections, and sends nothing on them.
+// A TCP proxy that tests can hold or cut, like a cable. Holding it imitates a process that hangs, which accepts connections and sends nothing.
 import assert from "node:assert/strict";
 import net from "node:net";
 import { createServer, type TlsOptions } from "node:tls";
@@ -11,7 +11,7 @@ export class Cable implements AsyncDisposable {
   connections = 0;
   /** Further connections are closed at once. */
   connectionsMax = Number.POSITIVE_INFINITY;
-  /** Where new connections go; changing it makes the cable a balancer. */
+  /** The target of new connections. Changing it makes the cable a load balancer. */
   address: string;
   /** Receives both ends of each new connection. */
   tap: ((near: net.Socket, far: net.Socket) => void) | undefined;
@@ -58,13 +58,13 @@ export class Cable implements AsyncDisposable {
     return this.#pairs.size;
   }
 
-  /** Nothing passes any more, in either direction; connections can still be made. */
+  /** Passes no more bytes in either direction, but still accepts connections. */
   hold(): void {
     this.#isHeld = true;
     for (const socket of [...this.#pairs].flat()) socket.pause();
   }
 
-  /** Nothing passes on the connections that there are, as after a router has forgotten them; new ones work. */
+  /** Passes no more bytes on the existing connections, as after a router has forgotten them. New ones work. */
   forget(): void {
     for (const socket of [...this.#pairs].flat()) socket.pause();
   }

@@ -25,7 +25,7 @@ export const entries = Object.keys(packageJson.exports)
   .filter((entry) => !entry.endsWith(".json"))
   .map((entry) => path.posix.join("keelson", entry));
 
-/** A user's shell, not a script of this package: nothing of the npm that runs the tests, but the same Node. */
+/** The environment of a user's shell: the same Node, but no variables of the npm that runs the tests. */
 export const env = {
   ...Object.fromEntries(
     Object.entries(process.env).filter(
@@ -36,7 +36,7 @@ export const env = {
   XDG_CACHE_HOME: path.join(workshop, "cache"),
 };
 
-/** Runs a program and gives what it printed to stdout; throws, with all of its output, when it fails. */
+/** Runs a program and returns its stdout. If it fails, the error has all its output. */
 export function run(file: string, words: readonly string[], directory: string): string {
   try {
     return execFileSync(file, words, { cwd: directory, env, encoding: "utf8", stdio: "pipe" });

@@ -23,7 +23,7 @@ export function etcdVersion(): string {
   return /^etcd Version: (\S+)/.exec(stdout)?.[1] ?? "unknown";
 }
 
-/** The system's own Python: it has Debian's packages, one that is found first on the PATH may not. */
+/** The system's own Python, which has Debian's packages. The first one on the PATH may not. */
 export const PYTHON = existsSync("/usr/bin/python3") ? "/usr/bin/python3" : "python3";
 
 /** The folder of PostgreSQL's programs, the newest version's; undefined when it is not installed. */
@@ -34,7 +34,7 @@ export function postgresPrograms(): string | undefined {
     .at(-1);
 }
 
-/** False when all programs are there, else the reason to skip a test: what is missing, and how to get it. */
+/** The `skip` option of a test: false if all programs are installed, else the missing ones and the commands that install them. */
 export function skipWithout(...programs: readonly string[]): string | false {
   const missing = programs.filter((program) => findProgram(program) === undefined);
   if (missing.length === 0) return false;

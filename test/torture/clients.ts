@@ -44,7 +44,7 @@ export class Load {
     this.#options = options;
   }
 
-  /** Operations whose outcome nobody knows. */
+  /** Operations with an unknown outcome. */
   get unknown(): number {
     return this.#unknown;
   }

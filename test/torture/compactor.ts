@@ -26,7 +26,7 @@ export class Compactor {
     this.#options = options;
   }
 
-  /** The newest revision that it asked to compact; 0: none. Whether it was done nobody may have said. */
+  /** The newest revision that it asked to compact; 0: none. The outcome may be unknown. */
   get asked(): number {
     return this.#asked;
   }

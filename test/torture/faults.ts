@@ -1,4 +1,4 @@
-// What is done to a cluster while clients use it: members are killed and started again, stopped for a while, cut off, replaced by fresh
+// The faults of a cluster under load: members are killed and started again, stopped for a while, cut off, replaced by fresh
 // ones, and told to defragment.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Prng } from "../../src/base/index.ts";
@@ -112,7 +112,7 @@ class Faults {
     await replaceMember(this.#cluster, index);
   }
 
-  /** One member writes its store anew while it is asked for other things. */
+  /** One member rewrites its store while it serves requests. */
   async defragment(): Promise<void> {
     const index = this.#any();
     this.counts.defragmentations++;

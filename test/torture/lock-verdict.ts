@@ -1,10 +1,10 @@
-// Leases and the lock, put to the test: no key vanished before its lease could have run out, and whoever wrote under the lock had it.
+// The verdict on leases and the lock: no key vanished before its lease could have expired, and each guarded write came from the lock's holder.
 import { GUARDED_KEY, type LeaseRecord, LOCK_PREFIX } from "./locks.ts";
 import type { SeenEvent } from "./watchers.ts";
 
 /**
  * A lease lives for its TTL, counted from when the newest renewal that was answered was sent: the server renewed it later than that, and a
- * new leader begins its TTL anew. When a deletion was seen first bounds its time from above, so that slow watchers accuse nobody.
+ * new leader restarts its TTL. The first sighting of a deletion is an upper bound of its time, so slow watchers cause no false alarm.
  */
 export function earlyExpiries(
   leases: readonly LeaseRecord[],

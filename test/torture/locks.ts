@@ -67,7 +67,7 @@ export class LockLoad {
     connection.close();
   }
 
-  /** A lease with a key in the queue. A lease whose key's fate is unknown is nobody's: it expires with the key. */
+  /** A lease with a key in the queue. If the outcome of the key's put is unknown, the lease is abandoned, and expires with the key. */
   async #take(channel: Channel): Promise<Taken | undefined> {
     const { timeoutMs, ttlSeconds } = this.#options;
     const sentAt = performance.now();

@@ -1,4 +1,4 @@
-// How long nobody could write after each fault: from the fault to the first acknowledgement of a write that was sent after it.
+// The write outage of each fault: from the fault to the first acknowledgement of a write that was sent after it.
 import { quantile } from "../../src/base/index.ts";
 
 /** A fault of a kind, when it began, in ms. */

@@ -1,4 +1,4 @@
-// What clients and watchers saw, put to the test: linearizable, nothing acknowledged lost, nothing done twice, watchers complete.
+// The verdict on clients and watchers: the history is linearizable, no acknowledged write is lost or applied twice, and watchers miss nothing.
 import { checkHistory, keyValueModel } from "../../src/lab/checker/index.ts";
 import { KEY_PREFIX, MARKER_PREFIX, type RecordedOperation } from "./clients.ts";
 import type { Gap, SeenEvent } from "./watchers.ts";
@@ -63,7 +63,7 @@ export interface Napper {
 
 /**
  * It may miss what it was told to be lost, up to the compacted revision, and nothing else. It is told so only when it asked for what was
- * compacted: `compacted` is the newest revision that anybody asked to compact.
+ * compacted: `compacted` is the newest revision that any client asked to compact.
  */
 export function napperViolations(
   { events, gaps }: Napper,

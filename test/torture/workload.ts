@@ -1,4 +1,4 @@
-// Everybody who uses the cluster under torture.
+// All clients of the cluster under torture.
 import { Prng } from "../../src/base/index.ts";
 import type { Addresses } from "./callers/libraries.ts";
 import { Load } from "./clients.ts";
@@ -10,7 +10,7 @@ import { Watcher } from "./watchers.ts";
 const TIMEOUT_MS = 3000;
 const LOCK_CLIENTS = 4;
 const PAIR_CLIENTS = 4;
-/** Short, so that leases that nobody renews in an outage do expire. */
+/** Short, so that leases do expire during an outage. */
 const LEASE_TTL_SECONDS = 3;
 
 export interface WorkloadOptions {

@@ -1,4 +1,4 @@
-// What the cluster page says: about the members, about changes of a value; and how it reads keys as a tree.
+// The cluster page's sentences about members and about changes of a value, and its tree of keys.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { RoleChange } from "../../src/server/ui/status.ts";

@@ -1,4 +1,4 @@
-// What the trace viewer counts from sorted times is what a look at every message gives.
+// The trace viewer's index of sorted times gives the same counts as a scan of every message.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Recording } from "../../src/lab/explain/index.ts";

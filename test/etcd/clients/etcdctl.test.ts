@@ -132,7 +132,7 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
     assert.match(await ctl.fails("lease", "keep-alive", "--once", lease), /requested lease not found/);
   });
 
-  test("a lease that nobody keeps alive expires, and takes its keys along", async () => {
+  test("a lease that is not kept alive expires, and takes its keys along", async () => {
     const grant = async (ttl: number): Promise<string> =>
       /lease (\S+)/.exec(await ctl.prints("lease", "grant", `${ttl}`))?.[1] ?? "";
     const putWith = (lease: string): Promise<Outcome> => ctl.run(["put", `--lease=${lease}`, "short", "x", "-w=json"]);

@@ -18,7 +18,7 @@ import { RunningProgram } from "../../support/run-program.ts";
 import { skipWithout } from "../../support/system-programs.ts";
 
 /** Starting takes long on a busy machine. */
-const PATIENT = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000, dialKeepAliveTimeoutMs: 60_000 };
+const LONG_TIMEOUTS = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000, dialKeepAliveTimeoutMs: 60_000 };
 
 interface Clients {
   readonly proxied: Client;
@@ -33,8 +33,8 @@ test("the client through etcd's gRPC proxy", { skip: skipWithout("etcd") }, asyn
   const annsProxy = await startProxy(t, cluster);
   const clientsOf = (credentials?: Credentials): Clients => {
     const { endpoint } = credentials?.user === "ann" ? annsProxy : proxy;
-    const proxied = new Client({ endpoints: [endpoint], ...PATIENT, credentials });
-    const direct = new Client({ endpoints: [cluster.endpoints], ...PATIENT, credentials });
+    const proxied = new Client({ endpoints: [endpoint], ...LONG_TIMEOUTS, credentials });
+    const direct = new Client({ endpoints: [cluster.endpoints], ...LONG_TIMEOUTS, credentials });
     t.after(() => void [proxied.close(), direct.close()]);
     return { proxied, direct };
   };

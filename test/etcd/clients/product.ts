@@ -1,4 +1,4 @@
-// Whose servers the tests with unmodified clients run against: ours, or etcd itself, which shows that the tests are right.
+// The product that the tests with unmodified clients run against: Keelson, or etcd itself, which validates the tests.
 import { PRODUCTS, type Product } from "../../support/cluster/member-process.ts";
 
 /** KEELSON_TEST_PRODUCT, or keelson. */

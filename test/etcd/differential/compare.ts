@@ -34,7 +34,7 @@ export const WATCH_PATIENCE_MS = 3000;
 export const SHRINKING_PATIENCE_MS = 150;
 /** etcd brings watchers that began in the past up to date every 100 ms. */
 const SYNC_MS = 250;
-/** Watch events may yet come that nobody expects: so long both streams have to be silent at the end. */
+/** At the end both streams must be silent for this long, because unexpected watch events may still arrive. */
 const SILENCE_MS = 5;
 
 /** The whole store, some of its past, and all leases: looked at after each sequence. */
@@ -72,7 +72,7 @@ export async function prepare({ left, right }: Pair): Promise<void> {
 
 class Run {
   readonly #pair: Pair;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   #answers = 0;
   /** Whether a watcher may not have reached the present yet. */
   #isCatchingUp = false;
@@ -81,9 +81,9 @@ class Run {
   #latestStart = 0;
   #revision = 0;
 
-  constructor(pair: Pair, patienceMs: number) {
+  constructor(pair: Pair, timeoutMs: number) {
     this.#pair = pair;
-    this.#patienceMs = patienceMs;
+    this.#timeoutMs = timeoutMs;
   }
 
   get answers(): number {
@@ -145,7 +145,7 @@ class Run {
       this.#revision = Number((await side.mustCall("Put", { key: SENTINEL_KEY })).header?.revision);
       await side.watch.reached(wanted);
     });
-    const deadline = performance.now() + this.#patienceMs;
+    const deadline = performance.now() + this.#timeoutMs;
     for (;;) {
       const same = isDeepStrictEqual(left.watch.said, right.watch.said);
       if (same) await delay(SILENCE_MS);

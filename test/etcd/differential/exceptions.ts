@@ -1,4 +1,4 @@
-// Where we answer differently from Debian's etcd, 3.4.23 to 3.5.30, on purpose. The random sequences keep away from most of these requests, since a
+// The intended differences from Debian's etcd, 3.4.23 to 3.5.30. The random sequences keep away from most of these requests, since a
 // request that only one of two servers carries out would make them differ ever after; the tests check each by itself.
 //
 // The sequences also leave out:

@@ -1,4 +1,4 @@
-// What etcd 3.4.23 lets through although newer ones refuse it: calls without signing in (CVE-2026-33413), parts of transactions that nothing checked
+// The requests that etcd 3.4.23 accepts and newer versions refuse: calls without signing in (CVE-2026-33413), parts of transactions that nothing checked
 // (CVE-2026-33343, CVE-2026-44283), watches of more keys than the user may read (GHSA-xg4h-6gfc-h4m8), compactions, permissions of no keys.
 //
 // 3.4.23 is still the judge. It does check the plain reads and writes that such a request consists of, so it is asked for these, in the branch of a
@@ -38,7 +38,7 @@ export class Judge {
     return this.#refusalOfAll([{ request_range }], token);
   }
 
-  /** Why the holder of a token counts as nobody. */
+  /** Why the holder of a token counts as anonymous. */
   async refusalOfToken(token: string | undefined): Promise<Refused | undefined> {
     const said = await this.#say({ kind: "call", rpc: "Range", request: { key: "\0" } }, token);
     return said?.failure === DENIED ? undefined : said;

@@ -1,4 +1,4 @@
-// What a differential sequence consists of, and random ones: few keys, so that operations meet each other.
+// The operations of a differential sequence, and their generator. It uses few keys, so that operations conflict.
 import { Prng } from "../../../src/base/index.ts";
 import type { Message } from "../../support/wire/messages.ts";
 import type { RequestOf, Rpc } from "../../support/wire/rpcs.ts";

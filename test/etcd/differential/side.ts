@@ -353,7 +353,7 @@ export class WatchTranscript {
       this.#sentinels += events.filter(({ type }) => (type ?? 0) === 0).length;
     } else {
       this.#checkHeader(response);
-      // A response without events that nobody asked for is a progress notice: when it comes is the server's choice.
+      // A response without events that wasn't requested is a progress notification, which the server may send at any time.
       if (isControl) this.#note(String(id), this.#comparable({ ...rest, ...(header && { header }) } as AnyMessage));
       for (const event of events) this.#note(String(id), this.#comparable(event as AnyMessage));
     }

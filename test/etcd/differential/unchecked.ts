@@ -26,7 +26,7 @@ export const BEFORE_UNCHECKED: readonly Operation[] = [
   ...["root", "ann"].map((name) => call("Authenticate", { name, password: "1" })),
 ];
 
-const NOBODY = "code 3: etcdserver: user name is empty";
+const NO_USER = "code 3: etcdserver: user name is empty";
 const DENIED = "code 7: etcdserver: permission denied";
 const BY_ANN = { by: { user: "ann", token: "latest" } as Caller };
 const BY_ROOT = { by: { user: "root", token: "latest" } as Caller };
@@ -39,7 +39,7 @@ const byNobody = (operation: Operation): Unchecked => ({
   name: `${operation.kind === "call" ? operation.rpc : operation.kind} without signing in`,
   why: CVE_2026_33413,
   operation,
-  refusal: NOBODY,
+  refusal: NO_USER,
 });
 
 const txn = (why: string, name: string, ...success: Message<"RequestOp">[]): Unchecked => ({

@@ -69,15 +69,15 @@ async function makeRoot(side: Side): Promise<void> {
 class UserRun {
   readonly #pair: Pair;
   readonly #judge: Judge;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   #answers = 0;
   #isEnabled = false;
   #watchers: readonly Watcher[] = [];
 
-  constructor(pair: Pair, patienceMs: number) {
+  constructor(pair: Pair, timeoutMs: number) {
     this.#pair = pair;
     this.#judge = new Judge(pair.left);
-    this.#patienceMs = patienceMs;
+    this.#timeoutMs = timeoutMs;
   }
 
   get answers(): number {
@@ -149,7 +149,7 @@ class UserRun {
     const token = this.#leftTokenOf(call);
     const refusal = await this.#refusalOf(call, token);
     if (refusal === undefined && call.rpc === "RoleGrantPermission") await this.#forgetPermission(call, token);
-    // Whoever deletes the role root takes it from the keeper, too.
+    // Deleting the role root takes it from the keeper, too.
     if (call.rpc === "AuthEnable" && !this.#isEnabled) await this.#both(makeRoot);
     const [said, right] = await Promise.all([refusal ?? etcd.run(call, { token }), ours.run(call)]);
     const left = expectedFor(call, said);
@@ -227,7 +227,7 @@ class UserRun {
 
   /** The message that ends the only watcher of a stream; undefined if none comes. */
   async #endOf(stream: WatchTranscript): Promise<AnyMessage | undefined> {
-    for (const deadline = performance.now() + this.#patienceMs; ; await stream.changed(50)) {
+    for (const deadline = performance.now() + this.#timeoutMs; ; await stream.changed(50)) {
       const told = (stream.said["0"] ?? []) as readonly AnyMessage[];
       const end = told.findLast(({ canceled }) => canceled === true);
       if (end !== undefined || performance.now() > deadline) return end;
@@ -235,7 +235,7 @@ class UserRun {
   }
 
   async #compareWatchers(at: number): Promise<Difference | undefined> {
-    const deadline = performance.now() + this.#patienceMs;
+    const deadline = performance.now() + this.#timeoutMs;
     for (const { left, right } of this.#watchers) {
       while (!isDeepStrictEqual(left.said, right.said) && performance.now() < deadline)
         await Promise.race([left.changed(50), right.changed(50)]);

@@ -82,7 +82,7 @@ test("CVE-2026-33413: streams and JSON, too, need a user", async () => {
   }
 });
 
-test("CVE-2026-44283: who may only write a key doesn't get its value from a transaction", async () => {
+test("CVE-2026-44283: a user who may only write a key doesn't get its value from a transaction", async () => {
   const member = cluster.member(0);
   await addUser(member, "writer");
   await call(member, "RoleGrantPermission", { name: "writer", perm: { permType: 1, key: "writer" } }, root);
@@ -103,7 +103,7 @@ test("a user who is added at one member can sign in at the others at once, and u
   }
 });
 
-test("a permission that is revoked at one member is refused by one that stood still meanwhile", async () => {
+test("a permission that is revoked at one member is refused by one that was suspended meanwhile", async () => {
   const leader = cluster.member(await cluster.leader({ token: root }));
   const late = cluster.members.find((member) => member !== leader);
   assert.ok(late !== undefined);
@@ -122,7 +122,7 @@ test("a permission that is revoked at one member is refused by one that stood st
   await assert.rejects(call(late, "Range", { key: "ann" }, ann), DENIED);
 });
 
-test("a member that stood still delivers nothing that was written after a permission was revoked", async () => {
+test("a member that was suspended delivers nothing that was written after a permission was revoked", async () => {
   const leader = cluster.member(await cluster.leader({ token: root }));
   const late = cluster.members.find((member) => member !== leader);
   assert.ok(late !== undefined);
@@ -158,7 +158,7 @@ test("a member that stood still delivers nothing that was written after a permis
   );
 });
 
-test("CVE-2026-73500: a stranger who makes no request is disconnected", async () => {
+test("CVE-2026-73500: a connection without a request is closed", async () => {
   await Promise.all(silent);
   assert.ok(cluster.members.every(({ isRunning }) => isRunning));
 });

@@ -1,4 +1,4 @@
-// What a member without a quorum answers: a certain refusal where nothing was done.
+// A member without a quorum: it refuses definitely the requests that it has not passed on.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -6,7 +6,7 @@ import { eventually } from "../../support/eventually.ts";
 import { Channel } from "../../support/wire/channel.ts";
 import { callRpc } from "../../support/wire/rpcs.ts";
 
-test("what no leader has taken is refused for certain", async (t) => {
+test("a request that no leader has accepted is definitely refused", async (t) => {
   const flags = ["--heartbeat-interval=50", "--election-timeout=500"];
   const cluster = await Cluster.start({ product: "keelson", size: 2, flags });
   t.after(() => cluster.stop());

@@ -36,7 +36,7 @@ async function requireEqualStores(endpoints: readonly string[]): Promise<void> {
   assert.equal(new Set(hashes).size, 1, `hashes ${hashes.join(", ")}`);
 }
 
-test("what one member was told, all know; also after kill -9 of the leader", async () => {
+test("a write at one member is visible at all, also after kill -9 of the leader", async () => {
   await using client = new Client({ endpoints: cluster.clientUrls });
   await client.put("a", "1");
   for (const endpoint of cluster.clientUrls) {
@@ -111,7 +111,7 @@ test("a fourth member joins with the leader's store, leads one that never heard 
   rmSync(directory, { recursive: true });
   renameSync(`${directory}-before`, directory);
   fourth.start();
-  assert.equal(await fourth.ended(), 0, "one that was away while it was removed is told by its peers");
+  assert.equal(await fourth.ended(), 0, "one that was down during its removal learns of it from its peers");
   assert.doesNotMatch(readFileSync(path.join(directory, "member", "identity.json"), "utf8"), /"removed": true/);
 });
 

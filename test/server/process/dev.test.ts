@@ -20,7 +20,7 @@ function membersIn(directory: string): readonly number[] {
     .map(Number.parseFloat);
 }
 
-test("a killed member comes back with its data; SIGINT stops all in order", async () => {
+test("a killed member comes back with its data; SIGINT stops all cleanly", async () => {
   await using dev = await DevProcess.start();
   const endpoints = dev.clientUrls;
   await dev.prints(/ready, m[123] is the leader/, { on: "output" });
@@ -43,7 +43,7 @@ test("a killed member comes back with its data; SIGINT stops all in order", asyn
   assert.match(elsewhere.output, /uses the ports \d+, \d+, \d+; start it without --base-port and --ports/);
 });
 
-test("a second start says what runs already; members do not outlive a command that is killed", async () => {
+test("a second start names the running cluster; members do not outlive a command that is killed", async () => {
   await using dev = await DevProcess.start();
   await dev.prints(/ready, m[123] is the leader/, { on: "output" });
   const pids = dev.memberPids;

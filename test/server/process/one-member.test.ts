@@ -1,4 +1,4 @@
-// One member as a process: what it serves, what it refuses, how it ends.
+// One member as a process: its endpoints, its refusals to start, and its shutdown.
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import http from "node:http";
@@ -62,7 +62,7 @@ test("defrag gives back what a compaction just before it has freed", async () =>
   assert.ok(after < 1_000_000, `${dbSize} bytes before, ${after} after`);
 });
 
-test("health, version, and the host and origin of who asks", async () => {
+test("health, version, and the caller's host and origin", async () => {
   assert.deepEqual(await (await fetch(`${url()}/health`)).json(), { health: "true", reason: "" });
   assert.equal(await (await fetch(`${url()}/readyz`)).text(), "ok\n");
   assert.match(await (await fetch(`${url()}/livez?verbose`)).text(), /^\[\+\]serializable_read ok$/m);
@@ -127,7 +127,7 @@ const ALERTED = [
   ...["etcd_server_request_duration_seconds", "etcd_server_healthcheck", "etcd_server_healthchecks_total"],
 ];
 
-test("what cannot be started is told in one line, with status 2", async () => {
+test("a failure to start is reported in one line, with status 2", async () => {
   const [client = 0, peer = 0] = await freePorts(2);
   const dataDir = path.join(cluster.directory, "m1");
   const flags = (clientPort: number, peerPort: number, directory: string): string[] => [

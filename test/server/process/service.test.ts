@@ -1,4 +1,4 @@
-// What a service manager sees of a member: the notification that it is ready, and its exit status.
+// A member under a service manager: the readiness notification, and the exit status.
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-// What a member answers before it has started, and how it exits if it can't.
+// A member during start-up: its answers, and its exit if it can't start.
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,5 +1,5 @@
-// TCP proxies before the members' peer ports, which can cut any directed link: who connects is found by the process that owns the socket,
-// so that it works for every product. Linux only (/proc).
+// TCP proxies in front of the members' peer ports, which can cut any directed link. The caller is identified by the process that owns its
+// socket, which works for both products. Linux only (/proc).
 import net from "node:net";
 import type { Duplex } from "node:stream";
 import { portOf } from "./ports.ts";
@@ -14,7 +14,7 @@ interface Connection {
 export interface PeerProxiesOptions {
   /** The ports on which the members listen for each other. */
   readonly targets: readonly number[];
-  /** The members' processes as they are now. */
+  /** The members' current process IDs. */
   readonly pids: () => readonly (number | undefined)[];
 }
 
@@ -44,7 +44,7 @@ export class PeerProxies {
     return new PeerProxies(servers, options);
   }
 
-  /** Members of different groups no longer reach each other; one that is in no group reaches nobody. */
+  /** Cuts the links between different groups. A member that is in no group is isolated. */
   partition(groups: readonly (readonly number[])[]): void {
     const groupOf = (member: number | undefined): number =>
       groups.findIndex((group) => group.some((one) => one === member));
@@ -56,7 +56,7 @@ export class PeerProxies {
     this.#cut((from, to) => links.some((link) => link[0] === from && link[1] === to));
   }
 
-  /** All reach all. */
+  /** Restores all links. */
   heal(): void {
     this.#isCut = () => false;
   }

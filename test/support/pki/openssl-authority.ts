@@ -1,4 +1,4 @@
-// Certificates for tests, made by the `openssl` command: independent of the code under test, and with everything that src/server/certificates leaves out.
+// Certificates from the `openssl` command. It is independent of the code under test, and has features that src/server/certificates lacks.
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
@@ -48,7 +48,7 @@ export class TestAuthority {
     writeFileSync(this.file("crl.cnf"), CRL_CONFIG);
   }
 
-  /** An authority whose own certificate this one has signed; with "CA:false", someone who claims to be one. */
+  /** An intermediate CA that this one has signed. With "CA:false" it is an impostor. */
   intermediate(constraints = "CA:true"): TestAuthority {
     const signed = this.issue("intermediate", { san: `DNS:none\nbasicConstraints=critical,${constraints}` });
     const authority = new TestAuthority();
@@ -65,7 +65,7 @@ export class TestAuthority {
     return path.join(this.directory, name);
   }
 
-  /** Overwrites what `name` had before. */
+  /** Overwrites an earlier certificate of this name. */
   issue(
     name: string,
     { san = "IP:127.0.0.1,DNS:localhost", days = 60, serial }: CertificateNames = {},

@@ -1,4 +1,4 @@
-// The certificates with which tests call servers that speak TLS.
+// The client certificates that tests present to each TLS server.
 
 export interface CallerCertificates {
   readonly ca: string;
@@ -8,12 +8,12 @@ export interface CallerCertificates {
 
 const byOrigin = new Map<string, CallerCertificates>();
 
-/** From now on, calls to an address such as "https://127.0.0.1:2379" show these. */
+/** From now on, calls to an address such as "https://127.0.0.1:2379" present these certificates. */
 export function callWith(url: string, certificates: CallerCertificates): void {
   byOrigin.set(new URL(url).origin, certificates);
 }
 
-/** For an address without TLS: nothing. */
+/** Empty for an address without TLS. */
 export function certificatesFor(url: string): Partial<CallerCertificates> {
   return byOrigin.get(new URL(url).origin) ?? {};
 }

@@ -3,7 +3,7 @@
 import http2 from "node:http2";
 import { certificatesFor } from "./certificates.ts";
 
-/** The answer to a unary call. `origin` "connection": the server said nothing, so a write's fate is unknown. */
+/** The response to a unary call. If `origin` is "connection", the server didn't answer, so the outcome of a write is unknown. */
 export type Answer =
   | { readonly ok: true; readonly bytes: Buffer }
   | {
@@ -18,7 +18,7 @@ export type Failure = Extract<Answer, { readonly ok: false }>;
 const DEADLINE_EXCEEDED = 4;
 const UNAVAILABLE = 14;
 
-/** What a stream tells. `onEnd` is called once, with code 0 when the server ended it in peace. */
+/** The callbacks of a stream. `onEnd` is called once, with code 0 if the server ended the stream without an error. */
 export interface StreamListener {
   onMessage(bytes: Buffer): void;
   onEnd(failure: Omit<Failure, "ok">): void;
@@ -27,7 +27,7 @@ export interface StreamListener {
 /** A stream of messages in both directions. */
 export interface MessageStream {
   send(message: Uint8Array): void;
-  /** Stops reading, so that the server meets a slow client; and goes on. */
+  /** Pauses and resumes reading, to imitate a slow client. */
   pause(): void;
   resume(): void;
   /** Ends our side. */
@@ -81,7 +81,7 @@ export class Channel {
     return this.#lost === undefined && !this.#session.closed && !this.#session.destroyed;
   }
 
-  /** One call, for example of "/etcdserverpb.KV/Put"; `token`: of the user who calls. Never rejects. */
+  /** One call, for example of "/etcdserverpb.KV/Put", as the user of `token`. Never rejects. */
   call(
     path: string,
     message: Uint8Array,
@@ -186,11 +186,11 @@ class OpenStream implements MessageStream {
   }
 }
 
-/** Cuts what arrives into messages: each has a flag (0: not compressed) and its length before it. */
+/** Splits the received bytes into messages. Each is preceded by a flag (0: not compressed) and its length. */
 class Frames {
   #chunks: Buffer[] = [];
   #bytes = 0;
-  /** Until so many bytes are there, no message is complete. Joining the chunks earlier would cost quadratic time. */
+  /** No message is complete before this many bytes have arrived. Joining the chunks earlier would take quadratic time. */
   #needed = 5;
 
   add(chunk: Buffer): Buffer[] {

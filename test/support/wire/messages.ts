@@ -1,5 +1,5 @@
-// The messages of etcd's API that the tests speak, as tables: name, number and kind of each field. They state the contract apart from
-// the server's own .proto files, so that a mistake there cannot hide in both.
+// The messages of etcd's API as tables, with the name, number and kind of each field. They state the contract independently of the
+// server's .proto files, so that a mistake there can't hide in both.
 
 /** How a field is written; the name of another table is a message. Enums are numbers: a test may send one that does not exist. */
 type Scalar = "int64" | "uint64" | "uint32" | "bool" | "bytes" | "string" | "enum";
@@ -181,14 +181,14 @@ const SCHEMAS = {
   AuthEmptyRequest: {},
   AuthNameRequest: { name: [1, "string"] },
   AuthResponse: { header: [1, "ResponseHeader"] },
-  // What each of these calls answers, the added member aside.
+  // The response to each of these calls, apart from the added member.
   MembersResponse: { header: [1, "ResponseHeader"] },
   MemberListResponse: { header: [1, "ResponseHeader"], members: [2, "Member", "repeated"] },
 } as const satisfies Readonly<Record<string, Readonly<Record<string, Field>>>>;
 
 type Schemas = typeof SCHEMAS;
 export type MessageName = keyof Schemas;
-/** What does not fit a double exactly comes as bigint. */
+/** Numbers that don't fit a double exactly are bigints. */
 export type Integer = number | bigint;
 
 type ValueOf<Kind> = Kind extends "bytes" | "string"

@@ -1,4 +1,4 @@
-// Protocol buffers by the tables of messages.ts: encodes exactly the fields that are given, zeros too, and decodes whatever is there.
+// A protobuf codec for the tables of messages.ts. It encodes exactly the given fields, zeros too, and decodes unknown fields as well.
 import { type AnyMessage, type AnyValue, fieldsOf, isMessage, type Message, type MessageName } from "./messages.ts";
 
 /** The bytes of a message. Fields that are given are written even when they are zero. */
@@ -6,7 +6,7 @@ export function encode<Name extends MessageName>(name: Name, message: Message<Na
   return Buffer.concat(parts(name, message as AnyMessage));
 }
 
-/** The message in `bytes`; a field that the table lacks is named by its number ("#12"). Throws RangeError on what is cut off. */
+/** Decodes a message. A field that the table lacks is named by its number ("#12"). Throws RangeError on truncated input. */
 export function decode<Name extends MessageName>(name: Name, bytes: Uint8Array): Message<Name> {
   return decodeAny(name, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)) as Message<Name>;
 }
@@ -33,7 +33,7 @@ function delimited(number: number, bytes: Buffer): Buffer[] {
   return [varint((number << 3) | 2), varint(bytes.length), bytes];
 }
 
-/** A whole number as base-128 digits, the lowest first; negative ones as 64 bits of two's complement. */
+/** A varint: base-128 digits, the lowest first. Negative numbers take 64 bits of two's complement. */
 function varint(value: number | bigint): Buffer {
   const digits: number[] = [];
   if (typeof value === "number" && value >= 0 && value < 2 ** 31) {

@@ -1,4 +1,4 @@
-// The unary calls that the tests make, typed: path, message to send, message that answers.
+// The unary calls that tests make, each with its path, request type and response type.
 import type { Answer, Channel } from "./channel.ts";
 import type { Message, MessageName } from "./messages.ts";
 import { decode, encode } from "./protobuf.ts";

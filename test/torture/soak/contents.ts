@@ -1,4 +1,4 @@
-// What the keys must hold if no change was lost or made twice, and none by a client that had lost its lock. Values are "<number> <mark>".
+// The expected contents of the keys, if no change was lost or made twice, and none by a client that had lost its lock. Values are "<number> <mark>".
 import type { SeenEvent } from "../watchers.ts";
 
 export const OWN = "own/";

@@ -1,4 +1,4 @@
-// Whether a process keeps more and more memory: its heap is measured after collections.
+// A leak detector, which samples the heap after garbage collections.
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { median } from "../../../src/base/index.ts";

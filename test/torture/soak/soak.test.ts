@@ -51,7 +51,7 @@ test("a watcher that is told an event twice, late or never is found", () => {
   assert.equal(told(put(3000, "a"), put(3000, "b"), put(3001, "a"), put(2999, "a")).length, 1);
 });
 
-test("a change that is lost, half a transaction, and a write by somebody who had lost the lock are found", () => {
+test("a change that is lost, half a transaction, and a write by a client that had lost the lock are found", () => {
   const found: string[] = [];
   const contents = new Contents((what) => found.push(what));
   const events = [
