@@ -156,7 +156,7 @@ export function addedBy(acts: readonly Act[]): readonly string[] {
   return [...new Set(acts.flatMap(({ verb, args }) => (verb === "add" ? args.slice(1) : [])))];
 }
 
-/** What the simulator is to do. `members` are all that there ever are, `clients` who may ask. */
+/** The simulator's decisions for the acts. `members` includes those that are added later. */
 export function decisionsOf(
   acts: readonly Act[],
   { members, clients }: { readonly members: readonly string[]; readonly clients: number },

@@ -30,7 +30,7 @@ import type { Selection } from "./suggestions.ts";
 import { script } from "./worker.ts?script";
 import type { WorkerCommand, WorkerEvent } from "./worker-messages.ts";
 
-/** With reduced motion, play shows an event for so long. */
+/** With reduced motion, playback shows each event for this long. */
 const EVENT_MS = 700;
 /** The address follows the page this often. */
 const LINK_EVERY_MS = 300;

@@ -312,7 +312,7 @@ export class Playground {
   }
 }
 
-/** The simulator passes over the loss of a disk that the cluster could not survive. The page offers none, but a link may hold one. */
+/** The simulator skips the loss of a disk that the cluster could not survive. The page offers none, but a link may hold one. */
 function skippedWipeOf({ plan, readings, reachedMs }: Run): string | undefined {
   const [member] = plan.acts.flatMap(({ verb, args: [wiped = ""], at }) =>
     verb === "wipe" && at <= reachedMs && readings.of(wiped, at)?.isDiskLost === false ? [wiped] : [],

@@ -36,7 +36,7 @@ export interface CampaignState {
   readonly wallMs: number;
   /** Whether requested seeds were left out, for a reason other than the time limit. */
   readonly isInterrupted: boolean;
-  /** Of a course job, one for each run. */
+  /** One per run of a course job. */
   readonly samples: readonly RunSample[];
 }
 

@@ -53,7 +53,7 @@ export interface TaskReport {
   readonly coverage: Readonly<Record<string, number>>;
   /** Equal for equal executions; empty where none was computed. */
   readonly traceHash: string;
-  /** How long the healed cluster took, in virtual ms, to commit a write and to agree everywhere; absent when it did not come to that. */
+  /** The virtual ms from healing to the first commit, and to convergence. Absent if the run did not get that far. */
   readonly recovery?: { readonly probeAfterMs: number; readonly convergedAfterMs: number };
   /** What the distribution keeps of a course run. */
   readonly sample?: RunSample;

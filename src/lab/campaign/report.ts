@@ -31,7 +31,7 @@ export interface CampaignReport {
   readonly totals: Totals;
   /** The key is part of the format. */
   readonly figures: CampaignRates;
-  /** Of a course job, for each config. */
+  /** One per config of a course job. */
   readonly distributions?: readonly ConfigDistribution[];
 }
 

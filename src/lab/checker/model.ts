@@ -38,15 +38,15 @@ export interface Machine {
   /** The only other state that the operation can lead to; -1 if there is none. Left out: no `needs` either. */
   makes?(operation: number): number;
   /**
-   * Whether a state still leads to all operations that must take effect, as far as states alone can tell; true is always right. Asked
-   * once for each search, and the answer then after each choice. Left out: always true.
+   * A predicate: can all required operations still take effect from a state, judging by the state alone? True is always right. It is
+   * created once per search and called after each choice. Left out: always true.
    */
   outlook?(times: SearchedTimes): (state: number) => boolean;
   /** Whether all operations but reads are possible in every state, and lead to the same one in any order. Left out: no. */
   readonly isCommutative?: boolean;
   /** Where a state has parts that operations need and make alone, as a store has keys. In place of `needs` and `makes`. */
   readonly facts?: StateFacts | undefined;
-  /** Where operations build upon the state, as appends do, so that `makes` does not tell all of them. Left out: none does. */
+  /** For machines whose operations extend the state, as appends do, so that `makes` can't list their results. */
   readonly growth?: StateGrowth | undefined;
   /**
    * A useless state: what is possible in it is possible in every state, and only blind operations lead out of it. Left out or ILLEGAL:

@@ -126,7 +126,7 @@ export const memberSituations: readonly Situation[] = [
 
 export type Situation = (typeof situations)[number] | (typeof ofDatabase)[number];
 
-/** How often each situation came about; those that did not are absent. */
+/** How often each situation occurred; those that did not are absent. */
 export type Coverage = Readonly<Partial<Record<Situation, number>>>;
 
 /** Undesirable situations. A count of zero is not a gap in coverage. */

@@ -64,7 +64,7 @@ export interface ProcessSettings {
   readonly downMaxMs: number;
   /** The state machine survives a crash; otherwise it is built again from the snapshot. */
   readonly stateSurvives: boolean;
-  /** A snapshot is taken when this many entries have been applied since the last; so many entries are kept before it. */
+  /** A snapshot is taken every `snapshotEvery` applied entries. The log keeps `keepEntries` entries before it. */
   readonly snapshotEvery: number;
   readonly keepEntries: number;
 }
@@ -74,7 +74,7 @@ export interface DatabaseSettings {
   readonly limits: Partial<ReplicaLimits>;
   /** By node: what differs there. */
   readonly ownLimits?: Readonly<Record<string, Partial<ReplicaLimits>>>;
-  /** Of a segment of the log. */
+  /** The size of a log segment. */
   readonly segmentBytes: number;
   /** The duration of background work on the disk. */
   readonly backgroundMs: number;
@@ -104,7 +104,7 @@ export interface Rates {
   readonly membership?: number;
   readonly transfer?: number;
   readonly campaign?: number;
-  /** Nodes are told that the one they follow has died. It may be late, or wrong. */
+  /** Nodes are notified that their leader has died. The notice may be late, or wrong. */
   readonly deathNotice?: number;
   /** A client takes a lease, and does something with it. */
   readonly lease?: number;
@@ -150,7 +150,7 @@ export interface RunSettings {
   readonly database?: DatabaseSettings;
   readonly clients: ClientSettings;
   readonly rates: Rates;
-  /** The safety phase ends when so much virtual time has passed and so many operations have begun. */
+  /** The safety phase lasts until `safetyMs` have passed and `operationsMin` operations have begun. */
   readonly safetyMs: number;
   readonly operationsMin: number;
 }

@@ -57,7 +57,7 @@ export type TraceEvent =
   | ProbeEvent
   | VerdictEvent;
 
-/** The name that tells one kind of event from another. */
+/** The names of the kinds of events. */
 export type TraceEventType = TraceEvent["type"];
 
 /** Always the first event: what ran, and everything needed to run it again. */

@@ -3,7 +3,7 @@ import type { CutLink } from "./message-events.ts";
 import type { DiskFields, StateFields, TraceEntry } from "./replica-events.ts";
 import type { JsonValue, TraceNodeId } from "./values.ts";
 
-/** A replica's log as far as the trace tells of it. */
+/** A replica's log, as far as the trace reports it. */
 export interface LogView {
   /** Where the snapshot before the log ends; 0 without one. */
   readonly snapshotIndex: number;
@@ -11,7 +11,7 @@ export interface LogView {
   readonly entries: readonly TraceEntry[];
 }
 
-/** One replica; what the trace has not told yet is absent. */
+/** One replica. Fields that the trace has not reported yet are absent. */
 export interface ReplicaView extends Omit<StateFields, "progress"> {
   readonly status: "up" | "paused" | "dead";
   /** Absent unless the replica leads. */

@@ -83,7 +83,7 @@ export interface TimerEvent {
   readonly due?: number;
 }
 
-/** What a disk holds; absent: unchanged, or never told. */
+/** The contents of a disk. Absent: unchanged, or never reported. */
 export interface DiskFields {
   readonly term?: number;
   readonly votedFor?: TraceNodeId | null;
@@ -97,8 +97,8 @@ export interface PersistEvent extends DiskFields {
   readonly at: number;
   readonly replica: TraceNodeId;
   /**
-   * start: handed to the disk, but a crash may lose it; done: durable; failed: the disk said no; lost: a crash took what had been
-   * started, and the fields say what the disk holds now.
+   * start: submitted, but a crash may lose it. done: durable. failed: the disk returned an error. lost: a crash discarded the pending
+   * write, and the fields give what the disk holds now.
    */
   readonly phase: "start" | "done" | "failed" | "lost";
   /** Of "failed" and "lost": how, in words. */

@@ -60,12 +60,12 @@ export class ReplicaState {
     return this.#fields.commitIndex ?? undefined;
   }
 
-  /** What it has told of its log. */
+  /** Its log, as far as it was reported. */
   get log(): Pick<LogState, "entryAt" | "snapshotIndex" | "lastIndex"> | undefined {
     return this.#log;
   }
 
-  /** The last entry that its disk holds for certain; undefined while the trace hasn't told. */
+  /** Its last durable entry; undefined until the trace reports one. */
   get durableIndex(): number | undefined {
     return this.#durable?.lastIndex;
   }

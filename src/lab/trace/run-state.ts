@@ -35,7 +35,7 @@ export class RunState {
     return [...this.#replicas.keys()];
   }
 
-  /** A replica as it is by now, without copying it; undefined while nothing has named it. */
+  /** A live view of a replica, not a copy; undefined until the trace names it. */
   replica(replica: TraceNodeId): VisibleReplica | undefined {
     return this.#replicas.get(replica);
   }

@@ -6,9 +6,9 @@ import { RunState } from "./run-state.ts";
 /** Takes one line of the trace, without its end of line. With `keyframe`, the line is one: a good place for a segment to begin. */
 export type TraceSink = (line: string, keyframe?: Keyframe) => void;
 
-/** Events between two keyframes, at least. A reader that seeks reads no more than about this many in vain. */
+/** The minimum number of events between two keyframes. A seek reads about this many extra events. */
 const KEYFRAME_EVENTS = 2000;
-/** And characters, as a multiple of what the last keyframe took: a large state costs at most this part of the file. */
+/** The minimum text between two keyframes, as a multiple of the last keyframe's size. It bounds their share of the file. */
 const KEYFRAME_SHARE = 8;
 
 /** An event as the line that stands for it: JSON without spaces, `at` rounded to a microsecond, no end of line. */

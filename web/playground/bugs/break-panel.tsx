@@ -47,7 +47,7 @@ export function BreakPanel({ playground, close }: PanelProps): JSX.Element {
   );
 }
 
-/** `isScripted`: the visitor has changed nothing, so the steps still tell the truth. */
+/** `isScripted`: the visitor has changed nothing, so the steps still match the run. */
 function Run({
   playground,
   close,

@@ -22,7 +22,7 @@ import { candidateOf, type Moment } from "../stage/moment.ts";
 import type { Selection } from "../suggestions.ts";
 import { type RunFiles, RunSettingsPanel } from "./run-settings.tsx";
 
-/** So much of the run is told around the moment that is shown. */
+/** The span of the run that is listed around the displayed time. */
 const BEFORE_MS = 4000;
 const AFTER_MS = 3000;
 const LINES_BEFORE = 2;
@@ -47,7 +47,7 @@ export function SidePanel({
 }): JSX.Element {
   const { recording, branches, plan } = playground;
   const explained = useExplanation(recording, moment, selection);
-  // Of a broken rule one wants to know how it came about.
+  // A broken rule is shown with its causes.
   const explanation = selection === undefined && broken !== undefined ? broken : explained;
   const goTo = (event: number) => playground.goTo(recording.event(event).at);
   const reasons = explanation && (

@@ -16,7 +16,7 @@ export interface Moment {
   /** The members of the cluster, past and present, in their order; no spare machines. */
   readonly members: readonly string[];
   readonly voters: readonly string[];
-  /** Of several leaders the one of the highest term. */
+  /** The leader with the highest term. */
   readonly leader: string | undefined;
   readonly cutOff: ReadonlySet<string>;
 }

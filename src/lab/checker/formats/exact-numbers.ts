@@ -1,6 +1,6 @@
 // Exact numbers. A number that a double would round is kept as its text, so that two 64-bit ids never become one value.
 
-/** No double rounds a decimal number of at most so many digits. */
+/** A double holds every decimal number of up to this many digits. */
 const EXACT_DIGITS = 15;
 
 /** The number that a text of digits says; the text itself where a double cannot hold it. */

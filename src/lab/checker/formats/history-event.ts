@@ -33,7 +33,7 @@ export interface RecordedOperation {
   readonly key: CellValue;
   /** The argument. */
   readonly input: CellValue;
-  /** The result, or what a failure was said with; undefined when there was none or it is unknown. */
+  /** The result, or the reason of a failure; undefined if there is none or it is unknown. */
   readonly output: CellValue;
   readonly outcome: "ok" | "fail" | "unknown";
   readonly invokedAt: number;

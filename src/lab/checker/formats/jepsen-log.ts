@@ -18,7 +18,7 @@ const REST = /^:(?<name>[^\s,]+)(?:\s+(?<values>.*))?$/;
 /** An event in all but the logger, the kind of process, or the colon of its type. */
 const ALMOST_EVENT = /(?:^|\s)(?:\w[\w-]*\s+:|\d+\s+)(?:invoke|ok|fail|info)\s+:\w/;
 
-/** Whether a line tells an event; `bare` lines have no logger before them, as in history.txt. */
+/** Whether a line is an event. `bare` lines have no logger prefix, as in history.txt. */
 export function isJepsenEvent(line: string, { bare }: { readonly bare: boolean }): boolean {
   const said = LOGGED.exec(line)?.groups?.["said"];
   return said !== undefined ? EVENT.test(said) : bare && EVENT.test(line.trim());

@@ -24,7 +24,7 @@ export function readTraceOperations(lines: Iterable<JsonLine>, skipped: SkippedI
   }));
 }
 
-/** An operation's number stands for its process, since one client may have several under way. */
+/** Each operation counts as a process of its own, because one client may have several in flight. */
 function* eventsOf(lines: Iterable<JsonLine>, skipped: SkippedInput): Generator<HistoryEvent> {
   const calls = new Map<unknown, HistoryEvent>();
   let runs = 0;

@@ -5,7 +5,7 @@ import type { Model } from "../model.ts";
 import { compileCell } from "./cell.ts";
 import { type CellValue, describeValue } from "./cell-value.ts";
 
-/** What can be done to a mutex. `owner`: who does it, unless that is the process; only where owners are checked. */
+/** An operation on a mutex. `owner` defaults to the process, and matters only where owners are checked. */
 export interface MutexInput {
   readonly kind: "acquire" | "release";
   readonly owner?: CellValue;

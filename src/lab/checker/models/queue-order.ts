@@ -1,6 +1,6 @@
-// The order that a queue's dequeues suggest. Of two values the one that was certainly enqueued first, or certainly taken first, comes first;
-// where that contradicts nothing, a history whose values differ has a legal order. It is found here in one pass, where a search would have
-// to guess the order of overlapping enqueues long before a dequeue shows it.
+// The order that a queue's dequeues suggest. Of two values, the one that was certainly enqueued or dequeued first comes first. If that
+// causes no contradiction, a history of distinct values has a legal order. It is found in one pass, whereas a search would have to guess
+// the order of overlapping enqueues long before a dequeue reveals it.
 
 import type { Operation } from "../history.ts";
 import type { PlaceOf } from "../model.ts";

@@ -3,7 +3,7 @@
 import { countWhile } from "../../../base/index.ts";
 import { appendableText, type CellValue } from "./cell-value.ts";
 
-/** A set of texts that tells which others are beginnings of them. */
+/** A set of texts that can be queried by prefix. */
 export class SeenTexts {
   readonly #sorted: readonly string[];
 

@@ -100,7 +100,7 @@ class KeyGroups {
   }
 }
 
-/** How many keys the name of a part tells. */
+/** The maximum number of keys in the name of a part. */
 const KEYS_NAMED = 5;
 
 function describeKeys(keys: readonly string[]): string {

@@ -38,9 +38,9 @@ import { isList, type ModelName, requireKnown, verbsOf } from "./verbs.ts";
 /** How to check a recorded history. */
 export interface RecordedCheckOptions
   extends Pick<CheckRequest<unknown, unknown>, "stepsMax" | "bytesMax" | "shouldStop" | "withOrders"> {
-  /** Left out: the model that the operations tell. */
+  /** Default: inferred from the operations. */
   readonly model?: ModelName | undefined;
-  /** What registers and keys hold at first. Left out: nothing, or 0 where the history tells so. */
+  /** The initial value of registers and keys. Default: nil, or 0 if the history implies it. */
   readonly initial?: CellValue;
   /**
    * What a failed cas says: "refused" that the value was another one than it expected, "no-effect" only that it wrote nothing. Left
@@ -80,7 +80,7 @@ export interface RecordedViolation {
   readonly operations: readonly { readonly operation: RecordedOperation; readonly description: string }[];
   /** Why the blocked operation is in no order, in a sentence. */
   readonly reason: string;
-  /** Of the first violation, a simpler fact behind the reason: "no operation ever wrote 7". */
+  /** For the first violation, a simpler fact behind the reason: "no operation ever wrote 7". */
   readonly remark?: string;
   /** What the object held before the first operation, in words. */
   readonly initialState: string;
@@ -148,7 +148,7 @@ function isPlainRefusal({ input, output }: RecordedOperation): boolean {
   return JSON.stringify(input) === JSON.stringify(output);
 }
 
-/** Of two first values the history may have either: linearizable with one is linearizable; undecided with one is undecided. */
+/** Combines the results for two initial values. "linearizable" takes precedence, then "unknown". */
 function better(left: RecordedCheckResult | undefined, right: RecordedCheckResult): RecordedCheckResult {
   if (left === undefined || right.verdict === "linearizable") return right;
   if (left.verdict === "not-linearizable" && right.verdict === "not-linearizable") {

@@ -17,7 +17,7 @@ const TELLING: readonly (readonly [Verb, ModelName])[] = [
   ["contains", "set"],
 ];
 
-/** The model that the operations tell: by what they do, what they see, and whether they name keys. */
+/** Infers the model from the operations' verbs, results and keys. */
 export function guessModel(operations: readonly KeyedOperation[]): ModelName {
   const verbs = new Set(operations.map(({ verb }) => verb));
   const told = TELLING.find(([verb]) => verbs.has(verb));

@@ -32,7 +32,7 @@ export interface ViolationPicture
 export interface Placement {
   /** In the order of their calls. */
   readonly operations: readonly PicturedOperation[];
-  /** Whose operations each row shows; a process that has several under way at once has several rows. */
+  /** The process of each row. A process with concurrent operations has several rows. */
   readonly rows: readonly string[];
   /** When the operations of each column began or ended. */
   readonly times: readonly number[];

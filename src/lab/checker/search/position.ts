@@ -122,7 +122,7 @@ export class Position {
     }
   }
 
-  /** Takes back everything since so many operations were passed and absorbed. */
+  /** Backtracks to the given numbers of placed and absorbed operations. */
   goBack({ depth, absorbedCount, state }: { depth: number; absorbedCount: number; state: number }): void {
     while (this.order.depth > depth) this.#unplace(this.order.pop());
     while (this.order.absorbedCount > absorbedCount) this.seen.unabsorb(this.order.unabsorb());

@@ -47,7 +47,7 @@ export class PrefixSearch {
   /** Choices that are left, of all frames one after another. */
   #choices = new Int32Array(1024);
   #choicesEnd = 0;
-  /** Frames: for each choice under way its first choice, the order's depth, the absorbed ones and the state before it. */
+  /** Four words per open choice point: the index of its first choice, and the depth, absorbed count and state to restore. */
   #frames = new Int32Array(4096);
   #framesEnd = 0;
   #nextQuestion = 0;

@@ -18,7 +18,7 @@ export type ClientAnswer =
       readonly type: "value";
       readonly value: string | undefined;
       readonly index: LogIndex;
-      /** Of the database: the store's revision in the answer. */
+      /** The store's revision; only the database has one. */
       readonly revision?: number;
     }
   /** "refused": it found another value than it expected, or nothing to delete, and changed nothing. */

@@ -51,7 +51,7 @@ export class SimulatedWatcher {
     return this.#process !== undefined && this.#member?.running === this.#process;
   }
 
-  /** Whether it has seen everything up to `revision`. A stream with little room needs several turns for that. */
+  /** Whether it has seen everything up to `revision`. A stream with a small buffer needs several polls for that. */
   hasSeen(revision: number): boolean {
     return this.#next > revision;
   }
@@ -99,10 +99,7 @@ export class SimulatedWatcher {
     }
   }
 
-  /**
-   * Every event that it asked for, and that was not compacted before, was seen once, and in order; with the version before it, if that was
-   * not compacted. Throws RuleBroken.
-   */
+  /** Checks that it saw every matching, uncompacted event once and in order, with the correct previous version. Throws RuleBroken. */
   judge(): void {
     const expected: EventLine[] = [];
     for (let revision = 2; revision < this.#ledger.next; revision++) {

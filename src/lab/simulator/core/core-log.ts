@@ -15,7 +15,7 @@ export class CoreLog {
   /** The log needs a fresh nonce for each opening. */
   #nonce = 0;
 
-  /** Whether a crash now could lose what a Ready or a snapshot said. */
+  /** Whether a crash now could lose a Ready's writes or a snapshot. */
   get isWriting(): boolean {
     return this.#disk.isAppending;
   }

@@ -22,7 +22,7 @@ export class KeyValueStore {
   readonly #sessions = new Map<number, Session>();
   #hash = HASH_START;
 
-  /** Equal for equal contents, however they came about: the sum of the hashes of all cells and sessions. */
+  /** The sum of the hashes of all cells and sessions. It depends on the contents alone, not on the order of writes. */
   get hash(): number {
     return this.#hash;
   }

@@ -86,7 +86,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
   readonly #disk = new MachineDisk();
   #engines = new MemoryEngines();
   readonly #counts: Record<TimedStep | "start", number> = { sync: 0, apply: 0, background: 0, flush: 0, start: 0 };
-  /** How the append that comes next will go, or the one that is under way. */
+  /** The duration and outcome of the next or the pending append. */
   #nextSync: { readonly ms: number; readonly failure: Death | undefined } | undefined;
 
   constructor(world: Environment, place: MemberSetup, listener: MemberListener) {

@@ -72,7 +72,7 @@ export type Action = { readonly at: number } & (
   | { readonly type: "membership"; readonly node: string; readonly changes: readonly MembershipChange[] }
   | { readonly type: "transfer"; readonly node: string; readonly target: string }
   | { readonly type: "campaign"; readonly node: string }
-  /** The kernel of `dead` tells the node that this process has ended. It may be late, or wrong. */
+  /** Notifies the node that the process of `dead` has exited. The notice may be late, or wrong. */
   | { readonly type: "death-notice"; readonly node: string; readonly dead: string }
   | { readonly type: "request"; readonly node: string; readonly request: MemberRequest }
   /** A watcher ("w1") moves to this member. */

@@ -13,7 +13,7 @@ export interface OperationFacts {
   committedAt?: LogIndex;
   /** The result at the first replica that applied it. */
   result?: WriteResult;
-  /** The client was told that it has no effect. */
+  /** The client got a definite failure. */
   failed?: boolean;
 }
 
@@ -44,8 +44,7 @@ export class OperationTable {
 }
 
 /**
- * Notes where an operation is committed; returns whether it had been committed before. L3: not after its client was told that it has
- * no effect.
+ * Records the commit of an operation, and returns whether it is a duplicate. L3: an operation that definitely failed is never committed.
  */
 export function noteCommand(
   operationTable: OperationTable,
@@ -92,7 +91,7 @@ export function acknowledgedIsCommitted(
   }
 }
 
-/** L5, §8: a read sees everything that was committed when it was asked for. */
+/** L5, §8: a read sees everything that was committed before its call. */
 export function readSeesCommitted(
   { floor }: OperationFacts,
   { id, what, index }: { id: string; what: string; index: LogIndex },

@@ -25,7 +25,7 @@ export class LeasePromises {
     this.#coverage = coverage;
   }
 
-  /** A grant or a renewal that was asked for at `askedAt` gives the holder so many seconds. */
+  /** Records a grant or renewal of `seconds`, requested at `askedAt`. */
   promised(
     lease: number,
     { askedAt, seconds, now }: { readonly askedAt: number; readonly seconds: number; readonly now: number },

@@ -22,7 +22,10 @@ export class Permissions {
     };
   }
 
-  /** A write of the user that was asked for at `from` was carried out, or refused, by the time `to`. Throws RuleBroken. */
+  /**
+   * Checks a write that was requested at `from`, and applied or refused by `to`. Some change with that permission must not have been
+   * certainly superseded before `from`. Throws RuleBroken.
+   */
   require({ isAllowed, from, to }: { readonly isAllowed: boolean; readonly from: number; readonly to: number }): void {
     const overruledBefore = Math.max(
       ...[...this.#changes].map((change) =>

@@ -81,7 +81,7 @@ function answerAgrees(ledger: Ledger, { input, returned }: ClientOperation): voi
   if (isWrite && !ledger.changes(key, revision)) {
     violated("L2 acknowledged writes are committed", `revision ${revision} has no ${input.kind} of ${key}`);
   }
-  // A cas that was refused only tells that another value was there.
+  // A refused cas shows only that the value differed.
   if (!isWrite && input.kind !== "get" && input.kind !== "delete") return;
   const expected = answer.type === "value" ? answer.value : input.kind === "delete" ? undefined : input.value;
   if (found !== expected) {

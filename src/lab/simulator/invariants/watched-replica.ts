@@ -7,7 +7,7 @@ import type { LogImage } from "./log-image.ts";
 /** An input of a node. */
 export type NodeInput =
   | { readonly type: "tick" | "advance" | "propose" | "read" | "membership" | "transfer" | "campaign" | "death" }
-  /** A learner may have lost its disk: what it acknowledged counts no more. */
+  /** A learner may have lost its disk, so its acknowledgements no longer count. */
   | { readonly type: "learner-restarted"; readonly id: string }
   | { readonly type: "message"; readonly message: Message };
 

@@ -6,7 +6,7 @@ import type { Search, ShrinkSteps } from "./search.ts";
 /** Fewer message decisions than this are removed one by one as quickly. */
 const MANY = 30;
 
-/** Messages that take at most so many times the usual delay are tried as usual ones, the most first. */
+/** Delays up to these multiples of the default are replaced by it, the largest multiple first. */
 const RANGES = [Number.POSITIVE_INFINITY, 64, 16, 4, 2];
 
 /** Which share of the messages is faster than the delay that is tried as the usual one. */

@@ -13,7 +13,7 @@ import { closeGaps, endSooner } from "./time.ts";
 export interface ShrinkOptions {
   /** What must stay the same; by default the rule. */
   readonly same?: Sameness;
-  /** No further replay is begun when so many have been made. */
+  /** The maximum number of replays. */
   readonly replaysMax?: number;
 }
 
