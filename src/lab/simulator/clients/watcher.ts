@@ -3,7 +3,7 @@
 import { decodeText, encodeText } from "../../../base/index.ts";
 import type { KeyEvent, WatcherEvent, WatchRequest, WatchStream } from "../../../db/mvcc/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
-import type { MemberProcess, SimulatedMember } from "../database/member.ts";
+import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
 import { violated } from "../invariants/ground-truth.ts";
 import { ALL_KEYS, isSameKv, type Ledger, lineOfKv } from "../invariants/ledger.ts";
 import type { Environment } from "../machine/machine.ts";
@@ -32,7 +32,7 @@ export class SimulatedWatcher {
   readonly #gaps: { readonly from: number; readonly to: number }[] = [];
   #stream: WatchStream | undefined;
   #member: SimulatedMember | undefined;
-  #process: MemberProcess | undefined;
+  #process: MemberIncarnation | undefined;
 
   /** `number` selects the watch request. */
   constructor(

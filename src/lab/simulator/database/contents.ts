@@ -8,7 +8,7 @@ import { type StoreContents, VALUES_MAX } from "../system.ts";
 const EVERY_KEY = Uint8Array.of(0);
 
 /** Undefined in the middle of a command. */
-export function contentsOf(replica: Replica, before: StoreContents | undefined): StoreContents | undefined {
+export function memberContents(replica: Replica, before: StoreContents | undefined): StoreContents | undefined {
   const { store } = replica.watchable;
   if (store.isApplying) return undefined;
   const found = store.range({ key: EVERY_KEY, rangeEnd: EVERY_KEY, limit: VALUES_MAX });

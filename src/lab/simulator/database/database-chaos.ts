@@ -2,7 +2,7 @@
 import { memberIdOf } from "../../../db/replica/index.ts";
 import type { MemberRequest } from "../faults/decisions.ts";
 import type { ChaosPorts, SystemFaults } from "../system.ts";
-import type { MemberProcess, SimulatedMember } from "./member.ts";
+import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 
 /** The keys are shared, so that they go from one lease to another. */
 const HELD_KEYS = ["held a", "held b", "held c", "held d", "held e"];
@@ -130,11 +130,11 @@ export class DatabaseChaos {
     return this.#population.members.filter(({ isInvited }) => isInvited);
   }
 
-  #anyRunning(): MemberProcess | undefined {
+  #anyRunning(): MemberIncarnation | undefined {
     return this.#population.members.find(({ running }) => running !== undefined)?.running;
   }
 
-  #leader(): MemberProcess | undefined {
+  #leader(): MemberIncarnation | undefined {
     const id = this.#ports.leader()?.id;
     return this.#population.members.find((member) => member.id === id)?.running;
   }

@@ -25,9 +25,9 @@ import { isQuorumOf } from "../quorums.ts";
 import type { DatabaseSettings } from "../settings.ts";
 import type { ChaosPorts, QuiescingWorld, StoreContents, System, SystemFaults } from "../system.ts";
 import { attributesOf, commandOf, describeCommand, GUARDED_KEY, ROLE, USERS } from "./commands.ts";
-import { contentsOf } from "./contents.ts";
+import { memberContents } from "./contents.ts";
 import { DatabaseChaos } from "./database-chaos.ts";
-import { type MemberListener, type MemberProcess, SimulatedMember } from "./member.ts";
+import { type MemberIncarnation, type MemberListener, SimulatedMember } from "./member.ts";
 import { MemberService, proposalName } from "./member-service.ts";
 import { quiesce } from "./quiesce.ts";
 
@@ -129,7 +129,7 @@ export class DatabaseSystem implements System, MemberListener {
 
   contentsOf({ number }: SimulatedMachine, before: StoreContents | undefined): StoreContents | undefined {
     const running = this.members[number]?.running;
-    return running && contentsOf(running.replica, before);
+    return running && memberContents(running.replica, before);
   }
 
   perform(action: Action): void {
@@ -173,7 +173,7 @@ export class DatabaseSystem implements System, MemberListener {
     this.#service.receive(member, request);
   }
 
-  delivered(member: SimulatedMember, { replica }: MemberProcess, effects: Effects): void {
+  delivered(member: SimulatedMember, { replica }: MemberIncarnation, effects: Effects): void {
     const { coverage } = this.#world;
     if (effects.storeReplaced) coverage.note("store taken over from the leader");
     if (replica.watchable.store.isApplying) coverage.note("command carried out in several turns");
@@ -253,7 +253,7 @@ export class DatabaseSystem implements System, MemberListener {
 
   #keepAlive(
     member: SimulatedMember,
-    running: MemberProcess,
+    running: MemberIncarnation,
     { lease, askedAt }: { lease: number; askedAt: number },
   ): void {
     const asked = running.replica.leaseKeepAlive(BigInt(lease), member.clock);
@@ -269,7 +269,7 @@ export class DatabaseSystem implements System, MemberListener {
     });
   }
 
-  #createUsers(member: SimulatedMember, running: MemberProcess): void {
+  #createUsers(member: SimulatedMember, running: MemberIncarnation): void {
     this.#service.signs = true;
     for (const change of USERS) {
       const proposed = running.replica.propose({ type: "auth", change, by: "cluster" }, member.clock);
@@ -291,7 +291,7 @@ export class DatabaseSystem implements System, MemberListener {
   /** Writes as the user ann, if this member knows her. */
   #putAsAnn(
     member: SimulatedMember,
-    running: MemberProcess,
+    running: MemberIncarnation,
     { value, askedAt }: { readonly value: string; readonly askedAt: number },
   ): void {
     const { replica } = running;
@@ -314,7 +314,7 @@ export class DatabaseSystem implements System, MemberListener {
 
   #propose(
     member: SimulatedMember,
-    running: MemberProcess,
+    running: MemberIncarnation,
     { request, askedAt }: { request: Parameters<typeof commandOf>[0]; askedAt: number },
   ): void {
     const { replica, node } = running;
@@ -340,7 +340,7 @@ export class DatabaseSystem implements System, MemberListener {
    * Rules out a removal after which the quorum needs lost disks: the cluster could never recover. Other removals may be pending. In the
    * worst case those of live members succeed, and those of lost ones don't.
    */
-  #canSpare(id: string, { membership }: MemberProcess["node"]): boolean {
+  #canSpare(id: string, { membership }: MemberIncarnation["node"]): boolean {
     const alive = new Set(this.members.filter(({ retired }) => !retired).map((member) => member.id));
     const mayLeave = (voter: string) => alive.has(voter) && this.changing.leaving.has(voter);
     const staying = membership.voters.filter((voter) => voter !== id && !mayLeave(voter));

@@ -5,7 +5,7 @@ import type { ClientAnswer, ClientRequest } from "../clients/client-messages.ts"
 import type { OperationRequest } from "../faults/decisions.ts";
 import { readSeesCommitted } from "../invariants/client-rules.ts";
 import type { Environment } from "../machine/machine.ts";
-import type { MemberProcess, SimulatedMember } from "./member.ts";
+import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 
 /** A member abandons a write after this share of its client's timeout, in time to report a definite failure. */
 const TIMEOUT_SHARE = 0.8;
@@ -35,7 +35,7 @@ export class MemberService {
     });
   }
 
-  #read(member: SimulatedMember, running: MemberProcess, message: ClientRequest): void {
+  #read(member: SimulatedMember, running: MemberIncarnation, message: ClientRequest): void {
     const id = running.replica.readIndex(member.clock);
     if (id === undefined) {
       this.#answer(member, message, REFUSED);
@@ -52,7 +52,7 @@ export class MemberService {
 
   #write(
     member: SimulatedMember,
-    running: MemberProcess,
+    running: MemberIncarnation,
     { message, command }: { message: ClientRequest; command: MemberCommand },
   ): void {
     const { replica, incarnation } = running;
@@ -77,7 +77,7 @@ export class MemberService {
   }
 
   /** Answers a read from the store as it is now. */
-  #serve(member: SimulatedMember, { replica }: MemberProcess, message: ClientRequest): void {
+  #serve(member: SimulatedMember, { replica }: MemberIncarnation, message: ClientRequest): void {
     const { client, seq, request } = message;
     const found = replica.watchable.store.range({ key: keyOf(request) });
     if (!("kvs" in found)) throw new Error("a read of the present is never refused");

@@ -42,7 +42,7 @@ export interface Waiting {
 }
 
 /** The volatile state of a member. */
-export interface MemberProcess extends Process {
+export interface MemberIncarnation extends Process {
   readonly replica: Replica;
   readonly waiting: Waiting;
   readonly driver: Driver;
@@ -59,7 +59,7 @@ export interface MemberListener {
   /** A client's request has arrived. */
   asked(member: SimulatedMember, request: ClientRequest): void;
   /** The effects have been delivered to the pending requests. */
-  delivered(member: SimulatedMember, running: MemberProcess, effects: Effects): void;
+  delivered(member: SimulatedMember, running: MemberIncarnation, effects: Effects): void;
 }
 
 export interface MemberSetup extends MachineIdentity {
@@ -74,7 +74,7 @@ const PROPOSAL_TIMEOUT_MS = 6000;
 /** The delay of background work. */
 const MAINTENANCE_MS = 1;
 
-export class SimulatedMember extends SimulatedMachine<MemberProcess> {
+export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   readonly memberId: MemberId;
   /** The newest cluster version that it supports. */
   version: number;
@@ -156,7 +156,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
 
   /** Waits for the outcome of a proposal, and abandons it after the server's timeout. */
   awaitOutcome(
-    running: MemberProcess,
+    running: MemberIncarnation,
     id: RequestId,
     heard: (outcome: ProposalOutcome) => void = () => undefined,
   ): void {
@@ -167,7 +167,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     });
   }
 
-  protected boot(seed: string): { readonly running: MemberProcess; readonly recovered: Recovered } | undefined {
+  protected boot(seed: string): { readonly running: MemberIncarnation; readonly recovered: Recovered } | undefined {
     const prng = new Prng(seed);
     const opened = this.#openLog(prng.uint32());
     if (opened === undefined) return undefined;
@@ -189,7 +189,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     const { coverage } = this.world;
     if (replica.appliedIndex < replica.commitIndex) coverage.note("store behind its log at a start");
     if (replica.watchable.store.isCompacting) coverage.note("compaction interrupted by a crash");
-    const running: MemberProcess = {
+    const running: MemberIncarnation = {
       ...observeNode(node, this.durable, node.lastApplied),
       replica,
       driver: new Driver(
@@ -220,7 +220,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     this.#engines = new MemoryEngines();
   }
 
-  protected tick({ replica }: MemberProcess): void {
+  protected tick({ replica }: MemberIncarnation): void {
     this.#flushEngines();
     replica.tick(this.clock);
   }
@@ -230,7 +230,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     return Math.max(due, this.clock) + this.tickMs;
   }
 
-  protected settle(running: MemberProcess): void {
+  protected settle(running: MemberIncarnation): void {
     running.hasEvents = true;
     if (running.isTurnPlanned) return;
     running.isTurnPlanned = true;
@@ -260,7 +260,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     }
   }
 
-  #portsOf(process: () => MemberProcess): ConstructorParameters<typeof Driver>[1] {
+  #portsOf(process: () => MemberIncarnation): ConstructorParameters<typeof Driver>[1] {
     return {
       now: () => this.clock,
       send: (messages) => {
@@ -278,7 +278,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     };
   }
 
-  #deliver(running: MemberProcess, effects: Effects): void {
+  #deliver(running: MemberIncarnation, effects: Effects): void {
     const { proposals, reads, leases } = running.waiting;
     for (const outcome of effects.outcomes) take(proposals, outcome.id)?.(outcome);
     for (const { id } of effects.reads) for (const answer of take(reads, id) ?? []) answer();
@@ -288,7 +288,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
   }
 
   /** Appends synchronously if the disk is fast, as the server does. */
-  #appendNow(running: MemberProcess, work: Work): boolean {
+  #appendNow(running: MemberIncarnation, work: Work): boolean {
     const sync = this.#drawSync();
     this.#nextSync = sync;
     if (sync.ms > 0) return false;
@@ -297,7 +297,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     return true;
   }
 
-  #append(running: MemberProcess, work: Work): void {
+  #append(running: MemberIncarnation, work: Work): void {
     const sync = this.#nextSync ?? this.#drawSync();
     this.#nextSync = sync;
     this.#beginAppend(work);
@@ -322,7 +322,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
   }
 
   /** False: the process has died. */
-  #endAppend(running: MemberProcess, work: Work): boolean {
+  #endAppend(running: MemberIncarnation, work: Work): boolean {
     const failure = this.#nextSync?.failure;
     this.#nextSync = undefined;
     if (this.running !== running) return false;
@@ -336,7 +336,7 @@ export class SimulatedMember extends SimulatedMachine<MemberProcess> {
     return !this.diesAt("after persisting");
   }
 
-  #workInBackground(running: MemberProcess, work: Work): void {
+  #workInBackground(running: MemberIncarnation, work: Work): void {
     this.#disk.beginBackground(work);
     if (this.diesAt("in the background")) return;
     const ms = this.world.choices.duration(this.number, "background", ++this.#counts.background);

@@ -3,7 +3,7 @@ import { Prng } from "../../../base/index.ts";
 import { runningMembers } from "../invariants/store-rules.ts";
 import type { QuiescingWorld } from "../system.ts";
 import { RuleBroken } from "../violation.ts";
-import type { MemberProcess, SimulatedMember } from "./member.ts";
+import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 
 /** The time within which all leases must expire. */
 const LEASES_WITHIN_MS = 60_000;
@@ -80,16 +80,16 @@ function requireNamesAndVotes(members: readonly SimulatedMember[]): void {
   }
 }
 
-function unnamedIn({ replica }: MemberProcess): bigint | undefined {
+function unnamedIn({ replica }: MemberIncarnation): bigint | undefined {
   return replica.members().find(({ name }) => name === "")?.id;
 }
 
-function waitingIn({ replica }: MemberProcess): bigint | undefined {
+function waitingIn({ replica }: MemberIncarnation): bigint | undefined {
   const voters = replica.voters();
   return replica.members().find(({ id, isLearner }) => !isLearner && !voters.includes(id))?.id;
 }
 
-function running(members: readonly SimulatedMember[]): readonly MemberProcess[] {
+function running(members: readonly SimulatedMember[]): readonly MemberIncarnation[] {
   return runningMembers(members).map((member) => member.running);
 }
 

@@ -1,7 +1,7 @@
 // The invariant of leases: none expires before the time that its holder was promised.
 import type { CoverageCounter } from "../coverage.ts";
 import { violated } from "./ground-truth.ts";
-import type { RunningMember } from "./store-rules.ts";
+import type { LiveMember } from "./store-rules.ts";
 
 interface Promised {
   /** When its holder first heard of it. */
@@ -52,7 +52,7 @@ export class LeasePromises {
   }
 
   /** Checks that no member has ended a lease before its promised time. */
-  requireKept(members: readonly RunningMember[], now: number): void {
+  requireKept(members: readonly LiveMember[], now: number): void {
     for (const [lease, { until, seenAt }] of this.#promises) {
       for (const { id, running } of members) {
         const isThere = running.replica.watchable.store.lease(BigInt(lease)) !== undefined;

@@ -1,18 +1,18 @@
 // The invariants of members' stores, and of the responses that their clients got.
 import { finish } from "../../../base/index.ts";
 import type { ClientOperation } from "../clients/history.ts";
-import type { MemberProcess, SimulatedMember } from "../database/member.ts";
+import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
 import { RuleBroken } from "../violation.ts";
 import { violated } from "./ground-truth.ts";
 import type { Ledger } from "./ledger.ts";
 
 /** A member whose process runs. */
-export interface RunningMember {
+export interface LiveMember {
   readonly id: string;
-  readonly running: MemberProcess;
+  readonly running: MemberIncarnation;
 }
 
-export function runningMembers(members: readonly SimulatedMember[]): readonly RunningMember[] {
+export function runningMembers(members: readonly SimulatedMember[]): readonly LiveMember[] {
   return members.flatMap(({ id, running }) => (running === undefined ? [] : [{ id, running }]));
 }
 
@@ -20,7 +20,7 @@ export function runningMembers(members: readonly SimulatedMember[]): readonly Ru
 const HASHED_REVISIONS_MAX = 1000;
 
 /** Members at the same applied index have the same store and the same member list. */
-export function storesAreEqual(members: readonly RunningMember[], { isWhole }: { readonly isWhole: boolean }): void {
+export function storesAreEqual(members: readonly LiveMember[], { isWhole }: { readonly isWhole: boolean }): void {
   const states = new Map<string, string>();
   for (const { id, running } of members) {
     const { replica } = running;
@@ -50,7 +50,7 @@ function requireEqual(states: Map<string, string>, own: { id: string; at: string
 }
 
 /** Compares the hashes that members exchange at run time. A difference would raise the CORRUPT alarm. */
-export function hashesAreEqual(members: readonly RunningMember[]): void {
+export function hashesAreEqual(members: readonly LiveMember[]): void {
   const hashes = new Map<number, number>();
   for (const { id, running } of members)
     for (const { index, hash } of running.replica.stateHashes()) {
