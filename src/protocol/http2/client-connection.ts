@@ -1,6 +1,6 @@
 // The client side of an HTTP/2 connection: it sends requests as streams, and reports how each of them ended.
 import { ClientStream, type ResponseListener, type StreamEnd } from "./client-stream.ts";
-import { type CommonOptions, Connection } from "./connection.ts";
+import { BaseConnection, type CommonOptions } from "./connection.ts";
 import { KIND } from "./field-rules.ts";
 import { ConnectionError, ERROR, FRAME, PREFACE, SETTING } from "./frames.ts";
 import type { Headers } from "./header-reader.ts";
@@ -16,7 +16,7 @@ export interface ClientOptions extends CommonOptions {
 const STREAM_ID_MAX = 0x7fff_ffff;
 const PING_PAYLOAD = new Uint8Array(8);
 
-export class ClientConnection extends Connection<ClientStream> {
+export class ClientConnection extends BaseConnection<ClientStream> {
   private readonly options: ClientOptions;
   private nextStream = 1;
   private _responseFrames = 0;

@@ -24,7 +24,7 @@ const TURN_FRAMES = 512;
 const NO_BYTES = new Uint8Array(0);
 
 /** The shell passes on what the socket receives, and writes what `takeOutput` returns. */
-export abstract class Connection<S extends Stream> {
+export abstract class BaseConnection<S extends Stream> {
   protected readonly sender: Sender;
   protected readonly streams = new TransientMap<number, S>();
   protected readonly windowBytes: number;

@@ -1,5 +1,5 @@
 // The server side of an HTTP/2 connection: the streams that clients open, and protection against floods of them.
-import { type CommonOptions, Connection } from "./connection.ts";
+import { BaseConnection, type CommonOptions } from "./connection.ts";
 import { EarlyEnds } from "./early-ends.ts";
 import { areTrailers, contentLength, isRequest } from "./field-rules.ts";
 import { ConnectionError, ERROR, SETTING } from "./frames.ts";
@@ -24,7 +24,7 @@ const ABANDONED_MAX = 20_000;
 /** "Request Header Fields Too Large" (§10.5.1). */
 const HEADERS_TOO_LARGE = encodeHeaders([{ name: ":status", value: "431" }]);
 
-export class ServerConnection extends Connection<ServerStream> {
+export class ServerConnection extends BaseConnection<ServerStream> {
   private readonly opened: ServerOptions["opened"];
   private readonly streamsMax: number;
   private lastStream = 0;
@@ -42,7 +42,7 @@ export class ServerConnection extends Connection<ServerStream> {
   }
 
   /**
-   * As `Connection.receive`. Complete requests are passed on when no more bytes are available, and dropped if the client has reset them meanwhile.
+   * As `BaseConnection.receive`. Complete requests are passed on when no more bytes are available, and dropped if the client has reset them meanwhile.
    * Otherwise a server that was suspended would execute old, abandoned writes over newer ones. `hasMore`: more bytes follow immediately.
    */
   override receive(bytes?: Uint8Array, { hasMore = false }: { readonly hasMore?: boolean } = {}): boolean {

@@ -18,7 +18,7 @@ import { issueToken } from "../access/tokens.ts";
 import type { Member } from "../member.ts";
 import type { ApiContext } from "../options.ts";
 import { type BoundMethod, bind, type Call } from "../service.ts";
-import { type Header, headerOf } from "./headers.ts";
+import { type HeaderInit, headerOf } from "./headers.ts";
 
 const TOKEN_KEY_BYTES = 32;
 /** Root may do everything, whatever is in its role. */
@@ -31,7 +31,7 @@ interface NewPassword {
 
 export function authService(member: Member, { host, bcryptCost, jwt }: ApiContext): readonly BoundMethod[] {
   const passwords = new Passwords(host, { cost: bcryptCost });
-  const answer = (): { readonly header: Header } => ({ header: headerOf(member) });
+  const answer = (): { readonly header: HeaderInit } => ({ header: headerOf(member) });
   const change = async (changed: AuthChange, call: Call) => {
     await member.changeUsers({ type: "auth", change: changed, by: currentPrincipal(call, member.auth) });
     return answer();

@@ -16,8 +16,8 @@ import {
   findOldest,
   ifCreatedAt,
   leaseOr,
-  type QueueEntry,
-  queuePrefix,
+  prefixOfName,
+  type QueuedKey,
   waitForOlder,
   withoutCode,
 } from "./wait-queue.ts";
@@ -26,7 +26,7 @@ export function electionService(member: Member, host: ApiHost): readonly BoundMe
   return bind(Election, {
     async campaign({ name, lease: given, value }, call) {
       const lease = await withoutCode(leaseOr(member, host, given, call));
-      const entry = await withoutCode(win(member, { prefix: queuePrefix(name), lease, value }, call));
+      const entry = await withoutCode(win(member, { prefix: prefixOfName(name), lease, value }, call));
       const leader = { name, key: entry.key, rev: BigInt(entry.createRevision), lease };
       return { header: headerOf(member, entry.revision), leader };
     },
@@ -37,11 +37,11 @@ export function electionService(member: Member, host: ApiHost): readonly BoundMe
       return { header: headerOf(member, revision) };
     },
     async leader({ name }, call) {
-      const kv = await findOldest(member, queuePrefix(name), call);
+      const kv = await findOldest(member, prefixOfName(name), call);
       if (kv === undefined) throw new RpcError("unknown", "election: no leader");
       return { header: headerOf(member), kv: keyValueMessage(kv) };
     },
-    observe: ({ name }, responses, call) => observeElection(member, { prefix: queuePrefix(name), responses, call }),
+    observe: ({ name }, responses, call) => observeElection(member, { prefix: prefixOfName(name), responses, call }),
     async resign({ leader }, call) {
       const { key, rev } = given(leader);
       const { revision } = await dequeue(member, { key, createRevision: Number(rev) }, call);
@@ -60,7 +60,7 @@ async function win(
   member: Member,
   { prefix, lease, value }: { readonly prefix: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
   call: Call,
-): Promise<QueueEntry> {
+): Promise<QueuedKey> {
   const entry = await enqueue(member, { prefix, lease, value }, call);
   const { key, createRevision, valueBefore } = entry;
   if (valueBefore !== undefined && Buffer.compare(valueBefore, value) !== 0) {

@@ -15,15 +15,20 @@ export interface HeaderNumbers {
   readonly raftTerm: number;
 }
 
-export type Header = MessageInitShape<typeof ResponseHeaderSchema>;
+export type HeaderInit = MessageInitShape<typeof ResponseHeaderSchema>;
 
 /** The member, its term and a revision; by default the store's. */
-export function headerOf(member: Member, revision: number = member.watchable.store.revision): Header {
+export function headerOf(member: Member, revision: number = member.watchable.store.revision): HeaderInit {
   const { clusterId, memberId, raftTerm } = member;
   return headerMessage({ clusterId, memberId, revision, raftTerm });
 }
 
-export function headerMessage({ clusterId, memberId, revision, raftTerm }: Omit<HeaderNumbers, "idFields">): Header {
+export function headerMessage({
+  clusterId,
+  memberId,
+  revision,
+  raftTerm,
+}: Omit<HeaderNumbers, "idFields">): HeaderInit {
   return { clusterId, memberId, revision: BigInt(revision), raftTerm: BigInt(raftTerm) };
 }
 

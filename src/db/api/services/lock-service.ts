@@ -9,7 +9,7 @@ import { type BoundMethod, bind, type Call } from "../service.ts";
 import { execute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { refusalError } from "./refusals.ts";
-import { dequeue, enqueue, findKey, leaseOr, queuePrefix, waitForOlder, withoutCode } from "./wait-queue.ts";
+import { dequeue, enqueue, findKey, leaseOr, prefixOfName, waitForOlder, withoutCode } from "./wait-queue.ts";
 
 export function lockService(member: Member, host: ApiHost): readonly BoundMethod[] {
   return bind(Lock, {
@@ -33,7 +33,7 @@ async function acquire(
   { name, lease: given }: { readonly name: Uint8Array; readonly lease: bigint },
   call: Call,
 ): Promise<{ readonly key: Uint8Array; readonly revision: number }> {
-  const prefix = queuePrefix(name);
+  const prefix = prefixOfName(name);
   const lease = await leaseOr(member, host, given, call);
   const entry = await enqueue(member, { prefix, lease, value: new Uint8Array(0) }, call);
   const { key, createRevision, valueBefore } = entry;

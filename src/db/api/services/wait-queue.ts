@@ -39,7 +39,7 @@ export async function withoutCode<Answer>(answer: Promise<Answer>): Promise<Answ
 }
 
 /** `name/`: the prefix of all keys of a lock or an election. */
-export function queuePrefix(name: Uint8Array): Uint8Array {
+export function prefixOfName(name: Uint8Array): Uint8Array {
   return Buffer.concat([name, Buffer.of(SLASH)]);
 }
 
@@ -100,7 +100,7 @@ export function ifCreatedAt(
 }
 
 /** A client's key in the queue. */
-export interface QueueEntry {
+export interface QueuedKey {
   readonly key: Uint8Array;
   readonly createRevision: number;
   /** The revision of the transaction. */
@@ -114,7 +114,7 @@ export async function enqueue(
   member: Member,
   { prefix, lease, value }: { readonly prefix: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
   caller: Caller,
-): Promise<QueueEntry> {
+): Promise<QueuedKey> {
   const key = ownKey(prefix, lease);
   const { succeeded, responses, revision } = await ifCreatedAt(
     member,
@@ -141,7 +141,7 @@ export async function waitForOlder(
     prefix,
     entry,
     what,
-  }: { readonly prefix: Uint8Array; readonly entry: QueueEntry; readonly what: "election" | "mutex" },
+  }: { readonly prefix: Uint8Array; readonly entry: QueuedKey; readonly what: "election" | "mutex" },
   call: Call,
 ): Promise<void> {
   const older = (): StoredKeyValue | undefined =>
@@ -161,14 +161,14 @@ export async function waitForOlder(
 /** Deletes the key of `entry`, unless it now belongs to another client. */
 export function dequeue(
   member: Member,
-  { key, createRevision }: Pick<QueueEntry, "key" | "createRevision">,
+  { key, createRevision }: Pick<QueuedKey, "key" | "createRevision">,
   caller: Caller,
 ): Promise<ResultOf<"txn">> {
   const remove = { type: "delete-range" as const, request: { key } };
   return ifCreatedAt(member, { key, revision: createRevision }, { success: [remove] }, caller);
 }
 
-function isHeld(member: Member, { key, createRevision }: QueueEntry): boolean {
+function isHeld(member: Member, { key, createRevision }: QueuedKey): boolean {
   return accepted(member.watchable.store.range({ key })).kvs[0]?.createRevision === createRevision;
 }
 
