@@ -6,8 +6,8 @@ import path from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { createAuthority, issueCertificate, writeCredentials } from "../../src/server/certificates/index.ts";
-import { serveMember } from "../api/memory-member.ts";
 import { Cable } from "../support/cable.ts";
+import { serveMember } from "../support/memory-host.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const root = path.dirname(path.dirname(import.meta.dirname));

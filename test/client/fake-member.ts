@@ -1,4 +1,4 @@
-// A member that answers as a test tells it to, over real gRPC.
+// A scripted member, served by grpc-js.
 import {
   create,
   type DescMessage,

@@ -1,19 +1,23 @@
 // A member whose queue of sign-ins is full refuses some of them. The client retries.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Client } from "../../../src/index.ts";
-import { RpcError } from "../../../src/protocol/etcd/index.ts";
-import { serveMember } from "../../api/memory-member.ts";
-import { serveUsers } from "../../api/serve-users.ts";
+import { Client, RpcError } from "../../../src/client/index.ts";
+import { serveMember } from "../../support/memory-host.ts";
 
 test("a sign-in that is refused with too many requests is retried", async (t) => {
-  await using users = await serveUsers();
   const outcomes: string[] = [];
-  await using served = await serveMember({ member: users.member, accessed: ({ outcome }) => outcomes.push(outcome) });
+  await using served = await serveMember({
+    limits: { bcryptCost: 4 },
+    accessed: ({ outcome }) => outcomes.push(outcome),
+  });
+  await using admin = new Client({ endpoints: [served.address] });
+  await admin.auth.addUser("root", { password: "secret" });
+  await admin.auth.grantRole("root", "root");
+  await admin.auth.enable();
+  outcomes.length = 0;
   const busy = () => Promise.reject(new RpcError("resource-exhausted", "etcdserver: too many requests"));
-  t.mock.method(users.member, "linearize", busy, { times: 2 });
-  const client = new Client({ endpoints: [served.address], credentials: { user: "ann", password: "ann's" } });
-  t.after(() => client.close());
-  await client.put("app/w", "1");
+  t.mock.method(served.member, "linearize", busy, { times: 2 });
+  await using client = new Client({ endpoints: [served.address], credentials: { user: "root", password: "secret" } });
+  await client.put("k", "v");
   assert.deepEqual(outcomes, ["resource-exhausted", "resource-exhausted", "ok", "ok"]);
 });

@@ -1,12 +1,11 @@
-// What becomes of calls when members fail: nothing is done twice, nothing uncertain is called failed.
+// Calls when members fail: no write is applied twice, and none of unknown outcome is reported as failed.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { status } from "@grpc/grpc-js";
-import { Client, IndeterminateError, KeptLease, op, RpcError } from "../../../src/client/index.ts";
-import { serveMember } from "../../api/memory-member.ts";
+import { Client, IndeterminateError, KeptLease, RpcError } from "../../../src/client/index.ts";
 import { Cable } from "../../support/cable.ts";
 import { freePorts } from "../../support/cluster/ports.ts";
 import { type Answer, FakeMember } from "../fake-member.ts";
@@ -14,7 +13,7 @@ import { type Answer, FakeMember } from "../fake-member.ts";
 const header = { revision: 7n };
 const unavailable = (details: string): Answer<never> => ({ code: status.UNAVAILABLE, details });
 
-async function nobody(): Promise<string> {
+async function closedPort(): Promise<string> {
   return `127.0.0.1:${(await freePorts(1))[0]}`;
 }
 
@@ -31,13 +30,13 @@ async function rejection(call: Promise<unknown>): Promise<RpcError> {
 
 test("a call goes to the next endpoint when one cannot be reached", async () => {
   await using member = await FakeMember.start({ put: () => ({ header }) });
-  await using client = new Client({ endpoints: [await nobody(), member.endpoint] });
+  await using client = new Client({ endpoints: [await closedPort(), member.endpoint] });
   assert.equal((await client.put("k", "v")).header.revision, 7);
   assert.equal(member.calls.put, 1);
 });
 
-test("when no endpoint can be reached, a write was certainly not carried out", async () => {
-  const endpoint = await nobody();
+test("when no endpoint can be reached, a write was certainly not applied", async () => {
+  const endpoint = await closedPort();
   await using client = new Client({ endpoints: [endpoint], dialTimeoutMs: 1000 });
   const error = await rejection(client.put("k", "v"));
   assert.equal(error.code, "unavailable");
@@ -74,7 +73,7 @@ for (const fate of ["break the connection", "silence"] as const) {
     assert.equal((await client.put("k", "v")).header.revision, 7, "the next call goes to the other member");
   });
 
-  test(`a read that met ${fate} is repeated at the next endpoint`, async () => {
+  test(`a read that met ${fate} is retried at the next endpoint`, async () => {
     await using member = await FakeMember.start({ range: () => fate });
     await using other = await FakeMember.start({ range: () => ({ header, count: 1n }) });
     await using client = new Client({ endpoints: [member.endpoint, other.endpoint], requestTimeoutMs: 6000 });
@@ -93,17 +92,17 @@ for (const text of ["etcdserver: request timed out", "etcdserver: leader changed
   });
 }
 
-test("the clock of the wall may be set back while a call waits", async (t) => {
+test("the wall clock may be set back while a call waits", async (t) => {
   const { now } = Date;
   let setBackMs = 0;
   t.mock.method(Date, "now", () => now() - setBackMs);
-  await using client = new Client({ endpoints: [await nobody()], dialTimeoutMs: 300 });
+  await using client = new Client({ endpoints: [await closedPort()], dialTimeoutMs: 300 });
   const call = rejection(client.get("k"));
   setBackMs = 3_600_000;
   assert.equal((await call).code, "unavailable");
 });
 
-test('"no leader" is said before anything is done: the write is sent again', async () => {
+test('"no leader" is sent before anything is proposed: the write is sent again', async () => {
   const answers = [unavailable("etcdserver: no leader"), unavailable("etcdserver: no leader"), { header }];
   await using member = await FakeMember.start({ put: () => answers.shift() ?? "silence" });
   await using client = new Client({ endpoints: [member.endpoint] });
@@ -111,7 +110,7 @@ test('"no leader" is said before anything is done: the write is sent again', asy
   assert.equal(member.calls.put, 3);
 });
 
-test('"unhealthy cluster" is said before anything is done: a certain refusal, in spite of its code', async () => {
+test('"unhealthy cluster" is sent before anything is proposed: a certain refusal, in spite of its code', async () => {
   await using member = await FakeMember.start({ put: () => unavailable("etcdserver: unhealthy cluster") });
   await using client = new Client({ endpoints: [member.endpoint] });
   const error = await rejection(client.put("k", "v"));
@@ -163,7 +162,7 @@ test("a refusal is final, with its code and etcd's text", async () => {
   assert.deepEqual([error.code, error.message, member.calls.put], ["resource-exhausted", refusal.details, 1]);
 });
 
-test("a program that gives a write up does not know its fate; a read is cancelled", async () => {
+test("a cancelled write is indeterminate; a cancelled read is only cancelled", async () => {
   const given = new AbortController();
   const giveUp = (): "silence" => {
     setImmediate(() => given.abort());
@@ -194,7 +193,7 @@ test("a lease is renewed at another endpoint, and lost when no member knows it",
   assert.ok(member.calls.keepAlive >= 3, "two renewals succeeded first");
 });
 
-test("a lease is lost when its time is over since it was asked for, be a renewal under way or not", async () => {
+test("a lease is lost one TTL after its request, even if a renewal is in flight", async () => {
   await using deaf = await FakeMember.start({ keepAlive: () => "silence" });
   await using client = new Client({ endpoints: [deaf.endpoint], dialKeepAliveTimeMs: 60_000 });
   const lease = new KeptLease(client.connection, { id: 5n, ttlSeconds: 1, askedMs: performance.now() - 600 });
@@ -202,7 +201,7 @@ test("a lease is lost when its time is over since it was asked for, be a renewal
   assert.ok(deaf.calls.keepAlive <= 1, "the first renewal was not waited for");
 });
 
-test("a lease is revoked again when nobody knows whether it was: a lock that is given back must not stay", async () => {
+test("a lease is revoked again when the outcome is unknown: a released lock must not stay", async () => {
   const answers = [unavailable("etcdserver: request timed out"), { header }];
   await using member = await FakeMember.start({ revoke: () => answers.shift() ?? "silence" });
   await using client = new Client({ endpoints: [member.endpoint] });
@@ -210,7 +209,7 @@ test("a lease is revoked again when nobody knows whether it was: a lock that is 
   assert.equal(member.calls.revoke, 2);
 });
 
-test("a closed client sends nothing more; its watches end, and its leases are left to their time", async () => {
+test("a closed client sends nothing more; its watches end, and its leases are left to expire", async () => {
   await using member = await FakeMember.start({
     put: () => ({ header }),
     keepAlive: () => ({ ID: 5n, TTL: 1n }),
@@ -231,46 +230,6 @@ test("a closed client sends nothing more; its watches end, and its leases are le
       .ready()
       .then(() => client.get("k")),
   );
-  assert.deepEqual([lease.lost.aborted, lease.lost.reason.code], [true, "cancelled"], "nobody renews it any more");
+  assert.deepEqual([lease.lost.aborted, lease.lost.reason.code], [true, "cancelled"], "its renewals have stopped");
   assert.deepEqual([member.calls.put, member.calls.keepAlive], [1, 0]);
-});
-
-test("every method is given up with its signal, before anything is sent if it is aborted already", async () => {
-  await using served = await serveMember();
-  await using client = new Client({ endpoints: [served.address] });
-  const { cluster, maintenance } = client;
-  const signal = AbortSignal.abort(new RpcError("cancelled", "given up"));
-  const calls: Readonly<Record<string, () => Promise<unknown>>> = {
-    put: () => client.put("k", "v", { signal }),
-    get: () => client.get("k", { signal }),
-    getKey: () => client.getKey("k", { signal }),
-    delete: () => client.delete("k", { signal }),
-    update: () => client.update("k", () => "v", { signal }),
-    transaction: () => client.transaction((tx) => tx.get("k"), { signal }),
-    txn: () => client.txn().do(op.put("k", "v")).commit({ signal }),
-    compact: () => client.compact(1, { signal }),
-    watch: () => client.watch("k", { signal }).ready(),
-    lease: () => client.lease(60, { signal }),
-    grantLease: () => client.grantLease(60, { signal }),
-    revokeLease: () => client.revokeLease(1n, { signal }),
-    leaseTime: () => client.leaseTime(1n, { signal }),
-    leases: () => client.leases({ signal }),
-    lock: () => client.lock("name", { signal }),
-    tryLock: () => client.tryLock("name", { signal }),
-    lockHolder: () => client.lockHolder("name", { signal }),
-    campaign: () => client.campaign("name", "v", { signal }),
-    leader: () => client.leader("name", { signal }),
-    "cluster.members": () => cluster.members({ signal }),
-    "cluster.add": () => cluster.add(["http://127.0.0.1:1"], { signal }),
-    "cluster.remove": () => cluster.remove(1n, { signal }),
-    "cluster.update": () => cluster.update(1n, ["http://127.0.0.1:1"], { signal }),
-    "cluster.promote": () => cluster.promote(1n, { signal }),
-    "maintenance.status": () => maintenance.status({ signal }),
-    "maintenance.hashKv": () => maintenance.hashKv(0, { signal }),
-    "maintenance.defragment": () => maintenance.defragment({ signal }),
-    "maintenance.moveLeader": () => maintenance.moveLeader(1n, { signal }),
-    "maintenance.snapshot": () => maintenance.snapshot({ signal }).next(),
-  };
-  for (const [name, call] of Object.entries(calls)) await assert.rejects(call(), { code: "cancelled" }, name);
-  assert.equal((await client.get("k")).header.revision, 1);
 });

@@ -4,8 +4,8 @@ import { test } from "node:test";
 import { Connection } from "../../../src/client/connection/connection.ts";
 import { Client } from "../../../src/client/index.ts";
 import { renewals } from "../../../src/client/lease.ts";
-import { serveMember } from "../../api/memory-member.ts";
 import { Cable } from "../../support/cable.ts";
+import { serveMember } from "../../support/memory-host.ts";
 import { FakeMember } from "../fake-member.ts";
 
 test("a lease is renewed over a new connection when nothing passes on the old one any more", async () => {

@@ -5,8 +5,8 @@ import type net from "node:net";
 import { type TestContext, test } from "node:test";
 import { status } from "@grpc/grpc-js";
 import { Client, IndeterminateError, RpcError } from "../../../src/client/index.ts";
-import { serveMember } from "../../api/memory-member.ts";
 import { Cable } from "../../support/cable.ts";
+import { serveMember } from "../../support/memory-host.ts";
 import { FakeMember } from "../fake-member.ts";
 
 const NO_LEADER = { code: status.UNAVAILABLE, details: "etcdserver: no leader" };

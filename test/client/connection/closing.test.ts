@@ -1,12 +1,12 @@
-// What a client leaves behind: no call, no connection, and no write that a member which hangs would carry out when it wakes.
+// Closing a client leaves no call, no connection, and no write that a hung member would apply when it resumes.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import net from "node:net";
 import { test } from "node:test";
 import { Client, IndeterminateError } from "../../../src/client/index.ts";
-import { serveMember } from "../../api/memory-member.ts";
 import { Cable } from "../../support/cable.ts";
+import { serveMember } from "../../support/memory-host.ts";
 
 const RESET = 3;
 const PREFACE_BYTES = 24;

@@ -1,12 +1,12 @@
-// A member that hangs stops no program that can use another one; and no other member is taken without a reason.
+// Hung members: the client switches to another member, but not without a reason.
 import assert from "node:assert/strict";
 import type net from "node:net";
 import { describe, test } from "node:test";
 import { Liveness } from "../../../src/client/grpc/liveness.ts";
 import { Client, type ConnectionOptions, IndeterminateError } from "../../../src/client/index.ts";
 import { KV } from "../../../src/protocol/etcd/proto/index.ts";
-import { type MemoryMember, type ServedMember, serveMember } from "../../api/memory-member.ts";
 import { Cable } from "../../support/cable.ts";
+import { type ServedMember, serveMember } from "../../support/memory-host.ts";
 import { FakeMember } from "../fake-member.ts";
 
 interface Two extends AsyncDisposable {
@@ -35,8 +35,6 @@ async function atFirst({ cables, endpoints }: Two, options: Partial<ConnectionOp
   return client;
 }
 
-const revisionOf = (member: MemoryMember): number => member.watchable.store.revision;
-
 test("a program whose first endpoint hangs uses the second one", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
@@ -47,7 +45,7 @@ test("a program whose first endpoint hangs uses the second one", async () => {
   while (ways.cables[0].open > 0) await new Promise((resolve) => setImmediate(resolve)); // it was closed
 });
 
-test("the member in use hangs: reads go on elsewhere, and a write under way keeps waiting for its answer", async () => {
+test("the member in use hangs: reads go on elsewhere, and a write in flight keeps waiting for its answer", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
   await using client = await atFirst(ways);
@@ -173,11 +171,11 @@ test("a signal ends a call that waits for the sign-in, and nothing was sent", { 
   await using served = await serveMember();
   await using cable = await Cable.to(served.address);
   cable.hold();
-  const patience = { dialTimeoutMs: 600_000, requestTimeoutMs: 600_000 };
+  const timeouts = { dialTimeoutMs: 600_000, requestTimeoutMs: 600_000 };
   await using client = new Client({
     endpoints: [cable.endpoint],
     credentials: { user: "u", password: "p" },
-    ...patience,
+    ...timeouts,
   });
   const signal = AbortSignal.timeout(10);
   const cancelled = { name: "RpcError", code: "cancelled" };
@@ -187,7 +185,7 @@ test("a signal ends a call that waits for the sign-in, and nothing was sent", { 
   ]);
 });
 
-test("refusals, calls that the program gives up, and closed watches are no reason to leave a member", async () => {
+test("refusals, cancelled calls, and closed watches are no reason to leave a member", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
   await using client = await atFirst(ways);
@@ -207,7 +205,7 @@ test("refusals, calls that the program gives up, and closed watches are no reaso
   assert.deepEqual([ways.cables[0].connections, ways.cables[1].connections], [1, 0]);
 });
 
-test("a write that is given up is reset: a member that has not looked at it when it wakes does not carry it out", async () => {
+test("a cancelled write is reset: a hung member that hasn't read it doesn't apply it when it resumes", async () => {
   await using served = await serveMember();
   await using ways = await twoWays(served);
   await using client = await atFirst(ways);
@@ -220,7 +218,7 @@ test("a write that is given up is reset: a member that has not looked at it when
   ways.cables[0].release();
   while (ways.cables[0].open > 0) await new Promise((resolve) => setImmediate(resolve));
   assert.equal((await client.getKey("k"))?.text, "new");
-  assert.equal(revisionOf(served.member), 3);
+  assert.equal(served.member.watchable.store.revision, 3);
 });
 
 test("a watch that is closed while it connects ends, and leaves nothing behind", async () => {

@@ -9,10 +9,10 @@ import { Client } from "../../../src/client/index.ts";
 import { KV, Lease } from "../../../src/protocol/etcd/proto/index.ts";
 import { FrameReader } from "../../../src/protocol/http2/frame-reader.ts";
 import { FLAG, FRAME, type Frame } from "../../../src/protocol/http2/frames.ts";
-import { serveMember } from "../../api/memory-member.ts";
 import { Cable } from "../../support/cable.ts";
 import { portOf } from "../../support/cluster/ports.ts";
 import { collect } from "../../support/collect.ts";
+import { serveMember } from "../../support/memory-host.ts";
 
 const STREAMS_MAX = 10;
 

@@ -1,10 +1,11 @@
-// A program that stands still, in a long computation or with its machine asleep, and the answers that come meanwhile.
+// Event-loop stalls of the program, as in a long computation or while its machine sleeps.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { Client } from "../../../src/client/index.ts";
 import { KV } from "../../../src/protocol/etcd/proto/index.ts";
+import { serveMember } from "../../support/memory-host.ts";
 
 const TIMEOUT_MS = 1000;
 
@@ -25,7 +26,7 @@ function stallEventLoop(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
-test("an answer that came while the program stood still counts, though its time is over, and its member stays in use", async () => {
+test("an answer that arrived during a stall counts, though its timeout has passed, and its member stays in use", async () => {
   await using member = await memberInThread();
   const { counts, port } = member;
   // Two names of one member: a client with one endpoint never leaves it.
@@ -42,11 +43,21 @@ test("an answer that came while the program stood still counts, though its time 
   assert.equal(counts[0], connections);
 });
 
-test("a program that computes for longer than its client looks for a member still finds one", async () => {
+test("a program that stalls for longer than the dial timeout still finds a member", async () => {
   await using member = await memberInThread();
   await using client = new Client({ endpoints: [`127.0.0.1:${member.port}`], dialTimeoutMs: 2000 });
   const read = client.get("k");
   await nextTurn();
   stallEventLoop(2500);
   assert.equal((await read).count, 0);
+});
+
+test("`lost` is aborted immediately after a stall that was longer than the lock's TTL", async () => {
+  await using served = await serveMember();
+  await using client = new Client({ endpoints: [served.address] });
+  const lock = await client.lock("name", { ttlSeconds: 2 });
+  assert.equal(lock.lost.aborted, false);
+  stallEventLoop(2100);
+  assert.equal(lock.lost.aborted, true);
+  assert.throws(() => lock.lost.throwIfAborted(), { code: "not-found" });
 });

@@ -5,8 +5,8 @@ import { test } from "node:test";
 import { Worker } from "node:worker_threads";
 import { status } from "@grpc/grpc-js";
 import { Client } from "../../../src/client/index.ts";
-import { serveMember } from "../../api/memory-member.ts";
 import { Cable } from "../../support/cable.ts";
+import { serveMember } from "../../support/memory-host.ts";
 import { FakeMember } from "../fake-member.ts";
 
 test("calls, watches, locks, retries and timeouts work under fake timers", { timeout: 60_000 }, async () => {

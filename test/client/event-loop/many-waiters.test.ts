@@ -6,13 +6,13 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { Client, KeptLease, watchMessages } from "../../../src/client/index.ts";
 import { renewLease } from "../../../src/client/lease.ts";
 import { PACER_LIMITS } from "../../../src/client/pacer.ts";
-import { serveMember } from "../../api/memory-member.ts";
 import { Cable } from "../../support/cable.ts";
 import { collect } from "../../support/collect.ts";
+import { serveMember } from "../../support/memory-host.ts";
 
 const MANY = 5 * PACER_LIMITS.inFlightMax;
 /** The member runs in this process: a busy machine must not make it look silent. */
-const PATIENT = { dialTimeoutMs: 120_000, requestTimeoutMs: 120_000, dialKeepAliveTimeMs: 120_000 };
+const LONG_TIMEOUTS = { dialTimeoutMs: 120_000, requestTimeoutMs: 120_000, dialKeepAliveTimeMs: 120_000 };
 
 const times = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, at) => make(at));
 
@@ -40,7 +40,7 @@ function dueLease(client: Client, { id, ttlSeconds }: { readonly id: bigint; rea
 test("waiters of every kind share one listener on the program's signal, and one on the client's", async (t) => {
   await using served = await serveMember();
   await using cable = await Cable.to(served.address);
-  await using client = new Client({ endpoints: [cable.endpoint], ...PATIENT });
+  await using client = new Client({ endpoints: [cable.endpoint], ...LONG_TIMEOUTS });
   const { signal } = new AbortController();
   const longest = longestList(t, [signal, client.connection.ended]);
   const watchers = times(20, () => client.watch("k", { signal }));
@@ -68,7 +68,7 @@ test("waiters of every kind share one listener on the program's signal, and one 
 
 test("one signal ends all watchers, also those that wait to be created", async () => {
   await using served = await serveMember();
-  await using client = new Client({ endpoints: [served.address], ...PATIENT });
+  await using client = new Client({ endpoints: [served.address], ...LONG_TIMEOUTS });
   const end = new AbortController();
   const watchers = times(MANY, () => client.watch("k", { signal: end.signal }));
   await watchers[0]?.ready();
@@ -80,7 +80,7 @@ test("one signal ends all watchers, also those that wait to be created", async (
 test("a renewal overtakes watchers that resume, and each of them gets its event", async (t) => {
   await using served = await serveMember();
   await using cable = await Cable.to(served.address);
-  await using client = new Client({ endpoints: [cable.endpoint], ...PATIENT });
+  await using client = new Client({ endpoints: [cable.endpoint], ...LONG_TIMEOUTS });
   const granted = await client.grantLease(600);
   const watchers = times(MANY, () => client.watch("k"));
   await Promise.all(watchers.map((watcher) => watcher.ready()));
@@ -107,7 +107,7 @@ test("a renewal overtakes watchers that resume, and each of them gets its event"
 
 test("of many leases that are due, the one that expires first overtakes the others", async (t) => {
   await using served = await serveMember();
-  await using client = new Client({ endpoints: [served.address], ...PATIENT });
+  await using client = new Client({ endpoints: [served.address], ...LONG_TIMEOUTS });
   await client.get("k"); // connected, so that no renewal waits for that
   const renewed: bigint[] = [];
   const all = Promise.withResolvers<void>();
@@ -125,7 +125,7 @@ test("of many leases that are due, the one that expires first overtakes the othe
 test("a renewal that waits behind calls on its connection is also sent on a second one", async () => {
   await using served = await serveMember();
   await using cable = await Cable.to(served.address);
-  const options = { ...PATIENT, dialKeepAliveTimeMs: 20, dialKeepAliveTimeoutMs: 120_000 };
+  const options = { ...LONG_TIMEOUTS, dialKeepAliveTimeMs: 20, dialKeepAliveTimeoutMs: 120_000 };
   await using client = new Client({ endpoints: [cable.endpoint], ...options });
   const { id } = await client.grantLease(600);
   cable.forget(); // the member doesn't get to what follows on this connection
@@ -139,7 +139,7 @@ test("a renewal that waits behind calls on its connection is also sent on a seco
 test("the watchers of a lost connection notice the loss over several turns of the event loop", async () => {
   await using served = await serveMember();
   await using cable = await Cable.to(served.address);
-  await using client = new Client({ endpoints: [cable.endpoint], ...PATIENT });
+  await using client = new Client({ endpoints: [cable.endpoint], ...LONG_TIMEOUTS });
   let losses = 0;
   const options = { signal: client.connection.ended, requireLeader: true, lost: () => losses++ };
   const watches = times(MANY, () => watchMessages(client.connection, { key: Buffer.from("k") }, options));

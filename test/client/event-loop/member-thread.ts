@@ -1,20 +1,22 @@
-// A member in a thread of its own: it answers also while the program stands still. `workerData` counts, in shared memory: connections, and answers
-// that are on their way after the first write.
+// A member in its own thread, so that it answers while the program's event loop stalls. `workerData` is shared memory with two counters:
+// connections, and answers sent after the first write.
 import net from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
-import { serveMember } from "../../api/memory-member.ts";
+import type { Member } from "../../../src/db/api/index.ts";
+import { serveMember } from "../../support/memory-host.ts";
 
 const counts: Int32Array = workerData;
-const { member, address } = await serveMember();
+const served = await serveMember();
+const member: Member = served.member;
 const execute = member.execute.bind(member);
 member.execute = async (command) => {
-  await delay(50); // so that the program stands still when the answer comes
+  await delay(50); // so that the answer arrives during the program's stall
   return await execute(command);
 };
 const relay = net.createServer((near) => {
   Atomics.add(counts, 0, 1);
-  const far = net.connect(Number(address.split(":")[1]), "127.0.0.1");
+  const far = net.connect(Number(served.address.split(":")[1]), "127.0.0.1");
   near.on("error", () => far.destroy());
   near.pipe(far);
   far.on("data", (bytes) => {

@@ -1,4 +1,4 @@
-// A watch whose cluster was restored from a backup behind its back.
+// Watches on a cluster that is restored from a backup while they run.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Client, CompactedError, RestoredError } from "../../../src/client/index.ts";
@@ -45,7 +45,7 @@ test("a watch goes on at a member that lags", async () => {
   assert.equal(await watchOn({ clusterId: 1n, revision: 5n, linearizable: 26n }), 30);
 });
 
-test("who observes an election is told the leader that a restored cluster has, though its revision is lower", async () => {
+test("an observer gets the leader of a restored cluster, though its revision is lower", async () => {
   let isRestored = false;
   await using member = await FakeMember.start({
     watch: (stream) => {

@@ -1,4 +1,4 @@
-// Watches through lost connections: no event twice, none left out, one revision never in two.
+// Watches across lost connections: each event is delivered exactly once, and each revision whole.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";
@@ -7,9 +7,6 @@ import { test } from "node:test";
 import { status } from "@grpc/grpc-js";
 import { Client, CompactedError, RpcError, type Watcher } from "../../../src/client/index.ts";
 import { hasReliableProgress } from "../../../src/client/watch/progress.ts";
-import { watchMessages } from "../../../src/client/watch/watch-messages.ts";
-import { serveMember } from "../../api/memory-member.ts";
-import { Cable } from "../../support/cable.ts";
 import { FakeMember, type WatchStream } from "../fake-member.ts";
 
 /** An event of the key k at a revision. */
@@ -52,7 +49,7 @@ test("a message that cannot be read ends its stream, and not the program", async
   await assert.rejects(client.watch("k").ready(), { code: "internal", message: /the answer cannot be read/ });
 });
 
-test("after a loss the watch goes on with the first revision that was not told", async () => {
+test("after a loss the watch resumes at the first revision that was not delivered", async () => {
   const { member, starts } = await memberPlaying(
     (stream) => {
       stream.send({ created: true, header: { revision: 10n } });
@@ -89,7 +86,7 @@ test("a watch that begins while there is no leader waits for one, as a get does"
   assert.deepEqual(starts, [0n, 0n]);
 });
 
-test("a watch of keys that rest goes on from where it has come, and is not bothered with it", async () => {
+test("a quiet watch resumes after its last progress notification, which the program doesn't see", async () => {
   const { member, starts } = await memberPlaying(
     (stream) => {
       const { value } = stream.request.requestUnion;
@@ -126,7 +123,7 @@ test("a loss before the first event loses nothing that came after the creation",
   assert.deepEqual(starts, [0n, 11n]);
 });
 
-test("what a member tells again is left out", async () => {
+test("events that a member repeats are dropped", async () => {
   const { member } = await memberPlaying((stream) => {
     stream.send({ created: true, header: { revision: 10n } });
     stream.send({ header: { revision: 12n }, events: [at(11n), at(12n)] });
@@ -139,7 +136,7 @@ test("what a member tells again is left out", async () => {
   assert.deepEqual(await revisions(client.watch("k"), 4), [[11, 12], [13], [14]]);
 });
 
-test("fragments are told together; those of a message that was cut off are told anew", async () => {
+test("fragments are delivered together; an incomplete message is requested again", async () => {
   const { member, starts } = await memberPlaying(
     (stream) => {
       stream.send({ created: true, header: { revision: 10n } });
@@ -159,26 +156,7 @@ test("fragments are told together; those of a message that was cut off are told 
   assert.deepEqual(starts, [0n, 11n]);
 });
 
-test("a watch of keys that rest asks how far it has come, and outlives a compaction", async () => {
-  await using served = await serveMember();
-  await using cable = await Cable.to(served.address);
-  await using client = new Client({ endpoints: [cable.endpoint] });
-  await using other = new Client({ endpoints: [served.address] });
-  const end = new AbortController();
-  const options = { signal: end.signal, requireLeader: true, progressEveryMs: 5 };
-  const progressed = { key: Buffer.from("quiet"), progressNotify: true };
-  const messages = watchMessages(client.connection, progressed, options);
-  await messages.next();
-  const { revision } = (await other.put("busy", "1")).header;
-  for (;;) if (((await messages.next()).value?.header?.revision ?? 0n) >= BigInt(revision)) break;
-  await other.compact(revision);
-  cable.cut();
-  await other.put("quiet", "now");
-  for (;;) if (((await messages.next()).value?.events.length ?? 0) > 0) break;
-  end.abort();
-});
-
-test("only members that never tell progress ahead of events are asked for it", () => {
+test("only members that never report progress ahead of events are asked for it", () => {
   const trusted = ["3.4.25", "3.4.31", "3.5.8", "3.5.21", "3.6.0", "4.0.0"];
   assert.deepEqual(trusted.filter(hasReliableProgress), trusted);
   assert.deepEqual(["3.3.99", "3.4.23", "3.5.7", "", "unknown"].filter(hasReliableProgress), []);
@@ -202,7 +180,7 @@ test("a message without events says how far the watch has come", async () => {
   assert.deepEqual(starts, [0n, 51n]);
 });
 
-test("when what is next was compacted away the watch says so, and from where it could go on", async () => {
+test("a watch whose next revision was compacted throws, and names the oldest remaining one", async () => {
   const { member } = await memberPlaying((stream) => {
     stream.send({ created: true, header: { revision: 99n } });
     stream.send({ canceled: true, compactRevision: 42n });
@@ -237,7 +215,7 @@ test("a watcher that is closed ends without an error, also while it waits", asyn
   assert.deepEqual(await revisions(watcher, 1), []);
 });
 
-test("a program that takes its time gets everything, 20 MB late", async () => {
+test("a slow consumer gets everything, 20 MB late", async () => {
   const value = new Uint8Array(100_000);
   const { member } = await memberPlaying((stream) => {
     stream.send({ created: true, header: { revision: 1n } });
@@ -253,24 +231,4 @@ test("a program that takes its time gets everything, 20 MB late", async () => {
   const watcher = client.watch("k");
   await watcher.ready();
   assert.equal((await revisions(watcher, 200)).flat().length, 200);
-});
-
-test("the history of a key: every change since the last compaction, up to now", async () => {
-  await using served = await serveMember();
-  await using client = new Client({ endpoints: [served.address] });
-  const changes = async (key: string, options = {}) => {
-    const found: string[] = [];
-    for await (const { events } of client.history(key, options))
-      for (const { type, kv } of events) found.push(`${kv.modRevision} ${type} ${Buffer.from(kv.key)}=${kv.text}`);
-    return found;
-  };
-  assert.deepEqual(await changes("a"), []);
-  await client.put("a", "1");
-  await client.put("b", "1");
-  await client.delete("a");
-  await client.put("a", "2");
-  assert.deepEqual(await changes("a"), ["2 put a=1", "4 delete a=", "5 put a=2"]);
-  await client.compact(4);
-  await client.put("b", "2");
-  assert.deepEqual(await changes("", { prefix: true }), ["4 delete a=", "5 put a=2", "6 put b=2"]);
 });

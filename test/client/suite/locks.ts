@@ -1,0 +1,156 @@
+// Leases, locks and elections: a program never believes that it holds more than the cluster has granted.
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { type Client, op, RpcError } from "../../../src/client/index.ts";
+import { eventually } from "../../support/eventually.ts";
+import { type Route, Testbed, type Transport } from "./testbed.ts";
+
+export function lockTests(transport: Transport): void {
+  test("`lost` fires when the client is closed, and not when the lock is released", async () => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    const released = await client.lock("released");
+    await released.release();
+    const held = await client.lock("held");
+    const fired = new Promise((resolve) => held.lost.addEventListener("abort", resolve, { once: true }));
+    client.close();
+    await fired;
+    assert.deepEqual([held.lost.aborted, released.lost.aborted], [true, false]);
+  });
+
+  test("a cancelled lock() rejects immediately, and its queue entry is removed in the background", async () => {
+    await using testbed = await Testbed.start(transport);
+    const one = testbed.client();
+    const route = await testbed.addRoute();
+    const other = testbed.client(route.options);
+    await using _held = await one.lock("name");
+    route.hold();
+    await assert.rejects(other.lock("name", { signal: AbortSignal.timeout(50) }), { name: "TimeoutError" });
+    route.release();
+    const waiting = other.lock("name", { signal: AbortSignal.timeout(200) });
+    await assert.rejects(waiting, { name: "TimeoutError" });
+    await awaitQueueLength(one, 1);
+  });
+
+  test("a client that is closed while it waits for a lock leaves no queue entry behind", async () => {
+    await using testbed = await Testbed.start(transport);
+    const one = testbed.client();
+    const other = testbed.client();
+    await using _held = await one.lock("name");
+    const waiting = other.lock("name");
+    await awaitQueueLength(one, 2);
+    other.close();
+    await assert.rejects(waiting, (error) => error instanceof RpcError && error.code === "cancelled");
+    await awaitQueueLength(one, 1);
+  });
+
+  test("the wait for a lock survives a compaction and a broken connection", async () => {
+    await using testbed = await Testbed.start(transport);
+    const one = testbed.client();
+    const route = await testbed.addRoute();
+    const other = testbed.client(route.options);
+    const held = await one.lock("name");
+    const waiting = other.lock("name");
+    await awaitQueueLength(one, 2);
+    let { header } = await one.put("busy", "1");
+    for (let count = 0; count < 5; count++) ({ header } = await one.put("busy", "2"));
+    await one.compact(header.revision);
+    route.cut();
+    await held.release();
+    await (await waiting).release();
+  });
+
+  test("the wait for a lock survives an outage that is longer than the request timeout", async (t) => {
+    await using testbed = await Testbed.start(transport);
+    const one = testbed.client();
+    const route = await testbed.addRoute();
+    const other = testbed.client({ ...route.options, requestTimeoutMs: 1000 });
+    const held = await one.lock("name");
+    const outage = holdAtNextRead(t, testbed, route); // it has entered the queue by then
+    const waiting = other.lock("name");
+    waiting.catch(() => undefined); // awaited below
+    await outage;
+    await assert.rejects(other.get("k"), RpcError);
+    route.release();
+    await held.release();
+    await (await waiting).release();
+  });
+
+  test("so does the observer of an election", async (t) => {
+    await using testbed = await Testbed.start(transport);
+    const one = testbed.client();
+    const route = await testbed.addRoute();
+    const other = testbed.client({ ...route.options, requestTimeoutMs: 1000 });
+    const first = await one.campaign("name", "first");
+    const leaders = other.observe("name", { signal: new AbortController().signal });
+    assert.equal((await leaders.next()).value?.text, "first");
+    const outage = holdAtNextRead(t, testbed, route);
+    const next = leaders.next();
+    next.catch(() => undefined); // awaited below
+    await first.resign();
+    await outage;
+    await assert.rejects(other.get("k"), RpcError);
+    route.release();
+    await one.campaign("name", "second");
+    assert.equal((await next).value?.text, "second");
+  });
+
+  test("tryLock doesn't wait, and lockHolder names the holder's process and start", async () => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    const before = Date.now();
+    const lock = await client.tryLock("name");
+    assert.ok(lock !== undefined);
+    assert.equal(await client.tryLock("name"), undefined);
+    const holder = await client.lockHolder("name");
+    assert.deepEqual([holder?.holder?.endsWith(`:${process.pid}`), holder?.revision], [true, lock.revision]);
+    assert.ok((holder?.since?.getTime() ?? 0) >= before);
+    await lock.release();
+    assert.equal(await client.lockHolder("name"), undefined);
+  });
+
+  test("a lock whose key is deleted is lost, and nothing is written under it any more", async () => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    const lock = await client.lock("name");
+    const write = async () => (await client.txn().when(lock.held).do(op.put("k", "v")).commit()).succeeded;
+    assert.equal(await write(), true);
+    const lost = new Promise((resolve) => lock.lost.addEventListener("abort", resolve, { once: true }));
+    await client.delete(lock.key);
+    await lost;
+    assert.equal(await write(), false);
+  });
+
+  test("the option holderName replaces the host and the process id", async () => {
+    await using testbed = await Testbed.start(transport);
+    await testbed.client({ holderName: "worker-1" }).lock("name");
+    assert.equal((await testbed.client().lockHolder("name"))?.holder, "worker-1");
+  });
+
+  test("a grant whose answer is lost is retried with the same id, and creates one lease", async (t) => {
+    await using testbed = await Testbed.start(transport);
+    const client = testbed.client();
+    const commands = testbed.loseNextWriteAnswer(t);
+    const lease = await client.lease(30);
+    assert.equal(commands(), 2);
+    assert.deepEqual(await client.leases(), [lease.id]);
+  });
+}
+
+/** Holds the route when the next read reaches the member, and resolves then. */
+function holdAtNextRead(t: TestContext, { cluster }: Testbed, route: Route): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const hold = async (): Promise<void> => {
+    route.hold();
+    resolve();
+  };
+  t.mock.method(cluster.at(0).member, "linearize", hold, { times: 1 });
+  return promise;
+}
+
+async function awaitQueueLength(client: Client, length: number): Promise<void> {
+  await eventually(
+    `the queue has ${length} keys`,
+    async () => (await client.get("name/", { prefix: true })).count === length,
+  );
+}

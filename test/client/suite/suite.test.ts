@@ -1,0 +1,29 @@
+// The client's suite. The same tests run over TCP and over streams in memory, so a dialer can replace the network.
+import { describe } from "node:test";
+import { errorTests } from "./errors.ts";
+import { failoverTests } from "./failover.ts";
+import { lockTests } from "./locks.ts";
+import { portableTests } from "./portable.ts";
+import { Testbed, type Transport } from "./testbed.ts";
+import { transactionTests } from "./transactions.ts";
+import { inMemory, overTcp } from "./transports.ts";
+import { userTests } from "./users.ts";
+import { watchTests } from "./watches.ts";
+
+// Side by side, so that their waits for timeouts overlap.
+describe("the client", { concurrency: true }, () => {
+  describeClient("over TCP", overTcp);
+  describeClient("over streams in memory", inMemory);
+});
+
+function describeClient(name: string, transport: Transport): void {
+  describe(name, { concurrency: false }, () => {
+    describe("as with etcd", () => portableTests(() => Testbed.start(transport)));
+    describe("update and transaction", () => transactionTests(transport));
+    describe("watches", () => watchTests(transport));
+    describe("leases, locks and elections", () => lockTests(transport));
+    describe("users", () => userTests(transport));
+    describe("errors", () => errorTests(transport));
+    describe("failover", () => failoverTests(transport));
+  });
+}

@@ -1,0 +1,62 @@
+// The fixture of the client's suite: real members in this process, and clients that reach them over a given transport.
+import type { TestContext } from "node:test";
+import { Client, type ConnectionOptions } from "../../../src/client/index.ts";
+import type { Member } from "../../../src/db/api/index.ts";
+import { MemoryCluster } from "../../support/memory-host.ts";
+
+/** A way from clients to all members of a cluster, on which a test can inject faults. */
+export interface Route extends AsyncDisposable {
+  readonly options: Pick<ConnectionOptions, "endpoints" | "dialer">;
+  /** Delays all bytes in both directions. Connections can still be opened. */
+  hold(): void;
+  release(): void;
+  /** Breaks all connections. New ones can be opened. */
+  cut(): void;
+}
+
+/** The only part that differs between the runs of the suite. */
+export type Transport = (cluster: MemoryCluster) => Promise<Route>;
+
+/** Disposing of it closes its clients, routes and members. */
+export class Testbed implements AsyncDisposable {
+  readonly cluster: MemoryCluster;
+  /** The route of clients that are given no other. */
+  readonly route: Route;
+  readonly #transport: Transport;
+  readonly #resources = new AsyncDisposableStack();
+
+  private constructor(transport: Transport, cluster: MemoryCluster, route: Route) {
+    this.#transport = transport;
+    this.cluster = this.#resources.use(cluster);
+    this.route = this.#resources.use(route);
+  }
+
+  static async start(transport: Transport, { size = 1 } = {}): Promise<Testbed> {
+    const cluster = await MemoryCluster.start({ size, limits: { bcryptCost: 4 } });
+    return new Testbed(transport, cluster, await transport(cluster));
+  }
+
+  /** A route whose faults affect only the clients that are given its `options`. */
+  async addRoute(): Promise<Route> {
+    return this.#resources.use(await this.#transport(this.cluster));
+  }
+
+  /** The members share the client's event loop, so by default a busy machine doesn't make them look unreachable or hung. */
+  client(options: Partial<ConnectionOptions> = {}): Client {
+    const timeouts = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000, dialKeepAliveTimeoutMs: 60_000 };
+    return this.#resources.use(new Client({ ...this.route.options, ...timeouts, ...options }));
+  }
+
+  /** Cuts `route` when the first member has applied its next write, before it answers. Returns a function that counts the member's writes. */
+  loseNextWriteAnswer(t: TestContext): () => number {
+    const member: Member = this.cluster.at(0).member;
+    const execute = member.execute.bind(member);
+    const { mock } = t.mock.method(member, "execute");
+    mock.mockImplementationOnce((...args) => execute(...args).finally(() => this.route.cut()));
+    return () => mock.callCount();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#resources.disposeAsync();
+  }
+}
