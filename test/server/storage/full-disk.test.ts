@@ -1,13 +1,26 @@
-// A disk that takes no more: the member ends and says why, and keeps what it acknowledged.
+// A full disk: the member exits with the reason, and keeps what it acknowledged.
 import assert from "node:assert/strict";
+import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
+import { dataLayout } from "../../../src/server/bootstrap/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 
 /** Lengths of files, in units of 512 bytes: 17 MiB, which a segment of the log just does not have; and less than a start writes. */
 const FILE_BLOCKS = { running: 34_816, starting: 64 };
 const VALUE = Buffer.alloc(200_000, "x");
 const PUTS_MAX = 400;
+
+/**
+ * Leaves the remains of an unfinished write at the end of the log, so that the next start has to rewrite the last segment. A member can't see
+ * `ulimit -f` in advance, as it sees a full file system, and a log that happened to be clean would start without any large write.
+ */
+function tearLog(dataDir: string): void {
+  const { wal } = dataLayout({ dataDir, walDir: undefined });
+  const last = path.join(wal, globSync("*.wal", { cwd: wal }).sort().at(-1) ?? assert.fail("the log has no segment"));
+  writeFileSync(last, readFileSync(last).fill(1, statSync(last).size - 1));
+}
 
 test("a member with a full disk exits with a reason, serves reads when it is restarted, and loses nothing", async () => {
   await using cluster = await Cluster.create({ product: "keelson", flags: ["--election-timeout=500"] });
@@ -35,6 +48,7 @@ test("a member with a full disk exits with a reason, serves reads when it is res
   assert.match(member.log, /"level":"fatal".*fatal error, shutting down/);
   assert.ok(acknowledged.length > 0);
 
+  tearLog(member.dataDir);
   start(FILE_BLOCKS.starting);
   await using client = new Client({ endpoints: cluster.clientUrls, dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 });
   await assertNothingLost(client);
