@@ -1,4 +1,4 @@
-// Each .txt file beside this one is a scenario: commands, then `----`, then exactly what happens. They are meant to be read, by people
+// Each .txt file below this folder is a scenario: commands, then `----`, then exactly what happens. They are meant to be read, by people
 // who learn Raft and in review. After a change that is meant to change them, rewrite the traces and review the difference:
 //
 //   npm run golden
@@ -13,7 +13,7 @@ import { assertGolden } from "../support/golden.ts";
 import { runScenario } from "./interpreter.ts";
 
 const folder = import.meta.dirname;
-const names = globSync("*.txt", { cwd: folder }).sort();
+const names = globSync("*/*.txt", { cwd: folder }).sort();
 
 test("there are scenarios", () => {
   assert.ok(names.length >= 20, `only ${names.length} scenarios in ${folder}`);
