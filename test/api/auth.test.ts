@@ -9,8 +9,10 @@ import { decodeJwt, SignJWT } from "jose";
 import { systemClock } from "../../src/db/adapters/index.ts";
 import { type AccessEvent, createApiHost, jwtKeys, requireUser } from "../../src/db/api/index.ts";
 import { Auth, Cluster, Election, KV, Lease, Lock, Maintenance, Watch } from "../../src/protocol/etcd/proto/index.ts";
+import { eventually } from "../support/eventually.ts";
+import { serveMember } from "../support/memory-host.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
-import { serveMember } from "./memory-member.ts";
+import { serveFollower } from "./member-states.ts";
 import { DENIED, INVALID_TOKEN, NOT_SIGNED_IN, SECRET, serveUsers } from "./serve-users.ts";
 import { bytes, text } from "./text.ts";
 
@@ -33,9 +35,9 @@ test("without signing in, only these calls are answered", async () => {
 });
 
 test("without a leader the cluster page hears at once whether it is signed in", async () => {
-  await using users = await serveUsers();
+  await using users = await serveUsers({}, { serve: serveFollower });
   const { member, ann } = users;
-  member.setLeader(0n);
+  await users.hosted.isolate();
   await requireUser({ authorization: ann.metadata.token }, { member, host: createApiHost(systemClock) });
   await assert.rejects(requireUser({}, { member, host: createApiHost(systemClock) }), {
     message: "etcdserver: user name is empty",
@@ -89,13 +91,14 @@ test("what a user may not read or write is refused, however it is wrapped", asyn
   assert.equal((await client.call(Auth, "roleGet", { role: "app" }, ann)).perm.length, 2);
 });
 
-test("root changes members and alarms in the own name", async () => {
-  await using users = await serveUsers();
+test("root changes members and alarms in its own name", async () => {
+  await using users = await serveUsers({}, { config: { strictReconfigCheck: false } });
   const { client, root } = users;
   const peerURLs = ["http://127.0.0.1:1"];
   const { member } = await client.call(Cluster, "memberAdd", { peerURLs, isLearner: true }, root);
   const ID = member?.ID ?? 0n;
-  await client.call(Cluster, "memberPromote", { ID }, root);
+  await users.cluster.adopt(ID).start();
+  await eventually("the learner is promoted", () => client.call(Cluster, "memberPromote", { ID }, root));
   await client.call(Cluster, "memberUpdate", { ID, peerURLs }, root);
   await client.call(Cluster, "memberRemove", { ID }, root);
   for (const action of [1, 2] as const)
@@ -322,11 +325,13 @@ test("each call is told once, with its user and outcome, and without values, pas
 });
 
 test("root can save the data of a member that has lost the majority", async () => {
-  await using users = await serveUsers();
-  const { client, root, ann, member } = users;
-  member.setLeader(0n);
+  await using users = await serveUsers({}, { serve: serveFollower });
+  const { client, root, ann, member, hosted } = users;
+  await hosted.isolate();
   assert.ok((await client.call(Maintenance, "hashKV", {}, root)).hash > 0);
   await client.call(Maintenance, "defragment", {}, root);
+  // The other calls wait for a leader until they time out.
+  using _hurrying = setInterval(() => hosted.clock.skip(member.requestTimeoutMs), 10);
   await assert.rejects(client.call(Maintenance, "defragment", {}, ann));
   await assert.rejects(client.call(Auth, "userList", {}, root), /timed out/);
 });

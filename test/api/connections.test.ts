@@ -6,7 +6,7 @@ import net from "node:net";
 import { test } from "node:test";
 import { systemClock } from "../../src/db/adapters/index.ts";
 import { ApiServer, createApiHost } from "../../src/db/api/index.ts";
-import { MemoryMember, serveMember } from "./memory-member.ts";
+import { memberInMemory, serveMember } from "../support/memory-host.ts";
 
 test("a connection that was gone before it was accepted does not keep the server from ending", async () => {
   const port = net.createServer();
@@ -21,7 +21,8 @@ test("a connection that was gone before it was accepted does not keep the server
   socket.resume();
   await once(socket, "close");
 
-  const server = new ApiServer({ host: createApiHost(systemClock), member: new MemoryMember() });
+  await using hosted = await memberInMemory();
+  const server = new ApiServer({ host: createApiHost(systemClock), member: hosted.member });
   server.accept(socket);
   await server.close({ graceMs: 10 });
   port.close();

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Auth, Cluster, KV, Maintenance, Watch } from "../../src/protocol/etcd/proto/index.ts";
+import { type ServedMember, serveMember } from "../support/memory-host.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
-import { type ServedMember, serveMember } from "./memory-member.ts";
 import { bytes, text } from "./text.ts";
 
 /** Turns authentication on. Ann may read the key "k", and nothing else. */

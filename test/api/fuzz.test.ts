@@ -18,8 +18,8 @@ import * as grpc from "@grpc/grpc-js";
 import { Prng } from "../../src/base/index.ts";
 import { GATEWAY_PATHS } from "../../src/db/api/gateway/gateway-paths.ts";
 import { Auth, Cluster, Election, KV, Lease, Lock, Maintenance, Watch } from "../../src/protocol/etcd/proto/index.ts";
+import { type ServedMember, serveMember } from "../support/memory-host.ts";
 import { TestClient } from "./grpc-client.ts";
-import { serveMember } from "./memory-member.ts";
 import { bytes } from "./text.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20261124);
@@ -87,8 +87,15 @@ function callOnce(client: grpc.Client, method: DescMethod, message: Uint8Array):
   });
 }
 
+const CHEAP_HASHES = { limits: { bcryptCost: 4 } };
+
+/** A random message may have raised an alarm, after which the member refuses puts. */
+async function disarmAlarms({ member }: ServedMember): Promise<void> {
+  for (const alarm of member.alarms.list()) await member.alarms.deactivate(alarm, "cluster");
+}
+
 test(`messages with any content are answered, or refused with a code (${replay})`, async () => {
-  await using served = await serveMember();
+  await using served = await serveMember(CHEAP_HASHES);
   const client = new grpc.Client(served.address, grpc.credentials.createInsecure());
   using sane = new TestClient(served.address);
   const prng = new Prng(seed);
@@ -98,7 +105,7 @@ test(`messages with any content are answered, or refused with a code (${replay})
       callOnce(client, method, toBinary(method.input, anyMessage(method.input, prng))),
     );
     for (const code of await Promise.all(calls)) codes.set(code, (codes.get(code) ?? 0) + 1);
-    served.member.setLeader(served.member.memberId);
+    await disarmAlarms(served);
     await sane.call(KV, "put", { key: bytes("sane") });
   }
   client.close();
@@ -107,7 +114,7 @@ test(`messages with any content are answered, or refused with a code (${replay})
 });
 
 test(`damaged messages: a bit turned, the end cut off (${replay})`, async () => {
-  await using served = await serveMember();
+  await using served = await serveMember(CHEAP_HASHES);
   const client = new grpc.Client(served.address, grpc.credentials.createInsecure());
   using sane = new TestClient(served.address);
   const prng = new Prng(seed + 1);
@@ -121,13 +128,14 @@ test(`damaged messages: a bit turned, the end cut off (${replay})`, async () => 
       return callOnce(client, method, message.subarray(0, prng.integer({ from: 0, to: message.length })));
     });
     await Promise.all(calls);
+    await disarmAlarms(served);
     await sane.call(KV, "put", { key: bytes("sane") });
   }
   client.close();
 });
 
 test(`JSON with any content, whole and damaged (${replay})`, async () => {
-  await using served = await serveMember();
+  await using served = await serveMember(CHEAP_HASHES);
   using sane = new TestClient(served.address);
   const prng = new Prng(seed + 3);
   const statuses = new Map<number, number>();
@@ -146,14 +154,14 @@ test(`JSON with any content, whole and damaged (${replay})`, async () => {
       return response?.status ?? 0;
     });
     for (const status of await Promise.all(answers)) statuses.set(status, (statuses.get(status) ?? 0) + 1);
-    served.member.setLeader(served.member.memberId);
+    await disarmAlarms(served);
     await sane.call(KV, "put", { key: bytes("sane") });
   }
   assert.ok((statuses.get(200) ?? 0) > 100 && (statuses.get(400) ?? 0) > 50, JSON.stringify([...statuses]));
 });
 
 test(`bytes on the port that are no HTTP at all, or are damaged HTTP/2 (${replay})`, async () => {
-  await using served = await serveMember();
+  await using served = await serveMember(CHEAP_HASHES);
   using sane = new TestClient(served.address);
   const recorded = await recordedCall();
   const prng = new Prng(seed + 2);
@@ -176,7 +184,7 @@ test(`bytes on the port that are no HTTP at all, or are damaged HTTP/2 (${replay
 
 /** What a real client writes for a few calls. */
 async function recordedCall(): Promise<Uint8Array> {
-  await using served = await serveMember();
+  await using served = await serveMember(CHEAP_HASHES);
   const pieces: Uint8Array[] = [];
   const [host, port] = served.address.split(":");
   const proxy = net.createServer((socket) => {

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";
-import { duplexPair } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import {
@@ -17,7 +16,8 @@ import type { Clock, Steps, Timer } from "../../src/base/index.ts";
 import { type ApiHost, createApiHost, GrpcServer } from "../../src/db/api/index.ts";
 import { Auth, KV, Lease } from "../../src/protocol/etcd/proto/index.ts";
 import { PREFIX_BYTES, prefixOf } from "../../src/protocol/http2/index.ts";
-import { MemoryMember } from "./memory-member.ts";
+import { streamPair } from "../support/memory/stream-pair.ts";
+import { serveLeader, serveRestarted } from "./member-states.ts";
 
 const KEY = { key: Buffer.from("key") };
 
@@ -57,14 +57,15 @@ class ManualClock implements Clock {
   }
 }
 
-function start(t: TestContext, given: Partial<ApiHost> = {}, member = new MemoryMember()) {
+async function start(t: TestContext, given: Partial<ApiHost> = {}, starting = serveLeader()) {
+  const served = await starting;
+  t.after(() => served[Symbol.asyncDispose]());
+  const { member } = served;
   const clock = new ManualClock();
   const host = createApiHost(clock, given);
   const server = new GrpcServer({ host, member });
   const dial = () => {
-    const [near, far] = duplexPair();
-    near.on("close", () => far.destroy());
-    far.on("close", () => near.destroy());
+    const [near, far] = streamPair();
     server.accept(far);
     return near;
   };
@@ -91,7 +92,7 @@ function* twoSteps(): Steps<string> {
 }
 
 test("a member that is paused, with work pending and its time slice used up, doesn't delay another", async (t) => {
-  const [paused, other] = [start(t), start(t)];
+  const [paused, other] = [await start(t), await start(t)];
   await paused.call(KV.method.put, { ...KEY, value: Buffer.from("paused") });
   const resume = paused.clock.pause();
   const work = paused.host.scheduler.timeSliced(twoSteps());
@@ -115,7 +116,7 @@ test("lease ids and tokens depend on the host alone", async (t) => {
     verify: async (a: string, b: string) => a === b,
   };
   const run = async (seed: number) => {
-    const { call } = start(t, { hasher, randomBytes: (length) => new Uint8Array(length).fill(seed) });
+    const { call } = await start(t, { hasher, randomBytes: (length) => new Uint8Array(length).fill(seed) });
     const { ID } = await call(Lease.method.leaseGrant, { TTL: 60n });
     await call(Auth.method.userAdd, { name: "root", password: "secret" });
     await call(Auth.method.userGrantRole, { user: "root", role: "root" });
@@ -130,16 +131,16 @@ test("lease ids and tokens depend on the host alone", async (t) => {
 });
 
 test("a silent connection is closed by the host's time", async (t) => {
-  const { clock, dial, call } = start(t);
+  const { clock, dial, call } = await start(t);
   await call(KV.method.range, KEY);
-  const closed = once(dial(), "close");
+  const closed = once(dial().resume(), "close");
   clock.pass(10_000);
   await closed;
   assert.equal((await call(KV.method.range, KEY)).count, 0n, "an idle connection stays open");
 });
 
 test("a closed server leaves no timer, even without a leader", async (t) => {
-  const { clock, server, session, call } = start(t, {}, Object.assign(new MemoryMember(), { leader: 0n }));
+  const { clock, server, session, call } = await start(t, {}, serveRestarted());
   await call(KV.method.range, { ...KEY, serializable: true });
   assert.equal(clock.timers.size, 2, "the handshake's timeout, and the wait for a leader");
   session.destroy();

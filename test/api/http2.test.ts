@@ -11,7 +11,7 @@ import { systemClock } from "../../src/db/adapters/index.ts";
 import { ApiServer, createApiHost, type HttpRequest, type HttpResponse } from "../../src/db/api/index.ts";
 import { selfSigned } from "../../src/server/certificates/index.ts";
 import { framesIn } from "../support/http2-frames.ts";
-import { MemoryMember, type ServedMember, serveMember } from "./memory-member.ts";
+import { memberInMemory, type ServedMember, serveMember } from "../support/memory-host.ts";
 
 interface Asked {
   readonly method?: string;
@@ -254,7 +254,8 @@ test("bodies that are never finished do not fill the memory, though they are JSO
 
 test("over TLS the client chooses the protocol, and must keep to it", async () => {
   const credentials = await selfSigned({ name: "member", hosts: ["127.0.0.1"], days: 1 });
-  const server = new ApiServer({ host: createApiHost(systemClock), member: new MemoryMember() });
+  await using hosted = await memberInMemory();
+  const server = new ApiServer({ host: createApiHost(systemClock), member: hosted.member });
   const listener = tls.createServer({ ...credentials, ALPNProtocols: ["h2"] }, (socket) => server.accept(socket));
   listener.listen(0, "127.0.0.1");
   await once(listener, "listening");

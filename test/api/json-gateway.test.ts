@@ -5,8 +5,8 @@ import net from "node:net";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { KV } from "../../src/protocol/etcd/proto/index.ts";
+import { serveMember } from "../support/memory-host.ts";
 import { TestClient } from "./grpc-client.ts";
-import { serveMember } from "./memory-member.ts";
 import { bytes } from "./text.ts";
 
 const base64 = (text: string): string => Buffer.from(text, "latin1").toString("base64");
@@ -43,10 +43,10 @@ async function all<Item>(items: AsyncIterable<Item>): Promise<readonly Item[]> {
 test("names as in the .proto files, 64-bit numbers as text, bytes in base64, defaults left out", async () => {
   await using served = await serveMember();
   const header = {
-    cluster_id: "14841639068965178418",
-    member_id: "10276657743932975437",
+    cluster_id: "17489459147266702946",
+    member_id: "6644885766492886566",
     revision: "2",
-    raft_term: "2",
+    raft_term: "1",
   };
   const put = await post(served.address, "/v3/kv/put", { key: base64("a"), value: base64("1") });
   assert.deepEqual(put, { status: 200, body: { header } });

@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
 import { KV, Maintenance } from "../../src/protocol/etcd/proto/index.ts";
+import { serveMember } from "../support/memory-host.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
-import { serveMember } from "./memory-member.ts";
+import { serveFollower, serveLearner } from "./member-states.ts";
 import { bytes, text } from "./text.ts";
 
 test("put, range, delete: with the header on everything", async () => {
@@ -13,7 +14,7 @@ test("put, range, delete: with the header on everything", async () => {
   const put = await client.call(KV, "put", { key: bytes("a"), value: bytes("1") });
   assert.deepEqual(
     [put.header?.clusterId, put.header?.memberId, put.header?.revision, put.header?.raftTerm, put.prevKv],
-    [served.member.clusterId, served.member.memberId, 2n, 2n, undefined],
+    [served.member.clusterId, served.member.memberId, 2n, 1n, undefined],
   );
   const again = await client.call(KV, "put", { key: bytes("a"), value: bytes("2"), prevKv: true });
   assert.equal(text(again.prevKv?.value), "1");
@@ -154,17 +155,19 @@ test("a deadline, an unknown method, a message that is none", async () => {
   assert.equal((await failureOf(client.raw("/etcdserverpb.KV/Put", bytes("\x0a\xff")))).code, 13);
 });
 
-test("a learner serves what is not linearizable; a client that wants a leader is told that there is none", async () => {
-  await using served = await serveMember();
+test("a learner serves only serializable reads", async () => {
+  await using served = await serveLearner();
   using client = new TestClient(served.address);
-  const { member } = served;
-  member.isLearner = true;
   const refused = { code: 14, details: "etcdserver: rpc not supported for learner" };
   assert.deepEqual(await failureOf(client.call(KV, "put", { key: bytes("k") })), refused);
   assert.deepEqual(await failureOf(client.call(KV, "range", { key: bytes("k") })), refused);
   await client.call(KV, "range", { key: bytes("k"), serializable: true });
-  member.isLearner = false;
-  member.leader = 0n;
+});
+
+test("without a leader, a serializable read is refused only if it demands one", async () => {
+  await using served = await serveFollower();
+  using client = new TestClient(served.address);
+  await served.hosted.isolate();
   const metadata = { hasleader: "true" };
   const wanted = client.call(KV, "range", { key: bytes("k"), serializable: true }, { metadata });
   assert.deepEqual(await failureOf(wanted), { code: 14, details: "etcdserver: no leader" });

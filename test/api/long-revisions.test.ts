@@ -4,8 +4,8 @@ import { test } from "node:test";
 import { WatchEncoder } from "../../src/db/api/services/watch/watch-encoding.ts";
 import { MemoryEngine, Store, WatchableStore, type WatcherEvent } from "../../src/db/mvcc/index.ts";
 import { Lease, Watch, type WatchResponse } from "../../src/protocol/etcd/proto/index.ts";
+import { serveMember } from "../support/memory-host.ts";
 import { TestClient } from "./grpc-client.ts";
-import { serveMember } from "./memory-member.ts";
 import { bytes, text } from "./text.ts";
 
 const KEYS = Array.from({ length: 6000 }, (_, at) => `k${String(at).padStart(4, "0")}`);

@@ -205,20 +205,20 @@ export class MemoryMember implements Member {
   }
 }
 
-export interface ServedMember extends AsyncDisposable {
-  readonly member: MemoryMember;
+export interface ServedMember<M = MemoryMember> extends AsyncDisposable {
+  readonly member: M;
   /** "127.0.0.1:port". */
   readonly address: string;
 }
 
 /** Serves a member on a port that is free. */
-export async function serveMember({
-  member = new MemoryMember(),
+export async function serveMember<M extends Member = MemoryMember>({
+  member = new MemoryMember() as Member as M,
   limits,
   ...options
-}: { readonly member?: MemoryMember; readonly limits?: Partial<ApiOptions> } & Partial<
+}: { readonly member?: M; readonly limits?: Partial<ApiOptions> } & Partial<
   Omit<ApiServerOptions, "member">
-> = {}): Promise<ServedMember> {
+> = {}): Promise<ServedMember<M>> {
   const server = new ApiServer({
     host: createApiHost(systemClock),
     member,

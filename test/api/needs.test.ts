@@ -8,12 +8,13 @@ import { authorized } from "../../src/db/api/access/authorization.ts";
 import { createApiHost } from "../../src/db/api/index.ts";
 import { bind } from "../../src/db/api/service.ts";
 import { Health } from "../../src/protocol/etcd/proto/index.ts";
-import { MemoryMember } from "./memory-member.ts";
+import { memberInMemory } from "../support/memory-host.ts";
 
 test("a method that is not in the table is denied, even while authentication is off", async () => {
   const [listed] = bind(Health, { check: () => ({}), watch: () => Promise.resolve() });
   assert.ok(listed !== undefined);
-  const member = new MemoryMember();
+  await using hosted = await memberInMemory();
+  const { member } = hosted;
   const callAt = async (path: string): Promise<unknown> => {
     const method = authorized({ ...listed, path }, { member, host: createApiHost(systemClock) });
     assert.ok(method.kind === "unary");

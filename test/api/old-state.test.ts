@@ -5,12 +5,13 @@ import { test } from "node:test";
 import { create, type DescMessage, type MessageInitShape } from "@bufbuild/protobuf";
 import { systemClock } from "../../src/db/adapters/index.ts";
 import { createApi } from "../../src/db/api/api.ts";
-import { apiOptions, createApiHost, METHODS, requireUser } from "../../src/db/api/index.ts";
+import { apiOptions, createApiHost, METHODS, type Member, requireUser } from "../../src/db/api/index.ts";
 import type { Call, Responses } from "../../src/db/api/service.ts";
 import type { AuthChange } from "../../src/db/auth/index.ts";
 import { Auth, KV, Lease, Lock } from "../../src/protocol/etcd/proto/index.ts";
+import { memberInMemory } from "../support/memory-host.ts";
 import { failureOf } from "./grpc-client.ts";
-import { MemoryMember } from "./memory-member.ts";
+import { serveFollower, serveJoining } from "./member-states.ts";
 import { DENIED, serveUsers } from "./serve-users.ts";
 import { bytes } from "./text.ts";
 
@@ -21,7 +22,7 @@ const ENABLE: readonly AuthChange[] = [
   { type: "enable", tokenKey: bytes("a key") },
 ];
 
-function apply({ auth }: MemoryMember, ...changes: readonly AuthChange[]): void {
+function apply({ auth }: Member, ...changes: readonly AuthChange[]): void {
   for (const change of changes) auth.apply({ type: "auth", change, by: "cluster" });
 }
 
@@ -33,7 +34,7 @@ interface Calling {
 }
 
 /** Calls handlers without a transport, so that a test decides when a stream may go on. */
-function callerOf(member: MemoryMember): (name: string, calling?: Calling) => Promise<unknown> {
+function callerOf(member: Member): (name: string, calling?: Calling) => Promise<unknown> {
   const methods = [...createApi(member, { ...apiOptions(), host: createApiHost(systemClock) }).methods.values()];
   return async (name, { request = {}, headers = {}, drain = async () => {} } = {}) => {
     const method = methods.find(({ path }) => path.endsWith(name)) ?? assert.fail(name);
@@ -46,15 +47,15 @@ function callerOf(member: MemoryMember): (name: string, calling?: Calling) => Pr
   };
 }
 
-test("a member that has never caught up refuses every call but the probe, and the figures of its page", async () => {
-  const member = new MemoryMember();
-  member.isCatchingUp = true;
+test("a member that has never caught up refuses every call but the probe, and the status of its page", async () => {
+  await using joining = await serveJoining();
+  const { member } = joining;
+  assert.equal(member.isLearner, false, "a learner's refusal has the same text");
   const call = callerOf(member);
   const refusal = { code: "unavailable", message: "etcdserver: rpc not supported for learner" };
   for (const { path } of METHODS.filter(({ service }) => service !== "grpc.health.v1.Health"))
     await assert.rejects(call(path, { request: { serializable: true } }), refusal, path);
   await call("Health/Check");
-  member.setLeader(0n);
   await assert.rejects(requireUser({}, { member, host: createApiHost(systemClock) }), refusal);
   await assert.rejects(call("/Put", { headers: { hasleader: "true" } }), refusal);
   const fromKeelson = { hasleader: "true", "user-agent": "keelson" };
@@ -62,13 +63,11 @@ test("a member that has never caught up refuses every call but the probe, and th
 });
 
 test("a call that waits for the first catch-up is judged by the users that arrive with it", async () => {
-  const member = new MemoryMember();
-  member.isCatchingUp = true;
-  member.awaitCatchUp = async () => {
-    apply(member, ...ENABLE);
-    member.isCatchingUp = false;
-  };
-  await assert.rejects(callerOf(member)("/Status"), /user name is empty/);
+  await using joining = await serveJoining({ config: { electionTimeoutMs: 50_000 } });
+  for (const change of ENABLE) await joining.cluster.at(0).member.changeUsers({ type: "auth", change, by: "cluster" });
+  const refused = assert.rejects(callerOf(joining.member)("/Status"), /user name is empty/);
+  await joining.hosted.rejoin();
+  await refused;
 });
 
 /** Calls that read without going through the log. */
@@ -95,7 +94,8 @@ const READS: readonly (readonly [name: string, request: object])[] = [
 
 test("a lagging member that knows no user yet asks the leader, and then refuses a caller without one", async () => {
   for (const [name, request] of READS) {
-    const member = new MemoryMember();
+    await using hosted = await memberInMemory();
+    const { member } = hosted;
     await member.execute({ type: "lease-grant", id: 7n, ttlSeconds: 60 });
     member.linearize = async () => apply(member, ...ENABLE);
     await assert.rejects(callerOf(member)(name, { request }), /user name is empty/, name);
@@ -152,9 +152,9 @@ test("a backup and a range in chunks end at the chunk after a revocation", async
 });
 
 test("a backup doesn't wait for a leader that is lost meanwhile", async () => {
-  await using users = await serveUsers();
+  await using users = await serveUsers({}, { serve: serveFollower });
   const { member, root } = users;
-  member.linearize = () => new Promise(() => member.setLeader(0n));
+  member.linearize = () => new Promise(() => void users.hosted.isolate());
   await callerOf(member)("/Snapshot", { headers: root.metadata });
 });
 

@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Election, KV, Lease, Lock } from "../../src/protocol/etcd/proto/index.ts";
+import { eventually } from "../support/eventually.ts";
+import { serveMember } from "../support/memory-host.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
-import { serveMember } from "./memory-member.ts";
 import { bytes, text } from "./text.ts";
 
 async function grant(client: TestClient, ID: bigint): Promise<bigint> {
@@ -51,7 +52,7 @@ test("locking again with the same lease is one lock; without a lease the server 
   });
 });
 
-test("who waits for a lock and loses its lease does not get it; who goes away leaves no key", async () => {
+test("a waiter whose lease ends does not get the lock; a cancelled one leaves no key", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   for (const lease of [7n, 8n]) await grant(client, lease);
@@ -59,11 +60,13 @@ test("who waits for a lock and loses its lease does not get it; who goes away le
   const { key } = await client.call(Lock, "lock", { name, lease: 7n });
   const late = failureOf(client.call(Lock, "lock", { name, lease: 8n }, { deadlineMs: 100 }));
   assert.equal((await late).code, 4);
-  const left = await client.call(KV, "range", { key: bytes("a/"), rangeEnd: bytes("a0") });
-  assert.deepEqual(
-    left.kvs.map((kv) => text(kv.key)),
-    ["a/7"],
-  );
+  await eventually("the key of the cancelled call is deleted", async () => {
+    const { kvs } = await client.call(KV, "range", { key: bytes("a/"), rangeEnd: bytes("a0") });
+    assert.deepEqual(
+      kvs.map((kv) => text(kv.key)),
+      ["a/7"],
+    );
+  });
   const waiting = failureOf(client.call(Lock, "lock", { name, lease: 8n }));
   while ((await client.call(KV, "range", { key: bytes("a/8") })).count === 0n);
   await client.call(Lease, "leaseRevoke", { ID: 8n });

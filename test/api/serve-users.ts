@@ -1,8 +1,9 @@
 // A member in memory with authentication on, and a client of it.
-import type { ApiOptions, ApiServerOptions } from "../../src/db/api/index.ts";
+import type { ApiOptions } from "../../src/db/api/index.ts";
 import { Auth, KV } from "../../src/protocol/etcd/proto/index.ts";
+import type { MemoryHostOptions } from "../support/memory-host.ts";
 import { TestClient } from "./grpc-client.ts";
-import { serveMember } from "./memory-member.ts";
+import { serveLeader } from "./member-states.ts";
 import { bytes } from "./text.ts";
 
 export const NOT_SIGNED_IN = { code: 3, details: "etcdserver: user name is empty" };
@@ -14,9 +15,9 @@ export const SECRET = "only for root";
 /** A cluster with authentication on. Ann may read "app/", and write "app/w". */
 export async function serveUsers(
   limits: Partial<ApiOptions> = {},
-  options: Pick<ApiServerOptions, "accessed" | "certificateUser"> = {},
+  { serve = serveLeader, ...options }: MemoryHostOptions & { readonly serve?: typeof serveLeader } = {},
 ) {
-  const served = await serveMember({ limits: { bcryptCost: 4, ...limits }, ...options });
+  const served = await serve({ limits: { bcryptCost: 4, ...limits }, ...options });
   const client = new TestClient(served.address);
   for (const name of ["root", "ann"]) await client.call(Auth, "userAdd", { name, password: `${name}'s` });
   await client.call(Auth, "userGrantRole", { user: "root", role: "root" });
@@ -36,8 +37,8 @@ export async function serveUsers(
     return { metadata: { token } };
   };
   return {
+    ...served,
     client,
-    member: served.member,
     signIn,
     root: await signIn("root"),
     ann: await signIn("ann"),

@@ -5,13 +5,16 @@ import { test } from "node:test";
 import { finish } from "../../src/base/index.ts";
 import { MemoryEngine, restoreBackup, Store } from "../../src/db/mvcc/index.ts";
 import { Auth, Cluster, Health, KV, Lease, Maintenance } from "../../src/protocol/etcd/proto/index.ts";
+import { eventually } from "../support/eventually.ts";
+import { serveMember } from "../support/memory-host.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
-import { serveMember } from "./memory-member.ts";
+import { serveFollower, serveLeader } from "./member-states.ts";
 import { bytes, text } from "./text.ts";
 
 test("leases: shortest and longest time, chosen ids, keys, the end", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
+  served.clock.freeze();
   for (const TTL of [0n, -5n, 1n]) assert.equal((await client.call(Lease, "leaseGrant", { TTL })).TTL, 2n);
   const { ID } = await client.call(Lease, "leaseGrant", { TTL: 30n, ID: 77n });
   assert.equal(ID, 77n);
@@ -53,8 +56,9 @@ test("leases are listed in the order in which they were granted", async () => {
   );
 });
 
-test("keep-alives are answered in order; an unknown lease has 0 seconds", async () => {
+test("keep-alives are answered in order; an unknown lease has 0 seconds", async (t) => {
   await using served = await serveMember();
+  const keepAlive = t.mock.method(served.member.leases, "keepAlive");
   using client = new TestClient(served.address);
   await client.call(Lease, "leaseGrant", { TTL: 30n, ID: 7n });
   const stream = client.stream(Lease, "leaseKeepAlive");
@@ -68,13 +72,16 @@ test("keep-alives are answered in order; an unknown lease has 0 seconds", async 
       [7n, 30n],
     ],
   );
-  assert.deepEqual(served.member.renewed, [7n, 8n, 7n]);
+  assert.deepEqual(
+    keepAlive.mock.calls.flatMap((call) => call.arguments),
+    [7n, 8n, 7n],
+  );
   stream.end();
   assert.equal((await stream.ended()).code, 0);
 });
 
 test("cluster: members come, are promoted and go; addresses are checked", async () => {
-  await using served = await serveMember();
+  await using served = await serveLeader({ config: { strictReconfigCheck: false } });
   using client = new TestClient(served.address);
   const invalid = { code: 3, details: "etcdserver: given member URLs are invalid" };
   for (const peerURLs of [[], ["127.0.0.1:1"], ["http://a"], ["http://a:1/path"], ["ftp://a:1"], ["http://a:1", ""]]) {
@@ -83,7 +90,8 @@ test("cluster: members come, are promoted and go; addresses are checked", async 
   const added = await client.call(Cluster, "memberAdd", { peerURLs: ["http://10.0.0.1:2380"], isLearner: true });
   assert.deepEqual([added.member?.isLearner, added.member?.name, added.members.length], [true, "", 2]);
   const ID = added.member?.ID ?? 0n;
-  const promoted = await client.call(Cluster, "memberPromote", { ID });
+  await served.cluster.adopt(ID).start();
+  const promoted = await eventually("the learner is promoted", () => client.call(Cluster, "memberPromote", { ID }));
   assert.equal(promoted.members.find((member) => member.ID === ID)?.isLearner, false);
   const moved = await client.call(Cluster, "memberUpdate", { ID, peerURLs: ["http://10.0.0.2:2380"] });
   assert.deepEqual(moved.members.find((member) => member.ID === ID)?.peerURLs, ["http://10.0.0.2:2380"]);
@@ -93,15 +101,21 @@ test("cluster: members come, are promoted and go; addresses are checked", async 
     details: "etcdserver: member not found",
   });
   const { members } = await client.call(Cluster, "memberList", { linearizable: true });
-  assert.deepEqual([members[0]?.ID, members[0]?.name], [served.member.memberId, "default"]);
+  assert.deepEqual([members[0]?.ID, members[0]?.name], [served.member.memberId, "m1"]);
 });
 
 test("status and alarms, in etcd's words", async () => {
-  await using served = await serveMember();
+  await using served = await serveFollower();
   using client = new TestClient(served.address);
   const memberID = served.member.memberId;
+  await client.call(KV, "put", { key: bytes("a"), value: new Uint8Array(20_000) });
   const first = await client.call(Maintenance, "status", {});
-  assert.deepEqual([first.leader, first.errors, first.dbSize, first.isLearner], [memberID, [], 20_480n, false]);
+  const { dbSize } = served.member.status();
+  assert.ok(dbSize >= 20_000);
+  assert.deepEqual(
+    [first.leader, first.errors, first.dbSize, first.isLearner],
+    [served.cluster.at(0).id, [], BigInt(dbSize), false],
+  );
   assert.match(first.version, /^3\.5\.\d+$/);
   const raised = await client.call(Maintenance, "alarm", { action: 1, memberID, alarm: 1 });
   assert.deepEqual(
@@ -109,10 +123,10 @@ test("status and alarms, in etcd's words", async () => {
     [[memberID, 1]],
   );
   assert.equal((await client.call(Maintenance, "alarm", { alarm: 2 })).alarms.length, 0);
-  served.member.setLeader(0n);
+  await served.hosted.isolate();
   const { errors } = await client.call(Maintenance, "status", {});
   assert.deepEqual(errors, ["etcdserver: no leader", `memberID:${memberID} alarm:NOSPACE `]);
-  served.member.setLeader(memberID);
+  await served.hosted.rejoin();
   assert.equal((await client.call(Maintenance, "alarm", { action: 2, memberID, alarm: 1 })).alarms.length, 1);
   assert.equal((await client.call(Maintenance, "alarm", {})).alarms.length, 0);
   for (const request of [{ action: 9 as 0 }, { action: 1 as const }, { action: 1 as const, alarm: 9 as 0 }]) {
@@ -134,11 +148,15 @@ test("hashes, defragmentation, leadership", async () => {
     code: 9,
     details: "etcdserver: bad leader transferee",
   });
-  served.member.setLeader(5n);
-  assert.deepEqual(await failureOf(client.call(Maintenance, "moveLeader", { targetID: 5n })), {
-    code: 9,
-    details: "etcdserver: not leader",
-  });
+  await using follower = await serveFollower();
+  using ofFollower = new TestClient(follower.address);
+  assert.deepEqual(
+    await failureOf(ofFollower.call(Maintenance, "moveLeader", { targetID: follower.cluster.at(0).id })),
+    {
+      code: 9,
+      details: "etcdserver: not leader",
+    },
+  );
   assert.equal((await failureOf(client.call(Maintenance, "downgrade", {}))).code, 12);
 });
 

@@ -8,8 +8,8 @@ import { Client } from "../../src/client/index.ts";
 import { systemClock } from "../../src/db/adapters/index.ts";
 import { ApiServer, createApiHost } from "../../src/db/api/index.ts";
 import { Health, KV, Watch } from "../../src/protocol/etcd/proto/index.ts";
+import { memberInMemory, serveMember } from "../support/memory-host.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
-import { MemoryMember, serveMember } from "./memory-member.ts";
 import { bytes } from "./text.ts";
 
 const REASON = "the member is starting: it waits";
@@ -31,7 +31,8 @@ test("calls wait for the end of an ordinary start; one that the client gave up i
   watch.send({ requestUnion: { case: "createRequest", value: { key } } });
   await assert.rejects(client.call(KV, "put", { key: bytes("given up") }, { deadlineMs: 50 }));
   await client.call(Health, "check", {}); // all of that has arrived
-  server.serve(new MemoryMember());
+  await using started = await memberInMemory();
+  server.serve(started.member);
   await put;
   assert.equal((await watch.next()).created, true);
   assert.equal((await client.call(KV, "range", { key, rangeEnd: bytes("z") })).count, 1n);
@@ -50,7 +51,8 @@ test("while handshakes are delayed, only a connection with a request is greeted"
   await once(waiting, "connect");
   for (let round = 0; round < 3; round++) await once(probing.request({ ":path": "/" }).resume(), "response");
   assert.equal(isGreeted, false);
-  server.serve(new MemoryMember());
+  await using started = await memberInMemory();
+  server.serve(started.member);
   await greeted;
 });
 
@@ -66,7 +68,8 @@ test("during a long start calls are refused with the reason, and the same connec
   const overJson = await fetch(`http://${address}/v3/kv/put`, { method: "POST", body: '{"key":"YQ=="}' });
   assert.equal(overJson.status, 503);
   assert.match(await overJson.text(), /it waits/);
-  server.serve(new MemoryMember());
+  await using started = await memberInMemory();
+  server.serve(started.member);
   assert.equal((await client.call(KV, "range", { key })).count, 0n);
 });
 

@@ -1,4 +1,4 @@
-// When tokens end: by a new key, and by expiry.
+// The end of tokens: by a new key, and by expiry.
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -6,6 +6,7 @@ import { systemClock } from "../../src/db/adapters/index.ts";
 import { issueToken } from "../../src/db/api/access/tokens.ts";
 import { type ApiOptions, createApiHost, jwtKeys, TokenExpiry } from "../../src/db/api/index.ts";
 import { AuthState } from "../../src/db/auth/index.ts";
+import type { MemberCommand } from "../../src/db/replica/index.ts";
 import { Auth, KV, Lease, Tokens, Watch } from "../../src/protocol/etcd/proto/index.ts";
 import { failureOf } from "./grpc-client.ts";
 import { DENIED, INVALID_TOKEN, serveUsers } from "./serve-users.ts";
@@ -87,18 +88,18 @@ test("the key on an old disk signs nothing after the replacement, not even throu
   await assert.rejects(proposed, /invalid auth token/);
 });
 
-test("a new key interrupts neither the watchers nor the writes of a certificate's user", async () => {
+test("a new key interrupts neither the watchers nor the writes of a certificate's user", async (t) => {
   await using users = await serveUsers({}, { certificateUser: () => "ann" });
   const { client, member } = users;
   const watch = client.stream(Watch, "watch");
   watch.send(CREATE);
   await watch.next();
   const execute = member.execute.bind(member);
-  member.execute = async (command) => {
-    member.execute = execute;
+  const rotateFirst = async (command: MemberCommand) => {
     await client.call(Tokens, "rotateKey", {}, users.root); // while the put is in flight
     return execute(command);
   };
+  t.mock.method(member, "execute", rotateFirst, { times: 1 });
   await client.call(KV, "put", { key: KEY, value: bytes("written") });
   assert.equal(text((await watch.next()).events[0]?.kv?.value), "written");
   watch.cancel();
@@ -132,13 +133,13 @@ test("without a TTL, a token doesn't expire", async (t) => {
 test("before cluster version 4, tokens keep their format and don't expire; afterwards those in use stay valid", async (t) => {
   const pass = clockOf(t);
   await using users = await serveUsers({ tokenExpiry: new TokenExpiry({ ttlMs: TTL_MS }) });
-  users.member.clusterVersion = 3;
+  const olderCluster = t.mock.getter(users.member, "clusterVersion", () => 3);
   const [used, idle] = [await users.signIn("ann"), await users.signIn("root")];
   assert.match(used.metadata.token, /^\d+\.[\w-]+\.[\w-]+$/);
   await read(users, idle);
   pass(10 * TTL_MS);
   await read(users, used);
-  users.member.clusterVersion = 4;
+  olderCluster.mock.restore();
   pass(TTL_MS - 1);
   await read(users, used);
   assert.deepEqual(await failureOf(read(users, idle)), INVALID_TOKEN);

@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../src/base/index.ts";
 import { KV, Watch, type WatchResponse } from "../../src/protocol/etcd/proto/index.ts";
+import { serveMember } from "../support/memory-host.ts";
 import { TestClient } from "./grpc-client.ts";
-import { MemoryMember, serveMember } from "./memory-member.ts";
+import { serveFollower, serveRestarted } from "./member-states.ts";
 import { bytes, text } from "./text.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20261124);
@@ -127,32 +128,28 @@ test("progress that is due in a hundred years is not due at once", async () => {
   assert.equal((await stream.next()).events.length, 1);
 });
 
-test("while a member starts, who wants a leader waits until there is one", async () => {
-  const member = new MemoryMember();
-  member.setLeader(0n);
-  await using served = await serveMember({ member });
+test("while a member starts, a call that demands a leader waits until there is one", async () => {
+  await using served = await serveRestarted({ limits: { streamsWithoutLeaderMs: 3_600_000 } });
   using client = new TestClient(served.address);
   const stream = client.stream(Watch, "watch", { metadata: { hasleader: "true" } });
   stream.send(create({ key: bytes("a") }));
   const wanted = client.call(KV, "range", { key: bytes("a") }, { metadata: { hasleader: "true" } });
   await client.call(KV, "range", { key: bytes("a"), serializable: true });
-  member.setLeader(member.memberId);
+  await served.hosted.rejoin();
   assert.equal((await stream.next()).created, true);
   assert.equal((await wanted).count, 0n);
 });
 
-test("while a member starts, who wants a leader is refused if there is none for a while", async () => {
-  const member = new MemoryMember();
-  member.setLeader(0n);
-  await using served = await serveMember({ member, limits: { streamsWithoutLeaderMs: 50 } });
+test("while a member starts, a call that demands a leader is refused if there is none for a while", async () => {
+  await using served = await serveRestarted({ limits: { streamsWithoutLeaderMs: 50 } });
   using client = new TestClient(served.address);
   const stream = client.stream(Watch, "watch", { metadata: { hasleader: "true" } });
   stream.send(create({ key: bytes("a") }));
   assert.equal((await stream.ended()).details, "etcdserver: no leader");
 });
 
-test("who wants a leader loses the stream when there is none for a while", async () => {
-  await using served = await serveMember({ limits: { streamsWithoutLeaderMs: 50 } });
+test("a stream that demands a leader ends when there is none for a while", async () => {
+  await using served = await serveFollower({ limits: { streamsWithoutLeaderMs: 50 } });
   using client = new TestClient(served.address);
   const loyal = client.stream(Watch, "watch", { metadata: { hasleader: "true" } });
   const other = client.stream(Watch, "watch");
@@ -160,17 +157,17 @@ test("who wants a leader loses the stream when there is none for a while", async
     stream.send(create({ key: bytes("a") }));
     await stream.next();
   }
-  served.member.setLeader(0n);
+  await served.hosted.isolate();
   const { code, details } = await loyal.ended();
   assert.deepEqual([code, details], [14, "etcdserver: no leader"]);
-  served.member.setLeader(served.member.memberId);
+  await served.hosted.rejoin();
   await client.call(KV, "put", { key: bytes("a") });
   assert.deepEqual(keysOf(await other.next()), ["0a"]);
 });
 
 test(`slow readers get everything, in order, whatever they started from (${replay})`, async () => {
-  const member = new MemoryMember({ streamBytesMax: 20_000 });
-  await using served = await serveMember({ member });
+  await using served = await serveMember({ config: { replicaLimits: { watchStreamBytesMax: 20_000 } } });
+  const { member } = served;
   using client = new TestClient(served.address);
   const prng = new Prng(seed);
   const put = (): void => {

@@ -6,8 +6,8 @@ import net from "node:net";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { KV } from "../../src/protocol/etcd/proto/index.ts";
+import { type ServedMember, serveMember } from "../support/memory-host.ts";
 import { TestClient } from "./grpc-client.ts";
-import { type ServedMember, serveMember } from "./memory-member.ts";
 import { bytes } from "./text.ts";
 
 interface Talk extends AsyncDisposable {

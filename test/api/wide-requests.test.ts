@@ -6,8 +6,8 @@ import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import type { AccessEvent } from "../../src/db/api/index.ts";
 import { Auth, KV, Watch } from "../../src/protocol/etcd/proto/index.ts";
+import { serveMember } from "../support/memory-host.ts";
 import { failureOf, TestClient } from "./grpc-client.ts";
-import { serveMember } from "./memory-member.ts";
 import { INVALID_TOKEN, NOT_SIGNED_IN, serveUsers } from "./serve-users.ts";
 import { bytes } from "./text.ts";
 
@@ -18,11 +18,10 @@ const WIDTH = 5000;
 async function serve(t: TestContext) {
   const events: AccessEvent[] = [];
   const users = await serveUsers({}, { accessed: (event) => events.push(event) });
-  const served = await serveMember({ member: users.member, accessed: (event) => events.push(event) });
-  t.after(() => Promise.all([users[Symbol.asyncDispose](), served[Symbol.asyncDispose]()]));
+  t.after(() => users[Symbol.asyncDispose]());
   events.length = 0;
   const decoded = () => events.filter(({ request }) => request !== undefined).map(({ call }) => call);
-  return { ...users, address: served.address, events, decoded };
+  return { ...users, events, decoded };
 }
 
 const repeated = (...field: readonly number[]): Buffer => Buffer.alloc(WIDTH * field.length, Buffer.from(field));

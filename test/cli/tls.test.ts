@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { createAuthority, issueCertificate, writeCredentials } from "../../src/server/certificates/index.ts";
-import { serveMember } from "../api/memory-member.ts";
 import { Cable } from "../support/cable.ts";
+import { serveMember } from "../support/memory-host.ts";
 import { type Outcome, runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 

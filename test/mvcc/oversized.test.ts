@@ -9,7 +9,7 @@ import "../support/seeded-properties.ts";
 import { finish } from "../../src/base/index.ts";
 import { readStore } from "../../src/db/api/services/read-store.ts";
 import { MemoryEngine, Store } from "../../src/db/mvcc/index.ts";
-import { MemoryMember } from "../api/memory-member.ts";
+import { memberInMemory } from "../support/memory-host.ts";
 import { command } from "./arbitraries.ts";
 
 const everything = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
@@ -70,7 +70,9 @@ test("reads that are in progress when the keys are freed are refused, not answer
 });
 
 test("a client's read waits for the next store", async () => {
-  const member = new MemoryMember();
+  const hosted = await memberInMemory();
+  hosted.crash(); // its replica must not use the store that this test replaces
+  const { member } = hosted;
   member.watchable.store.replaced();
   const answer = readStore(
     member,

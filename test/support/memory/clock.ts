@@ -1,10 +1,11 @@
-// The clock of one run of a member in memory: Node's time, with the means to end the run and to skip ahead.
+// The clock of one run of a member in memory: Node's time, with the means to skip ahead, to freeze, and to end the run.
 import type { Clock, Timer } from "../../../src/base/index.ts";
 import { systemClock } from "../../../src/db/adapters/index.ts";
 
 export class RunClock implements Clock {
   readonly #timers = new Set<Timer>();
   #skippedMs = 0;
+  #frozenAt: number | undefined;
   #hasEnded = false;
 
   /** The number of timers that may still fire. */
@@ -13,7 +14,7 @@ export class RunClock implements Clock {
   }
 
   now(): number {
-    return systemClock.now() + this.#skippedMs;
+    return (this.#frozenAt ?? systemClock.now()) + this.#skippedMs;
   }
 
   wallMs(): number {
@@ -43,6 +44,11 @@ export class RunClock implements Clock {
   /** Advances the time as a suspension of the machine does: deadlines pass, but timers don't fire earlier. */
   skip(ms: number): void {
     this.#skippedMs += ms;
+  }
+
+  /** Stops the monotonic time, so that no lease ages however slow the machine is. Timers still fire, and `skip` still works. */
+  freeze(): void {
+    this.#frozenAt = systemClock.now();
   }
 
   /** No callback runs any more, as after a crash. */

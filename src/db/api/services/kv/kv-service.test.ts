@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create } from "@bufbuild/protobuf";
-import { MemoryMember } from "../../../../../test/api/memory-member.ts";
+import { memberInMemory } from "../../../../../test/support/memory-host.ts";
 import { RangeRequestSchema, TxnRequestSchema } from "../../../../protocol/etcd/proto/index.ts";
 import { systemClock } from "../../../adapters/index.ts";
 import { type AuthChange, AuthState } from "../../../auth/index.ts";
@@ -32,14 +32,16 @@ function storeAfter(changes: readonly AuthChange[]): { readonly store: Store; re
   return { store, auth };
 }
 
-test("a read that a snapshot interrupts needs the permission that the snapshot has", async () => {
+test("a read that a snapshot interrupts needs the permission that the snapshot has", async (t) => {
   const range = create(RangeRequestSchema, { ...EVERY_KEY, serializable: true });
   const txn = create(TxnRequestSchema, { success: [{ request: { case: "requestRange", value: range } }] });
   for (const [name, request] of [["Range", range] as const, ["Txn", txn] as const]) {
     const before = storeAfter(CHANGES);
-    const member = new MemoryMember();
+    const hosted = await memberInMemory();
+    hosted.crash(); // its replica must not use the stores that this test replaces
+    const { member } = hosted;
     member.watchable.replaceStore(before.store);
-    Object.assign(member, { auth: before.auth });
+    t.mock.getter(member, "auth", () => before.auth);
     const method = kvService(member, { ...apiOptions(), host: createApiHost(systemClock) }).find(
       (one) => one.name === name,
     );
@@ -49,7 +51,7 @@ test("a read that a snapshot interrupts needs the permission that the snapshot h
     const answer = method.handle(request, call);
     const revoked = storeAfter([...CHANGES, { type: "user-revoke", user: "ann", role: "app" }]);
     member.watchable.replaceStore(revoked.store);
-    Object.assign(member, { auth: revoked.auth });
+    t.mock.getter(member, "auth", () => revoked.auth);
     await assert.rejects(async () => answer, /permission denied/, name);
   }
 });
