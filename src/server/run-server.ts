@@ -10,7 +10,7 @@ import { fitToLimits, memoryBudget } from "./process/memory-limit.ts";
 import { configureV8 } from "./process/v8-settings.ts";
 import { startReadOnlyServer } from "./read-only-server.ts";
 import { isDiskFull } from "./storage/disk-full.ts";
-import { startError } from "./storage/start-error.ts";
+import { startError } from "./storage/errors.ts";
 
 export interface RunOptions {
   /** Ignored settings, for the log. */

@@ -7,8 +7,8 @@ import { dataLayout, lockDataForReading, readIdentity } from "../bootstrap/index
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
+import { startError } from "../storage/errors.ts";
 import { readLog, readStores } from "../storage/read-only-files.ts";
-import { startError } from "../storage/start-error.ts";
 
 export interface OfflineBackup extends Backup {
   readonly revision: number;

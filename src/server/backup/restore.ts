@@ -26,7 +26,7 @@ import {
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { explainTooLarge, memoryBudget } from "../process/memory-limit.ts";
-import { startError } from "../storage/start-error.ts";
+import { startError } from "../storage/errors.ts";
 import { Security } from "../tls/index.ts";
 
 /** A backup ends with the SHA-256 of everything before it. */

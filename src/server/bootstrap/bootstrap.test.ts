@@ -6,7 +6,7 @@ import { pino } from "pino";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { deriveClusterId, deriveMemberId } from "../../db/member/index.ts";
 import { loadConfig, type ServerConfig } from "../config/server-config.ts";
-import { awaitFirstStart } from "./await-beginning.ts";
+import { awaitFirstStart } from "./await-first-start.ts";
 import { bootstrap, dataLayout, firstIdentity } from "./bootstrap.ts";
 import { requireNeverStarted } from "./data-loss.ts";
 import { markRemoved, noteStart, readIdentity, writeIdentity } from "./identity-file.ts";

@@ -1,5 +1,5 @@
 // The bootstrap: it decides which member is starting, from the data directory, the flags and the other members.
-export { askMemberBy, awaitFirstStart } from "./await-beginning.ts";
+export { askMemberBy, awaitFirstStart } from "./await-first-start.ts";
 export {
   askOthers,
   type Bootstrapped,
@@ -22,6 +22,6 @@ export {
   unstarted,
   writeIdentity,
 } from "./identity-file.ts";
-export { ask, credentials, credentialsIn, type PeerAccess } from "./peer-question.ts";
+export { ask, credentials, credentialsIn, type PeerAccess } from "./peer-request.ts";
 export { beginReading } from "./reading-mark.ts";
 export { type AskPeers, askBy, MEMBERS_PATH, type RemoteMember, remoteMemberText } from "./remote-cluster.ts";

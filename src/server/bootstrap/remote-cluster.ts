@@ -3,7 +3,7 @@ import * as z from "zod";
 import { peerAddressOf } from "../../db/adapters/index.ts";
 import type { ClusterMember, StateHash } from "../../db/replica/index.ts";
 import { backupHash } from "./identity-file.ts";
-import { ask, type PeerAccess } from "./peer-question.ts";
+import { ask, type PeerAccess } from "./peer-request.ts";
 
 /** The path on the peer port of every member. */
 export const MEMBERS_PATH = "/members";

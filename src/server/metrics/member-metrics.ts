@@ -6,8 +6,8 @@ import { idText } from "../../db/member/index.ts";
 import type { OperationCounts, WatchMetrics } from "../../db/mvcc/index.ts";
 import type { CheckReport } from "../http/health.ts";
 import { openFiles, openFilesMax } from "../process/open-files.ts";
+import { DISK_BUCKETS, ROUND_TRIP_BUCKETS } from "./buckets.ts";
 import { FrequentHistogram } from "./frequent-histogram.ts";
-import { DISK_BUCKETS, ROUND_TRIP_BUCKETS } from "./histograms.ts";
 
 /** The current values of all metrics. Counts are since the start. */
 export interface MemberSample {

@@ -2,7 +2,6 @@
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import { METHODS, type Method } from "../../db/api/index.ts";
 import { RPC_CODES } from "../../protocol/etcd/index.ts";
-import { FrequentHistogram, type Series } from "./frequent-histogram.ts";
 import {
   DEFRAGMENT_BUCKETS,
   DISK_BUCKETS,
@@ -10,7 +9,8 @@ import {
   RANGE_BUCKETS,
   RPC_BUCKETS,
   SNAPSHOT_BUCKETS,
-} from "./histograms.ts";
+} from "./buckets.ts";
+import { FrequentHistogram, type Series } from "./frequent-histogram.ts";
 
 const LABELS = ["grpc_method", "grpc_service", "grpc_type"] as const;
 

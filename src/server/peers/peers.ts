@@ -17,7 +17,7 @@ import type { Logger } from "../log/log.ts";
 import { removeStaleSocket } from "../ports/left-socket.ts";
 import { RefusalLog } from "../tls/index.ts";
 import { KnownMembers } from "./known-members.ts";
-import { answerToPost, requestTransfer } from "./leader-question.ts";
+import { answerToPost, requestTransfer } from "./leader-transfer.ts";
 import { servePeerHttp } from "./peer-http.ts";
 
 /** The state that changes while the member starts. */
