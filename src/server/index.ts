@@ -7,4 +7,5 @@ export { flagsHelp } from "./config/help.ts";
 export { type LoadedConfig, loadConfig, type ServerConfig } from "./config/server-config.ts";
 export type { ServerEvents } from "./member-server.ts";
 export { isLoopback, unreachableUrls } from "./ports/reachability.ts";
+export { eventsToParent, ownerGone } from "./process/parent.ts";
 export { runServer } from "./run-server.ts";

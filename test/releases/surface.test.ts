@@ -38,7 +38,7 @@ test("each kind of removal is found in a copy of the sources", async () => {
     ["src/cli/lab/commands/check.ts", 'Command("check")', 'Command("verify")', "keelson check: --json"],
     ["src/cli/lab/commands/replay.ts", '"--quiet"', '"--silent"', "keelson replay: --quiet"],
     ["src/cli/lab/commands/replay.ts", '"--json"', '"--json <file>"', "keelson replay: --json"],
-    ["src/server/config/foreign-flags.ts", '"max-wals"', '"wals"', "keelson serve accepts flags: --max-wals"],
+    ["src/server/config/unsupported-flags.ts", '"max-wals"', '"wals"', "keelson serve accepts flags: --max-wals"],
     ["src/server/config/sources.ts", '"ETCD_"', '"OTHER_"', "keelson serve reads variables: ETCD_DATA_DIR"],
     ["src/course/replica/main.ts", /KEELSON_REPLICA_LOG/g, "OTHER", "variables: KEELSON_REPLICA_LOG"],
     ["src/db/api/gateway/gateway-paths.ts", '"/kv/put"', '"/kv/set"', "client POST: /v3/kv/put"],

@@ -125,7 +125,10 @@ type Environment = Readonly<Record<string, string>>;
 async function settingsOf(checkout: string): Promise<readonly string[]> {
   const [{ FLAG_NAMES }, { UNSUPPORTED_FLAGS }, { gatherSettings }] = await Promise.all([
     importFrom<typeof import("../../src/server/config/flags.ts")>(checkout, "server/config/flags.ts"),
-    importFrom<typeof import("../../src/server/config/foreign-flags.ts")>(checkout, "server/config/foreign-flags.ts"),
+    importFrom<typeof import("../../src/server/config/unsupported-flags.ts")>(
+      checkout,
+      "server/config/unsupported-flags.ts",
+    ),
     importFrom<typeof import("../../src/server/config/sources.ts")>(checkout, "server/config/sources.ts"),
   ]);
   const temporary = temporaryDirectory();

@@ -6,6 +6,7 @@ import {
   type Certificate,
   CertificateError,
   certificatesIn,
+  keyPairProblem,
   type PemText,
   parseCertificate,
   pemOf,
@@ -89,9 +90,9 @@ export function materialOf({ ca, cert, key }: TlsOptions): TlsMaterial {
 function keyPairOf(cert: PemSource, key: PemSource): { readonly cert: string; readonly key: string } {
   const chain = read("cert", cert, certificatesIn);
   const privateKey = read("key", key, privateKeyIn);
-  const position = chain.findIndex((certificate) => certificate.checkPrivateKey(privateKey));
-  if (position < 0) throw new TlsOptionsError("key", `${subjectOf(key)} belongs to another certificate`);
-  if (position > 0)
+  const problem = keyPairProblem(chain, privateKey);
+  if (problem === "foreign-key") throw new TlsOptionsError("key", `${subjectOf(key)} belongs to another certificate`);
+  if (problem === "leaf-not-first")
     throw new TlsOptionsError(
       "cert",
       `${subjectOf(cert)} must begin with the certificate of the key; move its CAs after it`,

@@ -13,7 +13,16 @@ export { CertificateError } from "./certificate-error.ts";
 export { type Chain, keyUsageProblem } from "./chain-rules.ts";
 export { opensslErrorOn, presentedOn, weaknessIn } from "./handshake.ts";
 export { canonicalAddress, type Hosts, hostListOf, hostsIn, matchesHost, textNamesIn, wrongHost } from "./names.ts";
-export { certificatesIn, type PemText, pemOf, privateKeyIn, publicKeyIn, readPem, serverCasIn } from "./pem.ts";
+export {
+  certificatesIn,
+  keyPairProblem,
+  type PemText,
+  pemOf,
+  privateKeyIn,
+  publicKeyIn,
+  readPem,
+  serverCasIn,
+} from "./pem.ts";
 export {
   isRevokedByIssuer,
   listsSerialNumber,

@@ -99,6 +99,19 @@ export function publicKeyIn(source: PemText): KeyObject {
   }
 }
 
+/**
+ * Checks a certificate file against its key before OpenSSL does, whose message names no file. "foreign-key": the key belongs to none of the
+ * certificates. "leaf-not-first": TLS needs the key's certificate before its CAs.
+ */
+export function keyPairProblem(
+  chain: readonly X509Certificate[],
+  key: KeyObject,
+): "foreign-key" | "leaf-not-first" | undefined {
+  const position = chain.findIndex((certificate) => certificate.checkPrivateKey(key));
+  if (position === 0) return undefined;
+  return position < 0 ? "foreign-key" : "leaf-not-first";
+}
+
 /** A key as PEM text: PKCS #8 without encryption, or SubjectPublicKeyInfo. */
 export function pemOf(key: KeyObject): string {
   return key.export({ type: key.type === "private" ? "pkcs8" : "spki", format: "pem" }).toString();

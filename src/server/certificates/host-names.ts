@@ -27,3 +27,11 @@ function asciiName(text: string): string | undefined {
   const ascii = domainToASCII(name);
   return /^[\w-]+(\.[\w-]+)*$/.test(ascii) ? wildcard + ascii : undefined;
 }
+
+/** For commands that run on the member's own machine, whose default endpoint is 127.0.0.1:2379. */
+const LOCAL_HOSTS = ["localhost", "127.0.0.1", "::1"];
+
+/** All hosts for the certificate of the member `name`. */
+export function hostsOfMember(name: string, asked: readonly string[]): readonly string[] {
+  return [...new Set([...asked, ...(isHost(name) ? [name] : []), ...LOCAL_HOSTS])];
+}

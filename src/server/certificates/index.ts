@@ -1,9 +1,17 @@
 // Creates certificates: an authority, what it signs for members and clients, certificates that sign themselves, and revocation lists.
 export { CertificateError } from "../../platform/pki/index.ts";
+export { ServerConfigError } from "../config/config-error.ts";
+export {
+  authorityFiles,
+  credentialFilesIn,
+  filesBeside,
+  readCredentials,
+  readPemFile,
+} from "./certificate-directory.ts";
 export { type CredentialFiles, replaceFile, writeCredentials } from "./credential-files.ts";
 export type { CertifiedKey } from "./credentials.ts";
 export { type CertificateFacts, certificateFacts } from "./facts.ts";
-export { hostsOf, isHost } from "./host-names.ts";
+export { hostsOf, hostsOfMember, isHost } from "./host-names.ts";
 export {
   type AuthorityOptions,
   type CertificateOptions,
@@ -12,5 +20,7 @@ export {
   renewCertificate,
   selfSigned,
 } from "./issue.ts";
+export { extendList, isRevoked, replaceCertificate, revocationListFile, serialNumbersOf } from "./revocation-file.ts";
 export { isIssuedBy, type RevocationOptions, revokeCertificates } from "./revoke.ts";
+export { DAY_MS } from "./signature.ts";
 export { loadTrustedPemWriter, type TrustedPemWriter } from "./trusted-pem.ts";

@@ -1,9 +1,9 @@
 // The command line in the syntax of Go's flag package, as etcd reads it: -name value, --name value, --name=value, --switch.
 import { didYouMean } from "../../base/index.ts";
 import { ServerConfigError } from "./config-error.ts";
-import { isSwitch } from "./foreign-flags.ts";
 import { flagsLike, isKnownName } from "./known-names.ts";
 import { quoted } from "./setting.ts";
+import { isSwitch } from "./unsupported-flags.ts";
 import { parseBool } from "./values.ts";
 
 const FLAG = /^--?([^-=][^=]*)(?:=([\s\S]*))?$/;

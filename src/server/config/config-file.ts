@@ -2,9 +2,9 @@
 import { didYouMean, similarNames } from "../../base/index.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { flagKindOf, isFlagName, isNumeric } from "./flags.ts";
-import { currentNameOf, isSwitch } from "./foreign-flags.ts";
 import { flagsLike, isKnownName, KNOWN_NAMES } from "./known-names.ts";
 import { type GatheredSettings, quoted, type Setting } from "./setting.ts";
+import { currentNameOf, isSwitch } from "./unsupported-flags.ts";
 import { readYamlFile, type YamlEntry, type YamlScalar } from "./yaml-file.ts";
 
 /** The sections, with the prefix that makes their keys flags. */

@@ -5,8 +5,8 @@ import path from "node:path";
 import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { isFlagName } from "./flags.ts";
-import { UNSUPPORTED_FLAGS } from "./foreign-flags.ts";
 import { type LoadedConfig, loadConfig } from "./server-config.ts";
+import { UNSUPPORTED_FLAGS } from "./unsupported-flags.ts";
 
 const FLAGS_OF_ETCD = `
 advertise-client-urls auth-token auth-token-ttl auto-compaction-mode auto-compaction-retention auto-tls backend-batch-interval

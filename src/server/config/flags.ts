@@ -1,4 +1,4 @@
-// The flags of a member: etcd's names, defaults and meanings. etcd's unsupported flags are in foreign-flags.ts.
+// The flags of a member: etcd's names, defaults and meanings. etcd's unsupported flags are in unsupported-flags.ts.
 import type * as z from "zod";
 import { AUTH_FLAGS } from "./auth-flags.ts";
 import { TLS_FLAGS } from "./tls-flags.ts";

@@ -1,7 +1,7 @@
 // The names that a setting may have, and the ones to suggest for a name that is none of them.
 import { similarNames } from "../../base/index.ts";
 import { FLAG_NAMES, isFlagName } from "./flags.ts";
-import { UNSUPPORTED_FLAGS } from "./foreign-flags.ts";
+import { UNSUPPORTED_FLAGS } from "./unsupported-flags.ts";
 
 /** The supported flags, and etcd's other ones. */
 export const KNOWN_NAMES: readonly string[] = [...FLAG_NAMES, ...UNSUPPORTED_FLAGS.keys()];

@@ -5,9 +5,9 @@ import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { FLAG_NAMES, FLAGS } from "./flags.ts";
-import { UNSUPPORTED_FLAGS } from "./foreign-flags.ts";
 import { flagsHelp } from "./help.ts";
 import { loadConfig } from "./server-config.ts";
+import { UNSUPPORTED_FLAGS } from "./unsupported-flags.ts";
 
 const config = (...words: string[]) => loadConfig(words, {}).config;
 

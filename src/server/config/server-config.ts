@@ -5,10 +5,10 @@ import type { JwtOptions } from "../../db/api/index.ts";
 import type { AutoCompaction, MemberConfig } from "../../db/member/index.ts";
 import { jwtOf } from "./auth-flags.ts";
 import { ServerConfigError } from "./config-error.ts";
-import { suspiciousValues } from "./doubtful-values.ts";
 import { FLAG_NAMES, FLAGS, type FlagName, type FlagValues } from "./flags.ts";
 import { type GatheredSettings, quoted, type Setting } from "./setting.ts";
 import { gatherSettings } from "./sources.ts";
+import { suspiciousValues } from "./suspicious-values.ts";
 import { type SecuritySettings, securityOf } from "./tls-flags.ts";
 import { advertisedUrls, type InitialMember, type ParsedUrl } from "./values.ts";
 

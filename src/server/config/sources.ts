@@ -3,9 +3,9 @@ import { didYouMean, similarNames } from "../../base/index.ts";
 import { readArguments } from "./arguments.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { readConfigFile } from "./config-file.ts";
-import { asksForDefault, asksForNothing, UNSUPPORTED_FLAGS } from "./foreign-flags.ts";
 import { KNOWN_NAMES } from "./known-names.ts";
 import type { GatheredSettings, Setting } from "./setting.ts";
+import { asksForDefault, asksForNothing, UNSUPPORTED_FLAGS } from "./unsupported-flags.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -14,7 +14,7 @@ import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { isSecure } from "../config/values.ts";
 import type { Logger } from "../log/log.ts";
-import { removeStaleSocket } from "../ports/left-socket.ts";
+import { removeStaleSocket } from "../ports/stale-socket.ts";
 import { RefusalLog } from "../tls/index.ts";
 import { KnownMembers } from "./known-members.ts";
 import { answerToPost, requestTransfer } from "./leader-transfer.ts";

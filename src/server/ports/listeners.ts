@@ -5,7 +5,7 @@ import type { FlagName } from "../config/flags.ts";
 import { isSecure, type ParsedUrl } from "../config/values.ts";
 import { openFilesMax } from "../process/open-files.ts";
 import type { SecureSockets } from "../tls/index.ts";
-import { removeStaleSocket } from "./left-socket.ts";
+import { removeStaleSocket } from "./stale-socket.ts";
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: "the port is in use by another process",

@@ -1,8 +1,8 @@
 // Warns of certificates that are about to expire: at the start, every day, and when they have changed.
+import { DAY_MS } from "../certificates/index.ts";
 import type { Logger } from "../log/log.ts";
 import type { CertificateExpiry } from "./tls-context.ts";
 
-const DAY_MS = 24 * 60 * 60 * 1000;
 const WARN_DAYS = 30;
 
 export class ExpiryWarnings {

@@ -3,11 +3,10 @@
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { certificatesIn } from "../../platform/pki/index.ts";
-import { hostsOf, isHost, selfSigned, writeCredentials } from "../certificates/index.ts";
+import { DAY_MS, hostsOf, isHost, selfSigned, writeCredentials } from "../certificates/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { KeyPairFiles, TlsSettings } from "../config/tls-flags.ts";
 
-const DAY_MS = 24 * 60 * 60 * 1000;
 /** A certificate that expires sooner is replaced at the start. */
 const LEFT_DAYS_MIN = 90;
 

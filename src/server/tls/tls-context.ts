@@ -6,6 +6,7 @@ import {
   type Certificate,
   CertificateError,
   certificatesIn,
+  keyPairProblem,
   parseCertificate,
   pemOf,
   privateKeyIn,
@@ -113,13 +114,14 @@ function secureContextOf(
   }
 }
 
-/** Checks that both belong together, because OpenSSL's message names no file. */
 function readKeyPair({ certFile, keyFile }: KeyPairFiles, files: FileContents): KeyPair {
   const own = readCertificates(certFile, files);
   const key = read(keyFile, files, privateKeyIn);
-  const position = own.certificates.findIndex(({ x509 }) => x509.checkPrivateKey(key));
-  if (position < 0) throw new Error(`${keyFile} is not the private key of the certificate in ${certFile}`);
-  if (position > 0) throw new Error(`${certFile} must begin with the certificate of ${keyFile}; move its CAs after it`);
+  const chain = own.certificates.map(({ x509 }) => x509);
+  const problem = keyPairProblem(chain, key);
+  if (problem === "foreign-key") throw new Error(`${keyFile} is not the private key of the certificate in ${certFile}`);
+  if (problem === "leaf-not-first")
+    throw new Error(`${certFile} must begin with the certificate of ${keyFile}; move its CAs after it`);
   return { ...own, key: pemOf(key) };
 }
 

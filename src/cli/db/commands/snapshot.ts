@@ -7,7 +7,7 @@ import { Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { loadConfig, restoreSnapshot, ServerConfigError, withOfflineBackup } from "../../../server/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
-import { restoreAdvice } from "../../server/serve/start-advice.ts";
+import { restoreAdvice } from "../../server/start-advice.ts";
 import { TransferDisplay } from "../output/transfer-display.ts";
 import {
   CommandFailure,

@@ -1,8 +1,6 @@
-// Certificates in words.
+// The text that `keelson cert` prints about a certificate.
 import { printable } from "../../../base/index.ts";
-import { type CertificateFacts, certificateFacts } from "../../../server/certificates/index.ts";
-
-const DAY_MS = 86_400_000;
+import { type CertificateFacts, certificateFacts, DAY_MS } from "../../../server/certificates/index.ts";
 
 /** "valid until 2027-12-23", of the first certificate in a PEM text. */
 export function validityOf(cert: string): string {
@@ -10,7 +8,7 @@ export function validityOf(cert: string): string {
   return `valid until ${first === undefined ? "?" : dateOf(first.notAfter)}`;
 }
 
-/** What `keelson cert show` prints of a certificate in `file`. */
+/** The output of `keelson cert show` for a certificate in `file`. */
 export function describeCertificate(file: string, facts: CertificateFacts): string {
   const { name, purpose, hosts, issuer, notBefore, notAfter, serialNumber } = facts;
   const rows = [

@@ -3,35 +3,31 @@ import path from "node:path";
 import { Command } from "commander";
 import { printable, printableLines } from "../../../base/index.ts";
 import {
+  authorityFiles,
   CertificateError,
   certificateFacts,
   createAuthority,
+  credentialFilesIn,
+  extendList,
+  filesBeside,
+  hostsOfMember,
+  isRevoked,
   issueCertificate,
+  readCredentials,
+  readPemFile,
   renewCertificate,
+  replaceCertificate,
   replaceFile,
+  revocationListFile,
+  ServerConfigError,
+  serialNumbersOf,
 } from "../../../server/certificates/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
 import { programName } from "../../package.ts";
 import { shellWords } from "../../shell-words.ts";
-import {
-  authorityFiles,
-  credentialFilesIn,
-  filesBeside,
-  keepCredentials,
-  readAuthority,
-  readCredentials,
-  readPemFile,
-} from "../cert/certificate-files.ts";
 import { describeCertificate, isExpired, validityOf } from "../cert/certificate-text.ts";
-import { addHosts, hostsOfMember } from "../cert/hosts.ts";
-import {
-  addSerials,
-  extendList,
-  isRevoked,
-  replaceCertificate,
-  revocationListFile,
-  serialNumbersOf,
-} from "../cert/revocation.ts";
+import { addHosts, addSerials } from "../cert/flag-values.ts";
+import { readAuthority, saveCredentials } from "../cert/with-advice.ts";
 
 interface CertFlags {
   readonly dir: string;
@@ -67,10 +63,10 @@ function authorityCommand(): Command {
     .option("--dir <directory>", "directory for ca.crt and ca.key", "certs")
     .option("--name <name>", "common name of the authority", "Keelson CA")
     .action(({ dir, name, days }: CertFlags & { readonly name: string }) =>
-      creating(async () => {
+      withConfigErrors(async () => {
         const authority = await createAuthority({ name, days });
         const { certFile, keyFile } = authorityFiles(dir);
-        keepCredentials(authority, { certFile, keyFile });
+        saveCredentials(authority, { certFile, keyFile });
         print(`${certFile}: ${validityOf(authority.cert)}. All members and clients need this file.`);
         print(`${keyFile}: creates certificates that the cluster accepts. Keep it secret, and off the members.`);
       }),
@@ -90,11 +86,11 @@ function memberCommand(): Command {
     )
     .option("--dir <directory>", "directory of the authority, and for the new files", "certs")
     .action((name: string, { dir, days, host }: CertFlags & { readonly host: readonly string[] }) =>
-      creating(async () => {
+      withConfigErrors(async () => {
         const hosts = hostsOfMember(name, host);
         const member = await issueCertificate(readAuthority(dir), { name, hosts, days });
         const { certFile, keyFile } = credentialFilesIn(dir, name);
-        keepCredentials(member, { certFile, keyFile });
+        saveCredentials(member, { certFile, keyFile });
         const { certFile: caFile } = authorityFiles(dir);
         print(`${certFile}: ${validityOf(member.cert)} for ${hosts.join(", ")}`);
         print(`${keyFile}: its key`);
@@ -115,10 +111,10 @@ function clientCommand(): Command {
     .argument("<name>", "name of the user")
     .option("--dir <directory>", "directory of the authority, and for the new files", "certs")
     .action((name: string, { dir, days }: CertFlags) =>
-      creating(async () => {
+      withConfigErrors(async () => {
         const client = await issueCertificate(readAuthority(dir), { name, days });
         const { certFile, keyFile } = credentialFilesIn(dir, name);
-        keepCredentials(client, { certFile, keyFile });
+        saveCredentials(client, { certFile, keyFile });
         const { certFile: caFile } = authorityFiles(dir);
         print(`${certFile}: ${validityOf(client.cert)} for the user ${printable(name)}`);
         print(`${keyFile}: its key`);
@@ -139,7 +135,7 @@ function renewCommand(): Command {
     .argument("<files...>", "certificates, such as certs/m1.crt")
     .option("--dir <directory>", "directory of the authority (default: that of the certificate)")
     .action((certFiles: readonly string[], { dir, days }: Partial<CertFlags>) =>
-      creating(async () => {
+      withConfigErrors(async () => {
         for (const certFile of certFiles) await renew(certFile, { dir, days });
       }),
     );
@@ -174,7 +170,9 @@ function revokeCommand(): Command {
     .argument("[files...]", "certificates, such as certs/alice.crt")
     .option("--serial <list>", "certificates without a file, by their serial numbers, separated by commas", addSerials)
     .option("--dir <directory>", "directory of the authority (default: that of the first certificate, or certs)")
-    .action((files: readonly string[], { dir, serial }: RevokeFlags) => creating(() => revoke(files, { dir, serial })));
+    .action((files: readonly string[], { dir, serial }: RevokeFlags) =>
+      withConfigErrors(() => revoke(files, { dir, serial })),
+    );
 }
 
 interface RevokeFlags {
@@ -201,14 +199,16 @@ function showCommand(): Command {
     .description("Prints what certificates say.")
     .argument("<files...>", "certificates in PEM format")
     .addHelpText("after", "\nExit status: 0 all certificates are valid, 1 one has expired, 2 a file cannot be read")
-    .action(async (files: readonly string[]) => {
-      for (const file of files) {
-        for (const facts of await inFile(file, () => certificateFacts(readPemFile(file)))) {
-          process.stdout.write(describeCertificate(file, facts));
-          if (isExpired(facts)) process.exitCode = 1;
-        }
-      }
-    });
+    .action((files: readonly string[]) => withConfigErrors(() => show(files)));
+}
+
+async function show(files: readonly string[]): Promise<void> {
+  for (const file of files) {
+    for (const facts of await inFile(file, () => certificateFacts(readPemFile(file)))) {
+      process.stdout.write(describeCertificate(file, facts));
+      if (isExpired(facts)) process.exitCode = 1;
+    }
+  }
 }
 
 function withDays(command: Command, otherwise: string): Command {
@@ -216,16 +216,18 @@ function withDays(command: Command, otherwise: string): Command {
   return command.option("--days <days>", description, integer({ from: 1, to: 36_500 }));
 }
 
-/** What the authority or the flags make impossible is one line. */
-async function creating(action: () => Promise<void>): Promise<void> {
+/** Reports an unusable file, CA or name as a mistake of the user. */
+async function withConfigErrors(action: () => Promise<void>): Promise<void> {
   try {
     await action();
   } catch (error) {
-    throw error instanceof CertificateError ? new ConfigError(error.message) : error;
+    throw error instanceof CertificateError || error instanceof ServerConfigError
+      ? new ConfigError(error.message)
+      : error;
   }
 }
 
-/** The same for what a file contains; the line begins with its name. */
+/** The same for the content of a file. The message begins with the file's name. */
 async function inFile<T>(file: string, action: () => T | Promise<T>): Promise<T> {
   try {
     return await action();

@@ -3,18 +3,16 @@ import path from "node:path";
 import { Command } from "commander";
 import { messageOf, printableLines } from "../../../base/index.ts";
 import { buildSiteIfStale } from "../../../platform/package/site/index.ts";
-import { ConfigError, integer, listOf } from "../../flags.ts";
 import {
   type ClusterPlan,
-  keepPlan,
+  DevCluster,
   planCluster,
   portsFrom,
-  requireFreePorts,
-  serveFlags,
-} from "../dev/cluster-plan.ts";
-import { keepCertificates } from "../dev/dev-certificates.ts";
-import { MemberProcess } from "../dev/member-process.ts";
-import { whatToTry } from "../dev/what-to-try.ts";
+  prepareCluster,
+  ServerConfigError,
+} from "../../../server/dev/index.ts";
+import { ConfigError, integer, listOf } from "../../flags.ts";
+import { whatToTry } from "../what-to-try.ts";
 
 interface DevFlags {
   readonly dataDir: string;
@@ -56,17 +54,13 @@ Clients connect to the ports 2379, 22379 and 32379. Ctrl-C stops all members; th
 Exit status: 0 stopped, 1 a member cannot start, 2 invalid flags or a port in use`;
 
 async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
-  const plan = planCluster(path.resolve(flags.dataDir), { askedPorts: askedPorts(flags), hasTls: flags.tls });
-  await requireFreePorts(plan);
-  keepPlan(plan);
-  const names = plan.members.map(({ name }) => name);
-  if (plan.hasTls) await keepCertificates(plan.directory, names);
+  const plan = await preparedPlan(flags);
   print(`starting three members on 127.0.0.1, data and logs in ${path.relative("", plan.directory) || "."}`);
-  const cluster = new DevCluster(plan, extra);
+  const cluster = startCluster(plan, extra);
   const signal = nextSignal();
   const end = await Promise.race([cluster.ready, signal, cluster.failed]);
   if (end === "ready") {
-    print(`ready, ${cluster.leaderText}\n\n${whatToTry(plan, cluster.pids)}\n`);
+    print(`ready, ${leaderText(cluster)}\n\n${whatToTry(plan, cluster.pids)}\n`);
     // In the background: the members already serve their clients.
     if (flags.once !== true)
       buildSiteIfStale().catch((error) => print(`cannot build the pages of /ui: ${messageOf(error)}`));
@@ -75,6 +69,16 @@ async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
   print("stopping");
   await cluster.stop();
   print("stopped");
+}
+
+async function preparedPlan(flags: DevFlags): Promise<ClusterPlan> {
+  try {
+    const plan = planCluster(path.resolve(flags.dataDir), { askedPorts: askedPorts(flags), hasTls: flags.tls });
+    await prepareCluster(plan);
+    return plan;
+  } catch (error) {
+    throw error instanceof ServerConfigError ? new ConfigError(error.message) : error;
+  }
 }
 
 function askedPorts({ basePort, ports }: DevFlags): readonly number[] | undefined {
@@ -107,63 +111,21 @@ function nextSignal(): Promise<string> {
   });
 }
 
-/** Three member processes, and what they report. */
-class DevCluster {
-  readonly ready: Promise<"ready">;
-  readonly failed: Promise<"failed">;
-  readonly #plan: ClusterPlan;
-  readonly #processes: readonly MemberProcess[];
-  readonly #nameOf = new Map<string, string>();
-  #leader: { readonly member: string; readonly term: number } | undefined;
+function startCluster(plan: ClusterPlan, extra: readonly string[]): DevCluster {
+  const cluster = new DevCluster(plan, extra, {
+    restarting: (name, how) => print(`${name} ${how}; restarting it`),
+    readyAgain: (name) => print(`${name} is ready again`),
+    leaderChanged: (term) => print(`${leaderText(cluster)} (term ${term})`),
+    gaveUp: ({ name, logFile }, stderr) => {
+      process.stderr.write(`keelson dev: ${name} cannot start: ${printableLines(stderr) || `see ${logFile}`}\n`);
+      process.exitCode = 1;
+    },
+  });
+  return cluster;
+}
 
-  constructor(plan: ClusterPlan, extra: readonly string[]) {
-    this.#plan = plan;
-    const ready = Promise.withResolvers<"ready">();
-    const failed = Promise.withResolvers<"failed">();
-    this.ready = ready.promise;
-    this.failed = failed.promise;
-    const waiting = new Set(plan.members.map(({ name }) => name));
-    this.#processes = plan.members.map((member) => {
-      const { name } = member;
-      return new MemberProcess([...serveFlags(plan, member), ...extra], {
-        news: (news) => {
-          if (news.type === "started") this.#nameOf.set(news.member, name);
-          else if (news.type === "leader") this.#leaderIs(news);
-          else if (waiting.delete(name) && waiting.size === 0) ready.resolve("ready");
-          else if (waiting.size === 0) print(`${name} is ready again`);
-        },
-        restarting: (how) => print(`${name} ${how}; restarting it`),
-        hopeless: (words) => {
-          process.stderr.write(
-            `keelson dev: ${name} cannot start: ${printableLines(words) || `see ${member.logFile}`}\n`,
-          );
-          process.exitCode = 1;
-          failed.resolve("failed");
-        },
-      });
-    });
-  }
-
-  get leaderText(): string {
-    const name = this.#nameOf.get(this.#leader?.member ?? "");
-    return name === undefined ? "no leader yet" : `${name} is the leader`;
-  }
-
-  get pids(): readonly (number | undefined)[] {
-    return this.#processes.map(({ pid }) => pid);
-  }
-
-  async stop(): Promise<void> {
-    await Promise.all(this.#processes.map((member) => member.stop()));
-  }
-
-  #leaderIs({ member, term }: { readonly member: string; readonly term: number }): void {
-    if (member === "0" || term < (this.#leader?.term ?? 0)) return;
-    const before = this.#leader;
-    this.#leader = { member, term };
-    if (before !== undefined && before.member !== member && this.#nameOf.size === this.#plan.members.length)
-      print(`${this.leaderText} (term ${term})`);
-  }
+function leaderText({ leaderName }: DevCluster): string {
+  return leaderName === undefined ? "no leader yet" : `${leaderName} is the leader`;
 }
 
 function print(text: string): void {

@@ -1,9 +1,16 @@
 // The command `keelson serve`: runs one member of a cluster.
 import { Command } from "commander";
-import { ETCD_VERSION, flagsHelp, loadConfig, runServer, ServerConfigError } from "../../../server/index.ts";
+import {
+  ETCD_VERSION,
+  eventsToParent,
+  flagsHelp,
+  loadConfig,
+  ownerGone,
+  runServer,
+  ServerConfigError,
+} from "../../../server/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { manualPage, packageVersion } from "../../package.ts";
-import { ownerGone, tellParent } from "../serve/parent.ts";
 
 /** The command `keelson serve`. Its flags are etcd's, in etcd's syntax: commander passes them on as they are. */
 export function serveCommand(): Command {
@@ -45,9 +52,9 @@ More: ${manualPage("operating")}`;
 async function serve(words: readonly string[]): Promise<void> {
   try {
     const { config, warnings } = loadConfig(words, process.env);
-    const events = tellParent();
+    const events = eventsToParent();
     const status = await runServer(config, { warnings, version: packageVersion(), events, ownerGone: ownerGone() });
-    // All that must be written is written. Whatever is still open (a connection attempt, a timer) must not keep the process.
+    // Everything is on disk. An open connection attempt or a timer must not keep the process alive.
     process.exit(status);
   } catch (error) {
     throw error instanceof ServerConfigError ? new ConfigError(error.message) : error;

@@ -1,29 +1,31 @@
-// The certificates of a cluster that `keelson dev --tls` starts: an authority, one for each member, one for clients.
+// The certificates of a cluster that `keelson dev --tls` starts: a CA, one for each member, and one for clients.
 import { existsSync, rmSync } from "node:fs";
 import path from "node:path";
 import {
+  authorityFiles,
   type CertifiedKey,
   type CredentialFiles,
   createAuthority,
+  credentialFilesIn,
+  hostsOfMember,
   issueCertificate,
+  readCredentials,
   writeCredentials,
-} from "../../../server/certificates/index.ts";
-import { authorityFiles, credentialFilesIn, readCredentials } from "../cert/certificate-files.ts";
-import { hostsOfMember } from "../cert/hosts.ts";
+} from "../certificates/index.ts";
 
-/** As long as the authority: there is no one to renew them. */
+/** As long as the CA, because nothing renews them. */
 const DAYS = 3650;
 /** The user who may do everything, once the cluster has users. */
 const CLIENT = "root";
 
-/** Where the certificates of a member are, or without a name those of clients. */
+/** The files of a member; without a name, those of clients. */
 export function certificateFiles(directory: string, member = CLIENT): CredentialFiles & { readonly caFile: string } {
   const certificates = path.join(directory, "certs");
   return { ...credentialFilesIn(certificates, member), caFile: authorityFiles(certificates).certFile };
 }
 
-/** Creates what is missing. Throws ConfigError if the authority is there and cannot be read. */
-export async function keepCertificates(directory: string, members: readonly string[]): Promise<void> {
+/** Creates the missing ones. Throws ServerConfigError if the CA exists but cannot be read. */
+export async function ensureCertificates(directory: string, members: readonly string[]): Promise<void> {
   const authority = authorityFiles(path.join(directory, "certs"));
   await createMissing(authority, () => createAuthority({ days: DAYS }));
   for (const name of [...members, CLIENT]) {
@@ -33,7 +35,7 @@ export async function keepCertificates(directory: string, members: readonly stri
   }
 }
 
-/** The certificate is written last: a key without one is what an interrupted start has left. */
+/** The certificate is written last: a key without one is left over from an interrupted start. */
 async function createMissing(files: CredentialFiles, create: () => Promise<CertifiedKey>): Promise<void> {
   if (existsSync(files.certFile)) return;
   rmSync(files.keyFile, { force: true });

@@ -1,10 +1,10 @@
-// What the three members of `keelson dev` are started with: names, ports, directories, flags.
+// The plan of the cluster that `keelson dev` runs: the names, ports, directories and flags of its three members.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import path from "node:path";
 import * as z from "zod";
-import { messageOf } from "../../../base/index.ts";
-import { ConfigError } from "../../flags.ts";
+import { messageOf } from "../../base/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
 import { certificateFiles } from "./dev-certificates.ts";
 
 export interface PlannedMember {
@@ -42,7 +42,7 @@ const planFileSchema = z.object({
 type PlanFile = z.infer<typeof planFileSchema>;
 
 /**
- * The plan for a directory. The members of an existing cluster know each other by their URLs: throws ConfigError if `askedPorts` are others, or if it
+ * The plan for a directory. The members of an existing cluster know each other by their URLs: throws ServerConfigError if `askedPorts` are others, or if it
  * has no TLS and `hasTls` asks for it.
  */
 export function planCluster(
@@ -52,9 +52,9 @@ export function planCluster(
   const file = readPlanFile(directory);
   const known = file?.clientPorts;
   if (file !== undefined && hasTls && file.tls !== true)
-    throw new ConfigError(`the cluster in ${directory} was created without --tls; choose another --data-dir`);
+    throw new ServerConfigError(`the cluster in ${directory} was created without --tls; choose another --data-dir`);
   if (known !== undefined && askedPorts !== undefined && known.join() !== askedPorts.join())
-    throw new ConfigError(
+    throw new ServerConfigError(
       `the cluster in ${directory} uses the ports ${known.join(", ")}; start it without --base-port and --ports, or choose another --data-dir`,
     );
   const ports = known ?? askedPorts ?? DEFAULT_PORTS;
@@ -66,15 +66,15 @@ export function planCluster(
   return { directory, members, hasTls: hasTls || file?.tls === true };
 }
 
-/** Writes the plan to its directory, which is created if it does not exist. Throws ConfigError if that fails. */
-export function keepPlan({ directory, members, hasTls }: ClusterPlan): void {
+/** Writes the plan to its directory, which is created if it does not exist. Throws ServerConfigError if that fails. */
+export function savePlan({ directory, members, hasTls }: ClusterPlan): void {
   const clientPorts = members.map(({ clientPort }) => clientPort);
   const content: PlanFile = { version: 1, clientPorts, tls: hasTls, process: process.pid };
   try {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     writeFileSync(planFile(directory), `${JSON.stringify(content)}\n`);
   } catch (error) {
-    throw new ConfigError(`cannot write to --data-dir ${directory}: ${messageOf(error)}`);
+    throw new ServerConfigError(`cannot write to --data-dir ${directory}: ${messageOf(error)}`);
   }
 }
 
@@ -112,14 +112,16 @@ function tlsFlags({ directory }: ClusterPlan, { name }: PlannedMember): readonly
   ]);
 }
 
-/** Throws ConfigError if a port of the plan is in use, by another process or by two of the members. */
+/** Throws ServerConfigError if a port of the plan is in use, by another process or by two of the members. */
 export async function requireFreePorts({ directory, members }: ClusterPlan): Promise<void> {
   const ports = members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]);
   const twice = ports.find((port, at) => ports.indexOf(port) !== at);
   if (twice !== undefined)
-    throw new ConfigError(`two members would use port ${twice}: each member also uses the port above its client port`);
+    throw new ServerConfigError(
+      `two members would use port ${twice}: each member also uses the port above its client port`,
+    );
   for (const port of ports) {
-    if (!(await isFree(port))) throw new ConfigError(await portInUse(port, directory));
+    if (!(await isFree(port))) throw new ServerConfigError(await portInUse(port, directory));
   }
 }
 
@@ -164,7 +166,7 @@ function readPlanFile(directory: string): PlanFile | undefined {
   try {
     return planFileSchema.parse(JSON.parse(readFileSync(file, "utf8")));
   } catch {
-    throw new ConfigError(`${file} is damaged; move ${directory} away, or choose another --data-dir`);
+    throw new ServerConfigError(`${file} is damaged; move ${directory} away, or choose another --data-dir`);
   }
 }
 

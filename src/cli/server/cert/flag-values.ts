@@ -1,10 +1,8 @@
-// The hosts of a member's certificate.
+// Parsers for the flags --host and --serial of `keelson cert`.
 import { InvalidArgumentError } from "commander";
 import { hostsOf, isHost } from "../../../server/certificates/index.ts";
 
-/** For commands that run on the member's own machine, whose default endpoint is 127.0.0.1:2379. */
-const LOCAL_HOSTS = ["localhost", "127.0.0.1", "::1"];
-/** What a server listens on to be reached at all of its addresses. */
+/** The wildcard addresses, which only a listener can use. */
 const UNSPECIFIED = ["0.0.0.0", "::"];
 
 /** Collects the values of a flag that may be repeated: host names, IP addresses or URLs, separated by commas. */
@@ -22,7 +20,9 @@ function hostIn(text: string): string {
   throw new InvalidArgumentError("Allowed: host names, IP addresses or URLs, separated by commas.");
 }
 
-/** Everything that the certificate of the member `name` holds for. */
-export function hostsOfMember(name: string, asked: readonly string[]): readonly string[] {
-  return [...new Set([...asked, ...(isHost(name) ? [name] : []), ...LOCAL_HOSTS])];
+/** Collects the values of a flag that may be repeated. Programs print serial numbers as hexadecimal digits, some with colons. */
+export function addSerials(text: string, before: readonly string[] = []): readonly string[] {
+  const numbers = text.split(",").map((number) => number.trim().replaceAll(":", "").toUpperCase());
+  if (numbers.every((number) => /^[0-9A-F]{1,40}$/.test(number))) return [...before, ...numbers];
+  throw new InvalidArgumentError("Allowed: hexadecimal numbers, separated by commas; `keelson cert show` prints them.");
 }

@@ -4,8 +4,8 @@
 // certificates in NAME.crt.old, and all of them are revoked together.
 import { appendFileSync, existsSync } from "node:fs";
 import path from "node:path";
-import { InvalidArgumentError } from "commander";
 import {
+  CertificateError,
   certificatesIn,
   isRevokedByIssuer,
   isSelfSigned,
@@ -13,23 +13,12 @@ import {
   parseCertificate,
   type RevocationList,
   revocationListsIn,
-} from "../../../platform/pki/index.ts";
-import {
-  CertificateError,
-  type CertifiedKey,
-  certificateFacts,
-  isIssuedBy,
-  replaceFile,
-  revokeCertificates,
-} from "../../../server/certificates/index.ts";
-import { readPemFile } from "./certificate-files.ts";
-
-/** Collects the values of a flag that may be repeated. Programs print serial numbers as hexadecimal digits, some with colons. */
-export function addSerials(text: string, before: readonly string[] = []): readonly string[] {
-  const numbers = text.split(",").map((number) => number.trim().replaceAll(":", "").toUpperCase());
-  if (numbers.every((number) => /^[0-9A-F]{1,40}$/.test(number))) return [...before, ...numbers];
-  throw new InvalidArgumentError("Allowed: hexadecimal numbers, separated by commas; `keelson cert show` prints them.");
-}
+} from "../../platform/pki/index.ts";
+import { readPemFile } from "./certificate-directory.ts";
+import { replaceFile } from "./credential-files.ts";
+import type { CertifiedKey } from "./credentials.ts";
+import { certificateFacts } from "./facts.ts";
+import { isIssuedBy, revokeCertificates } from "./revoke.ts";
 
 export function revocationListFile(directory: string): string {
   return path.join(directory, "revoked.crl");

@@ -1,36 +1,36 @@
 // A member in its own process, restarted whenever it exits without having been stopped.
 import { type ChildProcess, fork } from "node:child_process";
-import { type NewsMessage, OWNED, parseNews } from "../serve/parent.ts";
+import { type MemberEvent, OWNED, parseMemberEvent } from "../process/parent.ts";
 
 /** This program. */
 const [, PROGRAM = ""] = process.argv;
 const RESTART_MS = 1000;
-/** After so many exits in a row before it was ready, a restart will not help. */
-const VAIN_STARTS_MAX = 3;
+/** After this many exits in a row before it was ready, a restart will not help. */
+const FAILED_STARTS_MAX = 3;
 /** Exit status for invalid flags, unusable files or ports in use. */
 const MISTAKE = 2;
 /** A member that takes longer to stop is killed. */
 const STOP_MS_MAX = 10_000;
 
-export interface ProcessListener {
-  news(message: NewsMessage): void;
+export interface SupervisionListener {
+  event(message: MemberEvent): void;
   /** It exited, and is about to be restarted; `how` is "was killed by SIGKILL", for example. */
   restarting(how: string): void;
-  /** It is not restarted: it rejected its flags, or exited too often before it was ready. `words` is the end of its standard error. */
-  hopeless(words: string): void;
+  /** It is not restarted: it rejected its flags, or exited too often before it was ready. `stderr` is the end of its standard error. */
+  gaveUp(stderr: string): void;
 }
 
-export class MemberProcess {
+export class SupervisedMember {
   readonly #flags: readonly string[];
-  readonly #listener: ProcessListener;
+  readonly #listener: SupervisionListener;
   #child: ChildProcess | undefined;
   #restart: NodeJS.Timeout | undefined;
-  #vainStarts = 0;
+  #failedStarts = 0;
   #wasEverReady = false;
   #stopping = false;
 
   /** Starts `keelson serve` with these flags. */
-  constructor(flags: readonly string[], listener: ProcessListener) {
+  constructor(flags: readonly string[], listener: SupervisionListener) {
     this.#flags = flags;
     this.#listener = listener;
     this.#start();
@@ -62,24 +62,24 @@ export class MemberProcess {
       stdio: ["ignore", "ignore", "pipe", "ipc"],
     });
     this.#child = child;
-    this.#vainStarts += 1;
-    let words = "";
+    this.#failedStarts += 1;
+    let stderr = "";
     child.stderr?.on("data", (text: Buffer) => {
-      words = (words + text.toString()).slice(-2000);
+      stderr = (stderr + text.toString()).slice(-2000);
     });
     child.on("message", (message) => {
-      const news = parseNews(message);
-      if (news === undefined) return;
-      if (news.type === "ready") {
-        this.#vainStarts = 0;
+      const event = parseMemberEvent(message);
+      if (event === undefined) return;
+      if (event.type === "ready") {
+        this.#failedStarts = 0;
         this.#wasEverReady = true;
       }
-      this.#listener.news(news);
+      this.#listener.event(event);
     });
     child.once("close", (code, signal) => {
       if (this.#stopping) return;
       const isMistake = code === MISTAKE && !this.#wasEverReady;
-      if (isMistake || this.#vainStarts >= VAIN_STARTS_MAX) this.#listener.hopeless(words.trim());
+      if (isMistake || this.#failedStarts >= FAILED_STARTS_MAX) this.#listener.gaveUp(stderr.trim());
       else this.#startAgain(signal === null ? `exited with status ${code}` : `was killed by ${signal}`);
     });
   }

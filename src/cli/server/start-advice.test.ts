@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { loadConfig, type ServerConfig } from "../../../server/index.ts";
+import { loadConfig, type ServerConfig } from "../../server/index.ts";
 import { joinAdvice, restoreAdvice } from "./start-advice.ts";
 
 function configFrom(advice: string): ServerConfig {

@@ -1,0 +1,36 @@
+// File operations of `keelson cert` whose errors name the command that helps.
+import {
+  authorityFiles,
+  CertificateError,
+  type CertifiedKey,
+  type CredentialFiles,
+  readCredentials,
+  ServerConfigError,
+  writeCredentials,
+} from "../../../server/certificates/index.ts";
+import { ConfigError } from "../../flags.ts";
+import { programName } from "../../package.ts";
+
+/** Throws ConfigError if there is no CA in the directory. */
+export function readAuthority(directory: string): CertifiedKey {
+  try {
+    return readCredentials(authorityFiles(directory));
+  } catch (error) {
+    if (!(error instanceof ServerConfigError)) throw error;
+    const creation = `\`${programName()} cert ca\``;
+    throw new ConfigError(`${error.message}; create an authority with ${creation}, or name its directory with --dir`);
+  }
+}
+
+/** Writes new files. Throws ConfigError if one of them exists. */
+export function saveCredentials(credentials: CertifiedKey, files: CredentialFiles): void {
+  try {
+    writeCredentials(credentials, files);
+  } catch (error) {
+    if (!(error instanceof CertificateError)) throw error;
+    const renewal = `\`${programName()} cert renew ${files.certFile}\``;
+    throw new ConfigError(
+      `${error.message}; to keep the key, renew it with ${renewal}; for a new key, as after a revocation, move both files away`,
+    );
+  }
+}

@@ -1,0 +1,37 @@
+// A directory of certificates and keys: NAME.crt and NAME.key for each member and client, and the CA's ca.crt and ca.key.
+import { readFileSync } from "node:fs";
+import path from "node:path";
+import { inputErrorOf } from "../../platform/input/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
+import type { CredentialFiles } from "./credential-files.ts";
+import type { CertifiedKey } from "./credentials.ts";
+
+/** The files of a member or client. Characters that file names can't have are replaced. */
+export function credentialFilesIn(directory: string, name: string): CredentialFiles {
+  const base = path.join(directory, name.replaceAll(/[^\p{L}\p{N}._@+=-]/gu, "_"));
+  return { certFile: `${base}.crt`, keyFile: `${base}.key` };
+}
+
+export function authorityFiles(directory: string): CredentialFiles {
+  return credentialFilesIn(directory, "ca");
+}
+
+/** A certificate, and the key beside it. */
+export function filesBeside(certFile: string): CredentialFiles {
+  const { dir, name } = path.parse(certFile);
+  return { certFile, keyFile: path.join(dir, `${name}.key`) };
+}
+
+/** Throws ServerConfigError if one of the files cannot be read. */
+export function readCredentials({ certFile, keyFile }: CredentialFiles): CertifiedKey {
+  return { cert: readPemFile(certFile), key: readPemFile(keyFile) };
+}
+
+/** One character per byte, for the PEM reader, which knows the encodings. Throws ServerConfigError if the file cannot be read. */
+export function readPemFile(file: string): string {
+  try {
+    return readFileSync(file, "latin1");
+  } catch (error) {
+    throw new ServerConfigError(`${file}: ${inputErrorOf(error).message}`);
+  }
+}
