@@ -29,9 +29,7 @@ export interface PoolOptions {
 }
 
 /** The program beside this file, .ts, and in a bundle, .mjs. */
-const OWN_PROGRAM = fileURLToPath(
-  new URL(`../../cli/lab/simulate/worker${path.extname(import.meta.url)}`, import.meta.url),
-);
+const OWN_PROGRAM = fileURLToPath(new URL(`./worker${path.extname(import.meta.url)}`, import.meta.url));
 
 /** Runs all tasks. Use it once. */
 export class WorkerPool {
