@@ -58,10 +58,6 @@ async function assertUsersHold(ctl: Etcdctl): Promise<void> {
   assert.match(await ctl.fails(ANN, "get", "changed"), /permission denied/);
 }
 
-async function stop(member: MemberProcess): Promise<void> {
-  await member.stop();
-}
-
 const hashOf = async (ctl: Etcdctl): Promise<string> =>
   (await ctl.prints(ROOT, "endpoint", "hashkv")).split(", ")[1] ?? "";
 
@@ -77,7 +73,7 @@ test("a cluster of one that was shut down goes on with its keys, history, lease,
       header: { revision: number };
     };
     const role = await ctl.prints(ROOT, "role", "get", "reader");
-    await stop(cluster.member(0));
+    await cluster.member(0).stop();
 
     successor.start();
     await successor.ready();
@@ -92,7 +88,7 @@ test("a cluster of one that was shut down goes on with its keys, history, lease,
       credentials: { user: "ann", password: "second" },
     });
     assert.equal((await client.put("new", "key")).header.revision, header.revision + 1);
-    await stop(successor);
+    await successor.stop();
     successor.start();
     await successor.ready();
     assert.equal(await ctl.prints(ROOT, "get", "new"), "new\nkey\n");
@@ -125,7 +121,7 @@ test("writes that are only in etcd's log are not lost: the directory is refused 
     member.start();
     await member.ready();
     await ctl.prints("put", "another", "write"); // only then etcd notes in its store how far it has applied its log
-    await stop(member);
+    await member.stop();
     successor.start();
     await successor.ready();
     assert.equal(await ctl.prints("get", "last"), "last\nwrite\n");
@@ -146,7 +142,7 @@ test("three members that etcdctl has restored become a cluster; those of a runni
     const hash = await hashOf(new Etcdctl(old.member(0).clientUrl));
     const backup = path.join(directory, "backup.db");
     await new Etcdctl(old.member(1).clientUrl).prints(ROOT, "snapshot", "save", backup);
-    await Promise.all(old.members.map(stop));
+    await Promise.all(old.members.map((member) => member.stop()));
     const refused = await runKeelson(["serve", ...old.member(0).flags]);
     assert.match(refused.stderr, /it is one of 3 members\. Take a backup of the cluster/);
 

@@ -10,8 +10,6 @@ export const RELEASES = ["d036a0c", "915ba75"] as const;
 
 export type Release = (typeof RELEASES)[number];
 
-/** Today's checkout. */
-
 /** The path of one of a release's fixtures. */
 export function fixtureOf(release: Release, name: string): string {
   return path.join(ROOT, "test", "fixtures", "releases", release, name);

@@ -11,22 +11,22 @@ type Member = Message<"Member">;
 
 /** Replaces the member at `index`; all others must run. Rejects when a step does not succeed in a minute and a half. */
 export async function replaceMember(cluster: Cluster, index: number): Promise<void> {
-  const process = cluster.member(index);
-  const peerUrl = process.peerUrl;
+  const member = cluster.member(index);
+  const { peerUrl } = member;
   const asked = cluster.member((index + 1) % cluster.members.length).clientUrl;
   const find = (members: readonly Member[]): Member | undefined =>
     members.find(({ peerURLs = [] }) => peerURLs.includes(peerUrl));
   const old = find(await membersAt(asked));
 
   await until(asked, (members) => find(members)?.ID !== old?.ID, ["MemberRemove", { ID: old?.ID ?? 0 }]);
-  await process.kill();
-  rmSync(process.dataDir, { recursive: true, force: true });
+  await member.kill();
+  rmSync(member.dataDir, { recursive: true, force: true });
   await until(asked, (members) => find(members) !== undefined, ["MemberAdd", { peerURLs: [peerUrl], isLearner: true }]);
-  process.addFlags("--initial-cluster-state=existing");
-  process.start();
+  member.addFlags("--initial-cluster-state=existing");
+  member.start();
   const added = find(await membersAt(asked));
   await until(asked, (members) => find(members)?.isLearner !== true, ["MemberPromote", { ID: added?.ID ?? 0 }]);
-  await process.ready();
+  await member.ready();
 }
 
 /** Asks for a change until the list of members shows it: an answer that did not come tells nothing. */

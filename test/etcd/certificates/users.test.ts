@@ -48,12 +48,8 @@ async function outputs(t: TestContext, product: Product, authority: TestAuthorit
   const { certFile, keyFile } = authority.issue(product); // not the files that the other server is reading
   member.addFlags(
     `--listen-client-urls=${member.clientUrl},${url}`,
-    ...[
-      `--cert-file=${certFile}`,
-      `--key-file=${keyFile}`,
-      `--trusted-ca-file=${authority.caFile}`,
-      "--client-cert-auth",
-    ],
+    ...[`--cert-file=${certFile}`, `--key-file=${keyFile}`],
+    ...[`--trusted-ca-file=${authority.caFile}`, "--client-cert-auth"],
   );
   member.start();
   await member.ready();

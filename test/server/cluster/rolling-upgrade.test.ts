@@ -75,7 +75,7 @@ async function call<R extends Rpc>(
 
 /** Turns authentication on, as soon as the cluster has agreed on a version that has it. */
 async function enableAuth(member: MemberProcess, version: number): Promise<void> {
-  await eventually("the cluster version is logged", () => member.log.includes(`cluster version ${version}`));
+  await member.logs(`cluster version ${version}`);
   await call(member, "UserAdd", ROOT_USER);
   await call(member, "UserGrantRole", { user: "root", role: "root" });
   await call(member, "AuthEnable", {});

@@ -155,8 +155,7 @@ async function startMember(t: TestContext) {
   member.addFlags("--listen-client-urls", bothSchemes(member.clientUrl));
   member.start();
   await member.ready();
-  const peerUrl = member.peerUrl;
-  const ports = { client: portOf(member.clientUrl), peer: portOf(peerUrl), metrics: metricsPort };
+  const ports = { client: portOf(member.clientUrl), peer: portOf(member.peerUrl), metrics: metricsPort };
   return { member, ports, ca: authority.ca };
 }
 

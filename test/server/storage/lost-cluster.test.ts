@@ -55,7 +55,7 @@ test("--force-new-cluster keeps all that was acknowledged, takes writes, and is 
     assert.equal((await client.cluster.members()).length, 1);
     await survivor.kill();
   }
-  const log = survivor.log;
+  const { log } = survivor;
   assert.equal(log.match(/the only one of its cluster now/g)?.length, 1);
   assert.equal(log.match(/obeyed before and is ignored/g)?.length, 1);
 });
