@@ -9,8 +9,7 @@ import { collectBuffers } from "./process/collect-buffers.ts";
 import { fitToLimits, memoryBudget } from "./process/memory-limit.ts";
 import { configureV8 } from "./process/v8-settings.ts";
 import { startReadOnlyServer } from "./read-only-server.ts";
-import { isDiskFull } from "./storage/disk-full.ts";
-import { startError } from "./storage/errors.ts";
+import { isDiskFull, startError } from "./storage/errors.ts";
 
 export interface RunOptions {
   /** Ignored settings, for the log. */
@@ -86,7 +85,7 @@ function firstSignal(log: Logger): Promise<void> {
   });
 }
 
-/** Node would print the error itself, and block if no one reads standard error. */
+/** Node would print the error itself, and block if standard error isn't read. */
 function exitAfterBug({ logOutputs }: ServerConfig, log: Logger): void {
   process.on("uncaughtException", (error) => {
     const trace = stackOf(error);

@@ -32,7 +32,7 @@ test("settings that work cause no warning, at the first start or later", () => {
   }
 });
 
-test("a member that listens locally and advertises another address is told which flag to change", () => {
+test("a member that listens locally and advertises another address gets a warning that names the flag", () => {
   for (const local of ["http://localhost:1", "http://127.8.9.1:1", "http://[::1]:1", "unix://k.sock"]) {
     const peers = configOf(`${ADVERTISED} ${THREE} --listen-peer-urls ${local}`);
     assertWarns(firstStartWarnings(peers), /advertises http:\/\/10\.0\.0\.1:2380, .* to --listen-peer-urls/);

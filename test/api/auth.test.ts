@@ -34,7 +34,7 @@ test("without signing in, only these calls are answered", async () => {
   assert.deepEqual(open, ["authStatus", "authenticate"]);
 });
 
-test("without a leader the cluster page hears at once whether it is signed in", async () => {
+test("without a leader the cluster page learns at once whether it is signed in", async () => {
   await using users = await serveUsers({}, { serve: serveFollower });
   const { member, ann } = users;
   await users.hosted.isolate();
@@ -105,7 +105,7 @@ test("root changes members and alarms in its own name", async () => {
     assert.equal((await client.call(Maintenance, "alarm", { action, alarm: 1 }, root)).alarms.length, 1);
 });
 
-test("a token dies with the password, with the user, and with authentication; not with other changes", async () => {
+test("a token ends with the password, with the user, and with authentication; not with other changes", async () => {
   await using users = await serveUsers();
   const { client, root, ann } = users;
   const read = (caller: typeof ann) => client.call(KV, "range", { key: bytes("app/w1") }, caller);
@@ -243,7 +243,7 @@ test("a permission is one of keys: none that ends before it begins, nor one with
   await grant("b", "\0");
 });
 
-test("who may read the first key may watch it by its short name, the empty one", async () => {
+test("a user that may read the first key may watch it by its short name, the empty one", async () => {
   await using users = await serveUsers();
   const { client, root, ann } = users;
   await client.call(Auth, "roleGrantPermission", { name: "app", perm: { key: bytes("\0") } }, root);
@@ -286,7 +286,7 @@ test("a watch of other keys is refused, and one ends when its permission is revo
   watch.cancel();
 });
 
-test("each call is told once, with its user and outcome, and without values, passwords and tokens", async () => {
+test("each call is logged once, with its user and outcome, and without values, passwords and tokens", async () => {
   const events: AccessEvent[] = [];
   await using users = await serveUsers({}, { accessed: (event) => events.push(event) });
   const { client, ann } = users;
@@ -319,8 +319,8 @@ test("each call is told once, with its user and outcome, and without values, pas
       ["Watch/Watch", undefined, "invalid-argument", { key: "app/w1" }],
     ],
   );
-  const told = JSON.stringify(events);
-  for (const secret of [SECRET, "wrong", ann.metadata.token]) assert.equal(told.includes(secret), false);
+  const logged = JSON.stringify(events);
+  for (const secret of [SECRET, "wrong", ann.metadata.token]) assert.equal(logged.includes(secret), false);
   watch.cancel();
 });
 
@@ -365,7 +365,7 @@ test("a certificate without a user is enough for health checks and monitoring, a
   assert.equal((await failureOf(client.call(Maintenance, "status", {}, forged))).code, INVALID_TOKEN.code);
 });
 
-test("a member that has not heard that authentication is on asks before it does what only root may", async () => {
+test("a member that has not yet learned that authentication is on asks before it does what only root may", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const { auth } = served.member;

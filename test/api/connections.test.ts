@@ -1,4 +1,4 @@
-// Connections to the client port, whatever they do.
+// Misbehaving connections to the client port.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -8,7 +8,7 @@ import { systemClock } from "../../src/db/adapters/index.ts";
 import { ApiServer, createApiHost } from "../../src/db/api/index.ts";
 import { memberInMemory, serveMember } from "../support/memory-host.ts";
 
-test("a connection that was gone before it was accepted does not keep the server from ending", async () => {
+test("a connection that closed before it was accepted does not keep the server from closing", async () => {
   const port = net.createServer();
   port.listen(0, "127.0.0.1");
   await once(port, "listening");
@@ -31,7 +31,7 @@ test("a connection that was gone before it was accepted does not keep the server
 const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const SETTINGS = "\0\0\0\x04\0\0\0\0\0";
 
-test("a client that does not say what it speaks, or what it wants, is disconnected; one that has said it may be idle", async () => {
+test("a client that finishes neither its handshake nor its headers is disconnected; afterwards it may be idle", async () => {
   await using served = await serveMember({ handshakeMsMax: 1000 });
   const [host, port] = served.address.split(":");
   const connect = (bytes: string): net.Socket => {

@@ -1,4 +1,4 @@
-// Faults that etcd 3.5.22 to 3.5.33 mended in its API: /version claims these versions, and scanners believe it. Tests of the other fixes are where their
+// Bugs that etcd 3.5.22 to 3.5.33 fixed in its API: /version claims these versions, and scanners believe it. Tests of the other fixes are where their
 // code is: members and leases in test/replica, certificates in src/server/tls, permissions in auth.test.ts.
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -24,7 +24,7 @@ const create = (request: { key: Uint8Array; rangeEnd?: Uint8Array; startRevision
   requestUnion: { case: "createRequest" as const, value: request },
 });
 
-test("3.5.22: a watch from a future revision on tells no event from before it", async () => {
+test("3.5.22: a watch from a future revision on delivers no event from before it", async () => {
   await using served = await serveMember();
   using client = new TestClient(served.address);
   const watch = client.stream(Watch, "watch");
@@ -49,7 +49,7 @@ test("3.5.28: calls that are refused before they begin are counted", async () =>
   assert.deepEqual(handled.at(-1), ["Range", 3]);
 });
 
-test("3.5.28 to 3.5.32: who has signed in reads status, members and alarms; a stranger reads none of them", async () => {
+test("3.5.28 to 3.5.32: status, members and alarms need a user", async () => {
   await using served = await serveMember({ limits: { bcryptCost: 4 } });
   const ann = await signInAnn(served);
   using client = new TestClient(served.address);
@@ -65,7 +65,7 @@ test("3.5.28 to 3.5.32: who has signed in reads status, members and alarms; a st
   }
 });
 
-test("3.5.33: the permission to read one key lets nobody watch those behind it", async () => {
+test("3.5.33: the permission to read one key doesn't allow watching the keys after it", async () => {
   await using served = await serveMember({ limits: { bcryptCost: 4 } });
   const ann = await signInAnn(served);
   using client = new TestClient(served.address);

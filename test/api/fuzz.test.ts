@@ -1,4 +1,4 @@
-// Nothing that arrives on the client port may end the member: random bytes, damaged frames, messages of the right type with any
+// Nothing that arrives on the client port may crash the member: random bytes, damaged frames, messages of the right type with any
 // content. After each, the server answers as before.
 //   KEELSON_SEED=17   draws others
 import assert from "node:assert/strict";
@@ -69,7 +69,7 @@ const METHODS: readonly DescMethod[] = [KV, Watch, Lease, Cluster, Maintenance, 
   ({ methods }) => methods,
 );
 
-/** Calls with one message; resolves with the status, or 0 when it was answered and then left. */
+/** Calls with one message; resolves with the status, or 0 when it was answered and then cancelled. */
 function callOnce(client: grpc.Client, method: DescMethod, message: Uint8Array): Promise<number> {
   const path = `/${method.parent.typeName}/${method.name}`;
   const identity = (value: Buffer): Buffer => value;
@@ -80,7 +80,7 @@ function callOnce(client: grpc.Client, method: DescMethod, message: Uint8Array):
     });
     call.on("error", () => undefined);
     call.on("status", ({ code }) => resolve(code));
-    // A waiting lock, a watcher: the server was heard out.
+    // A lock or a watcher may wait forever.
     if (method.methodKind !== "unary" || /^(Lock|Campaign)$/.test(method.name)) setTimeout(() => call.cancel(), 20);
     call.write(Buffer.from(message));
     call.end();
@@ -113,7 +113,7 @@ test(`messages with any content are answered, or refused with a code (${replay})
   assert.ok((codes.get(0) ?? 0) > 100 && (codes.get(3) ?? 0) > 50, JSON.stringify([...codes]));
 });
 
-test(`damaged messages: a bit turned, the end cut off (${replay})`, async () => {
+test(`damaged messages: a flipped bit, the end cut off (${replay})`, async () => {
   await using served = await serveMember(CHEAP_HASHES);
   const client = new grpc.Client(served.address, grpc.credentials.createInsecure());
   using sane = new TestClient(served.address);
@@ -182,7 +182,7 @@ test(`bytes on the port that are no HTTP at all, or are damaged HTTP/2 (${replay
   await sane.call(KV, "put", { key: bytes("sane") });
 });
 
-/** What a real client writes for a few calls. */
+/** The bytes that a real client writes for a few calls. */
 async function recordedCall(): Promise<Uint8Array> {
   await using served = await serveMember(CHEAP_HASHES);
   const pieces: Uint8Array[] = [];

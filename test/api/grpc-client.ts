@@ -10,7 +10,7 @@ import {
 } from "@bufbuild/protobuf";
 import * as grpc from "@grpc/grpc-js";
 
-/** What a call ended with. */
+/** The status of a finished call. */
 export interface Failure {
   readonly code: number;
   readonly details: string;
@@ -21,10 +21,10 @@ type Methods<Service extends DescService> = Service["method"];
 type Input<Service extends DescService, Name extends keyof Methods<Service>> = Methods<Service>[Name]["input"];
 type Output<Service extends DescService, Name extends keyof Methods<Service>> = Methods<Service>[Name]["output"];
 
-/** A stream both of whose sides are at hand. */
+/** Both directions of a stream. */
 export interface TestStream<Request, Response> {
   send(request: Request): void;
-  /** Says that nothing more is sent. */
+  /** Ends the requests. */
   end(): void;
   cancel(): void;
   /** The next response; rejects when the stream ends before it, with its status if that is not OK. */
@@ -72,7 +72,7 @@ export class TestClient implements Disposable {
     });
   }
 
-  /** Bytes as they are, for what no client of ours would send. */
+  /** Sends raw bytes, for malformed requests. */
   raw(path: string, bytes: Uint8Array): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       this.#client.makeUnaryRequest(path, identity, identity, Buffer.from(bytes), (error, response) => {
@@ -110,7 +110,7 @@ export class TestClient implements Disposable {
   }
 }
 
-/** Resolves with how the promise was refused; fails the test if it was not. */
+/** Resolves with the status that the promise rejects with; fails the test if it resolves. */
 export async function failureOf(promise: Promise<unknown>): Promise<Failure> {
   try {
     await promise;

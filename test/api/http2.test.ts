@@ -130,7 +130,7 @@ test("a client that waits for status 100 gets it, and sends its body", async () 
   assert.match(await text(stream), /"revision":"2"/);
 });
 
-test("a mistake of a handler ends the connection, and is reported", async () => {
+test("a bug in a handler ends the connection, and is reported", async () => {
   const failed = Promise.withResolvers<unknown>();
   await using served = await serveMember({
     serveHttp: (_request, response) => {

@@ -22,7 +22,7 @@ async function post(address: string, path: string, body: unknown, init: RequestI
   return { status: response.status, body: (await response.json()) as Record<string, unknown> };
 }
 
-/** The lines of a streamed answer, each as what it says. */
+/** The lines of a streamed answer, each parsed. */
 async function* lines(response: Response): AsyncGenerator<Record<string, unknown>, void, undefined> {
   let rest = "";
   for await (const piece of response.body ?? []) {
@@ -254,7 +254,7 @@ test("a client that leaves in the middle of everything ends only itself", async 
   assert.equal((await post(served.address, "/v3/kv/put", { key: "YQ==" })).status, 200);
 });
 
-test("an observer hears of every call, whichever way it came", async () => {
+test("an observer receives every call, on any transport", async () => {
   class Counts {
     started: string[] = [];
     handled: [name: string, status: number][] = [];

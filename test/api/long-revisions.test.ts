@@ -26,7 +26,7 @@ function change(watchable: WatchableStore): void {
 
 const EXPECTED = ["PUT k0000 value of k0000", ...KEYS.map((key) => `DELETE ${key} value of ${key}`), "PUT kz "];
 
-test("no step reads or encodes more than a portion, and watchers of the same keys share the work", (t) => {
+test("no step reads or encodes more than a chunk, and watchers of the same keys share the work", (t) => {
   const watchable = new WatchableStore(new Store(new MemoryEngine()));
   fill(watchable);
   const encoded = new Set<readonly WatcherEvent[]>();

@@ -1,4 +1,4 @@
-// The Watch service over gRPC: what is created, told, and ended, and that a slow reader loses nothing.
+// The Watch service over gRPC: creation, events, cancellation, and slow readers.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../src/base/index.ts";
@@ -76,7 +76,7 @@ test("the past, previous versions, filters; compacted: first created, then cance
   assert.equal((await stream.next()).cancelReason, "mvcc: watcher range is empty");
 });
 
-test("a revision that is too large for one message is cut only for who allows it", async () => {
+test("a revision that is too large for one message is fragmented only if the client allows it", async () => {
   const limits = { requestBytesMax: 100_000 };
   await using served = await serveMember({ limits });
   using client = new TestClient(served.address);
@@ -102,7 +102,7 @@ test("a revision that is too large for one message is cut only for who allows it
   );
 });
 
-test("progress is told again and again to who asked for it and is quiet", async () => {
+test("an idle watcher that asked for progress is notified periodically", async () => {
   await using served = await serveMember({ limits: { progressNotifyMs: 100 } });
   using client = new TestClient(served.address);
   const stream = client.stream(Watch, "watch");

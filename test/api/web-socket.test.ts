@@ -63,7 +63,7 @@ test("a watch: a message for each request, and for each response", async () => {
   while (served.member.watchable.metrics().watchers > 0) await new Promise(setImmediate);
 });
 
-test("a mistake ends the stream with its reason, as a message", async () => {
+test("an error ends the stream with its reason, as a message", async () => {
   await using served = await serveMember();
   await using watch = await connect(served, "/v3beta/watch");
   watch.send({ create_request: [] });
@@ -78,7 +78,7 @@ test("a page gives its token as a protocol, since it can't set headers", async (
   assert.match(JSON.stringify(await renewal.next()), /"ID":"5"/);
 });
 
-test("other upgrades are ignored, and those of strangers refused like their requests", async () => {
+test("other upgrades are ignored, and those of foreign origins refused like their requests", async () => {
   await using served = await serveMember({
     serveHttp: (_, response) => void response.end("own"),
     admitHttp: ({ headers }, response) => {

@@ -18,7 +18,7 @@ test("each member publishes its name and client URLs before it is ready", async 
 });
 
 test("acknowledged writes survive the crash of the leader, and then of all members", async () => {
-  await using cluster = await MemoryCluster.start({ size: 3 });
+  await using cluster = await MemoryCluster.start({ size: 3, config: { electionTimeoutMs: 200 } });
   await using client = clientOf(cluster);
   await client.put("a", "1");
   cluster.at(0).crash();

@@ -35,7 +35,7 @@ const MIB = 1024 * 1024;
 const TOKEN = "memory";
 
 /** The defaults of `keelson serve`, but for quicker heartbeats. An election timeout counts ticks, so a stalled process starts no election. */
-const CONFIG: Omit<MemberConfig, "name" | "advertiseClientUrls"> = {
+export const DEFAULT_CONFIG: Omit<MemberConfig, "name" | "advertiseClientUrls"> = {
   initialClusterToken: TOKEN,
   heartbeatIntervalMs: 20,
   electionTimeoutMs: 1000,
@@ -217,7 +217,7 @@ export class HostedMember implements AsyncDisposable {
     const api = new ApiServer({ ...apiOptions, host: createApiHost(clock, apiHost) });
     const ready = Promise.withResolvers<void>();
     const running = startMember(
-      { ...CONFIG, name: this.name, advertiseClientUrls: [`http://${this.endpoint}`], ...config },
+      { ...DEFAULT_CONFIG, name: this.name, advertiseClientUrls: [`http://${this.endpoint}`], ...config },
       { clock, random: this.#random, storage, peers, api, log: this.#log(), observer: { ready: ready.resolve } },
     );
     this.#lastRun = { running, clock, api, streams: new Set(), resources };

@@ -17,7 +17,7 @@ import { handOver } from "./duties/hand-over.ts";
 import type { EventLog, MemberObserver, MemberPeers, MemberStorage, PeerListener } from "./ports.ts";
 import { type LoopPorts, ReplicaLoop } from "./replica-loop.ts";
 import { ReplicatedMember } from "./replicated-member.ts";
-import { type ExitReason, Termination } from "./termination.ts";
+import { type ExitReason, MemberTermination } from "./termination.ts";
 
 export interface MemberHost {
   readonly clock: Clock;
@@ -56,7 +56,7 @@ export function startMember(config: MemberConfig, host: MemberHost): RunningMemb
   const { clock, storage, peers, api, log, observer = {} } = host;
   const { clusterId, memberId, engines } = storage;
   const replica = new Replica(replicaOptions(config, memberId, host.random), storage, clock.now(), storage.opened);
-  const termination = new Termination({ clock, log, explain: host.explain ?? messageOf });
+  const termination = new MemberTermination({ clock, log, explain: host.explain ?? messageOf });
   void storage.engineFailure?.then((error) => termination.fail(error));
   const parts = { ...host, observer, config, replica, termination };
   const loop = new ReplicaLoop(
@@ -94,7 +94,7 @@ interface Parts extends MemberHost {
   readonly observer: MemberObserver;
   readonly config: MemberConfig;
   readonly replica: Replica;
-  readonly termination: Termination;
+  readonly termination: MemberTermination;
 }
 
 /** Routes the replica's effects. `answer` passes them to the requests that wait. */

@@ -15,7 +15,7 @@ interface TerminationParts {
   readonly explain: (error: unknown) => string;
 }
 
-export class Termination {
+export class MemberTermination {
   private readonly clock: Clock;
   private readonly log: EventLog;
   private readonly explain: TerminationParts["explain"];

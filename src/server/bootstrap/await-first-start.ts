@@ -1,28 +1,28 @@
-// Asks the other first members until a member with an empty data directory knows whether it may start. first-start.ts has the rule.
+// The wait at a first start: a member with an empty data directory polls the other first members until it may begin. first-start.ts has the rule.
 import { setTimeout as delay } from "node:timers/promises";
 import { idText } from "../../db/member/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { Logger } from "../log/log.ts";
 import { firstIdentity, firstMembersOf } from "./bootstrap.ts";
 import { dataLossError } from "./data-loss.ts";
-import { type FirstMember, type Verdict, verdictOn } from "./first-start.ts";
+import { type FirstMember, type FirstStartVerdict, verdictOn } from "./first-start.ts";
 import { type MemberIdentity, unstarted } from "./identity-file.ts";
 import type { AskPeers, RemoteMember } from "./remote-cluster.ts";
 
-const ASK_AGAIN_MS = 100;
+const POLL_MS = 100;
 /** Members that start together find each other sooner; no log line is needed. */
 const QUIET_MS = 2000;
-const TELL_AGAIN_MS = 60_000;
+const LOG_INTERVAL_MS = 60_000;
 
-export interface FirstStartOptions {
+interface FirstStartOptions {
   readonly log: Logger;
-  /** Called with what the member waits for. `isLong`: it has waited longer than members that start together. */
+  /** Receives the step of the start that is waiting. `isLong`: it has waited longer than members that start together. */
   readonly onWaiting: (step: string, wait: { readonly isLong: boolean }) => void;
 }
 
 /**
  * Resolves with the member's identity when it may start: immediately if it is alone. If the others were restored from a backup, it joins their
- * cluster. Throws ServerConfigError if its id has a past that the data directory has lost.
+ * cluster. Throws ServerConfigError if the cluster knows its id, so that it has lost its data.
  */
 export async function awaitFirstStart(
   config: ServerConfig,
@@ -35,11 +35,11 @@ export async function awaitFirstStart(
   const answers = new Map<bigint, RemoteMember | undefined>();
   /** The cluster of each member that belongs to another one. Silence doesn't clear an entry: that member may only be restarting. */
   const foreign = new Map<bigint, bigint>();
-  const decided = Promise.withResolvers<Exclude<Verdict, object>>();
+  const decided = Promise.withResolvers<Exclude<FirstStartVerdict, object>>();
   let isDecided = false;
-  const teller = new Teller(options);
+  const reporter = new WaitReporter(options);
   options.onWaiting(stepOf(others, foreign), { isLong: false });
-  const follow = async (other: FirstMember): Promise<void> => {
+  const poll = async (other: FirstMember): Promise<void> => {
     while (!isDecided) {
       const answer = await ask(other);
       const isOurs = answer?.clusterId === firstIdentity(config, answer?.backup).clusterId;
@@ -53,11 +53,11 @@ export async function awaitFirstStart(
           : undefined;
       isDecided ||= typeof verdict === "string";
       if (typeof verdict === "string") decided.resolve(verdict);
-      else if (verdict !== undefined) teller.waits(verdict.waitsFor, foreign);
-      await delay(ASK_AGAIN_MS);
+      else if (verdict !== undefined) reporter.waits(verdict.waitsFor, foreign);
+      await delay(POLL_MS);
     }
   };
-  for (const other of others) void follow(other);
+  for (const other of others) void poll(other);
   const verdict = await decided.promise;
   const restored = [...answers.values()].find((answer) => answer?.backup !== undefined);
   const found = firstIdentity(config, restored?.backup);
@@ -85,10 +85,10 @@ function stepOf(awaited: readonly FirstMember[], foreign: ReadonlyMap<bigint, bi
 }
 
 /** Logs which members are awaited, whenever that changes, and every minute. */
-class Teller {
+class WaitReporter {
   readonly #options: FirstStartOptions;
   readonly #sinceMs = performance.now();
-  #told: { readonly names: string; readonly atMs: number } | undefined;
+  #logged: { readonly names: string; readonly atMs: number } | undefined;
 
   constructor(options: FirstStartOptions) {
     this.#options = options;
@@ -105,8 +105,8 @@ class Teller {
       return `${name}=${peerUrls.join()}${clusterId === undefined ? "" : ` (of cluster ${idText(clusterId)})`}`;
     };
     const names = members.map(describe).join(",");
-    if (this.#told?.names === names && nowMs - this.#told.atMs < TELL_AGAIN_MS) return;
-    this.#told = { names, atMs: nowMs };
+    if (this.#logged?.names === names && nowMs - this.#logged.atMs < LOG_INTERVAL_MS) return;
+    this.#logged = { names, atMs: nowMs };
     this.#options.log.warn(
       { waitsFor: names },
       foreign.size === 0

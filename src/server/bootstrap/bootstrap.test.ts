@@ -111,7 +111,7 @@ test("a blank majority waits for a member of another cluster, even if that falls
   assert.match(steps.at(-1) ?? "", /waits for c \(of another cluster\) of --initial-cluster$/);
 });
 
-test("a member that joins asks again if its first questions get no answer", async () => {
+test("a member that joins retries if its first requests get no answer", async () => {
   const directory = temporaryDirectory();
   const cluster = clusterWith({ clientUrls: [] });
   const rounds = [[], [], [], [cluster]];

@@ -1,4 +1,4 @@
-// Decides which member this is: the one in its data directory, a first member of a new cluster, or one that joins.
+// The identity of a starting member: the one in its data directory, a first member of a new cluster, or one that joins.
 import { existsSync, readdirSync } from "node:fs";
 import path from "node:path";
 import { isLockFile } from "../../db/adapters/index.ts";
@@ -10,12 +10,12 @@ import type { InitialMember } from "../config/values.ts";
 import { dataLossError } from "./data-loss.ts";
 import type { FirstMember } from "./first-start.ts";
 import { type MemberIdentity, readIdentity, unstarted } from "./identity-file.ts";
-import { samePlaces } from "./peer-address.ts";
+import { areSameAddresses } from "./peer-address.ts";
 import type { AskPeers, RemoteMember } from "./remote-cluster.ts";
 
 const JOIN_ATTEMPTS_MAX = 4;
 
-/** Where the parts of a member lie. See docs/operating.md. */
+/** The paths of a member's files. See docs/operating.md. */
 export interface DataLayout {
   readonly member: string;
   readonly identity: string;
@@ -73,7 +73,7 @@ export function requireUnused({ dataDir }: ServerConfig, { member, wal, store }:
     );
 }
 
-/** Whether this is a name in a log or a store. A separate file system, as for --wal-dir, begins with a directory lost+found. */
+/** Whether a file name belongs to a log or a store. A separate file system, as for --wal-dir, begins with a directory lost+found. */
 export function isData(name: string): boolean {
   return !isLockFile(name) && name !== "lost+found";
 }
@@ -90,7 +90,7 @@ function ownEntry({ name, initialCluster }: ServerConfig): InitialMember {
 export async function requireSelf(config: ServerConfig): Promise<void> {
   const { peerUrls } = ownEntry(config);
   const advertised = config.initialAdvertisePeerUrls;
-  if (await samePlaces(peerUrls, advertised)) return;
+  if (await areSameAddresses(peerUrls, advertised)) return;
   throw new ServerConfigError(
     `--initial-cluster has ${peerUrls.join(",")} for ${config.name}, but --initial-advertise-peer-urls is ${advertised.join(",")}; they must be equal`,
   );
@@ -126,8 +126,8 @@ export function askOthers({ memberId, firstMembers }: MemberIdentity, ask: AskPe
   return ask(firstMembers.filter(({ id }) => id !== memberId).flatMap(({ peerUrls }) => peerUrls));
 }
 
-/** Asks again while no member answers. A lost packet or a busy peer can cost one attempt its 2 s; a refused attempt ends at once. */
-async function askRepeatedly(peerUrls: readonly string[], ask: AskPeers): ReturnType<AskPeers> {
+/** Retries while no member answers. A lost packet or a busy peer can cost one attempt its 2 s; a refused attempt ends at once. */
+async function askWithRetries(peerUrls: readonly string[], ask: AskPeers): ReturnType<AskPeers> {
   for (let attempt = 1; ; attempt++) {
     const answers = await ask(peerUrls);
     if (answers.length > 0 || attempt === JOIN_ATTEMPTS_MAX) return answers;
@@ -142,7 +142,7 @@ async function join(config: ServerConfig, ask: AskPeers): Promise<MemberIdentity
     throw new ServerConfigError(
       "--initial-cluster-state=existing needs --initial-cluster with the existing members and this one",
     );
-  const answers = (await askRepeatedly(others, ask)).filter(({ isBlank }) => isBlank !== true); // these know of no past
+  const answers = (await askWithRetries(others, ask)).filter(({ isBlank }) => isBlank !== true); // a blank member has no member list yet
   const [first] = answers;
   if (first === undefined)
     throw new ServerConfigError(
@@ -175,6 +175,6 @@ async function findSelf(
   remote: RemoteMember,
   own: readonly string[],
 ): Promise<readonly { readonly remote: RemoteMember; readonly entry: ClusterMember }[]> {
-  const isOwn = await Promise.all(remote.members.map(({ peerUrls }) => samePlaces(peerUrls, own)));
+  const isOwn = await Promise.all(remote.members.map(({ peerUrls }) => areSameAddresses(peerUrls, own)));
   return remote.members.filter((_, at) => isOwn[at]).map((entry) => ({ remote, entry }));
 }

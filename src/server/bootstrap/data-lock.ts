@@ -1,4 +1,4 @@
-// Locks all directories of a member: --wal-dir may be outside the data directory, even in another member's.
+// The locks on all directories of a member: --wal-dir may be outside the data directory, even in another member's.
 import { type DirectoryLock, lockDirectory, lockDirectoryForReading } from "../../db/adapters/index.ts";
 import type { DataLayout } from "./bootstrap.ts";
 

@@ -1,4 +1,4 @@
-// Refuses to start a member that its cluster knows, but whose data directory is empty: its votes and acknowledgements are lost.
+// The refusal to start a member that its cluster knows, but whose data directory is empty: its votes and acknowledgements are lost.
 
 import { idText } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
@@ -7,11 +7,11 @@ import type { RemoteMember } from "./remote-cluster.ts";
 
 type Ids = Pick<MemberIdentity, "memberId" | "clusterId">;
 
-/** Says what happened to the member, and what to do. */
-export function dataLossError({ memberId, clusterId }: Ids, past: "published" | "removed"): ServerConfigError {
+/** The error explains what happened to the member, and what to do. */
+export function dataLossError({ memberId, clusterId }: Ids, state: "published" | "removed"): ServerConfigError {
   const [member, cluster] = [idText(memberId), idText(clusterId)];
   return new ServerConfigError(
-    past === "removed"
+    state === "removed"
       ? `member ${member} was removed from cluster ${cluster}; add it again (keelson member add), and start it with --initial-cluster-state=existing`
       : `member ${member} has already been bootstrapped in cluster ${cluster}, but its data directory is empty, so it no longer knows its votes and log. Replace it: keelson member remove ${member}, keelson member add, then start with --initial-cluster-state=existing`,
   );
@@ -19,7 +19,7 @@ export function dataLossError({ memberId, clusterId }: Ids, past: "published" | 
 
 /** Throws ServerConfigError if `remote` belongs to the same cluster, and that cluster has seen this member before. */
 export function requireNeverStarted(ids: Ids, remote: RemoteMember): void {
-  if (remote.clusterId !== ids.clusterId) return; // the transport refuses such a peer, and says so
+  if (remote.clusterId !== ids.clusterId) return; // the transport refuses such a peer, and logs it
   const known = remote.members.find(({ id }) => id === ids.memberId);
   if (known === undefined) throw dataLossError(ids, "removed");
   if (known.clientUrls.length > 0) throw dataLossError(ids, "published");

@@ -16,7 +16,7 @@ function firstMember({ id }: Process): FirstMember {
   return { id, name: `m${id}`, peerUrls: [`http://127.0.0.1:${id}`] };
 }
 
-/** What a member answers, given whom the cluster knows as published. */
+/** A member's answer, given the members that are published. */
 function answerOf({ id, isOld, state }: Process, cluster: readonly Process[]): RemoteMember | undefined {
   // A member of the first release opens its peer port only when it has begun.
   if (state === "off" || (isOld && state === "waiting")) return undefined;
@@ -76,7 +76,7 @@ test("a new cluster begins in any order of starts, with any of its members of th
   }
 });
 
-test("a member that lost its past never begins while a member that knows of it answers, and waits while none does", () => {
+test("a member that lost its data never begins while a member that knows of it answers, and waits while none does", () => {
   for (const other of ["off", "published"] as const) {
     for (const isOld of [false, true]) {
       const wiped: Process = { id: 1n, isOld: false, state: "published" };
@@ -103,7 +103,7 @@ test("only a member that has caught up can say that an id was never published, o
   assert.notEqual(verdictAfter({ members: [] }), "removed");
 });
 
-test("a member that replaced a first one, at its address, knows whose id has a past", () => {
+test("a member that replaced a first one, at its address, knows which ids were used", () => {
   assert.equal(verdictAfter({ memberId: 9n, members: [member(1n, "http://a"), member(9n, "http://b")] }), "published");
   assert.equal(verdictAfter({ memberId: 9n, members: [member(1n), member(9n, "http://b")] }), "begin");
   assert.equal(verdictAfter({ memberId: 9n, members: [member(9n, "http://b")] }), "removed");

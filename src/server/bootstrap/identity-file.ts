@@ -21,9 +21,9 @@ export interface MemberIdentity {
   readonly logCreated: boolean;
   /** The member was removed from its cluster. Its id is never used again. */
   readonly removed: boolean;
-  /** The member began empty in a cluster that had data, and has never caught up (first-catch-up.ts). Earlier releases don't write this. */
+  /** The member began empty in a cluster that had data, and has never caught up (db/member/duties/first-catch-up.ts). Earlier releases don't write this. */
   readonly catchingUp?: true;
-  /** --force-new-cluster was given at the last start. It is obeyed only once. */
+  /** --force-new-cluster was given at the last start. It applies only once. */
   readonly forced?: boolean;
   /** The hash of the backup that the cluster was restored from, in hexadecimal; undefined if it began empty. */
   readonly backup?: string;
@@ -84,21 +84,21 @@ export function writeIdentity(file: string, identity: MemberIdentity): void {
     foundMembers: foundMembers.map(written),
     logCreated,
     removed,
-    catchingUp, // left out, as the next ones, if undefined
+    catchingUp, // this and the next two are left out if undefined
     forced,
     backup,
   };
   const directory = path.dirname(file);
   mkdirSync(directory, { recursive: true, mode: OWNER_ONLY.directory });
-  const aside = `${file}.new`;
-  const descriptor = openSync(aside, "w", OWNER_ONLY.file);
+  const temporary = `${file}.new`;
+  const descriptor = openSync(temporary, "w", OWNER_ONLY.file);
   try {
     writeSync(descriptor, `${JSON.stringify(content, null, 2)}\n`);
     fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);
   }
-  renameSync(aside, file);
+  renameSync(temporary, file);
   syncDirectory(directory);
   syncDirectory(path.dirname(directory));
 }

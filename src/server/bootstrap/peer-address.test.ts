@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { samePlaces } from "./peer-address.ts";
+import { areSameAddresses } from "./peer-address.ts";
 
 const NAMES: Readonly<Record<string, readonly string[]>> = { "db-1": ["10.0.0.1", "fd00::1"], "db-2": ["10.0.0.2"] };
 const resolve = (host: string) => Promise.resolve(NAMES[host] ?? (/^[\d.:a-f]+$/.test(host) ? [host] : []));
-const same = (some: string, others: string) => samePlaces(some.split(" "), others.split(" "), { resolve });
+const same = (some: string, others: string) => areSameAddresses(some.split(" "), others.split(" "), { resolve });
 
 test("peer URLs are compared as addresses, not as texts", async () => {
   assert.ok(await same("http://[0:0:0:0:0:0:0:1]:2380", "http://[::1]:2380"));
@@ -23,9 +23,9 @@ test("Unix sockets are compared as texts", async () => {
   assert.ok(!(await same("unix://a.sock", "unix://b.sock")));
 });
 
-test("with TLS and without it are different places", async () => {
+test("URLs with and without TLS differ", async () => {
   assert.equal(
-    await samePlaces(["http://a:1"], ["https://a:1"], { resolve: () => Promise.resolve(["10.0.0.1"]) }),
+    await areSameAddresses(["http://a:1"], ["https://a:1"], { resolve: () => Promise.resolve(["10.0.0.1"]) }),
     false,
   );
 });

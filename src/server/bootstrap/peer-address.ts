@@ -1,11 +1,11 @@
-// Whether peer URLs lead to the same addresses: http://[0:0:0:0:0:0:0:1]:2380 is http://[::1]:2380, and a name stands for its addresses.
-// https:// is another place: a member that is called without TLS there refuses the caller.
+// The comparison of peer URLs by address: http://[0:0:0:0:0:0:0:1]:2380 equals http://[::1]:2380, and a name stands for its addresses.
+// The scheme counts, because an https:// port refuses a caller without TLS.
 import { RESOLVER } from "../../platform/dns/index.ts";
 
 type Resolve = (host: string) => Promise<readonly string[]>;
 
 /** Whether each URL of one list has a counterpart in the other. Names are resolved only if the texts differ; an unknown name matches none. */
-export async function samePlaces(
+export async function areSameAddresses(
   some: readonly string[],
   others: readonly string[],
   { resolve = addressesOf }: { readonly resolve?: Resolve } = {},

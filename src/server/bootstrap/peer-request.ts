@@ -1,4 +1,5 @@
-// A question to a member over HTTP, on its peer port. If the members share a secret, both sides prove that they know it (src/db/adapters/peers/cluster-secret.ts):
+// An HTTP request to a member's peer port. If the members share a secret, both sides prove that they know it
+// (src/db/adapters/peers/cluster-secret.ts):
 //
 //   GET /members   authorization: Keelson RANDOM_A
 //   401            www-authenticate: Keelson RANDOM_B
@@ -11,7 +12,7 @@ import { printable } from "../../base/index.ts";
 import { type Address, type ClusterSecret, freshBytes, type PeerSockets } from "../../db/adapters/index.ts";
 
 const TIMEOUT_MS = 2000;
-/** Twice of what the longest recording needs (src/server/ui/recorder.ts), and far more than a list of members. */
+/** Twice the size of the longest recording (src/server/ui/recorder.ts), and far more than a list of members. */
 const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
 const REASON_CHARS_MAX = 300;
 const SCHEME = "Keelson";
@@ -19,7 +20,7 @@ const SCHEME = "Keelson";
 /** How this member reaches the others, and how they recognize each other. */
 export interface PeerAccess {
   readonly sockets: PeerSockets;
-  /** As it is now; undefined: the cluster has none. */
+  /** The current secret; undefined: the cluster has none. */
   readonly secret: () => ClusterSecret | undefined;
   /** There is a member at `host`, but it refuses this one, or this one refuses it. `reason`: one line. */
   readonly refused?: (host: string, reason: string) => void;
@@ -60,7 +61,7 @@ export async function ask(
     return isProven || !known.isRequired ? textOf(second) : undefined;
   } catch (error) {
     if (error instanceof Error && isAboutTls(error)) refused?.(address.host, error.message);
-    return undefined; // no one there, or no member: as good as no answer
+    return undefined; // nothing listens there, or something other than a member
   } finally {
     agent.destroy();
   }
@@ -79,7 +80,7 @@ class OneConnection extends http.Agent {
   }
 
   override createConnection(_: unknown, connected?: (error: Error | null, socket: Duplex) => void): undefined {
-    // Not before the handshake of TLS: nothing is sent to someone else.
+    // Wait for the TLS handshake, so that nothing is sent to an unverified server.
     const socket = this.#sockets.connect(this.#address, () => connected?.(null, socket));
     socket.on("error", (error) => connected?.(error, socket));
     this.#socket = socket;
@@ -112,7 +113,7 @@ function send(options: http.RequestOptions): Promise<Answer> {
   });
 }
 
-/** Errors of the network name a system call or a timeout, and are expected: the other member may not run yet. */
+/** Network errors name a system call or a timeout, and are expected: the other member may not run yet. */
 function isAboutTls(error: Error): boolean {
   if (error instanceof AggregateError) return false; // no address of a name could be reached
   const { code } = error as NodeJS.ErrnoException;

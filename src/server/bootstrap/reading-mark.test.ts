@@ -4,7 +4,7 @@ import test from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { beginReading } from "./reading-mark.ts";
 
-test("a reading that was cut is noticed at the next start, one that ended is not", () => {
+test("an interrupted reading is noticed at the next start, a finished one is not", () => {
   const member = temporaryDirectory();
   assert.equal(beginReading({ member }).wasInterrupted, false);
   const second = beginReading({ member });

@@ -1,4 +1,4 @@
-// Asks other members, over the peer port, for their cluster and its members. A member needs this before it can join.
+// GET /members on the peer port: a member's report about its cluster. Another member needs it before it can join.
 import * as z from "zod";
 import { peerAddressOf } from "../../db/adapters/index.ts";
 import type { ClusterMember, StateHash } from "../../db/replica/index.ts";
@@ -8,7 +8,7 @@ import { ask, type PeerAccess } from "./peer-request.ts";
 /** The path on the peer port of every member. */
 export const MEMBERS_PATH = "/members";
 
-/** What a member reports about itself and its cluster. */
+/** A member's report about itself and its cluster. */
 export interface RemoteMember {
   readonly clusterId: bigint;
   readonly members: readonly ClusterMember[];

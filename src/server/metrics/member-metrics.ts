@@ -198,7 +198,7 @@ export interface MetricsText {
 /** The metrics of one member. Events are counted in the public fields; everything else is read from the samples of `readFrom`. */
 export class MemberMetrics {
   readonly registry = new Registry();
-  /** The text that is being written. */
+  /** The text of this turn. */
   #text: Promise<MetricsText> | undefined;
   /** Undefined while the member starts. */
   #sample: (() => MemberSample) | undefined;

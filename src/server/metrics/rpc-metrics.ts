@@ -24,7 +24,7 @@ const CODE_NAMES: ReadonlyMap<number, string> = new Map<number, string>([
 ]);
 
 /** Receives every call, and the bytes on the client port. Its functions may be used without the object. */
-export interface RpcObserver {
+interface RpcObserver {
   readonly started: (method: Method) => void;
   readonly handled: (method: Method, status: number, ms: number) => void;
   readonly sentBytes: (bytes: number) => void;

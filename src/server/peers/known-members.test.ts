@@ -1,4 +1,4 @@
-// Who may speak on the peer port: a leader that this member's log does not name yet, but no stranger and no member that was removed.
+// Admission to the peer port: a leader that this member's log doesn't name yet is accepted; unknown and removed members are refused.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
@@ -6,7 +6,7 @@ import { KnownMembers } from "./known-members.ts";
 
 const member = (id: bigint) => ({ id, name: "", peerUrls: [`http://peer-${id}`], clientUrls: [], isLearner: false });
 
-test("strangers are refused, new leaders are not, removed members hear it", async () => {
+test("unknown ids are refused, new leaders are not, and removed members get the reason", async () => {
   let changes = 0;
   let questions = 0;
   const known = new KnownMembers({
@@ -35,7 +35,7 @@ test("strangers are refused, new leaders are not, removed members hear it", asyn
   assert.equal(questions, 1, "callers cannot make it ask all the time");
 });
 
-test("a member that was away while all others were replaced accepts those that call it", async () => {
+test("a member that was away while all others were replaced accepts any caller of its cluster", async () => {
   const answers = async (members: readonly ReturnType<typeof member>[], caller: string): Promise<boolean> => {
     const own = { clusterId: 7n, memberId: 3n, members };
     const known = new KnownMembers({

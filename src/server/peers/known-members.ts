@@ -1,15 +1,15 @@
-// Decides who may connect to the peer port. Ids decide, never addresses. This prevents accidents, not attacks: proof of identity needs TLS.
+// The members that may connect to the peer port. Ids decide, never addresses. This prevents accidents, not attacks: proof of identity needs TLS.
 //
 //   Members 1, 2, 3. While 3 is down, 4 joins and is elected. When 3 returns, its log doesn't contain 4, yet 3 must accept 4 as its leader
 //   (dissertation §4.1). So 3 asks the members that it knows for their lists, and accepts the members in them.
 //
-//   If 1 and 2 were replaced meanwhile, 3 knows no one to ask. Then it accepts any caller of its cluster: otherwise it could never rejoin.
+//   If 1 and 2 were replaced meanwhile, 3 has no member left to ask. Then it accepts any caller of its cluster: otherwise it could never rejoin.
 import type { HelloRefusal } from "../../db/adapters/index.ts";
 import { type ClusterMember, memberIdOf } from "../../db/replica/index.ts";
 import type { AskPeers } from "../bootstrap/index.ts";
 
 /** Callers retry several times per second; their ids are looked up less often. */
-const ASK_AGAIN_MS = 1000;
+const LOOKUP_INTERVAL_MS = 1000;
 
 export interface KnownMembersOptions {
   readonly clusterId: () => bigint;
@@ -29,7 +29,7 @@ export class KnownMembers {
   #askedMs = Number.NEGATIVE_INFINITY;
   #isAsking = false;
   /** The last id that was looked up and is in no list. */
-  #stranger: string | undefined;
+  #unknownId: string | undefined;
 
   constructor(options: KnownMembersOptions) {
     this.#options = options;
@@ -48,14 +48,14 @@ export class KnownMembers {
     if (this.#options.wasRemoved(id))
       return { refusal: `member ${from} was removed from the cluster`, reason: "removed" };
     if ([...this.#options.members(), ...this.introduced].some((member) => member.id === id)) return undefined;
-    void this.#lookFor(from);
-    return from === this.#stranger
+    void this.#lookUp(from);
+    return from === this.#unknownId
       ? { refusal: `the cluster has no member ${from}`, reason: "other" }
       : { refusal: `it does not know member ${from} yet`, reason: "transient" };
   }
 
-  async #lookFor(from: string): Promise<void> {
-    if (this.#isAsking || performance.now() - this.#askedMs < ASK_AGAIN_MS) return;
+  async #lookUp(from: string): Promise<void> {
+    if (this.#isAsking || performance.now() - this.#askedMs < LOOKUP_INTERVAL_MS) return;
     this.#isAsking = true;
     const answers = await this.#options.ask(this.#options.members().flatMap(({ peerUrls }) => peerUrls));
     this.#isAsking = false;
@@ -67,7 +67,7 @@ export class KnownMembers {
     this.#introduced = [
       ...new Map([...callers, ...ofCluster.flatMap(({ members }) => members)].map((each) => [each.id, each])).values(),
     ];
-    this.#stranger = this.#introduced.some(({ id }) => id === memberIdOf(from)) ? undefined : from;
+    this.#unknownId = this.#introduced.some(({ id }) => id === memberIdOf(from)) ? undefined : from;
     this.#options.onChange();
   }
 }

@@ -40,7 +40,7 @@ async function listen(
 const ask = (url: string, secret: ClusterSecret | undefined): Promise<readonly RemoteMember[]> =>
   askBy({ sockets: TCP_SOCKETS, secret: () => secret })([url]);
 
-test("a member that shares a secret answers only those who know it, and believes only them", async (t) => {
+test("a member that shares a secret answers and trusts only callers that know it", async (t) => {
   const refusals: string[] = [];
   const [guarded, open] = [await listen(t, secretOf("a"), { refusals }), await listen(t, undefined)];
   assert.deepEqual(await ask(guarded, secretOf("a")), [self]);
@@ -64,7 +64,7 @@ test("while a cluster moves to a secret, all members answer each other", async (
   assert.deepEqual(await ask(await listen(t, undefined), secretOf("a", false)), [self]);
 });
 
-test("the leader hands over when a member asks for it, and for no web page", async (t) => {
+test("the leader transfers leadership for a member, but not for a web page", async (t) => {
   const targets: bigint[] = [];
   const [guarded, open] = [await listen(t, secretOf("a"), { targets }), await listen(t, undefined, { targets })];
   const access = (secret?: ClusterSecret) => ({ sockets: TCP_SOCKETS, secret: () => secret });

@@ -16,7 +16,7 @@ import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { explainTooLarge, memoryBudget } from "../process/memory-limit.ts";
 import { processHost } from "../process-host.ts";
-import { requireRoom } from "./disk-full.ts";
+import { requireFreeSpace } from "./errors.ts";
 
 /** Disposing it closes the engines when their commits are durable, and then the log. */
 export interface DataFiles extends AsyncDisposable {
@@ -53,7 +53,7 @@ export async function openDataFiles(
     throw new ServerConfigError(
       `the log of this member is missing from ${layout.wal}; without it, acknowledged writes can be lost. Restore the directory, or remove the member from the cluster and add it again`,
     );
-  if (identity.logCreated) for (const directory of [layout.wal, layout.store]) requireRoom(directory);
+  if (identity.logCreated) for (const directory of [layout.wal, layout.store]) requireFreeSpace(directory);
   await disk.perform(repairs);
   // Applied only once: the flag may remain in a service's settings while the cluster grows again.
   const isForced = config.forceNewCluster && identity.forced !== true && !recovered.created;

@@ -1,10 +1,31 @@
-// Explains in one line why a member can't use its files, with the data directory. Other errors are bugs, and keep their stack trace.
+// The errors of a member's files at its start. A full disk is distinguished from the others: the member can still serve reads (read-only-server.ts).
 import { isSystemError } from "../../base/index.ts";
+import { fullnessOf } from "../../db/adapters/index.ts";
 import { CorruptionError, IncompatibleError, StorageError } from "../../db/wal/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 
-/** A ServerConfigError for damaged files, a data directory in use, or a failed system call; any other error unchanged. */
+/** The system's errors for missing space: on the disk, in a quota, or under `ulimit -f`. */
+const DISK_FULL_CODES: readonly unknown[] = ["ENOSPC", "EDQUOT", "EFBIG"];
+
+class DiskFullError extends StorageError {}
+
+/** Throws if a member with its files in `directory` would soon fail to write. */
+export function requireFreeSpace(directory: string): void {
+  const fullness = fullnessOf(directory);
+  if (fullness !== undefined) throw new DiskFullError(`cannot write to ${directory}: ${fullness}`);
+}
+
+/** Whether a full disk kept a member from starting. */
+export function isDiskFull(error: unknown): boolean {
+  const cause = error instanceof StorageError ? error.cause : error;
+  return (
+    error instanceof DiskFullError ||
+    (cause instanceof Error && "code" in cause && DISK_FULL_CODES.includes(cause.code))
+  );
+}
+
+/** A one-line ServerConfigError for damaged files, a data directory in use, or a failed system call. Other errors are bugs, and keep their stack trace. */
 export function startError(error: unknown, { dataDir }: Pick<ServerConfig, "dataDir">): unknown {
   const isAboutFiles =
     error instanceof CorruptionError || error instanceof IncompatibleError || error instanceof StorageError;

@@ -4,13 +4,16 @@ import { EngineDirectory, NodeDisk } from "../../db/adapters/index.ts";
 import { CorruptionError, type Recovered, Wal } from "../../db/wal/index.ts";
 import type { DataLayout, MemberIdentity } from "../bootstrap/index.ts";
 
-interface Log {
+interface OpenedLog {
   readonly wal: Wal;
   readonly recovered: Recovered;
 }
 
 /** Makes no repairs. Throws what Wal.open throws, except for damage. */
-export function readLog({ wal: directory }: DataLayout, identity: MemberIdentity): Log | { readonly error: string } {
+export function readLog(
+  { wal: directory }: DataLayout,
+  identity: MemberIdentity,
+): OpenedLog | { readonly error: string } {
   if (!existsSync(directory)) return { error: `${directory} does not exist` };
   try {
     const { wal, recovered } = Wal.open(new NodeDisk(directory), { identity, nonce: 0 });

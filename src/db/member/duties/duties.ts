@@ -4,7 +4,7 @@ import type { MemberConfig } from "../config.ts";
 import { idText } from "../ids.ts";
 import type { EventLog, MemberObserver, MemberPeers, MemberStorage } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
-import type { Termination } from "../termination.ts";
+import type { MemberTermination } from "../termination.ts";
 import { startAutoCompaction } from "./auto-compaction.ts";
 import type { FirstCatchUp } from "./first-catch-up.ts";
 import { checkHashes } from "./hash-check.ts";
@@ -18,7 +18,7 @@ interface DutyParts {
   readonly peers: Pick<MemberPeers, "askForHashes">;
   readonly log: EventLog;
   readonly observer: MemberObserver;
-  readonly termination: Termination;
+  readonly termination: MemberTermination;
   /** Undefined: the member caught up before this start. */
   readonly firstCatchUp: FirstCatchUp | undefined;
 }
