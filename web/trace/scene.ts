@@ -1,10 +1,10 @@
 // The scene at which a failed run opens: the steps that led to the failure, on one screen, with the time between them cut out.
 import {
   type Cause,
-  type RecordedOperation,
   type Recording,
   type Story,
   type StoryStep,
+  type TracedOperation,
   why,
 } from "../../src/lab/explain/index.ts";
 import { rowAt } from "./event-line.ts";
@@ -82,7 +82,7 @@ function requestsOf(recording: Recording, operation: number): readonly number[] 
 }
 
 /** The events that sent the requests and answers of a course's operation. */
-function sendsOf(attempts: RecordedOperation["attempts"]): readonly number[] {
+function sendsOf(attempts: TracedOperation["attempts"]): readonly number[] {
   return attempts.flatMap(({ event, answers }) => [event, ...answers.map((answer) => answer.event)]);
 }
 

@@ -1,7 +1,7 @@
 // The timeline component: its canvas, its gestures and its tooltip.
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
-import type { RecordedOperation } from "../../src/lab/explain/index.ts";
+import type { TracedOperation } from "../../src/lab/explain/index.ts";
 import type { Palette } from "../shared/term-colour.ts";
 import { useCanvas } from "../shared/timeline/canvas.ts";
 import { msAt, type TimeRange } from "../shared/timeline/time-scale.ts";
@@ -13,7 +13,7 @@ import { type PaintedPanel, paintTimeline, type TimelinePicture, thingAt } from 
 /** Something that was pointed at. */
 export type Target =
   | { readonly kind: "message"; readonly row: number }
-  | { readonly kind: "operation"; readonly operation: RecordedOperation }
+  | { readonly kind: "operation"; readonly operation: TracedOperation }
   | { readonly kind: "moment"; readonly ms: number; readonly member: string | undefined };
 
 export interface TimelineProps {

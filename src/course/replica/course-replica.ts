@@ -18,10 +18,10 @@ import {
 } from "../protocol.ts";
 import { type Answered, Answers } from "./answers.ts";
 import { LeaderSearch } from "./leader-search.ts";
-import { decodePeerMessage, encodePeerMessage, type Outgoing, type ReplicaMessage } from "./peer-messages.ts";
+import { type CoursePeerMessage, decodePeerMessage, encodePeerMessage, type Outgoing } from "./peer-messages.ts";
 import { ProposedPuts } from "./proposed-puts.ts";
 import { courseSettings, type ReplicaSettings } from "./settings.ts";
-import { CourseStore, decodePut, encodePut } from "./store.ts";
+import { CourseStore, decodePutCommand, encodePutCommand } from "./store.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
 
 /** The state that survives a restart. Each field replaces the earlier one; entries do so from their first index on. */
@@ -181,7 +181,7 @@ export class CourseReplica {
     if (type === "get" && this.#answers.isOpen(key)) return;
     this.#waiting.remove(MID);
     if (type === "get") return this.#answer(client, { type: "ok", MID, value: this.#store.get(key) });
-    const result = this.#node.propose(encodePut({ client, MID, key, value: request.value }), now);
+    const result = this.#node.propose(encodePutCommand({ client, MID, key, value: request.value }), now);
     if (result.accepted) this.#proposals.add({ index: result.index, term: result.term, at: now, request });
     else this.#answer(client, { type: "fail", MID });
   }
@@ -231,7 +231,7 @@ export class CourseReplica {
 
   // ---- other replicas
 
-  #receivePeer({ from, answered, raft: message }: ReplicaMessage, now: number): void {
+  #receivePeer({ from, answered, raft: message }: CoursePeerMessage, now: number): void {
     // Another replica has begun to send, so the quiet period is over for all of them.
     this.#quietUntil = now;
     this.#bySilence = [...this.#bySilence.filter((id) => id !== from), from];
@@ -281,7 +281,7 @@ export class CourseReplica {
   }
 
   #apply(entry: Entry, now: number): void {
-    const command = entry.type === "command" ? decodePut(entry.command) : undefined;
+    const command = entry.type === "command" ? decodePutCommand(entry.command) : undefined;
     // A put whose entry was replaced by another leader's was never applied, so its request can be served again.
     for (const request of this.#proposals.settle(entry, now)) {
       this.#waiting.addAgain(request, now);

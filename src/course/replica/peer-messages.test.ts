@@ -5,13 +5,13 @@ import fc from "fast-check";
 import type { Entry, Message } from "../../raft/index.ts";
 import type { JsonObject } from "../protocol.ts";
 import {
+  type CoursePeerMessage,
   decodeEntry,
   decodePeerMessage,
   encodeEntry,
   encodePeerMessage,
-  type ReplicaMessage,
 } from "./peer-messages.ts";
-import { encodePut } from "./store.ts";
+import { encodePutCommand } from "./store.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
@@ -20,7 +20,7 @@ const count = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const plain = { noNullPrototype: true };
 const text = fc.string({ unit: "binary" });
 const place = { index: count, term: count };
-const command = fc.record({ client: text, MID: text, key: text, value: text }, plain).map(encodePut);
+const command = fc.record({ client: text, MID: text, key: text, value: text }, plain).map(encodePutCommand);
 const entry: fc.Arbitrary<Entry> = fc.oneof(
   fc.record({ ...place, type: fc.constant("no-op" as const) }, plain),
   fc.record({ ...place, type: fc.constant("command" as const), command }, plain),
@@ -82,7 +82,7 @@ test("a message of an unknown type is refused, even with a right sum", () => {
 test("a put takes no more room in an entry than in its client's datagram, whatever its characters", () => {
   const value = '"\\\u4e2d\u{1F600}'.repeat(100);
   const put = { client: "0015", MID: "M", key: "K", value };
-  const encoded = encodeEntry({ index: 4, term: 2, type: "command", command: encodePut(put) });
+  const encoded = encodeEntry({ index: 4, term: 2, type: "command", command: encodePutCommand(put) });
   assert.deepEqual(encoded, [4, 2, ["0015", "M", "K", value]]);
 });
 
@@ -92,6 +92,6 @@ test("what is nothing like an entry is refused", () => {
   }
 });
 
-function onTheWire(message: ReplicaMessage): JsonObject {
+function onTheWire(message: CoursePeerMessage): JsonObject {
   return JSON.parse(JSON.stringify(encodePeerMessage(message, { to, leader: "FFFF" }))) as JsonObject;
 }

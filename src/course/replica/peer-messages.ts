@@ -4,13 +4,13 @@ import type { JsonValue } from "../../lab/trace/index.ts";
 import type { Entry, Message } from "../../raft/index.ts";
 import { type CourseAddress, isAddress, type JsonObject } from "../protocol.ts";
 import type { AnsweredReport } from "./answers.ts";
-import { decodePut, encodePut } from "./store.ts";
+import { decodePutCommand, encodePutCommand } from "./store.ts";
 
 /** A datagram to send: the course's envelope and whatever belongs to its type. */
 export type Outgoing = JsonObject & { src: CourseAddress; dst: CourseAddress; leader: CourseAddress; type: string };
 
 /** A message of Raft, and with it which puts have been answered (answers.ts). */
-export interface ReplicaMessage {
+export interface CoursePeerMessage {
   readonly from: CourseAddress;
   readonly answered: AnsweredReport;
   /** undefined in a notice that a put has been answered. */
@@ -22,7 +22,7 @@ const NOTICE = "Answered";
 
 /** The datagram of a message to `to`; `leader` as the course's envelope wants it. */
 export function encodePeerMessage(
-  { from, answered, raft }: ReplicaMessage,
+  { from, answered, raft }: CoursePeerMessage,
   { to, leader }: { to: CourseAddress; leader: CourseAddress },
 ): Outgoing {
   const { from: _from, to: _to, type = NOTICE, ...fields } = raft ?? {};
@@ -39,7 +39,7 @@ export function encodePeerMessage(
 }
 
 /** The message in a datagram of another replica; undefined when it is none, or was damaged on its way. */
-export function decodePeerMessage(datagram: JsonObject): ReplicaMessage | undefined {
+export function decodePeerMessage(datagram: JsonObject): CoursePeerMessage | undefined {
   const { sum, ...message } = datagram;
   const { src: from, dst: to, type } = message;
   const answered = decodeReport(message.answered);
@@ -61,7 +61,7 @@ function decodeReport(value: unknown): AnsweredReport | undefined {
 export function encodeEntry(entry: Entry): JsonValue {
   const { index, term } = entry;
   if (entry.type !== "command") return [index, term];
-  const { client, MID, key, value } = decodePut(entry.command);
+  const { client, MID, key, value } = decodePutCommand(entry.command);
   return [index, term, [client, MID, key, value]];
 }
 
@@ -73,7 +73,7 @@ export function decodeEntry(encoded: unknown): Entry | undefined {
   if (put === undefined) return { index, term, type: "no-op" };
   if (!Array.isArray(put) || put.length !== 4 || !put.every((part) => typeof part === "string")) return undefined;
   const [client, MID, key, value] = put as [string, string, string, string];
-  return { index, term, type: "command", command: encodePut({ client, MID, key, value }) };
+  return { index, term, type: "command", command: encodePutCommand({ client, MID, key, value }) };
 }
 
 /** UDP's own checksum does not cover what happens between two sockets; a damaged promise would be believed. */

@@ -7,7 +7,7 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import type { Entry } from "../../raft/index.ts";
 import type { DurableState } from "./course-replica.ts";
 import { StateFile, StateFileError } from "./state-file.ts";
-import { encodePut } from "./store.ts";
+import { encodePutCommand } from "./store.ts";
 
 const root = temporaryDirectory();
 
@@ -54,7 +54,7 @@ test("a file of version 1 is read, and becomes one of this version", () => {
       "",
     ].join("\n"),
   );
-  const put = encodePut({ client: "0015", MID: "M", key: "K", value: "\u4e2d" });
+  const put = encodePutCommand({ client: "0015", MID: "M", key: "K", value: "\u4e2d" });
   const state = {
     entries: [noOp(1, 1), { index: 2, term: 1, type: "command", command: put }],
     hardState: { currentTerm: 1, votedFor: "0002", commitIndex: 0 },
@@ -157,5 +157,5 @@ function noOp(index: number, term: number): Entry {
 
 function command(index: number, term: number): Entry {
   const put = { client: "0015", MID: `${index}`, key: '"\\', value: "\u4e2d\n" };
-  return { index, term, type: "command", command: encodePut(put) };
+  return { index, term, type: "command", command: encodePutCommand(put) };
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { CourseStore, decodePut, encodePut, type PutCommand } from "./store.ts";
+import { CourseStore, decodePutCommand, encodePutCommand, type PutCommand } from "./store.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
@@ -25,7 +25,7 @@ test("a command survives the log, whatever characters it holds", () => {
   const text = fc.string({ unit: "binary" });
   const command = fc.record({ client: text, MID: text, key: text, value: text }, { noNullPrototype: true });
   fc.assert(
-    fc.property(command, (sent) => assert.deepEqual(decodePut(encodePut(sent)), sent)),
+    fc.property(command, (sent) => assert.deepEqual(decodePutCommand(encodePutCommand(sent)), sent)),
     { seed },
   );
 });

@@ -12,12 +12,12 @@ export interface PutCommand {
 }
 
 /** The command as the log keeps it: the JSON of [client, MID, key, value]. */
-export function encodePut({ client, MID, key, value }: PutCommand): Uint8Array {
+export function encodePutCommand({ client, MID, key, value }: PutCommand): Uint8Array {
   return encoder.encode(JSON.stringify([client, MID, key, value]));
 }
 
 /** The inverse of encodeCommand; commands come from this program's own log, so a malformed one is a broken invariant. */
-export function decodePut(command: Uint8Array): PutCommand {
+export function decodePutCommand(command: Uint8Array): PutCommand {
   const [client, MID, key, value] = JSON.parse(decoder.decode(command)) as [string, string, string, string];
   return { client, MID, key, value };
 }

@@ -10,7 +10,7 @@ export type { EntryCommit, EntryOrigin } from "./recording/entries.ts";
 export type { Lane, LaneSpan } from "./recording/lanes.ts";
 export { classifyMessage } from "./recording/message-meaning.ts";
 export { type Messages, OUTCOME } from "./recording/messages.ts";
-export type { Operations, RecordedOperation } from "./recording/operations.ts";
+export type { Operations, TracedOperation } from "./recording/operations.ts";
 export type { PartitionSpan } from "./recording/partition-spans.ts";
 export { Recording } from "./recording/recording.ts";
 export type { RoleState, RoleTransition } from "./recording/role-transitions.ts";

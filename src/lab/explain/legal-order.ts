@@ -1,7 +1,7 @@
 // A linearization of the clients' operations, up to the first one that doesn't fit.
 import { checkRecorded, readHistory } from "../checker/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
-import type { RecordedOperation } from "./recording/operations.ts";
+import type { TracedOperation } from "./recording/operations.ts";
 import type { Recording } from "./recording/recording.ts";
 import type { OrderSummary } from "./story-parts.ts";
 import { say } from "./text/phrase.ts";
@@ -19,9 +19,9 @@ export function legalOrder(recording: Recording, key?: string): OrderSummary | u
   return (ofKey && orderOf(ofKey)) ?? orderOf(all);
 }
 
-function orderOf(operations: readonly RecordedOperation[]): OrderSummary | undefined {
+function orderOf(operations: readonly TracedOperation[]): OrderSummary | undefined {
   // The operation that each line of the history invokes.
-  const begun = new Map<number, RecordedOperation>();
+  const begun = new Map<number, TracedOperation>();
   const history = readHistory(historyText(operations, begun));
   if (history.kind !== "history") return undefined;
   const result = checkRecorded(history.history, { stepsMax: STEPS_MAX });
@@ -34,7 +34,7 @@ function orderOf(operations: readonly RecordedOperation[]): OrderSummary | undef
 }
 
 /** The operations as a trace of their own, as the checker reads it. */
-function historyText(operations: readonly RecordedOperation[], begun: Map<number, RecordedOperation>): string {
+function historyText(operations: readonly TracedOperation[], begun: Map<number, TracedOperation>): string {
   const events = operations
     .flatMap((operation) => [
       { event: operation.event, operation, line: operation.invoked },
@@ -49,14 +49,14 @@ function historyText(operations: readonly RecordedOperation[], begun: Map<number
 }
 
 /** "c1 get v1", with the value that was written or read. */
-function named({ invoked, returned }: RecordedOperation): OrderSummary["misfit"] {
+function named({ invoked, returned }: TracedOperation): OrderSummary["misfit"] {
   const { client, name, value, operation } = invoked;
   const result = value ?? returned?.value;
   return { operation, text: say`${client} ${name} ${shortened(valueText(result))}` };
 }
 
 /** A short proof, if there is one: a newer value had been written before the read began. */
-function reasonOf(operations: readonly RecordedOperation[], misfit: RecordedOperation): OrderSummary["reason"] {
+function reasonOf(operations: readonly TracedOperation[], misfit: TracedOperation): OrderSummary["reason"] {
   const { invoked, returned } = misfit;
   const earlier = operations.filter(
     (each) =>

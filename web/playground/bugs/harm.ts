@@ -2,10 +2,10 @@
 import {
   code,
   type Phrase,
-  type RecordedOperation,
   type Recording,
   requestText,
   say,
+  type TracedOperation,
   valueText,
 } from "../../../src/lab/explain/index.ts";
 import { RunState } from "../../../src/lab/trace/index.ts";
@@ -30,11 +30,11 @@ export type Harm = {
   /** `member` committed another entry at `index`. */
   | {
       readonly kind: "lost-write";
-      readonly operation: RecordedOperation;
+      readonly operation: TracedOperation;
       readonly member: string;
       readonly index: number;
     }
-  | { readonly kind: "stale-read"; readonly operation: RecordedOperation; readonly member: string | undefined }
+  | { readonly kind: "stale-read"; readonly operation: TracedOperation; readonly member: string | undefined }
 );
 
 /** In order of time. */
@@ -78,7 +78,7 @@ function votersFor(
 function lostWrites(recording: Recording): readonly Harm[] {
   const { entries, operations } = recording;
   const repeated = new Set(entries.repeated.map(({ entry }) => entry.operation));
-  const acknowledged = new Map<RecordedOperation, number>();
+  const acknowledged = new Map<TracedOperation, number>();
   const state = new RunState();
   const harms: Harm[] = [];
   for (let event = 1; event <= recording.eventCount; event++) {
@@ -129,13 +129,13 @@ function staleReads(recording: Recording): readonly Harm[] {
 
 /** Whether one operation was acknowledged before the other began. */
 function precedes(
-  { returned, returnedEvent = Number.POSITIVE_INFINITY }: RecordedOperation,
-  other: RecordedOperation,
+  { returned, returnedEvent = Number.POSITIVE_INFINITY }: TracedOperation,
+  other: TracedOperation,
 ): boolean {
   return returned?.outcome === "ok" && returnedEvent < other.event;
 }
 
 /** "k0=fig". */
-export function writeText({ invoked }: RecordedOperation): string {
+export function writeText({ invoked }: TracedOperation): string {
   return requestText(invoked).replace(/^put /, "");
 }

@@ -1,9 +1,9 @@
 // The clients at one moment: the latest request of each, the member that it went to, and the answer.
-import { type RecordedOperation, type Recording, requestText, valueText } from "../../../src/lab/explain/index.ts";
+import { type Recording, requestText, type TracedOperation, valueText } from "../../../src/lab/explain/index.ts";
 import type { ClientReturnEvent } from "../../../src/lab/trace/index.ts";
 
 export interface Request {
-  readonly operation: RecordedOperation;
+  readonly operation: TracedOperation;
   /** "put k0=fig". */
   readonly text: string;
   /** The member that answered, or was asked last. */
@@ -26,7 +26,7 @@ export function requestsAt(recording: Recording, event: number): readonly Reques
 }
 
 /** The member whose answer ended an operation; otherwise the one that its client has asked last, as of an event. */
-export function memberAsked(recording: Recording, operation: RecordedOperation, event: number): string | undefined {
+export function memberAsked(recording: Recording, operation: TracedOperation, event: number): string | undefined {
   const { invoked, returned, returnedEvent = Number.POSITIVE_INFINITY } = operation;
   const isAnswered = returnedEvent <= event && returned?.outcome === "ok";
   for (let number = Math.min(event, returnedEvent); number > operation.event; number--) {

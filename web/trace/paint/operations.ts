@@ -1,5 +1,5 @@
 // Client operations, from invocation to return. Where they are too dense: the slowest answer and the number of unknown outcomes.
-import type { RecordedOperation } from "../../../src/lab/explain/index.ts";
+import type { TracedOperation } from "../../../src/lab/explain/index.ts";
 import type { JsonValue } from "../../../src/lab/trace/index.ts";
 import type { Palette } from "../../shared/term-colour.ts";
 import { font } from "../../shared/timeline/shapes.ts";
@@ -29,10 +29,10 @@ export class OperationRows {
   #rows = new Map<number, number>();
 
   /** By the operation's number. */
-  place(visible: readonly RecordedOperation[], scale: TimeScale, unit: number): ReadonlyMap<number, number> {
+  place(visible: readonly TracedOperation[], scale: TimeScale, unit: number): ReadonlyMap<number, number> {
     const rows = new Map<number, number>();
     const taken: { readonly from: number; readonly to: number }[][] = [];
-    const put = ({ invoked, returned }: RecordedOperation, isOld: boolean): void => {
+    const put = ({ invoked, returned }: TracedOperation, isOld: boolean): void => {
       // Room for the words below the line, which move to the left at the end of the picture.
       const words = 7 * unit * wordsOf({ invoked, returned }).reduce((sum, { text }) => sum + text.length, 0);
       const from = Math.max(Math.min(xAt(scale, invoked.at), scale.left + scale.width - words), scale.left);
@@ -74,10 +74,10 @@ export function rowY({ top, unit }: { readonly top: number; readonly unit: numbe
 
 /** The operations whose rows fit. If some don't, the last line is left free for their number. */
 export function operationsThatFit(
-  operations: readonly RecordedOperation[],
+  operations: readonly TracedOperation[],
   { rows, height, unit }: Pick<OperationsPicture, "rows" | "height" | "unit">,
-): readonly RecordedOperation[] {
-  const above = (bottom: number): readonly RecordedOperation[] =>
+): readonly TracedOperation[] {
+  const above = (bottom: number): readonly TracedOperation[] =>
     operations.filter(
       ({ invoked }) => rowY({ top: 0, unit }, rows.get(invoked.operation) ?? 0) + (WORDS_BELOW + 6) * unit <= bottom,
     );
@@ -101,7 +101,7 @@ export function paintMore(
 export function paintOperations(
   context: CanvasRenderingContext2D,
   palette: Palette,
-  visible: readonly RecordedOperation[],
+  visible: readonly TracedOperation[],
   { scale, unit, top, rows, selected, broken }: OperationsPicture,
 ): void {
   for (const { invoked, returned } of visible) {
@@ -134,7 +134,7 @@ export function paintOperations(
 export function paintOperationWords(
   context: CanvasRenderingContext2D,
   palette: Palette,
-  visible: readonly RecordedOperation[],
+  visible: readonly TracedOperation[],
   { scale, unit, top, rows, broken }: OperationsPicture,
 ): void {
   for (const { invoked, returned } of visible) {
@@ -155,8 +155,8 @@ function paintWords(
     isBroken,
     scale,
     unit,
-  }: Pick<RecordedOperation, "invoked"> & {
-    readonly returned: RecordedOperation["returned"];
+  }: Pick<TracedOperation, "invoked"> & {
+    readonly returned: TracedOperation["returned"];
     readonly x: number;
     readonly y: number;
     readonly isBroken: boolean;
@@ -190,7 +190,7 @@ function paintWords(
 
 /** "c3 get k19 → ,58", "c5 put k1=7 ?". */
 function wordsOf(
-  { invoked, returned }: Pick<RecordedOperation, "invoked"> & { readonly returned: RecordedOperation["returned"] },
+  { invoked, returned }: Pick<TracedOperation, "invoked"> & { readonly returned: TracedOperation["returned"] },
   charactersMax = CHARACTERS_MAX,
 ): readonly { readonly text: string; readonly isCode?: boolean; readonly weight?: number }[] {
   const short = (value: JsonValue): string => {

@@ -1,6 +1,6 @@
 // The timeline's drawing: lanes with their messages, and the clients' operations below. It has one panel, or several with the time between
 // them cut out.
-import { type RecordedOperation, type Recording, seconds } from "../../../src/lab/explain/index.ts";
+import { type Recording, seconds, type TracedOperation } from "../../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../../src/lab/trace/index.ts";
 import type { Palette } from "../../shared/term-colour.ts";
 import { paintAxis, paintCursor } from "../../shared/timeline/axis.ts";
@@ -68,7 +68,7 @@ export interface PaintedPanel {
   readonly scale: TimeScale;
   /** Messages that are drawn as arrows. */
   readonly rows: readonly number[];
-  readonly operations: readonly RecordedOperation[];
+  readonly operations: readonly TracedOperation[];
   readonly operationRows: ReadonlyMap<number, number>;
   readonly arrows: ArrowsPicture;
 }
@@ -162,7 +162,7 @@ function paintPanel(
   const areRows =
     onlyOperations !== undefined ||
     operationIndex.count(scale) <= roomFor({ height: heights.clients, width: scale.width, unit });
-  const isBroken = ({ invoked }: RecordedOperation): boolean => picture.brokenOperations.has(invoked.operation);
+  const isBroken = ({ invoked }: TracedOperation): boolean => picture.brokenOperations.has(invoked.operation);
   // Those that can't be explained come first, so that they are in the upper rows.
   const operations = (areRows ? operationIndex.operationsIn(scale) : [])
     .filter(({ invoked }) => onlyOperations === undefined || onlyOperations.has(invoked.operation))
@@ -241,7 +241,7 @@ function paintViolations(
 export function thingAt(
   { scale, rows, operations, operationRows, arrows }: PaintedPanel,
   { x, y }: { readonly x: number; readonly y: number },
-): { readonly row: number } | { readonly operation: RecordedOperation } | undefined {
+): { readonly row: number } | { readonly operation: TracedOperation } | undefined {
   const { recording, layout } = arrows;
   const lanesEnd = layout.top + layout.laneHeight * (layout.members ?? recording.replicas).length;
   if (y > lanesEnd) {

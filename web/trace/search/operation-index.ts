@@ -1,5 +1,5 @@
 // The times of all operations as columns: a long run has many thousands, and every frame asks which of them can be seen.
-import type { RecordedOperation, Recording } from "../../../src/lab/explain/index.ts";
+import type { Recording, TracedOperation } from "../../../src/lab/explain/index.ts";
 import type { TimeRange } from "../../shared/timeline/time-scale.ts";
 import { countBefore } from "./message-index.ts";
 
@@ -44,7 +44,7 @@ export class OperationIndex {
   }
 
   /** The operations that overlap a range. */
-  operationsIn({ from, to }: TimeRange): readonly RecordedOperation[] {
+  operationsIn({ from, to }: TimeRange): readonly TracedOperation[] {
     const { invokedAt, returnedAt } = this.times;
     return this.#recording.operations.all
       .slice(0, countBefore(invokedAt, to))

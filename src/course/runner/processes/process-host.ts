@@ -18,7 +18,7 @@ import { Arrivals } from "./arrivals.ts";
 import { killMarked, MARK_VARIABLE, runMark } from "./leftovers.ts";
 import { ProjectCopy } from "./project-copy.ts";
 import type { ReplicaCommand } from "./replica-command.ts";
-import { ReplicaProcess, type Termination } from "./replica-process.ts";
+import { type ExitReport, ReplicaProcess } from "./replica-process.ts";
 import {
   claimRunDirectory,
   inDirectory,
@@ -279,7 +279,7 @@ export class ProcessRun {
     if (ending !== undefined) this.#terminations.push(ending.then((how) => this.#remarkTermination(id, how)));
   }
 
-  #remarkTermination(replica: CourseAddress, { tookMs, ignoredSigterm }: Termination): void {
+  #remarkTermination(replica: CourseAddress, { tookMs, ignoredSigterm }: ExitReport): void {
     const at = this.#now();
     if (ignoredSigterm) {
       const text = "ignored SIGTERM for 2 s and was killed with SIGKILL; the original simulator would wait forever";

@@ -28,8 +28,8 @@ export interface ReplicaProcessOptions {
   readonly listener: ReplicaListener;
 }
 
-/** The course of a requested termination. */
-export interface Termination {
+/** The way a process exited after SIGTERM. */
+export interface ExitReport {
   /** From SIGTERM to the end of the process. */
   readonly tookMs: number;
   /** Whether SIGKILL was needed. */
@@ -58,7 +58,7 @@ export class ReplicaProcess {
   #port: number | undefined;
   #stderrTail = "";
   /** Set when termination begins, and kept until the next start. */
-  #termination: Promise<Termination> | undefined;
+  #termination: Promise<ExitReport> | undefined;
 
   private constructor(options: ReplicaProcessOptions, socket: Socket) {
     this.#options = options;
@@ -132,7 +132,7 @@ export class ReplicaProcess {
   }
 
   /** Ends the process: SIGTERM, and SIGKILL when that does not help in time. Never waits longer. */
-  end(): Promise<Termination> {
+  end(): Promise<ExitReport> {
     this.#termination ??= this.#terminate();
     return this.#termination;
   }
@@ -170,7 +170,7 @@ export class ReplicaProcess {
     });
   }
 
-  async #terminate(): Promise<Termination> {
+  async #terminate(): Promise<ExitReport> {
     const child = this.#child;
     if (child?.pid === undefined || hasEnded(child)) return { tookMs: 0, ignoredSigterm: false };
     const startedAt = performance.now();

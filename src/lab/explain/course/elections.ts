@@ -7,7 +7,7 @@ import type { RuleFinding } from "./finding.ts";
 import {
   campaignsOf,
   inTerm,
-  type Leadership,
+  type LeadershipSpan,
   leadershipMoment,
   partitionMoment,
   possibleVoters,
@@ -15,7 +15,7 @@ import {
 import { type AnsweredOperation, answered, isUnconfirmed, markOf, putMoment } from "./replication.ts";
 
 /** The first leadership that no majority can have voted for. */
-export function minorityLeader(recording: Recording, leaderships: readonly Leadership[]): RuleFinding | undefined {
+export function minorityLeader(recording: Recording, leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {
   const { length } = recording.replicas;
   // Votes may look exactly like their requests.
   if (!recording.peers.some(({ kind, isAnswer }) => kind === "vote" && isAnswer)) return undefined;
@@ -63,7 +63,7 @@ export function doubleVote(recording: Recording): RuleFinding | undefined {
 }
 
 /** Two replicas that asked for votes in the same term, and both led it. */
-export function twoLeaders(leaderships: readonly Leadership[]): RuleFinding | undefined {
+export function twoLeaders(leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {
   const elected = leaderships.filter(({ campaign }) => campaign !== undefined);
   for (const [first, ...others] of Map.groupBy(elected, ({ term }) => term).values()) {
     const second = others.find(({ leader }) => leader !== first?.leader);
@@ -116,7 +116,7 @@ const BACKLOG_MS = 1000;
 /** A leader that kept sending appends after a higher term had reached it: in its old term, or in the new one without an election. */
 export function noStepDown(
   recording: Recording,
-  leaderships: readonly Leadership[],
+  leaderships: readonly LeadershipSpan[],
   suspects = leaderships,
 ): RuleFinding | undefined {
   const campaigns = campaignsOf(recording);
@@ -160,7 +160,7 @@ export function noStepDown(
 /** The first leadership whose leader lacked one of the puts, although a majority can have confirmed it in an earlier term. */
 export function outdatedLeader(
   recording: Recording,
-  leaderships: readonly Leadership[],
+  leaderships: readonly LeadershipSpan[],
   puts = answered(recording, "put"),
 ): RuleFinding | undefined {
   for (const leadership of leaderships) {

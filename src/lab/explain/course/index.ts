@@ -6,7 +6,7 @@ import { count } from "../text/words.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 import { doubleVote, minorityLeader, noStepDown, olderTerm, outdatedLeader, twoLeaders } from "./elections.ts";
 import { causeOf, type RuleFinding } from "./finding.ts";
-import { type Leadership, leadershipsOf } from "./leadership.ts";
+import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
 import { isMistake } from "./mistakes.ts";
 import { crashes, messageCount, oversizedMessages, protocolViolations, silentReplica } from "./processes.ts";
 import { earlyAnswers, noReplication } from "./replication.ts";
@@ -86,7 +86,7 @@ function* findingsOf(recording: Recording, verdict: Diagnosis["verdict"]): Steps
   return findings.length > 0 || verdict !== "failed" ? findings : [unsafe ?? unexplained(recording)];
 }
 
-function stallOf(recording: Recording, leaderships: readonly Leadership[]): RuleFinding | undefined {
+function stallOf(recording: Recording, leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {
   const lasting = leaderships.filter(({ from, to }) => to - from > LASTING_MS);
   return (
     noStepDown(recording, leaderships, lasting) ??

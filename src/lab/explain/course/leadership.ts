@@ -5,7 +5,7 @@ import type { Recording } from "../recording/recording.ts";
 import type { Moment } from "./finding.ts";
 
 /** A time in which a replica sent appends in one term, and nothing that shows another role. */
-export interface Leadership {
+export interface LeadershipSpan {
   readonly leader: string;
   readonly term: number | undefined;
   /** Its first append. */
@@ -17,7 +17,7 @@ export interface Leadership {
 }
 
 /** In order of time. */
-export function leadershipsOf(recording: Recording): readonly Leadership[] {
+export function leadershipsOf(recording: Recording): readonly LeadershipSpan[] {
   const campaigns = new Map(campaignsOf(recording).map((request) => [`${request.from}/${request.term}`, request]));
   const leaderships = recording.replicas.flatMap((leader) =>
     recording.inferredLane(leader).spans.flatMap(({ role, term, event, from, to }) => {
@@ -71,7 +71,7 @@ export function inTerm({ term }: { readonly term: number | undefined }): string 
   return term === undefined ? "" : ` in term ${term}`;
 }
 
-export function leadershipMoment(leadership: Leadership): Moment {
+export function leadershipMoment(leadership: LeadershipSpan): Moment {
   return {
     event: leadership.event,
     name: "New leader",

@@ -4,7 +4,7 @@
 // counts if a chain of messages that can carry the put leads to it, and any chain leads from there to the replica that answers:
 //   client → 0000 → 0001 → 0000 → ok     0000 and 0001 can have confirmed the put; 0002 cannot.
 // The bound is never too low, so "fewer than a majority" is a proof.
-import { ATTEMPTS_MAX, type RecordedAnswer, type RecordedOperation } from "../recording/operations.ts";
+import { ATTEMPTS_MAX, type RecordedAnswer, type TracedOperation } from "../recording/operations.ts";
 import { mayCarry } from "../recording/peer-messages.ts";
 import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
@@ -13,7 +13,7 @@ import type { Moment, RuleFinding } from "./finding.ts";
 import { partitionMoment } from "./leadership.ts";
 
 /** An operation with its `ok`. */
-export type AnsweredOperation = RecordedOperation & { readonly ok: RecordedAnswer };
+export type AnsweredOperation = TracedOperation & { readonly ok: RecordedAnswer };
 
 export function answered({ operations }: Recording, name: "get" | "put"): readonly AnsweredOperation[] {
   return operations.all.filter(
@@ -25,11 +25,7 @@ export function answered({ operations }: Recording, name: "get" | "put"): readon
  * The replicas whose confirmation of the request can have reached the sender of `answer`. A forward pass finds when each replica can first
  * have learned of the request; a backward pass finds its last message that can have influenced the answer.
  */
-function possibleConfirmers(
-  recording: Recording,
-  request: RecordedOperation,
-  answer: RecordedAnswer,
-): readonly string[] {
+function possibleConfirmers(recording: Recording, request: TracedOperation, answer: RecordedAnswer): readonly string[] {
   const messages = recording.peersBetween(request.event, answer.event);
   const receivers =
     request.attempts.length === ATTEMPTS_MAX ? recording.replicas : request.attempts.map(({ to }) => to);
@@ -46,7 +42,7 @@ function possibleConfirmers(
   return recording.replicas.filter((id) => id === answer.from || (heard.get(id) ?? Infinity) < (told.get(id) ?? 0));
 }
 
-export function isUnconfirmed(recording: Recording, request: RecordedOperation, answer: RecordedAnswer): boolean {
+export function isUnconfirmed(recording: Recording, request: TracedOperation, answer: RecordedAnswer): boolean {
   return possibleConfirmers(recording, request, answer).length < majoritySize(recording.replicas.length);
 }
 
@@ -89,11 +85,11 @@ export function putMoment(put: AnsweredOperation): Moment {
   return { event: put.ok.event, name: "Written", text: `${put.ok.from} acknowledged the put ${markOf(put)}.` };
 }
 
-export function lastSent({ attempts, event }: RecordedOperation): number {
+export function lastSent({ attempts, event }: TracedOperation): number {
   return attempts.at(-1)?.event ?? event;
 }
 
 /** A request as the run's log marks it: by the beginning of its last MID. */
-export function markOf({ attempts }: RecordedOperation): string {
+export function markOf({ attempts }: TracedOperation): string {
   return `#${attempts.at(-1)?.mid.slice(0, 4) ?? ""}`;
 }

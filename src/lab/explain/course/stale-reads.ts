@@ -4,7 +4,7 @@ import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
 import { doubleVote, minorityLeader, noStepDown, outdatedLeader, twoLeaders } from "./elections.ts";
 import type { RuleFinding } from "./finding.ts";
-import { inTerm, type Leadership, leadershipMoment, partitionMoment } from "./leadership.ts";
+import { inTerm, type LeadershipSpan, leadershipMoment, partitionMoment } from "./leadership.ts";
 import { type AnsweredOperation, answered, earlyAnswers, isUnconfirmed, lastSent } from "./replication.ts";
 
 /** A finding that continues the description of the get. */
@@ -18,7 +18,11 @@ interface Miss {
 const CANDIDATES = ["read-before-commit-in-term", "vote-without-log-check", "no-truncation"] as const;
 const UNKNOWN: Reason = { kind: "unknown", proof: "", steps: [], candidates: CANDIDATES };
 
-export function staleReason(recording: Recording, allLeaderships: readonly Leadership[], { get, put }: Miss): Reason {
+export function staleReason(
+  recording: Recording,
+  allLeaderships: readonly LeadershipSpan[],
+  { get, put }: Miss,
+): Reason {
   const { from: replica, at, event: answer, leader: named } = get.ok;
   if (allLeaderships.length > 0 && isFollowerRead(recording, get)) {
     const proof = `${replica} was not acting as the leader, and asked no other replica during the get.`;
@@ -61,7 +65,7 @@ export function staleReason(recording: Recording, allLeaderships: readonly Leade
 }
 
 /** The put was acknowledged by an earlier leader, and can have reached the new one. */
-function newLeaderReason(recording: Recording, leadership: Leadership, { get, put }: Miss): Reason {
+function newLeaderReason(recording: Recording, leadership: LeadershipSpan, { get, put }: Miss): Reason {
   const { leader } = leadership;
   const before = recording.peersBetween(put.event, leadership.event);
   const received = before.filter((one) => one.to === leader && one.arrived < leadership.event && isAppend(one));

@@ -5,7 +5,7 @@ import { isAppend, type RecordedPeerMessage } from "../recording/peer-messages.t
 import type { Recording } from "../recording/recording.ts";
 import { count, seconds } from "../text/words.ts";
 import { mostCommon, type RuleFinding } from "./finding.ts";
-import { type Leadership, leaderAt } from "./leadership.ts";
+import { type LeadershipSpan, leaderAt } from "./leadership.ts";
 import { markOf } from "./replication.ts";
 
 /** A repair takes less time and fewer appends. */
@@ -14,7 +14,7 @@ const STUCK_APPENDS = 10;
 const FLOOD_APPENDS = 300;
 
 /** A put that never reached a follower, although a leader kept sending it appends. */
-export function unrepairedGap(recording: Recording, leaderships: readonly Leadership[]): RuleFinding | undefined {
+export function unrepairedGap(recording: Recording, leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {
   const puts = recording.operations.all.filter(({ invoked }) => invoked.name === "put");
   for (const { leader, event, to: end } of leaderships) {
     const until = recording.eventAt(end);

@@ -10,7 +10,7 @@ import {
   hasMajority,
   inTerm,
   isRunning,
-  type Leadership,
+  type LeadershipSpan,
   leaderAt,
   possibleVoters,
 } from "./leadership.ts";
@@ -34,10 +34,10 @@ interface Needless {
 
 export function needlessElections(
   recording: Recording,
-  leaderships: readonly Leadership[],
+  leaderships: readonly LeadershipSpan[],
   min = NEEDLESS_MIN,
 ): RuleFinding | undefined {
-  const seen = new Set<Leadership>();
+  const seen = new Set<LeadershipSpan>();
   const needless = campaignsOf(recording).flatMap((campaign) => {
     const leadership = leaderships.findLast(({ event }) => event < campaign.event);
     const found = leadership && !seen.has(leadership) ? needlessOf(recording, leadership, campaign) : undefined;
@@ -73,7 +73,7 @@ export function needlessElections(
 
 function needlessOf(
   recording: Recording,
-  { leader, event, term }: Leadership,
+  { leader, event, term }: LeadershipSpan,
   campaign: RecordedPeerMessage,
 ): Needless | undefined {
   const { from: follower, at } = campaign;

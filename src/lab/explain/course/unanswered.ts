@@ -1,5 +1,5 @@
 // Requests that were never answered, grouped by the state of the replica that got them.
-import { ATTEMPTS_MAX, type RecordedOperation, type RequestAttempt } from "../recording/operations.ts";
+import { ATTEMPTS_MAX, type RequestAttempt, type TracedOperation } from "../recording/operations.ts";
 import { mayCarry } from "../recording/peer-messages.ts";
 import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
@@ -39,7 +39,7 @@ export function unansweredRequests(recording: Recording): RuleFinding | undefine
 
 function circumstanceOf(
   recording: Recording,
-  request: RecordedOperation,
+  request: TracedOperation,
   { at, to: replica, event, answers }: RequestAttempt,
 ): Circumstance {
   const unknown = (words: string): Circumstance => ({ kind: "unknown", words });

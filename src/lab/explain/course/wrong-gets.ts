@@ -1,9 +1,9 @@
 // Gets that returned a wrong value, and the reason for each.
-import type { RecordedOperation } from "../recording/operations.ts";
+import type { TracedOperation } from "../recording/operations.ts";
 import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
 import { mostCommon, type RuleFinding } from "./finding.ts";
-import type { Leadership } from "./leadership.ts";
+import type { LeadershipSpan } from "./leadership.ts";
 import { type AnsweredOperation, answered, isUnconfirmed, lastSent, markOf, putMoment } from "./replication.ts";
 import { laterRead, type Reason, staleReason } from "./stale-reads.ts";
 
@@ -12,7 +12,7 @@ export interface WrongGet {
   /** The put whose value was expected. */
   readonly put: AnsweredOperation | undefined;
   /** The put whose value it returned. */
-  readonly source: RecordedOperation | undefined;
+  readonly source: TracedOperation | undefined;
 }
 
 /** Each costs a pass over the messages, and this many show the pattern. */
@@ -43,7 +43,10 @@ export function wrongGetsOf(recording: Recording): readonly WrongGet[] {
 }
 
 /** A wrong get with the most frequent reason. */
-export function explainWrongGets(recording: Recording, leaderships: readonly Leadership[]): RuleFinding | undefined {
+export function explainWrongGets(
+  recording: Recording,
+  leaderships: readonly LeadershipSpan[],
+): RuleFinding | undefined {
   const wrong = wrongGetsOf(recording).slice(0, EXAMINED_MAX);
   const findings = wrong.map((each) => findingOf(recording, leaderships, each));
   const explained = findings.filter(({ kind }) => kind !== "unknown");
@@ -53,7 +56,7 @@ export function explainWrongGets(recording: Recording, leaderships: readonly Lea
 
 function findingOf(
   recording: Recording,
-  leaderships: readonly Leadership[],
+  leaderships: readonly LeadershipSpan[],
   { get, put, source }: WrongGet,
 ): RuleFinding {
   const { from, at, event } = get.ok;
@@ -80,7 +83,7 @@ function findingOf(
 }
 
 /** The get returned the value of a put that was sent after the expected one, or not acknowledged yet. */
-function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, source: RecordedOperation): Reason {
+function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, source: TracedOperation): Reason {
   const { ok, attempts } = source;
   const name = `The put ${markOf(source)}`;
   const steps = [{ event: lastSent(source), name: "Put", text: `${name} went to ${attempts.at(-1)?.to}.` }];

@@ -9,7 +9,7 @@
 //   a yes          is the answer after which a candidate leads, or a leader acknowledges a put
 // A shape that fits none of these keeps the meaning of its name.
 import type { Steps } from "../../../base/index.ts";
-import type { RecordedOperation } from "./operations.ts";
+import type { TracedOperation } from "./operations.ts";
 import { isAppend, isVoteRequest, type RecordedPeerMessage } from "./peer-messages.ts";
 
 type Shape = readonly RecordedPeerMessage[];
@@ -23,7 +23,7 @@ const BROADCAST_MS = 20;
 /** Sets the meaning of each message. */
 export function* learnDialect(
   peers: readonly RecordedPeerMessage[],
-  operations: readonly RecordedOperation[],
+  operations: readonly TracedOperation[],
 ): Steps<void> {
   const open = peers.filter(({ kind }) => kind === "vote" || kind === "append" || kind === "other");
   const shapes = new Set<Shape>(Map.groupBy(open, shapeOf).values());
@@ -176,7 +176,7 @@ const PAIRED_MAX = 16;
  * before it acknowledges a put, is usually a yes. If most of those have one wording, such as "reply, r=1", that wording means yes, and
  * "reply, r=0" means no.
  */
-function learnVerdicts(peers: readonly RecordedPeerMessage[], operations: readonly RecordedOperation[]): void {
+function learnVerdicts(peers: readonly RecordedPeerMessage[], operations: readonly TracedOperation[]): void {
   const acknowledgements = operations.flatMap(({ invoked, ok }) => (invoked.name === "put" && ok ? [ok] : []));
   const lastAsked = new Map<string, RecordedPeerMessage>();
   const victories = peers.filter((message) => {

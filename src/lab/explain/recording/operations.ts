@@ -27,7 +27,7 @@ export interface RequestAttempt {
 }
 
 /** One operation of a client. */
-export interface RecordedOperation {
+export interface TracedOperation {
   /** The event that began it. */
   readonly event: number;
   readonly invoked: ClientInvokeEvent;
@@ -42,23 +42,23 @@ export interface RecordedOperation {
 }
 
 export class Operations {
-  readonly #all: RecordedOperation[] = [];
-  readonly #byNumber = new Map<number, RecordedOperation>();
-  readonly #byMid = new Map<string, { readonly operation: RecordedOperation; readonly attempt: RequestAttempt }>();
+  readonly #all: TracedOperation[] = [];
+  readonly #byNumber = new Map<number, TracedOperation>();
+  readonly #byMid = new Map<string, { readonly operation: TracedOperation; readonly attempt: RequestAttempt }>();
   /** By client: the operation that its next request belongs to. Clients retry immediately after a redirect or a fail. */
-  readonly #next = new Map<string, RecordedOperation>();
+  readonly #next = new Map<string, TracedOperation>();
 
   /** In the order in which they began. */
-  get all(): readonly RecordedOperation[] {
+  get all(): readonly TracedOperation[] {
     return this.#all;
   }
 
-  of(number: number): RecordedOperation | undefined {
+  of(number: number): TracedOperation | undefined {
     return this.#byNumber.get(number);
   }
 
   begin(invoked: ClientInvokeEvent, event: number): void {
-    const operation: RecordedOperation = { event, invoked, attempts: [] };
+    const operation: TracedOperation = { event, invoked, attempts: [] };
     this.#next.set(invoked.client, operation);
     this.#all.push(operation);
     this.#byNumber.set(invoked.operation, operation);

@@ -3,7 +3,7 @@ import type { Steps } from "../../../base/index.ts";
 import type { JsonValue, SendEvent, TraceEvent } from "../../trace/index.ts";
 import { classifyMessage, type MessageFields, type MessageMeaning, messageFieldsOf } from "./message-meaning.ts";
 import { type Messages, OUTCOME } from "./messages.ts";
-import type { Operations, RecordedOperation } from "./operations.ts";
+import type { Operations, TracedOperation } from "./operations.ts";
 
 export interface RecordedPeerMessage extends Mutable<MessageMeaning> {
   /** The event that sent it. */
@@ -20,7 +20,7 @@ export interface RecordedPeerMessage extends Mutable<MessageMeaning> {
   readonly arrived: number;
   readonly arrivedAt: number;
   /** The puts whose values appear in it. */
-  readonly puts: readonly RecordedOperation[];
+  readonly puts: readonly TracedOperation[];
   /** It may carry other puts, too: the trace has only a part of it, or it is encoded. */
   isOpaque: boolean;
   /** For an answer: its request, if only one fits. */
@@ -76,7 +76,7 @@ export function* peerMessagesOf(recording: Source): Steps<readonly RecordedPeerM
 }
 
 /** Whether a message can have brought a put to its receiver. */
-export function mayCarry({ puts, isOpaque, kind }: RecordedPeerMessage, put: RecordedOperation): boolean {
+export function mayCarry({ puts, isOpaque, kind }: RecordedPeerMessage, put: TracedOperation): boolean {
   return isOpaque || kind === "snapshot" || puts.includes(put);
 }
 
@@ -90,9 +90,9 @@ export function isVoteRequest({ kind, isAnswer }: MessageMeaning): boolean {
 
 function payloadOf(
   { body, bytes = 0 }: SendEvent,
-  byValue: ReadonlyMap<JsonValue | undefined, RecordedOperation>,
+  byValue: ReadonlyMap<JsonValue | undefined, TracedOperation>,
 ): Pick<RecordedPeerMessage, "puts" | "isOpaque"> {
-  const puts: RecordedOperation[] = [];
+  const puts: TracedOperation[] = [];
   const json = JSON.stringify(body ?? null);
   let isOpaque = bytes > 2 * json.length || (bytes > COMPLETE_BYTES && !json.includes('":['));
   const pending = [body];

@@ -2,7 +2,7 @@
 import type { DeliverEvent, DropEvent, PersistEvent, StateEvent, TraceEvent } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { messageEndedBy } from "../why/election.ts";
-import { contentsOf } from "./message-words.ts";
+import { messageContents } from "./message-words.ts";
 import { partitionWords } from "./partition-words.ts";
 import { code, type Phrase, say } from "./phrase.ts";
 import { entryNames, requestText, valueText } from "./words.ts";
@@ -15,7 +15,7 @@ export function eventText(recording: Recording, number: number): Phrase {
     case "send": {
       const row = recording.messages.rowOf(event.id);
       const isQuiet = row !== undefined && recording.messages.isQuiet.values[row] === 1;
-      return say`${event.from} sends ${event.to} ${contentsOf(recording, event, { isQuiet })}`;
+      return say`${event.from} sends ${event.to} ${messageContents(recording, event, { isQuiet })}`;
     }
     case "deliver":
       return say`${event.to} receives ${endedContents(recording, event, number)} from ${event.from}`;
@@ -61,7 +61,7 @@ function lossWords({ reason, to }: DropEvent): string {
 function endedContents(recording: Recording, event: DeliverEvent | DropEvent, number: number): Phrase {
   const heard = messageEndedBy(recording, number);
   if (heard === undefined) return say`${code(event.message)}`;
-  return contentsOf(recording, heard.sent, { isQuiet: recording.messages.isQuiet.values[heard.heard.row] === 1 });
+  return messageContents(recording, heard.sent, { isQuiet: recording.messages.isQuiet.values[heard.heard.row] === 1 });
 }
 
 function stateText({

@@ -6,7 +6,11 @@ import { code, type Phrase, say } from "./phrase.ts";
 import { count, requestText } from "./words.ts";
 
 /** "a request for a vote", "a vote", "entries 5 to 7". `isQuiet`: a heartbeat or the answer to one. */
-export function contentsOf(recording: Recording, event: SendEvent, { isQuiet }: { readonly isQuiet: boolean }): Phrase {
+export function messageContents(
+  recording: Recording,
+  event: SendEvent,
+  { isQuiet }: { readonly isQuiet: boolean },
+): Phrase {
   const ofClient = clientContents(recording, event);
   if (ofClient !== undefined) return ofClient;
   const { kind, isAnswer, isYes } = recording.meaningOf(event);

@@ -1,7 +1,7 @@
 // The story of a stale read, which missed an entry that had committed before the read began.
 import type { TraceEntry, TraceNodeId } from "../../trace/index.ts";
 import type { EntryCommit } from "../recording/entries.ts";
-import type { RecordedOperation } from "../recording/operations.ts";
+import type { TracedOperation } from "../recording/operations.ts";
 import { majoritySize, reachesMajority } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { becomesLeader, type RoleTransition } from "../recording/role-transitions.ts";
@@ -18,7 +18,7 @@ const DETAIL =
 interface StaleRead {
   readonly replica: TraceNodeId;
   readonly key: string;
-  readonly operation: RecordedOperation | undefined;
+  readonly operation: TracedOperation | undefined;
   /** The last entry that it had applied, and the last one that had committed. */
   readonly had: number;
   readonly needed: number;
@@ -187,7 +187,7 @@ function heardSince(
     replica,
     operation,
     event,
-  }: { readonly replica: TraceNodeId; readonly operation: RecordedOperation | undefined; readonly event: number },
+  }: { readonly replica: TraceNodeId; readonly operation: TracedOperation | undefined; readonly event: number },
 ): number {
   const heard = new Set([replica]);
   let askedAt = Number.POSITIVE_INFINITY;

@@ -1,6 +1,6 @@
 // The explanation of a client operation's result.
 import type { DeliverEvent, DropEvent, SendEvent } from "../../trace/index.ts";
-import type { RecordedOperation } from "../recording/operations.ts";
+import type { TracedOperation } from "../recording/operations.ts";
 import { majoritySize, sideOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { becomesLeader } from "../recording/role-transitions.ts";
@@ -49,7 +49,7 @@ export function whyOperation(recording: Recording, number: number): Explanation 
 
 function answerSteps(
   recording: Recording,
-  operation: RecordedOperation,
+  operation: TracedOperation,
   attempts: readonly Attempt[],
 ): readonly ExplanationStep[] {
   const { invoked, returned, returnedEvent } = operation;
@@ -90,7 +90,7 @@ function answerSteps(
 }
 
 /** For a read: the last write of the key that had committed when it was answered. */
-function readSteps(recording: Recording, { invoked }: RecordedOperation, answered: number): readonly ExplanationStep[] {
+function readSteps(recording: Recording, { invoked }: TracedOperation, answered: number): readonly ExplanationStep[] {
   const { entries } = recording;
   const last = entries.last?.index ?? 0;
   for (let index = last; index > last - WRITES_MAX; index--) {
@@ -111,7 +111,7 @@ function readSteps(recording: Recording, { invoked }: RecordedOperation, answere
 
 function unknownSteps(
   recording: Recording,
-  operation: RecordedOperation,
+  operation: TracedOperation,
   attempts: readonly Attempt[],
 ): readonly ExplanationStep[] {
   const { invoked, returned, returnedEvent } = operation;
@@ -171,7 +171,7 @@ function attemptStep(recording: Recording, { event, sent, row, end: arrival, ans
 
 function attemptsOf(
   recording: Recording,
-  { event: begin, invoked, returnedEvent }: RecordedOperation,
+  { event: begin, invoked, returnedEvent }: TracedOperation,
 ): readonly Attempt[] {
   const { client, operation } = invoked;
   const attempts: Attempt[] = [];
