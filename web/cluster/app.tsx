@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { ClusterStatus } from "../../src/server/ui/status.ts";
 import { type KeyList, KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
-import { Acts } from "./acts.tsx";
+import { Actions } from "./actions.tsx";
 import { ClusterState } from "./cluster-state.ts";
 import { Data } from "./data.tsx";
 import { accessOf, headlineOf, isMajorityUp } from "./headline.ts";
@@ -30,23 +30,23 @@ const KEYS: KeyList = [
 ];
 
 /** What keeps the page from knowing the present. */
-type Trouble = "signed out" | "no answer" | undefined;
+type FeedProblem = "signed out" | "no answer" | undefined;
 
 interface Feed {
   readonly state: ClusterState;
   readonly now: number;
-  readonly trouble: Trouble;
+  readonly problem: FeedProblem;
 }
 
 /** Asks for the figures again and again, while the page can be seen. */
 function useFeed(calls: MemberCalls): Feed & { readonly ask: () => Promise<void> } {
   const [state] = useState(() => new ClusterState());
-  const [feed, setFeed] = useState<Feed>({ state, now: performance.now(), trouble: undefined });
+  const [feed, setFeed] = useState<Feed>({ state, now: performance.now(), problem: undefined });
   const again = useRef(async (): Promise<void> => undefined);
   useEffect(() => {
     let timer = 0;
     let isOver = false;
-    let trouble: Trouble;
+    let problem: FeedProblem;
     let asked = 0;
     const ask = async (): Promise<void> => {
       clearTimeout(timer);
@@ -55,16 +55,16 @@ function useFeed(calls: MemberCalls): Feed & { readonly ask: () => Promise<void>
         const answer = await calls.status(state.secondsMissing(performance.now()));
         if (number !== asked) return;
         state.add(answer, performance.now());
-        trouble = undefined;
+        problem = undefined;
       } catch (error) {
         // Someone has signed in meanwhile: that the question before was refused means nothing any more.
         if (number !== asked) return;
         // A slow answer must not take away the form that someone is filling in.
-        if (trouble !== "signed out")
-          trouble = error instanceof CallError && error.isSignedOut ? "signed out" : "no answer";
+        if (problem !== "signed out")
+          problem = error instanceof CallError && error.isSignedOut ? "signed out" : "no answer";
       }
       if (isOver) return;
-      setFeed({ state, now: performance.now(), trouble });
+      setFeed({ state, now: performance.now(), problem });
       clearTimeout(timer);
       if (!document.hidden) timer = window.setTimeout(ask, POLL_MS);
     };
@@ -86,7 +86,7 @@ export function App(): JSX.Element {
   const { ask, ...feed } = useFeed(calls);
   const { areKeysShown, hideKeys } = usePageKeys();
   const [hasSignedOut, setSignedOut] = useState(false);
-  const { state, trouble } = feed;
+  const { state, problem } = feed;
   const signOut = (): void => {
     calls.signOut();
     history.replaceState(undefined, "", "#");
@@ -97,14 +97,14 @@ export function App(): JSX.Element {
     await ask();
     setSignedOut(false);
   };
-  if (trouble === "signed out" || hasSignedOut)
+  if (problem === "signed out" || hasSignedOut)
     return (
       <>
         <Bar facts={[]} />
         <SignIn calls={calls} done={signedIn} wasSignedIn={calls.user !== undefined} />
       </>
     );
-  if (state.answer === undefined) return <Starting isSilent={trouble === "no answer"} />;
+  if (state.answer === undefined) return <Starting isSilent={problem === "no answer"} />;
   return (
     <>
       <Cluster calls={calls} answer={state.answer} signOut={signOut} {...feed} />
@@ -119,12 +119,12 @@ interface ClusterProps extends Feed {
   readonly signOut: () => void;
 }
 
-function Cluster({ calls, answer, state, now, trouble, signOut }: ClusterProps): JSX.Element {
+function Cluster({ calls, answer, state, now, problem, signOut }: ClusterProps): JSX.Element {
   const { answer: rights } = usePolled(() => calls.rights());
   const { members } = state;
   const pauses = pausesOf(state, now);
-  const { first, second } = trouble === undefined ? headlineOf(members, { pauses, now }) : silence(state, now);
-  const isAnswering = trouble === undefined;
+  const { first, second } = problem === undefined ? headlineOf(members, { pauses, now }) : silence(state, now);
+  const isAnswering = problem === undefined;
   const hasMajority = isAnswering && isMajorityUp(members);
   const isWritable = answer.isWritable && hasMajority;
   const isRoot = rights?.isRoot === true;
@@ -133,7 +133,7 @@ function Cluster({ calls, answer, state, now, trouble, signOut }: ClusterProps):
   return (
     <>
       <Bar facts={facts}>
-        <Acts
+        <Actions
           calls={calls}
           state={state}
           mayAdd={isWritable && isRoot && answer.hasGateway}

@@ -67,7 +67,7 @@ export class ClusterState {
     this.#answer = answer;
     this.#answeredAt = now;
     for (const { id, figures, ageMs = 0 } of answer.members)
-      if (figures !== undefined) this.#addFigures(id, figures, now - ageMs);
+      if (figures !== undefined) this.#addReport(id, figures, now - ageMs);
   }
 
   /** All runs of a member that the page knows, oldest first. */
@@ -75,7 +75,7 @@ export class ClusterState {
     return this.#runs.get(id) ?? [];
   }
 
-  #addFigures(id: string, figures: MemberReport, heardAt: number): void {
+  #addReport(id: string, figures: MemberReport, heardAt: number): void {
     const runs = this.#runs.get(id) ?? [];
     this.#runs.set(id, runs);
     let run = runs.at(-1);

@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { CallError } from "./member-calls.ts";
-import { wordsOf } from "./refusals.ts";
+import { errorText } from "./error-text.ts";
 
 const INDETERMINATE = "No answer arrived. The change may or may not have been applied: check before you retry.";
 
@@ -10,7 +10,7 @@ export interface DialogProps {
   readonly title: string;
   readonly close: () => void;
   /** Absent: there is nothing to do but to read. */
-  readonly act?: {
+  readonly action?: {
     readonly label: string;
     readonly run: () => Promise<void>;
     readonly isDisabled?: boolean;
@@ -20,7 +20,7 @@ export interface DialogProps {
   readonly children: ComponentChildren;
 }
 
-export function Dialog({ title, close, act, children }: DialogProps): JSX.Element {
+export function Dialog({ title, close, action, children }: DialogProps): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
   const [problem, setProblem] = useState("");
   const [isRunning, setRunning] = useState(false);
@@ -37,15 +37,15 @@ export function Dialog({ title, close, act, children }: DialogProps): JSX.Elemen
   }, []);
   const run = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
-    if (act === undefined || isRunning) return;
+    if (action === undefined || isRunning) return;
     setRunning(true);
     setProblem("");
     try {
-      await act.run();
+      await action.run();
       close();
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      setProblem(error.isIndeterminate && !act.isRead ? INDETERMINATE : wordsOf(error.message));
+      setProblem(error.isIndeterminate && !action.isRead ? INDETERMINATE : errorText(error.message));
       setRunning(false);
     }
   };
@@ -58,13 +58,13 @@ export function Dialog({ title, close, act, children }: DialogProps): JSX.Elemen
           {problem}
         </p>
         <div class="buttons">
-          {act !== undefined && (
-            <button type="submit" class="button main" disabled={act.isDisabled} aria-disabled={isRunning}>
-              {act.label}
+          {action !== undefined && (
+            <button type="submit" class="button main" disabled={action.isDisabled} aria-disabled={isRunning}>
+              {action.label}
             </button>
           )}
           <button type="button" class="button" onClick={() => element.current?.close()}>
-            {act === undefined ? "Close" : "Cancel"}
+            {action === undefined ? "Close" : "Cancel"}
           </button>
         </div>
       </form>

@@ -8,7 +8,7 @@ import { Escaped, KeyName } from "./keys/value.tsx";
 import { type Leases, noneOf, secondsLeft, timeLeft } from "./leases.ts";
 import type { CallError } from "./member-calls.ts";
 import { count } from "./numbers.ts";
-import { wordsOf } from "./refusals.ts";
+import { errorText } from "./error-text.ts";
 
 const HOLDER_BYTES_MAX = 80;
 
@@ -31,7 +31,7 @@ export function LeasesPanel({ leases, error, ...rest }: LeasesProps): JSX.Elemen
       {leases === undefined ? (
         <>
           <h2>Locks and leases</h2>
-          <p class="quiet">{error === undefined ? "Reading" : `Unknown: ${wordsOf(error.message)}`}</p>
+          <p class="quiet">{error === undefined ? "Reading" : `Unknown: ${errorText(error.message)}`}</p>
         </>
       ) : (
         <>

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { CallError, type MemberCalls } from "./member-calls.ts";
-import { wordsOf } from "./refusals.ts";
+import { errorText } from "./error-text.ts";
 
 export interface SignInProps {
   readonly calls: MemberCalls;
@@ -29,7 +29,7 @@ export function SignIn({ calls, done, wasSignedIn }: SignInProps): JSX.Element {
       setProblem(
         /authentication failed/.test(error.message)
           ? "There is no such user, or the password is wrong."
-          : wordsOf(error.message),
+          : errorText(error.message),
       );
     }
     setAsking(false);

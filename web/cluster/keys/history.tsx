@@ -5,11 +5,11 @@ import { type Bytes, hexOf, textOf } from "../bytes.ts";
 import { useButtonList, useKeptFocus } from "../focus.ts";
 import { CallError, type MemberCalls } from "../member-calls.ts";
 import { count, counted, size } from "../numbers.ts";
-import { wordsOf } from "../refusals.ts";
+import { errorText } from "../error-text.ts";
 import { Changes } from "./changes.tsx";
 import { boundaryAt, nameOf } from "./escapes.ts";
 import { indentedJson } from "./json.ts";
-import { Delete, Edit } from "./key-acts.tsx";
+import { Delete, Edit } from "./key-actions.tsx";
 import { followKey, type KeyHistory, type Version } from "./key-history.ts";
 import { Escaped } from "./value.tsx";
 
@@ -42,7 +42,7 @@ function useHistory(calls: MemberCalls, key: Bytes) {
         await followKey(calls, key, { signal: end.signal, changed });
       } catch (error) {
         if (end.signal.aborted) return;
-        setProblem(error instanceof CallError ? wordsOf(error.message) : "the connection was lost");
+        setProblem(error instanceof CallError ? errorText(error.message) : "the connection was lost");
       }
       if (!end.signal.aborted) timer = window.setTimeout(follow, RETRY_MS);
     };

@@ -7,7 +7,7 @@ import { useButtonList } from "../focus.ts";
 import { type Leases, timeLeft } from "../leases.ts";
 import { CallError, type MemberCalls } from "../member-calls.ts";
 import { count, counted } from "../numbers.ts";
-import { wordsOf } from "../refusals.ts";
+import { errorText } from "../error-text.ts";
 import { beginningOf, nameOf, unescaped } from "./escapes.ts";
 import { type Level, ROWS, type Row, readLevel } from "./key-tree.ts";
 import { NewKey } from "./new-key.tsx";
@@ -136,7 +136,7 @@ export function Keys(props: KeysProps): JSX.Element {
   const show = (prefix: Bytes, depth: number): readonly JSX.Element[] => {
     const level = levels.get(prefix);
     if (level === undefined) return [<Note key={`${prefix}…`} depth={depth} text="Reading" />];
-    if (level instanceof CallError) return [<Note key={`${prefix}!`} depth={depth} text={wordsOf(level.message)} />];
+    if (level instanceof CallError) return [<Note key={`${prefix}!`} depth={depth} text={errorText(level.message)} />];
     const rows = level.rows.flatMap((row): JSX.Element[] => {
       if (row.type === "key")
         return [

@@ -12,7 +12,7 @@ import {
   type WatchResult,
 } from "../member-calls.ts";
 import { count } from "../numbers.ts";
-import { wordsOf } from "../refusals.ts";
+import { errorText } from "../error-text.ts";
 import { beginningOf, nameOf } from "./escapes.ts";
 import { KeyName, Value } from "./value.tsx";
 
@@ -120,7 +120,7 @@ function useChanges(calls: MemberCalls, prefix: Bytes | undefined) {
     watch().catch((error: unknown) => {
       if (!end.signal.aborted)
         setProblem(
-          `The watch has ended: ${error instanceof CallError ? wordsOf(error.message) : "the connection was lost"}`,
+          `The watch has ended: ${error instanceof CallError ? errorText(error.message) : "the connection was lost"}`,
         );
     });
     return () => {

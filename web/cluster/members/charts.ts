@@ -1,4 +1,5 @@
 // Leadership, requests and latency on one time axis.
+import { histogramQuantile } from "../../../src/base/index.ts";
 import { Recording } from "../../../src/lab/explain/index.ts";
 import type { Palette } from "../../shared/term-colour.ts";
 import { paintLanes } from "../../shared/timeline/lanes.ts";
@@ -68,20 +69,11 @@ export function binsOf(state: ClusterState, now: number): Bins {
     return {
       reads: perSecond(reads),
       writes: perSecond(writes),
-      p50: quantile(sorted, 0.5),
-      p99: quantile(sorted, 0.99),
+      p50: histogramQuantile(sorted, 0.5),
+      p99: histogramQuantile(sorted, 0.99),
     };
   });
   return { windowMs, bins };
-}
-
-function quantile(sorted: readonly (readonly [ms: number, count: number])[], part: number): number | undefined {
-  const all = sorted.reduce((sum, [, times]) => sum + times, 0);
-  let passed = 0;
-  return sorted.find(([, times]) => {
-    passed += times;
-    return passed >= all * part;
-  })?.[0];
 }
 
 export interface ChartView extends Bins {

@@ -6,7 +6,7 @@ import type { ClusterState, MemberState } from "../cluster-state.ts";
 import { lagOf, leaderIn } from "../headline.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import { ago, count, short, size } from "../numbers.ts";
-import { MemberActs } from "./member-acts.tsx";
+import { MemberActions } from "./member-actions.tsx";
 
 const SPARK_SECONDS = 60;
 const DOWN = "dead" as const;
@@ -66,7 +66,7 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
         </tbody>
       </table>
       {chosen !== undefined && (
-        <MemberActs calls={calls} state={state} member={chosen} close={() => setActing(undefined)} />
+        <MemberActions calls={calls} state={state} member={chosen} close={() => setActing(undefined)} />
       )}
     </div>
   );

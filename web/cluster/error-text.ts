@@ -1,6 +1,6 @@
 // The cluster's errors in the words of this page. etcd's own are made for programs.
 
-const WORDS: readonly (readonly [refusal: RegExp, words: string])[] = [
+const TEXTS: readonly (readonly [refusal: RegExp, words: string])[] = [
   [
     /unhealthy cluster/,
     "Not now: the cluster has had its leader for less than 5 s, or would lose its majority. Try again in a moment.",
@@ -14,6 +14,6 @@ const WORDS: readonly (readonly [refusal: RegExp, words: string])[] = [
   [/no leader/, "The cluster has no leader."],
 ];
 
-export function wordsOf(refusal: string): string {
-  return WORDS.find(([pattern]) => pattern.test(refusal))?.[1] ?? refusal.replace(/^etcdserver: /, "");
+export function errorText(refusal: string): string {
+  return TEXTS.find(([pattern]) => pattern.test(refusal))?.[1] ?? refusal.replace(/^etcdserver: /, "");
 }

@@ -16,7 +16,7 @@ interface MemberActsProps {
 
 type Act = "lead" | "promote" | "remove";
 
-export function MemberActs({ calls, state, member, close }: MemberActsProps): JSX.Element {
+export function MemberActions({ calls, state, member, close }: MemberActsProps): JSX.Element {
   const { members } = state;
   const [chosen, choose] = useState<Act>();
   const voters = members.filter(({ isLearner }) => !isLearner);
@@ -40,7 +40,7 @@ export function MemberActs({ calls, state, member, close }: MemberActsProps): JS
     <Dialog
       title={member.name === "" ? "Change the new member" : `Change ${name}`}
       close={close}
-      act={{ label: act?.label ?? "Choose", run: act?.run ?? (async () => undefined), isDisabled: act === undefined }}
+      action={{ label: act?.label ?? "Choose", run: act?.run ?? (async () => undefined), isDisabled: act === undefined }}
     >
       <div class="options">
         {mayLead && option("lead", "Hand leadership over to it. Writes wait for a moment.")}

@@ -38,7 +38,7 @@ export function Edit(props: ActProps & { readonly from: Bytes; readonly saved: (
     saved();
   };
   return (
-    <Dialog title={`Save ${titleOf(name)}`} close={close} act={{ label: "Save", run }}>
+    <Dialog title={`Save ${titleOf(name)}`} close={close} action={{ label: "Save", run }}>
       <label>
         Value
         <textarea
@@ -69,7 +69,7 @@ export function Delete({ calls, name, current, close }: ActProps): JSX.Element {
   const run = (): Promise<void> =>
     writeKey(calls, { key: name, value: undefined, seenRevision: seen?.modRevision ?? 0 });
   return (
-    <Dialog title={`Delete ${titleOf(name)}?`} close={close} act={{ label: "Delete", run }}>
+    <Dialog title={`Delete ${titleOf(name)}?`} close={close} action={{ label: "Delete", run }}>
       <p>Its history stays here until it is compacted, so the value can be put back.</p>
     </Dialog>
   );

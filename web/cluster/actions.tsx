@@ -4,11 +4,11 @@ import { useState } from "preact/hooks";
 import type { ClusterState } from "./cluster-state.ts";
 import { Dialog } from "./dialog.tsx";
 import { CallError, type MemberCalls } from "./member-calls.ts";
-import { Tolerance } from "./members/member-acts.tsx";
+import { Tolerance } from "./members/member-actions.tsx";
 import { counted, size } from "./numbers.ts";
 import { saveSnapshot } from "./snapshot.ts";
 
-interface ActsProps {
+interface ActionsProps {
   readonly calls: MemberCalls;
   readonly state: ClusterState;
 }
@@ -20,7 +20,7 @@ interface Offers {
   readonly signOut: (() => void) | undefined;
 }
 
-export function Acts({ calls, state, mayAdd, mayBackUp, signOut }: ActsProps & Offers): JSX.Element {
+export function Actions({ calls, state, mayAdd, mayBackUp, signOut }: ActionsProps & Offers): JSX.Element {
   const [open, setOpen] = useState<"backup" | "member">();
   const close = (): void => setOpen(undefined);
   return (
@@ -48,7 +48,7 @@ export function Acts({ calls, state, mayAdd, mayBackUp, signOut }: ActsProps & O
 }
 
 /** Opens the viewer beside this page, which keeps the trace while it is open. */
-function TraceButton({ calls }: Pick<ActsProps, "calls">): JSX.Element {
+function TraceButton({ calls }: Pick<ActionsProps, "calls">): JSX.Element {
   const [problem, setProblem] = useState("");
   const open = async (): Promise<void> => {
     try {
@@ -67,7 +67,7 @@ function TraceButton({ calls }: Pick<ActsProps, "calls">): JSX.Element {
   );
 }
 
-type OpenProps = ActsProps & { readonly close: () => void };
+type OpenProps = ActionsProps & { readonly close: () => void };
 
 function Backup({ calls, state, close }: OpenProps): JSX.Element {
   const [bytes, setBytes] = useState<number>();
@@ -75,7 +75,7 @@ function Backup({ calls, state, close }: OpenProps): JSX.Element {
   const run = (): Promise<void> =>
     saveSnapshot(calls, { name: `${own?.name ?? "keelson"}-${own?.figures?.revision ?? 0}.db`, received: setBytes });
   return (
-    <Dialog title="Back up the data" close={close} act={{ label: "Download", run, isRead: true }}>
+    <Dialog title="Back up the data" close={close} action={{ label: "Download", run, isRead: true }}>
       <p>
         A snapshot of {counted(own?.figures?.keys ?? 0, "key")} as {own?.name} has them, in etcd's format. It contains
         users and the hashes of their passwords.
@@ -131,7 +131,7 @@ function AddMember({ calls, state, close }: OpenProps): JSX.Element {
     <Dialog
       title="Add a member"
       close={close}
-      act={{ label: "Add", run, isDisabled: !/^https?:\/\/[^/]+:\d+\/?$/.test(url.trim()) }}
+      action={{ label: "Add", run, isDisabled: !/^https?:\/\/[^/]+:\d+\/?$/.test(url.trim()) }}
     >
       <label>
         Its peer URL, as the other members reach it
