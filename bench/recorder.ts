@@ -32,10 +32,10 @@ const append = {
 
 /** The inputs are reused, so only the recorder's own allocations count. */
 const WORKLOADS: Readonly<Record<string, (recorder: Recorder, step: number) => void>> = {
-  "turn, nothing changed": (recorder) => recorder.look(replica),
+  "turn, nothing changed": (recorder) => recorder.observe(replica),
   "turn, log grew": (recorder, step) => {
     replica.lastIndex = step;
-    recorder.look(replica);
+    recorder.observe(replica);
   },
   "message, 20,000 per second (sampled)": (recorder, step) => {
     append.sentAt = step / 20;

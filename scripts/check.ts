@@ -43,7 +43,7 @@ interface Result {
 function run(check: Check): Promise<Result> {
   const began = performance.now();
   const [program, ...words] = check.command;
-  // This Node runs for certain; that of node_modules needs glibc.
+  // The running Node is known to work; that of node_modules needs glibc.
   const file = program === "node" ? process.execPath : path.join(binaries, program);
   const child = spawn(file, words, { cwd: root, stdio: ["ignore", "pipe", "pipe"] });
   let output = "";

@@ -1,4 +1,4 @@
-// Who may import whom, as dependency-cruiser rules. The folders of src/ form layers; see ARCHITECTURE.md.
+// The import rules, for dependency-cruiser. The folders of src/ form layers; see ARCHITECTURE.md.
 import { readdirSync } from "node:fs";
 import path from "node:path";
 import { cruise, type IConfiguration, type ICruiseResult } from "dependency-cruiser";
@@ -103,7 +103,7 @@ export const PURE_FOLDERS: readonly string[] = LAYERS.filter((folder) => !MAY_US
 
 const TEST = "\\.test\\.ts$";
 
-/** What is wrong with the imports of a tree, one line each; `modules` is the number of files that were read. */
+/** The violations in a tree, one line each; `modules` is the number of files that were read. */
 export interface ImportReport {
   readonly violations: readonly string[];
   readonly modules: number;
@@ -150,7 +150,7 @@ async function cruiseFiles(
   return output;
 }
 
-/** All TypeScript files in src/, web/, test/ and bench/, relative to `root`, but for fixtures. */
+/** All TypeScript files in src/, web/, test/ and bench/, relative to `root`, except fixtures. */
 function sourceFiles(root: string): string[] {
   const found = ["src", "web", "test", "bench"].flatMap((folder) => {
     try {

@@ -11,7 +11,7 @@ import { isCurrent } from "./build-stamp.mjs";
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
 const stampFile = path.join(root, "node_modules", ".keelson-setup");
 
-/** What node_modules depends on: the lock, and the system (a tree may be shared between two). */
+/** The inputs of node_modules: the lock, and the platform (a tree may be shared between two). */
 function wantedStamp() {
   const lock = readFileSync(path.join(root, "package-lock.json"));
   return `${createHash("sha256").update(lock).digest("hex")} ${process.platform} ${process.arch}\n`;

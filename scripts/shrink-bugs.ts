@@ -1,8 +1,8 @@
-// Shrinks what the planted bugs do, each with the first seed that finds it, and prints what is left: decisions, replicas, processor time.
+// Shrinks the failure of each planted bug, from the first seed that finds it, and prints the result: decisions, replicas, CPU time.
 //
 //   node scripts/shrink-bugs.ts [NAME...]               all bugs, or these
 //     --limit SECONDS   at most so long for each (60)      --jobs N          at once (2)
-//     --report FILE     the figures as JSON                --keep DIRECTORY  the scenarios, as regression tests that expect "passes"
+//     --report FILE     the results as JSON                 --keep DIRECTORY  the scenarios, as regression tests that expect "passes"
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
@@ -26,7 +26,7 @@ const { values, positionals } = parseArgs({
   },
 });
 
-/** One bug's figures. */
+/** The result for one bug. */
 interface Row {
   readonly bug: string;
   readonly seed?: string;
@@ -37,13 +37,13 @@ interface Row {
   readonly replays?: number;
   readonly seconds?: number;
   readonly complete?: boolean;
-  /** Why there is nothing else. */
+  /** The reason why there is no result. */
   readonly problem?: string;
 }
 
-/** Seeds that are tried where none is known to find the bug, or where what it leaves is long. */
+/** The seeds to try if none is known to find the bug, or if its scenario is long. */
 const SEEDS_TRIED = 200;
-/** Decisions that are too many to read with pleasure; then up to so many seeds are shrunk. */
+/** A scenario with more decisions is hard to read, so further seeds are shrunk, up to a limit. */
 const MANY = 30;
 const FINDS_MAX = 4;
 
@@ -64,7 +64,7 @@ console.log(
 );
 if (values.report !== undefined) writeFileSync(values.report, `${JSON.stringify(rows, null, 2)}\n`);
 
-/** The smallest of what several seeds leave; only where the first leaves much are others tried. */
+/** The smallest scenario of several seeds. Further seeds are tried only if the first scenario is long. */
 async function measure(bug: PlantedBug): Promise<Row> {
   const known = seedOf[bug.name];
   const others = Array.from({ length: SEEDS_TRIED }, (_, at) => `${at + 1}`).filter((seed) => seed !== known);
@@ -116,7 +116,7 @@ function keep(directory: string, bug: PlantedBug, { scenario, violation }: NonNu
   writeFileSync(path.join(directory, `${bug.name}.scenario`), text);
 }
 
-/** A run that hangs is given up together with its worker. */
+/** A run that hangs is abandoned, and its worker is terminated. */
 function inWorker(workerData: ShrinkTask): Promise<ShrinkNews> {
   const worker = new Worker(new URL("../test/replay/shrink-worker.ts", import.meta.url), { workerData });
   return new Promise((resolve, reject) => {

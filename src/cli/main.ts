@@ -1,14 +1,14 @@
-// The command line program. It loads one command only, the one that was asked for, and turns mistakes of the user into one line.
+// The command line program. It loads only the requested command, and prints a user's mistake as one line.
 //
-// CONVENTIONS: to add the command `keelson course`
+// To add a command, such as `keelson course`:
 // 1. Write src/cli/course/course.ts with one export, `courseCommand(): Command`, a commander command that has its summary,
 //    description, arguments, options and an `.action(async (...) => { ... })`. Heavy modules may be imported statically there:
 //    the file is loaded only when its command runs. The tests of a command may import it without starting anything.
-// 2. Add an entry to a list in command-groups.ts, or in database/commands.ts if it talks to a cluster; `keelson course log` is an entry of its parent's `subcommands`.
+// 2. Add an entry to a list in command-groups.ts, or in db/commands.ts if it talks to a cluster; `keelson course log` is an entry of its parent's `subcommands`.
 // 3. Flag values are parsed by commander's `.choices()` or the parsers of flags.ts: `.option("--jobs <count>", "…", integer({ from: 1, to: 64 }), 1)`.
 //    A mistake that shows only later (two flags that exclude each other, a bad config) is `throw new ConfigError("one line")`.
 // 4. Exit status: 0 all is well, 1 the job ran and found failures (`process.exitCode = 1`, never `process.exit`, which can cut the
-//    output short), 2 a mistake in flags, values or a config, 3 a bug of ours. What the system refuses (a full disk) is one line and 1, too.
+//    output short), 2 a mistake in flags, values or a config, 3 a bug in Keelson. A system error, such as a full disk, is one line and 1.
 // 5. Results go to stdout, progress and warnings to stderr.
 import { CommanderError } from "commander";
 import { isSystemError, printable, printableLines, stackOf } from "../base/index.ts";
@@ -38,7 +38,7 @@ function reportError(error: unknown): void {
     process.stderr.write(`keelson: ${printableLines(error.message)}\n`);
     process.exitCode = 2;
   } else if (error instanceof InputError) {
-    // Commands name the file that they cannot read; what is left is standard input.
+    // Commands report unreadable files themselves, so this is standard input.
     process.stderr.write(`keelson: cannot read standard input: ${error.message}\n`);
     process.exitCode = 2;
   } else if (isSystemError(error)) {

@@ -25,7 +25,7 @@ export function isInClone(): boolean {
   return existsSync(path.join(PACKAGE_ROOT, "src"));
 }
 
-/** What a user types for this program, quoted for a shell: in a clone the path of its script, which is not on PATH. */
+/** The name that a user types for this program, quoted for a shell. In a clone it is the path of the script, which is not on PATH. */
 export function programName(): string {
   if (isInClone()) return shellWords([path.relative(process.cwd(), path.join(PACKAGE_ROOT, "bin", "keelson"))]);
   // npx sets this variable. It runs the package of the current project, whose programs are not on PATH.

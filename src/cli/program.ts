@@ -1,4 +1,4 @@
-// The commands of the program, put together for commander. Only the command that was asked for is loaded.
+// The tree of commands for commander. Only the requested command is loaded.
 import { Command } from "commander";
 import { printable } from "../base/index.ts";
 import type { CommandEntry } from "./command-entry.ts";

@@ -1,4 +1,4 @@
-// Quotes what a user is to copy into a shell.
+// Shell quoting, for commands that a user copies.
 
 /** Command line words as a shell takes them. */
 export function shellWords(words: readonly string[]): string {

@@ -1,4 +1,4 @@
-// Mistakes in the words of a command line: one line each, with the cure.
+// Usage errors of the command line: one line each, with advice.
 import type { Command, CommanderError } from "commander";
 import { similarNames } from "../base/index.ts";
 
@@ -53,7 +53,7 @@ const UNSUPPORTED_FLAGS = byWord({
 const MEMBER_FLAG = /^--?(name$|data-dir$|config-file$|listen-|advertise-|initial-)/;
 
 /** By command: advice for a word that begins with a dash, but is not meant as its flag. */
-const DASH_CURES: ReadonlyMap<string, string> = new Map([
+const DASH_ADVICE: ReadonlyMap<string, string> = new Map([
   ["lock", "put -- before a program with flags: keelson lock NAME -- PROGRAM"],
   ["watch", "put -- before a program with flags: keelson watch KEY -- PROGRAM"],
   ["put", "put -- before a value that begins with a dash: keelson put KEY -- VALUE"],
@@ -70,7 +70,7 @@ export function usageError(error: CommanderError, command: Command): string {
     case "commander.unknownOption":
       return unknownOption(word, command);
     case "commander.excessArguments":
-      return `${message.replace(/\.$/, "")}; ${cureOfExcess(command)}`;
+      return `${message.replace(/\.$/, "")}; ${adviceForExcess(command)}`;
     case "commander.missingArgument":
       return command.getOptionValue("prefix") === true ? `${message}; the key "" selects all keys` : message;
     default:
@@ -89,8 +89,8 @@ export function unexpandedPaths(command: Command): readonly string[] {
 
 function unknownCommand(word: string, command: Command): string {
   const problem = `unknown command '${word}'`;
-  const cure = command.parent === null ? FOREIGN_COMMANDS.get(word) : undefined;
-  if (cure !== undefined) return `${problem}; ${cure}`;
+  const advice = command.parent === null ? FOREIGN_COMMANDS.get(word) : undefined;
+  if (advice !== undefined) return `${problem}; ${advice}`;
   const names = command.commands.map((child) => child.name());
   const synonyms = names.filter((name) => SYNONYMS.some((group) => group.includes(word) && group.includes(name)));
   const meant = synonyms.length > 0 ? synonyms : similarNames(word, names);
@@ -109,7 +109,7 @@ function unknownOption(word: string, command: Command): string {
     return `${problem}; to run a member: keelson serve ${word} ...`;
   const foreign = flags.filter((flag) => flag === UNSUPPORTED_FLAGS.get(name));
   const meant = foreign.length > 0 ? foreign : similarNames(name.replace(/^-(?=[^-].{2})/, "--"), flags);
-  const dashes = DASH_CURES.get(command.name());
+  const dashes = DASH_ADVICE.get(command.name());
   // In `put key -hello` and `lock job tar --format pax`, the word is no flag of keelson, whatever it resembles.
   const isOperand = meant.length === 0 || !word.startsWith("--") || hasProgram(command);
   if (dashes !== undefined && isOperand) return `${problem}${suggestion(meant)}; ${dashes}`;
@@ -121,7 +121,7 @@ function hasProgram({ args, registeredArguments }: Command): boolean {
   return registeredArguments[1]?.variadic === true && args.findIndex((word) => word.startsWith("-")) > 1;
 }
 
-function cureOfExcess(command: Command): string {
+function adviceForExcess(command: Command): string {
   if (command.name() === "put") return 'put a value with spaces in quotes: keelson put KEY "two words"';
   return `usage: ${pathOf(command)} ${command.usage()}`;
 }

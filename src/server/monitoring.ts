@@ -52,8 +52,8 @@ export class Monitoring {
       turnEnded: () => {
         if (this.#observed === undefined) return;
         const { member, activity, recorder } = this.#observed;
-        activity.look(member.replica);
-        recorder.look(member.replica);
+        activity.observe(member.replica);
+        recorder.observe(member.replica);
       },
       appended: (seconds) => {
         metrics.walSync.observe(seconds);

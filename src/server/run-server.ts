@@ -2,8 +2,7 @@
 import { flushCompileCache } from "node:module";
 import { stackOf } from "../base/index.ts";
 import type { ServerConfig } from "./config/server-config.ts";
-import { writeLastLinesAtExit } from "./log/last-lines.ts";
-import { type Logger, openLog } from "./log/log.ts";
+import { type Logger, openLog, writeLastLinesAtExit } from "./log/log.ts";
 import { type ServerEvents, type StartOptions, startServer } from "./member-server.ts";
 import { collectBuffers } from "./process/collect-buffers.ts";
 import { fitToLimits, memoryBudget } from "./process/memory-limit.ts";

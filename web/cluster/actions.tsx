@@ -1,4 +1,4 @@
-// What the bar offers: the last seconds as a trace, a backup, another member, and the sign-out.
+// The actions of the top bar: open a trace, back up, add a member, sign out.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ClusterState } from "./cluster-state.ts";
@@ -125,7 +125,7 @@ function AddMember({ calls, state, close }: OpenProps): JSX.Element {
         `--listen-client-urls ${clientUrl} --advertise-client-urls ${clientUrl}`,
       ].join(" \\\n  "),
     );
-    await new Promise<void>(() => undefined); // the dialog goes on with what to do next
+    await new Promise<void>(() => undefined); // the dialog stays open, and shows the next step
   };
   return (
     <Dialog

@@ -1,4 +1,4 @@
-// The cluster page: what the cluster is doing, its keys, and what clients hold.
+// The cluster page: members, activity, keys, locks and leases.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { ClusterStatus } from "../../src/server/ui/status.ts";
@@ -29,7 +29,7 @@ const KEYS: KeyList = [
   ["?", "this list"],
 ];
 
-/** What keeps the page from knowing the present. */
+/** The reason why the page is out of date. */
 type FeedProblem = "signed out" | "no answer" | undefined;
 
 interface Feed {
@@ -38,7 +38,7 @@ interface Feed {
   readonly problem: FeedProblem;
 }
 
-/** Asks for the figures again and again, while the page can be seen. */
+/** Polls the cluster's status while the page is visible. */
 function useFeed(calls: MemberCalls): Feed & { readonly ask: () => Promise<void> } {
   const [state] = useState(() => new ClusterState());
   const [feed, setFeed] = useState<Feed>({ state, now: performance.now(), problem: undefined });
@@ -57,9 +57,9 @@ function useFeed(calls: MemberCalls): Feed & { readonly ask: () => Promise<void>
         state.add(answer, performance.now());
         problem = undefined;
       } catch (error) {
-        // Someone has signed in meanwhile: that the question before was refused means nothing any more.
+        // A newer request was sent meanwhile, for example after a sign-in, so this failure is obsolete.
         if (number !== asked) return;
-        // A slow answer must not take away the form that someone is filling in.
+        // A slow answer must not remove the sign-in form while the user fills it in.
         if (problem !== "signed out")
           problem = error instanceof CallError && error.isSignedOut ? "signed out" : "no answer";
       }

@@ -1,13 +1,13 @@
-// What the page has learned of the cluster, on the page's own clock. Answers add to it, so that a member that is killed keeps its past.
+// The page's model of the cluster, on the page's own clock. Responses accumulate, so a killed member keeps its history.
 import type { ClusterStatus, ListedMember, MemberReport, RoleChange, Second } from "../../src/server/ui/status.ts";
 
-/** How far back the page looks. */
+/** The period that the page shows. */
 export const WINDOW_MS = 300_000;
 
 /** One run of a member, with the times of the page's clock. */
 interface Run {
   readonly id: string;
-  /** From the member's clock to the page's. The smallest one is the best: its answer has travelled the shortest. */
+  /** From the member's clock to the page's. The smallest one is the most accurate, because its response had the least delay. */
   offset: number;
   seconds: readonly Second[];
   standings: readonly RoleChange[];
@@ -21,7 +21,7 @@ export interface MemberState extends ListedMember {
   readonly heardAt: number | undefined;
 }
 
-/** What a member was, from when to when. */
+/** A member's role and term during a period. */
 export interface Span {
   readonly from: number;
   readonly to: number;
@@ -54,7 +54,7 @@ export class ClusterState {
     return name || id || "none";
   }
 
-  /** How many seconds the next question must ask for, so that none is missing. */
+  /** How many seconds the next request must ask for, so that none is missing. */
   secondsMissing(now: number): number {
     const silent = this.members
       .filter(({ isUp }) => isUp)
@@ -85,7 +85,7 @@ export class ClusterState {
     }
     if (run.heardAt > heardAt) return;
     run.heardAt = heardAt;
-    // A better offset moves what is known by a few ms: too little to see.
+    // A better offset shifts earlier data by a few ms, which is invisible.
     run.offset = Math.min(run.offset, heardAt - figures.now);
     const { offset } = run;
     const placed = <Timed extends { readonly at: number }>(one: Timed): Timed => ({ ...one, at: one.at + offset });

@@ -1,15 +1,15 @@
-// A question before something is changed. It closes with Escape, and gives the focus back.
+// A confirmation dialog. It closes with Escape, and restores the focus.
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { CallError } from "./member-calls.ts";
 import { errorText } from "./error-text.ts";
+import { CallError } from "./member-calls.ts";
 
 const INDETERMINATE = "No answer arrived. The change may or may not have been applied: check before you retry.";
 
 export interface DialogProps {
   readonly title: string;
   readonly close: () => void;
-  /** Absent: there is nothing to do but to read. */
+  /** Absent: the dialog only informs. */
   readonly action?: {
     readonly label: string;
     readonly run: () => Promise<void>;
@@ -24,7 +24,7 @@ export function Dialog({ title, close, action, children }: DialogProps): JSX.Ele
   const element = useRef<HTMLDialogElement>(null);
   const [problem, setProblem] = useState("");
   const [isRunning, setRunning] = useState(false);
-  // Before the next frame: what is typed at once belongs to the dialog.
+  // Before the next frame, so that the next keystroke reaches the dialog.
   useLayoutEffect(() => {
     const before = document.activeElement;
     const dialog = element.current;

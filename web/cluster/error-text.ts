@@ -1,4 +1,4 @@
-// The cluster's errors in the words of this page. etcd's own are made for programs.
+// The cluster's errors, reworded for the page. etcd's own texts are meant for programs.
 
 const TEXTS: readonly (readonly [refusal: RegExp, words: string])[] = [
   [

@@ -1,4 +1,4 @@
-// The sentences at the top of the page. The first one answers what an operator wants to know: how many more members may fail?
+// The sentences at the top of the page. The first one says how many more members may fail.
 import type { Rights } from "../../src/server/ui/status.ts";
 import type { MemberState } from "./cluster-state.ts";
 import { mayChangeSomeKey } from "./keys/rights.ts";
@@ -13,7 +13,7 @@ export interface Headline {
 /** Entries that a healthy follower may lack for a moment. */
 const LAG_MAX = 1000;
 
-/** How many of so many voters may fail while the others still decide. */
+/** How many of these voters may fail without losing the quorum. */
 export function toleranceOf(voters: number): number {
   return Math.max(0, Math.floor((voters - 1) / 2));
 }

@@ -2,13 +2,13 @@
 import type { JSX } from "preact";
 import type { Contest, Excerpt, ListedLease } from "../../src/server/ui/status.ts";
 import { type Bytes, bytesOf, textOf } from "./bytes.ts";
+import { errorText } from "./error-text.ts";
 import { useButtonList } from "./focus.ts";
 import { beginningOf, nameOf } from "./keys/escapes.ts";
 import { Escaped, KeyName } from "./keys/value.tsx";
 import { type Leases, noneOf, secondsLeft, timeLeft } from "./leases.ts";
 import type { CallError } from "./member-calls.ts";
 import { count } from "./numbers.ts";
-import { errorText } from "./error-text.ts";
 
 const HOLDER_BYTES_MAX = 80;
 
@@ -123,7 +123,7 @@ function Holder({ lease, value }: NonNullable<Contest["holder"]>): JSX.Element {
   );
 }
 
-/** Clients of Keelson write into a lock who holds it. */
+/** Keelson's clients store the holder's identity in a lock's value. */
 function holderIn(value: Bytes): string | undefined {
   try {
     const { holder } = JSON.parse(textOf(value) ?? "");

@@ -1,8 +1,8 @@
-// What the page asks the member that serves it: the JSON gateway of the API, and the figures of the cluster.
+// The page's calls to the member that serves it: the JSON gateway, and the status of the cluster.
 import type { ClusterStatus, LeaseOverview, Rights } from "../../src/server/ui/status.ts";
 import { type Bytes, fromBase64, toBase64 } from "./bytes.ts";
 
-/** The member has refused, or isn't there. */
+/** The member refused the call, or is unreachable. */
 export class CallError extends Error {
   /** 0: the member doesn't answer. */
   readonly status: number;
@@ -23,7 +23,7 @@ export class CallError extends Error {
   }
 }
 
-/** A larger answer is given up: a page of keys may have values of a megabyte each. */
+/** A larger response is abandoned: a page of keys may have values of a megabyte each. */
 const ANSWER_BYTES_MAX = 8_000_000;
 const FIGURES_MS_MAX = 2500;
 const SURVEY_MS_MAX = 15_000;
@@ -143,7 +143,7 @@ export class MemberCalls {
     return reach(`../v3/${path}`, signal === undefined ? init : { ...init, signal });
   }
 
-  /** Keys as this member has them, which works without a majority, too. */
+  /** A serializable read, which also works without a majority. */
   async range({ from, to, limit, keysOnly, countOnly, revision }: RangeQuestion): Promise<RangeAnswer> {
     const answer = await this.call<{ header?: { revision?: string }; kvs?: JsonKeyValue[]; count?: string }>(
       "kv/range",

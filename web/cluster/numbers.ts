@@ -1,4 +1,4 @@
-// Numbers and times in words.
+// Formatting of numbers and times.
 
 const WHOLE = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 
@@ -20,7 +20,7 @@ export function size(bytes: number): string {
   return `${short(value)} ${units[unit]}`;
 }
 
-/** At most three digits that say something: 2.61 is 2.6, 26.1 is 26. */
+/** At most three significant digits: 2.61 is 2.6, 26.1 is 26. */
 export function short(value: number): string {
   return value < 10 ? String(Number(value.toFixed(1))) : count(value);
 }

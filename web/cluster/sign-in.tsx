@@ -1,8 +1,8 @@
-// For clusters with users.
+// The sign-in form, for clusters with users.
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { CallError, type MemberCalls } from "./member-calls.ts";
 import { errorText } from "./error-text.ts";
+import { CallError, type MemberCalls } from "./member-calls.ts";
 
 export interface SignInProps {
   readonly calls: MemberCalls;

@@ -1,4 +1,4 @@
-// The `keelson serve` command for a member that was just added or restored, ready to paste. It is advice for people, and goes to standard error.
+// The `keelson serve` command for a member that was just added or restored, ready to paste. It is advice, so it goes to standard error.
 import { isIP } from "node:net";
 import { printable } from "../../base/index.ts";
 import { isLoopback, type ServerConfig, unreachableUrls } from "../../server/index.ts";

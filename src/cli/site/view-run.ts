@@ -10,7 +10,7 @@ export async function viewRun({
   trace,
   run,
 }: {
-  /** What the page calls the trace if it has no file. */
+  /** The title of the trace if it has no file. */
   readonly name: string;
   readonly trace: string | undefined;
   readonly run: (trace: string) => void;

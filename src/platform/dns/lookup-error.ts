@@ -12,7 +12,7 @@ export class LookupError extends Error {
   override readonly name = "LookupError";
   readonly problem: LookupProblem;
   readonly code: string;
-  /** Marks it as an error of the system, and not of the program. */
+  /** Marks it as a system error rather than a bug. */
   readonly syscall = "lookup";
 
   constructor(host: string, problem: LookupProblem) {

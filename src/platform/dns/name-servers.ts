@@ -1,7 +1,7 @@
 // Queries to the name servers of resolv.conf. They run on the event loop (c-ares), and each lookup is cancelled on its own.
 //
 // No single timeout fits: c-ares discards a response that arrives after it, but a lost packet or a silent first server must not cost seconds. So a
-// lookup queries once with a long timeout. If it isn't done after half a second, it also runs beside that with short timeouts and retries.
+// lookup queries once with a long timeout. If it isn't done after half a second, a second query runs in parallel with short timeouts and retries.
 import { Resolver } from "node:dns/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { LookupProblem } from "./lookup-error.ts";
@@ -12,11 +12,11 @@ const RETRIES_AFTER_MS = 500;
 const RETRIES = { timeout: 500, maxTimeout: 1000, tries: 5 };
 /** How long the query for IPv6 may take once that for IPv4 has settled the lookup (RFC 8305 §3). Some name servers never answer it. */
 const RESOLUTION_DELAY_MS = 300;
-/** The same if the missing family may be the only one that works. */
+/** The same delay, if the missing family may be the only one that works. */
 const NEEDED_FAMILY_DELAY_MS = 1500;
 const NOT_FOUND: readonly unknown[] = ["ENOTFOUND", "ENODATA", "EBADNAME"];
 
-/** What a source has found, or why it has found nothing. */
+/** The addresses or names from a source, or the reason why there are none. */
 export type LookupResult = readonly string[] | LookupProblem;
 
 export interface QueryOptions {
@@ -29,7 +29,7 @@ export interface QueryOptions {
 /** Returns the resolver for the next name; undefined: the lookup has ended. */
 type NextResolver = () => Resolver | undefined;
 
-/** The addresses of the first of these names that has any. Silence ends the search, because a later name may be another host. */
+/** The addresses of the first of these names that has any. A timeout ends the search, because a later name may be another host. */
 export function queryAddresses(names: readonly string[], options: QueryOptions): Promise<LookupResult> {
   return hedged(options, async (nextResolver) => {
     let problem: LookupProblem = "not-found";
@@ -47,7 +47,7 @@ export function queryNames(address: string, options: QueryOptions): Promise<Look
   return hedged(options, async (nextResolver) => (await nextResolver()?.reverse(address).catch(problemOf)) ?? "silent");
 }
 
-/** Runs a lookup in both ways. The first that gets a response decides. */
+/** Runs a lookup once with a long timeout, and hedges it with retries. The first response wins. */
 async function hedged(
   { servers, signal }: QueryOptions,
   lookUp: (nextResolver: NextResolver) => Promise<LookupResult>,

@@ -101,7 +101,7 @@ export class HostResolver {
 export const RESOLVER = new HostResolver({ directory: process.platform === "linux" ? "/etc" : undefined });
 
 /**
- * Node abandons an address when it goes on to the next, by default after 250 ms. Over a longer round trip only the last address could be reached,
+ * Node abandons an address when it tries the next, by default after 250 ms. Over a longer round trip only the last address could be reached,
  * and that is often one of IPv6 without a route.
  */
 const ADDRESS_MS_MAX = 750;

@@ -45,7 +45,7 @@ export function isSameIp(one: string, other: string): boolean {
   return left === right;
 }
 
-/** How short names are completed. */
+/** The rules that complete a short name. */
 export interface SearchRules {
   readonly domains: readonly string[];
   /** A name with fewer dots is tried in the domains first. */

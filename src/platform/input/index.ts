@@ -1,4 +1,4 @@
-// What people hand to a program: text files, as any editor or shell saves them, and standard input.
+// User input: text files, as any editor or shell saves them, and standard input.
 export { InputError, inputErrorOf } from "./input-error.ts";
 export { nextLine } from "./next-line.ts";
 export { readStandardInput } from "./standard-input.ts";

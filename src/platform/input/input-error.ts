@@ -1,6 +1,6 @@
-// Why something that a user gave cannot be read.
+// The error for input that cannot be read.
 
-/** Larger texts do not fit into one string of Node's. */
+/** A larger text exceeds Node's maximum string length. */
 export const BYTES_MAX = 500_000_000;
 
 /** The message says in one line what is wrong; it does not name the file. */

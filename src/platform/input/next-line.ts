@@ -35,8 +35,8 @@ async function bytesOfLine(stream: Readable): Promise<Buffer> {
   let bytes = Buffer.alloc(0);
   if (stream.readableEnded) return bytes;
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
-  const take = (piece: Buffer): void => {
-    bytes = Buffer.concat([bytes, piece]);
+  const take = (chunk: Buffer): void => {
+    bytes = Buffer.concat([bytes, chunk]);
     const encoding = encodingOf(bytes);
     const end = endOfLine(bytes, LINE_FEED[encoding]);
     if (end === undefined) return;

@@ -6,16 +6,16 @@ import { BYTES_MAX, InputError, inputErrorOf } from "./input-error.ts";
  * a moment; the stream waits for the writer. Throws InputError.
  */
 export async function readStandardInput(): Promise<Buffer> {
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let bytes = 0;
   try {
-    for await (const piece of process.stdin as AsyncIterable<Buffer>) {
-      bytes += piece.length;
+    for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
       if (bytes > BYTES_MAX) throw new InputError(`larger than ${BYTES_MAX} bytes`);
-      pieces.push(piece);
+      chunks.push(chunk);
     }
   } catch (error) {
     throw inputErrorOf(error);
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }

@@ -1,41 +1,41 @@
-// Texts of any length, in pieces or lines: in the same encodings as whole ones, gzipped or not.
+// Streams of text of any length, in chunks or lines. They have the same encodings as whole texts, gzipped or not.
 import { Readable } from "node:stream";
 import { encodingOf, isGzip, SNIFF_BYTES } from "./encoding.ts";
 import { inputErrorOf } from "./input-error.ts";
 
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
 /** The lines of a text, without their ends. Ending the loop early closes `source`. Throws InputError. */
 export async function* textLines(source: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {
   let rest = "";
-  for await (const piece of textPieces(source)) {
-    const lines = (rest + piece).split("\n");
+  for await (const chunk of textPieces(source)) {
+    const lines = (rest + chunk).split("\n");
     rest = lines.pop() ?? "";
     for (const line of lines) yield withoutReturn(line);
   }
   if (rest !== "") yield withoutReturn(rest);
 }
 
-/** A text, cut anywhere; its lines may end with "\r\n". Ending the loop early closes `source`. Throws InputError. */
+/** A text in arbitrary chunks; its lines may end with "\r\n". Ending the loop early closes `source`. Throws InputError. */
 export async function* textPieces(source: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   try {
-    for await (const piece of withWholeHead(inflated(source))) {
-      decoder ??= new TextDecoder(encodingOf(piece), { fatal: true });
-      yield decoder.decode(piece, { stream: true });
+    for await (const chunk of withWholeHead(inflated(source))) {
+      decoder ??= new TextDecoder(encodingOf(chunk), { fatal: true });
+      yield decoder.decode(chunk, { stream: true });
     }
   } catch (error) {
     throw inputErrorOf(error);
   }
 }
 
-/** The same bytes in pieces, the first of which is long enough to tell what they are: a pipe may deliver one byte at a time. */
+/** The same bytes, with a first chunk that is long enough to detect the format: a pipe may deliver one byte at a time. */
 async function* withWholeHead(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, undefined> {
   let head: Buffer | undefined = Buffer.alloc(0);
-  for await (const piece of source) {
-    if (head !== undefined) head = Buffer.concat([head, piece]);
+  for await (const chunk of source) {
+    if (head !== undefined) head = Buffer.concat([head, chunk]);
     if (head !== undefined && head.length < SNIFF_BYTES) continue;
-    yield head ?? piece;
+    yield head ?? chunk;
     head = undefined;
   }
   if (head !== undefined && head.length > 0) yield head;
@@ -43,15 +43,15 @@ async function* withWholeHead(source: AsyncIterable<Buffer>): AsyncGenerator<Buf
 
 /** The same bytes, unpacked if they begin as gzip does. */
 async function* inflated(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, undefined> {
-  const pieces = withWholeHead(source);
-  const first = await pieces.next();
+  const chunks = withWholeHead(source);
+  const first = await chunks.next();
   if (first.done === true) return;
   const all = async function* (): AsyncGenerator<Buffer, void, undefined> {
     try {
       yield first.value;
-      yield* pieces;
+      yield* chunks;
     } finally {
-      await pieces.return();
+      await chunks.return();
     }
   };
   yield* isGzip(first.value) ? gunzipped(all()) : all();
@@ -61,7 +61,7 @@ async function* inflated(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer, 
 async function* gunzipped(bytes: AsyncGenerator<Buffer>): AsyncGenerator<Buffer, void, undefined> {
   const { createGunzip } = await import("node:zlib"); // most commands do without
   const source = Readable.from(bytes, { objectMode: false });
-  const gunzip = createGunzip({ chunkSize: PIECE_BYTES });
+  const gunzip = createGunzip({ chunkSize: CHUNK_BYTES });
   source.on("error", (error) => gunzip.destroy(error));
   source.pipe(gunzip);
   try {

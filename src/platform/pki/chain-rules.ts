@@ -33,7 +33,7 @@ interface Link extends Use {
   readonly issuer: Certificate | undefined;
 }
 
-/** Returns what is wrong with a certificate, with the cure. */
+/** Returns the problem of a certificate, with advice. */
 type Rule = (link: Link) => string | undefined;
 
 const GO_RULES: readonly Rule[] = [
@@ -51,7 +51,7 @@ const GO_RULES: readonly Rule[] = [
 const OPENSSL_RULES: readonly Rule[] = [keyLength, signingUsage, nameConstraints];
 
 /**
- * Everything for which Go refuses the chain, except some name constraints, which OpenSSL checks. Each text has cause and cure, and continues a
+ * Everything for which Go refuses the chain, except some name constraints, which OpenSSL checks. Each text has the cause and advice, and continues a
  * sentence that begins with the leaf, such as "the server's certificate".
  */
 export function violationsOf(chain: Chain, use: Use): readonly string[] {

@@ -65,5 +65,5 @@ export function oidOf(element: Element | undefined): string {
   return [first, both - 40n * first, ...rest].join(".");
 }
 
-/** Bounds the work for a stranger's certificate. Identifiers in use are far shorter. */
+/** Bounds the work for an untrusted certificate. Identifiers in use are far shorter. */
 const OID_BYTES_MAX = 128;

@@ -22,7 +22,7 @@ export function opensslErrorOn({ authorized, authorizationError }: TLSSocket): s
   return authorized ? undefined : String(authorizationError);
 }
 
-/** Why `tls.createSecureContext` refused a certificate as too weak, with the cure; undefined for other errors. It continues the file's name. */
+/** Why `tls.createSecureContext` refused a certificate as too weak, with advice; undefined for other errors. It continues the file's name. */
 export function weaknessIn(error: unknown): string | undefined {
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   if (code.endsWith("_KEY_TOO_SMALL"))

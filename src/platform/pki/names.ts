@@ -51,14 +51,14 @@ export function wrongHost(certificate: Named, host: string): string {
   return `is for ${printable(all.join(", "))}, not for ${host}`;
 }
 
-/** The one text of an IP address: compressed, without a zone, and IPv4 without the prefix that it has on an IPv6 socket. */
+/** The canonical text of an IP address: compressed, without a zone, and IPv4 without the prefix that it has on an IPv6 socket. */
 export function canonicalAddress(address: string): string {
   if (isIP(address) !== 6) return address;
   const compressed = new SocketAddress({ address: address.replace(/%.*$/, ""), family: "ipv6" }).address;
   return compressed.replace(/^::ffff:(?=.*\.)/, "");
 }
 
-/** None if the bytes have the length of neither version. */
+/** Empty if the length fits neither IPv4 nor IPv6. */
 function addressOf(bytes: Buffer): readonly string[] {
   if (bytes.length === 4) return [bytes.join(".")];
   if (bytes.length !== 16) return [];

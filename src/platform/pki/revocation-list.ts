@@ -1,4 +1,4 @@
-// Reads certificate revocation lists (RFC 5280, section 5.1), for which Node has no API.
+// A reader for certificate revocation lists (RFC 5280, section 5.1), for which Node has no API.
 //
 // Signatures and dates are ignored, as in etcd. OpenSSL's own check would refuse every certificate once the list is outdated, and a cluster would
 // stop because no one renewed a file.

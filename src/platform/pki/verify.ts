@@ -1,4 +1,4 @@
-// Decides whether a certificate leads to a trusted CA, with the result that etcd would have.
+// The verification of a certificate's chain to a trusted CA, with the result that etcd would have.
 //
 // etcd verifies with Go's crypto/x509, Node with OpenSSL, and each accepts chains that the other refuses. OpenSSL picks one issuer by name and key
 // identifier, and never backtracks. So it fails on two CAs with the same name, and takes a certificate with the name of its CA for self-signed. Go
@@ -17,14 +17,14 @@ export interface Presented {
   readonly opensslError: string | undefined;
 }
 
-/** `problem` has cause and cure. It continues a sentence that begins with the leaf, such as "the server's certificate". */
+/** `problem` has the cause and advice. It continues a sentence that begins with the leaf, such as "the server's certificate". */
 export type Verification =
   | { readonly type: "trusted"; readonly chain: Chain }
   /** The signatures of `chain` are valid, but it breaks a rule. */
   | { readonly type: "invalid"; readonly chain: Chain; readonly problem: string }
   | { readonly type: "unknown-ca"; readonly problem: string };
 
-/** Bounds the work for a stranger's certificates. A usual chain needs one to three. */
+/** Bounds the work for an untrusted certificates. A usual chain needs one to three. */
 const SIGNATURE_CHECKS_MAX = 24;
 
 /** Each of the `trusted` certificates ends a chain, be it a root, an intermediate CA or the leaf itself. */

@@ -1,4 +1,4 @@
-// Reads the data directory of a stopped member for a backup. Changes nothing in it.
+// The backup of a stopped member. It only reads the data directory.
 import type { EngineDirectory } from "../../db/adapters/index.ts";
 import { replayLog } from "../../db/member/index.ts";
 import { type Backup, Store } from "../../db/mvcc/index.ts";

@@ -1,4 +1,4 @@
-// Reads the write-ahead log of an etcd member, and the newest of its snapshots: whose they are, the members, and what its store may lack.
+// A reader of an etcd member's write-ahead log and newest snapshot: the member's id, the membership, and the entries that its store may lack.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { crc32c, MessageReader } from "../../base/index.ts";
@@ -12,7 +12,7 @@ export interface EtcdEntry {
 
 export interface EtcdLog {
   readonly memberId: bigint;
-  /** In the order of the log. It can begin later than with the first entry. */
+  /** In the order of the log, whose beginning may be compacted. */
   readonly entries: Iterable<EtcdEntry>;
 }
 
@@ -103,7 +103,7 @@ export interface EtcdMembership {
   readonly members: readonly bigint[];
 }
 
-/** That of the newest snapshot in `directory`, undefined if there is none. */
+/** The membership in the newest snapshot in `directory`; undefined if there is none. */
 export function readEtcdMembership(directory: string): EtcdMembership | undefined {
   const newest = readdirSync(directory)
     .filter((name) => /^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/.test(name))

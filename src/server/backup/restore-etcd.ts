@@ -1,4 +1,4 @@
-// Opens the data directory of an etcd member: one that `etcdctl snapshot restore` has made, or that of a cluster of one after a clean shutdown.
+// The import of an etcd member's data directory: one made by `etcdctl snapshot restore`, or that of a single member after a clean shutdown.
 //
 // etcd's files remain as they are; Keelson's go beside them, under other names. A crash in between changes nothing: the next start begins again.
 import { createHash } from "node:crypto";
@@ -39,7 +39,7 @@ interface ImportOptions {
 }
 
 /**
- * Makes the directory a member's if it is one of etcd's; does nothing otherwise. The caller has locked it. Throws ServerConfigError if the store may
+ * Imports the directory if it is etcd's; otherwise it is left alone. The caller has locked it. Throws ServerConfigError if the store may
  * lack writes, or if the member belongs to a running cluster: then only a backup is complete.
  */
 export async function importEtcdData(
@@ -141,14 +141,14 @@ class Members {
   readonly peerUrls = new Map<bigint, readonly string[]>();
   readonly #since: number;
 
-  /** The store names members of older clusters, too; whose they are says the snapshot. */
+  /** The store also lists members of earlier clusters. The snapshot says which ones are current. */
   constructor(membership: EtcdMembership | undefined, store: BoltFile) {
     this.#since = membership?.index ?? 0;
     for (const id of membership?.members ?? []) this.peerUrls.set(id, []);
     for (const [id, member] of store.rows("members")) this.#locate(BigInt(`0x${Buffer.from(id)}`), member);
   }
 
-  /** Changes from before the snapshot only tell the members' URLs. */
+  /** Changes from before the snapshot contribute only the members' URLs. */
   change({ index, data }: EtcdEntry): void {
     const fields = new MessageReader(data);
     let [type, id, member] = [0, 0n, new Uint8Array(0) as Uint8Array];
@@ -227,7 +227,7 @@ function leaseIn(request: Uint8Array, number: number): bigint {
   return 0n;
 }
 
-/** Of an earlier start that was interrupted. */
+/** Removes the files of an interrupted import. */
 function removeRemains({ store, wal }: DataLayout): void {
   rmSync(store, { recursive: true, force: true });
   for (const name of readdirSync(wal))

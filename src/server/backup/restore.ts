@@ -1,4 +1,4 @@
-// Creates the data directory of a first member of a new cluster from a backup.
+// The restore of a backup into the data directory of an initial member of a new cluster.
 import { createHash, randomBytes } from "node:crypto";
 import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, rmSync } from "node:fs";
 import path from "node:path";
@@ -142,7 +142,7 @@ export async function fillDirectory(
     const store = await Promise.race([fillStore(engines.open(FIRST_ENGINE), backup, options), failure.promise]);
     const { wal, repairs } = Wal.open(disk, { identity, nonce: randomBytes(4).readUInt32LE() });
     const log = beginRestoredLog(store, wal, identity.firstMembers);
-    await engines.close(); // the log may speak only of a store that is durable
+    await engines.close(); // the log may refer only to a durable store
     await disk.perform(repairs);
     if (log !== undefined) await disk.perform(log);
     return { revision: store.revision, keys: store.liveKeys };
@@ -165,7 +165,7 @@ async function fillStore(
   };
   try {
     for (const _ of restoreBackup(engine, read)) {
-      await engine.flushed(); // what is not written yet is in memory
+      await engine.flushed(); // bounds the memory of unwritten rows
       progress(doneBytes, totalBytes);
     }
   } catch (error) {

@@ -11,7 +11,7 @@ export interface CredentialFiles {
 
 /**
  * Writes both files, the key readable for its owner only, and creates their directories. Throws CertificateError, and leaves everything as it was,
- * if one of them exists: an authority's key that is overwritten is lost, with everything that it signed.
+ * if one of them exists: overwriting a CA's key would lose it, with everything that it signed.
  */
 export function writeCredentials({ cert, key }: CertifiedKey, { certFile, keyFile }: CredentialFiles): void {
   writeNew(keyFile, key, 0o600);
@@ -23,7 +23,7 @@ export function writeCredentials({ cert, key }: CertifiedKey, { certFile, keyFil
   }
 }
 
-/** Writes a file that everyone may read, at once: a reader sees the old text or the new one. */
+/** Replaces a world-readable file atomically: a reader sees the old text or the new one. */
 export function replaceFile(file: string, text: string): void {
   const draft = `${file}.new`;
   writeFileSync(draft, text, { mode: 0o644, flush: true });

@@ -1,4 +1,4 @@
-// What certificates say, for people.
+// The fields of a certificate that `keelson cert` shows.
 import {
   type Certificate,
   CertificateError,
@@ -14,11 +14,11 @@ export interface CertificateFacts {
   /** The common name; without one, the whole subject. */
   readonly name: string;
   readonly issuer: string;
-  /** Its issuer is its own key, as an authority's is. */
+  /** It is signed with its own key, like a root CA. */
   readonly isSelfSigned: boolean;
   /** Host names and IP addresses. */
   readonly hosts: readonly string[];
-  /** Whose certificate it can be; a member's is for "servers and clients". */
+  /** Its permitted use; a member's is "servers and clients". */
   readonly purpose: "an authority" | "servers and clients" | "servers" | "clients" | "other purposes";
   readonly notBefore: Date;
   readonly notAfter: Date;

@@ -1,4 +1,4 @@
-// The names and addresses for which a certificate holds.
+// The host names and addresses for which a certificate is valid.
 import { isIP } from "node:net";
 import { domainToASCII } from "node:url";
 import { CertificateError } from "../../platform/pki/index.ts";
@@ -8,7 +8,7 @@ export function hostsOf(urls: readonly string[]): readonly string[] {
   return [...new Set(urls.map((url) => new URL(url).hostname.replace(/^\[(.*)\]$/, "$1")))];
 }
 
-/** Whether a certificate can hold for `text`: a host name, also with a wildcard, or an IP address. */
+/** Whether a certificate can name `text`: a host name, also with a wildcard, or an IP address. */
 export function isHost(text: string): boolean {
   return isIP(text) !== 0 || asciiName(text) !== undefined;
 }

@@ -1,4 +1,4 @@
-// Creates certificates: an authority, what it signs for members and clients, certificates that sign themselves, and revocation lists.
+// The creation of certificates: a CA, certificates for members and clients, self-signed ones, and revocation lists.
 export { CertificateError } from "../../platform/pki/index.ts";
 export { ServerConfigError } from "../config/config-error.ts";
 export {

@@ -7,9 +7,9 @@ import { type CertificateTemplate, DAY_MS, type Issuer, publicKeyOf, sign } from
 import { loadX509, type X509 } from "./x509.ts";
 
 export interface AuthorityOptions {
-  /** The common name; "Keelson CA". */
+  /** The common name. Default: "Keelson CA". */
   readonly name?: string | undefined;
-  /** How long the certificate is valid; 3650. */
+  /** How long the certificate is valid. Default: 3650. */
   readonly days?: number | undefined;
 }
 
@@ -21,7 +21,7 @@ export interface CertificateOptions {
    * is both; one without hosts is valid for clients only.
    */
   readonly hosts?: readonly string[] | undefined;
-  /** How long the certificate is valid; 365. */
+  /** How long the certificate is valid. Default: 365. */
   readonly days?: number | undefined;
 }
 
@@ -30,7 +30,7 @@ const CERTIFICATE_DAYS = 365;
 /** RFC 5280, ub-common-name. */
 const NAME_LENGTH_MAX = 64;
 
-/** A new authority. Whoever has its key can create certificates that the cluster accepts. */
+/** A new CA. The holder of its key can create certificates that the cluster accepts. */
 export async function createAuthority({
   name = "Keelson CA",
   days = AUTHORITY_DAYS,
@@ -41,14 +41,14 @@ export async function createAuthority({
     subject: commonName(x509, name),
     days,
     extensions: [
-      new x509.BasicConstraintsExtension(true, 0, true), // 0: it signs no further authorities
+      new x509.BasicConstraintsExtension(true, 0, true), // 0: it signs no further CAs
       new x509.KeyUsagesExtension(keyCertSign | cRLSign, true),
     ],
   });
 }
 
 /**
- * A certificate with a new key, signed by `authority`. It expires with the authority at the latest. Throws CertificateError if the authority
+ * A certificate with a new key, signed by `authority`. It expires with the CA at the latest. Throws CertificateError if the CA
  * cannot sign, or if the name or a host is not valid.
  */
 export async function issueCertificate(authority: CertifiedKey, options: CertificateOptions): Promise<CertifiedKey> {
@@ -56,7 +56,7 @@ export async function issueCertificate(authority: CertifiedKey, options: Certifi
   return await certify(x509, claimsOf(x509, options), issuerOf(x509, authority));
 }
 
-/** A certificate that is its own authority: for members that only encrypt, because no one vouches for them. */
+/** A self-signed certificate, for members that only encrypt and don't authenticate each other. */
 export async function selfSigned(options: CertificateOptions): Promise<CertifiedKey> {
   const x509 = await loadX509();
   return await certify(x509, claimsOf(x509, options));
@@ -64,7 +64,7 @@ export async function selfSigned(options: CertificateOptions): Promise<Certified
 
 /**
  * The same certificate, valid from now on: for `days`, or else for as long as before. It keeps its key and its chain. So only one file is replaced, a server that
- * reads the pair at any moment finds two that match, and what a renewed authority has signed remains valid. `authority` may be left out if the
+ * reads the pair at any moment finds two that match, and what a renewed CA has signed remains valid. `authority` may be left out if the
  * certificate is self-signed.
  */
 export async function renewCertificate(

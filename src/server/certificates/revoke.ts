@@ -1,4 +1,4 @@
-// Creates and extends the revocation list of an authority (RFC 5280, section 5).
+// The revocation list of a CA (RFC 5280, section 5): its creation and extension.
 import type { Extension, X509Crl, X509CrlEntryParams } from "@peculiar/x509";
 import {
   CertificateError,
@@ -15,7 +15,7 @@ import { type Issuer, signingKeyOf } from "./signature.ts";
 import { loadX509, type X509 } from "./x509.ts";
 
 export interface RevocationOptions {
-  /** Of certificates that the authority has signed, as hexadecimal digits. */
+  /** Of certificates that the CA has signed, in hexadecimal. */
   readonly serialNumbers: readonly string[];
   /** The list so far, in PEM; undefined: there is none. */
   readonly list?: string | undefined;
@@ -27,7 +27,7 @@ const DAMAGED = "it is no revocation list, or damaged";
 const CRL_NUMBER = "2.5.29.20";
 
 /**
- * The authority's revocation list in PEM: the entries of `list`, and the new ones. It is valid for as long as the authority, because many programs
+ * The CA's revocation list in PEM: the entries of `list`, and the new ones. It is valid for as long as the CA, because many programs
  * accept no certificate at all once the list is outdated. Throws CertificateError if `list` can't be extended.
  */
 export async function revokeCertificates(
@@ -87,7 +87,7 @@ async function parseList(x509: X509, pem: string, { cert }: CertifiedKey): Promi
   throw new CertificateError("another authority signed it");
 }
 
-/** By them, readers recognize the key of the authority, and the newer one of two lists. */
+/** These identify the CA's key, and the newer of two lists. */
 function extensionsOf(x509: X509, { keyId }: Issuer, before: X509Crl | undefined): Extension[] {
   const number = before?.getExtension(CRL_NUMBER)?.value;
   return [

@@ -4,7 +4,7 @@ import type { Extension, Name } from "@peculiar/x509";
 import { CertificateError } from "../../platform/pki/index.ts";
 import type { X509 } from "./x509.ts";
 
-/** What an issuer states about the owner of a key. */
+/** The content of a certificate before it is signed. */
 export interface CertificateTemplate {
   readonly subject: Name;
   /** The owner's: the certificate holds its public half. */
@@ -13,7 +13,7 @@ export interface CertificateTemplate {
   readonly extensions: readonly Extension[];
 }
 
-/** An authority. */
+/** A CA that can sign. */
 export interface Issuer {
   readonly name: Name;
   readonly privateKey: KeyObject;
@@ -26,7 +26,7 @@ export interface Issuer {
 }
 
 export const DAY_MS = 86_400_000;
-/** The clocks of other machines may be behind by so much: they would reject a certificate that begins now. */
+/** The clocks of other machines may lag by this much, and would reject a certificate that begins now. */
 const CLOCK_SKEW_MS = 3_600_000;
 
 const CURVES: Readonly<Record<string, string>> = { prime256v1: "P-256", secp384r1: "P-384", secp521r1: "P-521" };
@@ -56,7 +56,7 @@ export function publicKeyOf(privateKey: KeyObject): Buffer<ArrayBuffer> {
   return Buffer.from(createPublicKey(privateKey).export({ type: "spki", format: "der" }));
 }
 
-/** The key in the form that Web Crypto signs with. An authority that another program created may have an RSA key, or another curve. */
+/** The key in the form that Web Crypto signs with. A CA that another program created may have an RSA key, or another curve. */
 export function signingKeyOf(key: KeyObject): webcrypto.CryptoKey {
   const curve = CURVES[key.asymmetricKeyDetails?.namedCurve ?? ""];
   if (curve !== undefined) return key.toCryptoKey({ name: "ECDSA", namedCurve: curve }, false, ["sign"]);

@@ -1,4 +1,4 @@
-// The settings in the file of --config-file, which has etcd's form: flags as keys, and three sections.
+// The reader of --config-file. The file has etcd's format: flags as keys, and three sections.
 import { didYouMean, similarNames } from "../../base/index.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { flagKindOf, isFlagName, isNumeric } from "./flags.ts";
@@ -32,7 +32,7 @@ interface Reading {
   readonly warnings: string[];
 }
 
-/** The settings of a file, unsupported flags included. Of two entries for one flag, the later one counts. Throws ServerConfigError. */
+/** The settings of a file, unsupported flags included. The later of two entries for one flag wins. Throws ServerConfigError. */
 export function readConfigFile(file: string): GatheredSettings {
   const { entries, warnings } = readYamlFile(file);
   const reading: Reading = { file, warnings: [...warnings] };
@@ -67,7 +67,7 @@ function flagEntriesOf(entry: YamlEntry, reading: Reading): readonly FlagEntry[]
 }
 
 /**
- * Many published files have a flag's full name in a section, such as peer-cert-file for cert-file. etcd ignores those keys. Here they count, so that
+ * Many published files have a flag's full name in a section, such as peer-cert-file for cert-file. etcd ignores those keys. Keelson applies them, so that
  * a member never checks less than its file asks for, unless the section also has the right key.
  */
 function sectionEntriesOf(
@@ -101,7 +101,7 @@ function keysOfSection(prefix: string): readonly string[] {
   return names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
 }
 
-/** The text that the flag would have; empty: the entry sets nothing. */
+/** The entry's value as the text of its flag; empty: the entry sets nothing. */
 function textOf({ key, name, line, value }: FlagEntry, { file, warnings }: Reading): string {
   const place = `${file}, line ${line}`;
   if (value.type === "mapping")

@@ -10,7 +10,7 @@ const GROUPS = {
   log: "Log",
 } as const;
 
-/** Ends the help text of a flag whose default is better said in words. */
+/** Ends the help text of a flag whose default is described in words. */
 const DEFAULT_IN_WORDS = "; default: ";
 
 /** All flags with their defaults, one line each, by groups. */

@@ -1,4 +1,4 @@
-// The names that a setting may have, and the ones to suggest for a name that is none of them.
+// The known names of settings, and suggestions for unknown ones.
 import { similarNames } from "../../base/index.ts";
 import { FLAG_NAMES, isFlagName } from "./flags.ts";
 import { UNSUPPORTED_FLAGS } from "./unsupported-flags.ts";

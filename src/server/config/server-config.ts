@@ -32,7 +32,7 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly watchProgressIntervalMs: number;
   /** Whether the API is served as JSON. */
   readonly jsonGateway: boolean;
-  /** What the cluster page may do. */
+  /** The permissions of the cluster page. */
   readonly ui: FlagValues["ui"];
   readonly cors: readonly string[];
   readonly hostWhitelist: readonly string[];
@@ -40,10 +40,10 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly logLevel: FlagValues["log-level"];
   readonly logOutputs: readonly string[];
   readonly logFormat: FlagValues["log-format"];
-  /** Where each call is told; empty: nowhere. */
+  /** The output of the access log; empty: there is none. */
   readonly accessLog: string;
   readonly security: SecuritySettings;
-  /** Undefined: tokens are simple ones. */
+  /** Undefined: simple tokens. */
   readonly jwt: JwtOptions | undefined;
   /** A simple token expires when it has been unused for this long; undefined: never. */
   readonly tokenTtlMs: number | undefined;
@@ -52,12 +52,12 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
 
 export interface LoadedConfig {
   readonly config: ServerConfig;
-  /** One line each: an ignored or doubtful setting, and why. */
+  /** One line each: an ignored or suspicious setting, and why. */
   readonly warnings: readonly string[];
 }
 
 const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;
-/** What --auth-token-ttl=0 means to etcd. */
+/** etcd's meaning of --auth-token-ttl=0. */
 const ETCD_TOKEN_TTL_MS = 300_000;
 /** The largest number that HTTP/2 can announce. */
 const STREAMS_MAX = 2 ** 32 - 1;

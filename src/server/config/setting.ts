@@ -1,6 +1,6 @@
 // A setting as it was given, before its text is parsed.
 
-/** The text of a setting, and its place, for messages. */
+/** The text of a setting, and its origin for messages. */
 export interface Setting {
   readonly text: string;
   /** "--data-dir", "ETCD_DATA_DIR", or "data-dir in member.yaml". */

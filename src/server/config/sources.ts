@@ -1,4 +1,4 @@
-// Collects settings from the command line, the environment and a file, in this order of precedence.
+// The sources of settings, in order of precedence: the command line, the environment, a file.
 import { didYouMean, similarNames } from "../../base/index.ts";
 import { readArguments } from "./arguments.ts";
 import { ServerConfigError } from "./config-error.ts";

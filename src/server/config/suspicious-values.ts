@@ -3,7 +3,7 @@ import { STORE_BYTES_MAX } from "../../db/adapters/index.ts";
 import { type FlagValues, isFlagName, isNumeric } from "./flags.ts";
 import { quoted, type Setting } from "./setting.ts";
 
-/** One line for each doubtful setting. */
+/** One warning for each suspicious setting. */
 export function suspiciousValues(settings: ReadonlyMap<string, Setting>, values: FlagValues): readonly string[] {
   return [...settings].flatMap(([name, { text, source }]) => {
     const warning = warningAboutText(name, text) ?? warningAboutValue(name, values);
@@ -19,7 +19,7 @@ function warningAboutText(name: string, text: string): string | undefined {
   const paths = isPath ? text.split(",").map((path) => path.trim()) : [];
   if (paths.some((path) => path.startsWith("~")))
     return "~ is not expanded to a home directory, so the path is relative; write an absolute path";
-  // Files of variables that were saved on Windows, or that Docker reads, leave these in the value.
+  // Environment files that were saved on Windows, or that Docker reads, leave these in the value.
   if (text !== text.trim()) return "the white space at its start or end is part of the value; remove it";
   if (/^(["']).*\1$/.test(text)) return "the quotes are part of the value; remove them";
   if (/\$[{(]?[A-Za-z_]/.test(text)) return "variables in a value are not expanded; write the value itself";

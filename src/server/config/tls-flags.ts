@@ -77,12 +77,12 @@ export interface TlsSettings {
   readonly certificate: KeyPairFiles | undefined;
   /** The member creates its own certificate, and accepts any from those that it calls. */
   readonly selfSigned: { readonly years: number } | undefined;
-  /** For calling others, if that isn't `certificate`. */
+  /** The certificate for outgoing connections, if it differs from `certificate`. */
   readonly callingCertificate: KeyPairFiles | undefined;
   /** Undefined: the CAs that Node trusts. */
   readonly caFile: string | undefined;
   readonly crlFile: string | undefined;
-  /** Whoever connects needs a certificate from the CA. */
+  /** Every caller needs a certificate from the CA. */
   readonly requiresCertificate: boolean;
   /** Empty: all. */
   readonly allowedCommonNames: readonly string[];
@@ -98,7 +98,7 @@ export interface TlsSettings {
 export interface SecuritySettings {
   readonly clients: TlsSettings;
   readonly peers: TlsSettings;
-  /** Which name of a client's certificate is its user; undefined without --client-cert-auth: none. */
+  /** The name in a client's certificate that is its user; undefined without --client-cert-auth. */
   readonly clientIdentity: "cn" | "uri" | "dns" | undefined;
   readonly peerSecretFile: string | undefined;
   /** Peers without TLS or the secret are accepted, too. */

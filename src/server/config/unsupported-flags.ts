@@ -14,7 +14,7 @@ export type UnsupportedFlag =
       readonly handling: "refused";
       readonly why: string;
       readonly harmless: readonly string[];
-      /** Beside this flag it is only ignored. */
+      /** If this flag is also given, the old one is ignored instead of refused. */
       readonly replacedBy?: FlagName;
       readonly isSwitch?: boolean;
     };
@@ -185,7 +185,7 @@ export function asksForNothing(flag: Extract<UnsupportedFlag, { handling: "refus
   return flag.harmless.includes(text) || (flag.isSwitch === true && parseBool(text) === false);
 }
 
-/** A row for each name, from the reasons. */
+/** Expands flags that are grouped by reason to one row per flag. */
 function allIgnored(
   row: (why: string) => UnsupportedFlag,
   names: Readonly<Record<string, readonly string[]>>,

@@ -1,4 +1,4 @@
-// Parses the texts of flags: a zod type for each kind of value. The message of an issue says what is allowed.
+// The parsers of flag values, as zod types. The message of an issue says what is allowed.
 import { isIP } from "node:net";
 import * as z from "zod";
 import { parseDurationMs } from "../../base/index.ts";
@@ -65,7 +65,7 @@ export function parseBool(text: string): boolean | undefined {
   return ["0", "f", "F", "false", "FALSE", "False"].includes(text) ? false : undefined;
 }
 
-/** Milliseconds, `from` at least. */
+/** In milliseconds, at least `from`. */
 export function durationValue({ from = 0 }: { readonly from?: number } = {}): z.ZodType<number, string> {
   const least = from > 0 ? `, at least ${from}ms` : "";
   return parsed(`a duration such as 100ms, 30s, 5m or 1h30m${least}`, (text) => {
@@ -74,7 +74,7 @@ export function durationValue({ from = 0 }: { readonly from?: number } = {}): z.
   });
 }
 
-/** The address in a URL; `host` without brackets. */
+/** A URL and its address; `host` has no brackets. */
 export interface ParsedUrl {
   /** As given, without a slash at the end: ids are computed from it, and clients receive it. */
   readonly url: string;
@@ -109,7 +109,7 @@ function endpointOf(given: string, to: UrlsFor): ParsedUrl | undefined {
   return { url: url.replace(/\/$/, ""), host: host.replaceAll(/[[\]]/g, ""), port: Number(port) };
 }
 
-/** The parts of a list with commas. Empty ones are dropped: a loop in a template leaves a comma at the end. */
+/** The parts of a comma-separated list. Empty ones are dropped: a loop in a template leaves a comma at the end. */
 function partsOf(text: string): readonly string[] {
   return text
     .split(",")
@@ -143,7 +143,7 @@ function isLocal({ host, socketFile }: ParsedUrl): boolean {
 
 const byUrl = (a: ParsedUrl, b: ParsedUrl): number => (a.url < b.url ? -1 : 1);
 
-/** The elements of a list with commas; none for an empty text. */
+/** The elements of a comma-separated list; none for an empty text. */
 export const listValue = (): z.ZodType<readonly string[], string> => z.string().transform(partsOf);
 
 /** A member of --initial-cluster. */
@@ -153,7 +153,7 @@ export interface InitialMember {
   readonly peerUrls: readonly string[];
 }
 
-/** "a=http://h:1,b=http://h:2,a=http://h:3": a name may come several times, each time with one URL more. Empty: undefined is meant.
+/** "a=http://h:1,b=http://h:2,a=http://h:3": a repeated name adds a URL. An empty text gives an empty list.
  * A member that was added but has not started has no name yet: `member add` prints it as "=http://h:4". */
 export const initialCluster = (): z.ZodType<readonly InitialMember[], string> =>
   parsed(`name=URL pairs separated by commas, URLs ${FORMS}, no URL twice`, (text) => {

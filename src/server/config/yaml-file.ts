@@ -22,7 +22,7 @@ export interface YamlEntry {
 }
 
 export interface YamlFile {
-  /** Of a repeated key only the last entry, as in etcd. */
+  /** Only the last entry of a repeated key, as in etcd. */
   readonly entries: readonly YamlEntry[];
   readonly warnings: readonly string[];
 }
@@ -30,7 +30,7 @@ export interface YamlFile {
 /** The file's own mapping, and its sections. The limit also ends aliases that refer to their own mapping. */
 const DEPTH_MAX = 4;
 const MERGE_KEY = "<<";
-/** Text that was copied from a web page has it. It looks like a space, but YAML takes it for a letter. */
+/** Common in text copied from a web page. It looks like a space, but YAML treats it as a letter. */
 const NO_BREAK_SPACE = "\u00a0";
 const NO_BREAK_ADVICE = "replace the no-break space (U+00A0) with a space";
 

@@ -1,4 +1,4 @@
-// Protects the data from web pages of other origins: a page in the operator's browser can reach loopback and private networks. The checks are the
+// The guard against web pages of other origins: a page in the operator's browser can reach loopback and private networks. The checks are the
 // Origin that a browser adds, and the Host, which reveals a name that was made to resolve to this member (DNS rebinding). Programs choose both headers
 // themselves, so nothing is gained by checking theirs: they may use any name, as with etcd, unless --host-whitelist lists some.
 // The member's own page is of the same origin, and may read; with --ui=write it may do everything.
@@ -15,16 +15,16 @@ export interface BrowserRules {
   readonly ui: "read" | "write" | "off";
 }
 
-/** The headers that are judged. */
+/** The parts of a request that are checked. */
 export interface CheckedHeaders {
   readonly host: string | undefined;
   readonly origin: string | undefined;
   readonly userAgent: string | undefined;
-  /** The path of the gateway that is asked for, in today's spelling; undefined for other paths. */
+  /** The requested gateway path, normalized to /v3/; undefined for other paths. */
   readonly gatewayPath?: string | undefined;
 }
 
-/** What the page may call when it only reads. Signing in changes nothing. */
+/** The calls that a read-only page may make. Signing in changes nothing. */
 const READING: ReadonlySet<string> = new Set([
   "/v3/kv/range",
   "/v3/watch",
@@ -43,7 +43,7 @@ export type BrowserDecision =
   | { readonly allowed: true; readonly headers: Readonly<Record<string, string>> }
   | { readonly allowed: false; readonly status: 403 | 421; readonly message: string };
 
-/** Judges a request by its headers. The response to an allowed one needs the returned headers. */
+/** Checks a request by its headers. The response to an allowed one needs the returned headers. */
 export function checkBrowserRequest(
   rules: BrowserRules,
   { host, origin, userAgent, gatewayPath }: CheckedHeaders,
@@ -68,7 +68,7 @@ export function checkBrowserRequest(
   return { allowed: true, headers };
 }
 
-/** A page's GET to its own host has no Origin, but each browser calls itself Mozilla. */
+/** A page's GET to its own host has no Origin, but every browser's User-Agent begins with Mozilla. */
 function isFromBrowser({ origin, userAgent = "" }: Pick<CheckedHeaders, "origin" | "userAgent">): boolean {
   return origin !== undefined || userAgent.startsWith("Mozilla/");
 }

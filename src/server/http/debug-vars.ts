@@ -1,4 +1,4 @@
-// GET /debug/vars: what Go programs publish there, as far as a program in Node has it. Monitoring agents read it from etcd.
+// GET /debug/vars: Go's expvar page, as far as Node has the values. Monitoring agents read it from etcd.
 import type { Member } from "../../db/api/index.ts";
 import { idText } from "../../db/member/index.ts";
 import { openFilesMax } from "../process/open-files.ts";

@@ -55,7 +55,7 @@ export function admit(rules: AccessRules, request: HttpRequest, response: HttpRe
   return false;
 }
 
-/** Answers a request that was allowed. */
+/** Answers an admitted request. */
 export async function serveEndpoint(
   options: EndpointOptions,
   request: HttpRequest,

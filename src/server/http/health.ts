@@ -54,11 +54,11 @@ async function unhealthyReason(
 
 type Check = (member: CheckedMember) => Promise<string | undefined> | string | undefined;
 
-/** Each returns what is wrong, or undefined. */
+/** Each returns the problem, or undefined. */
 const CHECKS = {
   data_corruption: ({ alarms }) =>
     alarms.list().some(({ type }) => type === "corrupt") ? "alarm activated: CORRUPT" : undefined,
-  serializable_read: () => undefined, // this very answer proves that the member reads and answers
+  serializable_read: () => undefined, // any answer proves that the member serves local reads
   linearizable_read: (member) => failureOf(readLinearizably(member)),
   non_learner: (member) => (member.isLearner ? "not supported for learner" : undefined),
 } as const satisfies Readonly<Record<string, Check>>;

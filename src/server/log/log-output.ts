@@ -1,7 +1,7 @@
 // One destination of the log: a terminal, a pipe, a socket or a file. Writing to it never blocks the event loop.
 //
-// The reader of a log may stall: a full pipe, a terminal paused with Ctrl-S, a hung disk. The member must go on, and must still stop on SIGTERM.
-// - Pipes, sockets and terminals are opened with O_NONBLOCK. A line is written at once, or the system reports that there is no room.
+// The reader of a log may stall: a full pipe, a terminal paused with Ctrl-S, a hung disk. The member must keep serving, and must still stop on SIGTERM.
+// - Pipes, sockets and terminals are opened with O_NONBLOCK. A line is written immediately, or the write fails with EAGAIN.
 // - Files have no such mode. A thread of Node's pool writes them, one write at a time; a hung disk holds up that thread alone.
 // Lines that cannot be written yet are queued, and retried. When the queue is full, further lines are dropped and counted. Lines with priority
 // have a much longer queue, which the others cannot fill.
@@ -26,7 +26,7 @@ export interface OutputListener {
   readonly recovered: (lines: number, withPriority: number) => void;
 }
 
-/** `mode` is for a new file, less the umask. */
+/** `mode` applies to a new file, minus the umask. */
 export type OutputPlace = "stdout" | "stderr" | { readonly file: string; readonly mode: number };
 
 interface Target {
@@ -40,7 +40,7 @@ export class LogOutput implements DestinationStream {
   readonly #listener: OutputListener;
   readonly #queue: Buffer[] = [];
   #queuedBytes = 0;
-  /** What a thread of the pool is writing, since when. */
+  /** The write in progress on the thread pool, and its start. */
   #inFlight: { readonly bytes: Buffer; readonly since: number } | undefined;
   #retry: NodeJS.Timeout | undefined;
   #dropped = 0;
@@ -86,7 +86,7 @@ export class LogOutput implements DestinationStream {
   }
 
   /**
-   * For the exit of the process, when no callback runs any more: writes what is left. False: a write hangs, and with it Node's exit, which
+   * Flushes synchronously at process exit, when no callback runs any more. False: a write hangs, and with it Node's exit, which
    * waits for the threads of the pool.
    */
   writeLast(): boolean {
@@ -106,7 +106,7 @@ export class LogOutput implements DestinationStream {
       try {
         this.#requeue(bytes.subarray(writeSync(this.#target.fd, bytes)));
       } catch {
-        this.#requeue(bytes); // no room, a full disk, a reader that is gone: none is a reason for the member to end
+        this.#requeue(bytes); // a full pipe, a full disk or a closed reader must not stop the member
         this.#retryLater();
         return;
       }
@@ -126,7 +126,7 @@ export class LogOutput implements DestinationStream {
     });
   }
 
-  /** The first entry of the queue, and those that fit in with it. So a retry doesn't copy a long queue. */
+  /** The first entries of the queue, up to BATCH_BYTES, so that a retry doesn't copy a long queue. */
   #takeBatch(): Buffer {
     let bytes = 0;
     const end = this.#queue.findIndex(({ length }, at) => {
@@ -161,7 +161,7 @@ export class LogOutput implements DestinationStream {
   }
 }
 
-/** Opens "stdout", "stderr" or a file, whose directories are made. Throws what the system says if it cannot be written. */
+/** Opens "stdout", "stderr" or a file, and creates the file's directories. Throws the system's error if it cannot be written. */
 export function openOutput(output: OutputPlace, listener: OutputListener): LogOutput {
   const target = typeof output === "object" ? openFile(output) : standardStream(output);
   return new LogOutput(target, listener);
@@ -182,7 +182,7 @@ function standardStream(name: "stdout" | "stderr"): Target {
   const kind = fstatSync(fd);
   if (kind.isFile()) return { fd, isNonBlocking: false };
   try {
-    // Opened again, because O_NONBLOCK would hold for every process that shares the descriptor.
+    // Opened again, because O_NONBLOCK would apply to every process that shares the descriptor.
     const { O_NOCTTY, O_NONBLOCK, O_WRONLY } = constants;
     return { fd: openSync(`/proc/self/fd/${fd}`, O_WRONLY | O_NOCTTY | O_NONBLOCK), isNonBlocking: true };
   } catch {

@@ -1,4 +1,4 @@
-// The log of a member: JSON lines, or lines for people.
+// The log of a member: JSON lines, or readable lines for a console.
 import { type DestinationStream, type Logger, multistream, pino, type StreamEntry } from "pino";
 import { messageOf, printable } from "../../base/index.ts";
 import type { AccessEvent } from "../../db/api/index.ts";
@@ -9,16 +9,16 @@ import { type LogOutput, type OutputPlace, openOutput } from "./log-output.ts";
 
 export type { Logger } from "pino";
 
-/** The log, and what becomes of its lines. */
+/** The logger and its outputs. */
 export interface MemberLog {
   readonly logger: Logger;
-  /** Tells of a call; undefined without --access-log. */
+  /** Writes a call to the access log; undefined without --access-log. */
   readonly accessed: ((event: AccessEvent) => void) | undefined;
   /** Lines dropped since the start, because an output did not take them. */
   droppedLines(): number;
   /** Resolves when every line is written, or after a second if an output does not take them. */
   written(): Promise<void>;
-  /** For the "exit" event: writes what is left. False: the disk of a log file hangs, and Node's exit would hang with it. */
+  /** For the "exit" event: flushes the queues. False: the disk of a log file hangs, and Node's exit would hang with it. */
   writeLast(): boolean;
 }
 
@@ -43,15 +43,15 @@ export function openLog({
     }
   };
   const logs = logOutputs.map((name) => open(name, "log-outputs", 0o666));
-  // It names users and keys, which are not for every user of the machine.
+  // The access log names users and keys, so only its owner may read it.
   const accesses = accessLog === "" ? undefined : open(accessLog, "access-log", 0o600);
   const outputs = accesses === undefined ? logs : [...logs, accesses];
   const streams = logs.map(
-    (output): StreamEntry => ({ level, stream: logFormat === "json" ? asJson(output) : forPeople(output) }),
+    (output): StreamEntry => ({ level, stream: logFormat === "json" ? asJson(output) : asConsole(output) }),
   );
   const formatters = { level: (label: string) => ({ level: label }) };
   const timestamp = (): string => `,"ts":"${new Date().toISOString()}"`;
-  // Its stack begins with the message, this function, and two of pino.
+  // The stack begins with the message, this function, and two frames of pino.
   const mixin = (): object => ({ caller: callerAt(new Error().stack?.split("\n")[4] ?? "") });
   const logger = pino({ level, base: null, messageKey: "msg", timestamp, formatters, mixin }, multistream(streams));
   return {
@@ -61,6 +61,15 @@ export function openLog({
     written: async () => void (await Promise.all(outputs.map((output) => output.written()))),
     writeLast: () => outputs.map((output) => output.writeLast()).every(Boolean),
   };
+}
+
+/** Flushes the log whenever Node exits without crashing, because the last lines say why. A hung log doesn't keep the process alive. */
+export function writeLastLinesAtExit(log: Pick<MemberLog, "writeLast">): void {
+  process.on("exit", (status) => {
+    if (log.writeLast() || process.execve === undefined) return;
+    // Node's exit waits for the threads of its pool, and one of them hangs in a write. Replacing the process by another program ends them all.
+    process.execve(process.execPath, [process.execPath, "-e", `process.exitCode = ${status}`]);
+  });
 }
 
 function writeAccess(output: LogOutput, { isWrite, ...event }: AccessEvent): void {
@@ -81,7 +90,7 @@ function asJson(stream: DestinationStream): DestinationStream {
 }
 
 /** "12:00:00.000 INFO ready to serve client requests name=a". */
-function forPeople(stream: DestinationStream): DestinationStream {
+function asConsole(stream: DestinationStream): DestinationStream {
   return {
     write(line: string) {
       const { level, ts, msg, caller: _, ...rest }: Record<string, unknown> = JSON.parse(line);

@@ -1,11 +1,11 @@
-// Opens the ports of a member, and reports why one can't be opened.
+// The listening sockets of a member, with a connection limit and clear errors for ports that can't be opened.
+import { removeStaleSocket } from "./stale-socket.ts";
 import { createServer, type Server, type Socket } from "node:net";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { FlagName } from "../config/flags.ts";
 import { isSecure, type ParsedUrl } from "../config/values.ts";
 import { openFilesMax } from "../process/open-files.ts";
 import type { SecureSockets } from "../tls/index.ts";
-import { removeStaleSocket } from "./stale-socket.ts";
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: "the port is in use by another process",
@@ -15,7 +15,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 const SOCKET_IN_USE = "the file exists, and is no socket, or one in use by another process";
 
-/** As etcd says it. */
+/** etcd's wording. */
 const noCertificate = (flag: FlagName): string =>
   `client TLS key/cert (--cert-file, --key-file) must be provided for ${flag === "listen-metrics-urls" ? "metrics secure url" : "client url"}, or --auto-tls`;
 
@@ -25,27 +25,27 @@ const KEEPALIVE_MS = 30_000;
 /** Descriptors reserved for files and peers: a member that can't open its next log file must stop. */
 const RESERVED_FILES = 150;
 const CONNECTIONS_MIN = 16;
-/** Below this share of the limit there is room again. */
-const ROOM_SHARE = 0.9;
+/** Below this share of the limit, the next refusal counts as a first one again. */
+const RECOVERED_SHARE = 0.9;
 
 /** The number of client connections that this process's limit for open files allows. */
 function connectionsAllowed(): number {
   return Math.max(CONNECTIONS_MIN, (openFilesMax() ?? Number.POSITIVE_INFINITY) - RESERVED_FILES);
 }
 
-/** A connection was closed because there are `connectionsMax`. `isFirst`: the first one since there was room. */
+/** A connection was closed because there are `connectionsMax`. `isFirst`: the first refusal since the count was well below the limit. */
 export type RefusalReport = (refusal: { readonly isFirst: boolean; readonly connectionsMax: number }) => void;
 
 export interface ListenersOptions {
   /** For https:// and unixs:// URLs. */
   readonly tls?: SecureSockets;
-  /** What clients with TLS may speak, the preferred protocol first. */
+  /** The protocols for ALPN, the preferred one first. */
   readonly protocols?: readonly ("h2" | "http/1.1")[];
   /** Connections beyond it are closed immediately. */
   readonly connectionsMax?: number;
 }
 
-/** Open ports. Connections wait until `accept` is called. With TLS, they begin with the handshake. */
+/** Open ports. Connections are queued until `accept` is called. With TLS, they begin with the handshake. */
 export class Listeners {
   readonly #servers: readonly Server[];
   readonly #waiting: Socket[] = [];
@@ -53,7 +53,7 @@ export class Listeners {
   readonly #connectionsMax: number;
   #accept: ((socket: Socket) => void) | undefined;
   #refused: RefusalReport | undefined;
-  /** A connection has been refused since there was room. */
+  /** A connection has been refused since the count was last below RECOVERED_SHARE. */
   #isFull = false;
 
   private constructor(connectionsMax: number, servers: readonly Server[]) {
@@ -87,7 +87,7 @@ export class Listeners {
     }
   }
 
-  /** The port numbers, in the order of the endpoints; one for those that share it. */
+  /** The port numbers, in the order of the endpoints; endpoints that share a port count once. */
   get ports(): readonly number[] {
     return this.#servers.map((server) => {
       const address = server.address();
@@ -95,7 +95,7 @@ export class Listeners {
     });
   }
 
-  /** Passes every connection to `accept`, starting with those that wait. `refused` is called for those beyond the limit. */
+  /** Passes every connection to `accept`, starting with the queued ones. `refused` is called for those beyond the limit. */
   accept(accept: (socket: Socket) => void, refused?: RefusalReport): void {
     this.#accept = accept;
     this.#refused = refused;
@@ -117,7 +117,7 @@ export class Listeners {
     if (this.#sockets.size >= this.#connectionsMax) return this.#refuse(socket);
     this.#sockets.add(socket);
     socket.on("close", () => this.#closed(socket));
-    socket.on("error", () => socket.destroy()); // a peer that went away; whoever uses the socket hears "close"
+    socket.on("error", () => socket.destroy()); // the peer disconnected; the socket's user gets "close"
     begin(socket);
   }
 
@@ -135,11 +135,11 @@ export class Listeners {
   #closed(socket: Socket): void {
     this.#sockets.delete(socket);
     // Not immediately: clients that come and go around the limit would fill the log.
-    if (this.#sockets.size <= ROOM_SHARE * this.#connectionsMax) this.#isFull = false;
+    if (this.#sockets.size <= RECOVERED_SHARE * this.#connectionsMax) this.#isFull = false;
   }
 }
 
-/** As in etcd, http:// and https:// URLs may share a port: the first byte of a connection tells what it is. */
+/** As in etcd, http:// and https:// URLs may share a port: the first byte of a connection identifies its protocol. */
 function byAddress(endpoints: readonly ParsedUrl[]): readonly (readonly [ParsedUrl, ...ParsedUrl[]])[] {
   const groups = new Map<unknown, [ParsedUrl, ...ParsedUrl[]]>();
   for (const endpoint of endpoints) {

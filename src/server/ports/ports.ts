@@ -1,4 +1,4 @@
-// The ports that clients use.
+// The client ports and the metrics ports.
 import type { ServerConfig } from "../config/server-config.ts";
 import type { Security } from "../tls/index.ts";
 import { Listeners } from "./listeners.ts";

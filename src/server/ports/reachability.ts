@@ -1,4 +1,4 @@
-// Compares the addresses that a member listens on with those it advertises. Host names are not resolved.
+// A comparison of the addresses that a member listens on with those that it advertises. Host names are not resolved.
 import { isIPv4 } from "node:net";
 import type { ParsedUrl } from "../config/values.ts";
 

@@ -1,4 +1,4 @@
-// A process that was killed leaves the file of its Unix socket, and nothing can listen there until the file is gone.
+// The cleanup of stale Unix sockets. A killed process leaves its socket file behind, and nothing can listen there until the file is gone.
 import { lstatSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 

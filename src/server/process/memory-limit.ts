@@ -1,4 +1,4 @@
-// Derives a member's limits from the memory that its process may use. Beyond that memory Node or the kernel ends the process, and does so
+// A member's memory budget, derived from the limits of its process. Beyond a limit, Node or the kernel kills the process, and does so
 // again at every start.
 //
 // Each limit of the process pays for the member's own memory first, and the rest is divided. In a container of 512 MiB:
@@ -22,7 +22,7 @@ import type { ServerConfig } from "../config/server-config.ts";
 const MIB = 1024 * 1024;
 /** The heap of a member without keys: program, caches, requests and answers. */
 const OWN_HEAP_BYTES = 64 * MIB;
-/** All its memory. */
+/** The total memory of a member without keys. */
 const OWN_BYTES = 128 * MIB;
 /** `ulimit -d` also counts what Node reserves for code and for the stacks of threads. */
 const RESERVED_DATA_BYTES = 832 * MIB;
@@ -37,7 +37,7 @@ const YOUNG_SHARE = 3 / 64;
 /** New objects take three times the size of a semi-space. */
 const SEMI_SPACES = 3;
 
-/** What a process may use, in bytes; infinite without a limit. */
+/** The limits of a process, in bytes; infinite if there is none. */
 export interface ProcessLimits {
   /** V8's old space. */
   readonly heap: number;

@@ -1,4 +1,4 @@
-// The files that this process has open, and how many it may have.
+// The number of open files of this process, and its limit.
 import { readdirSync, readFileSync } from "node:fs";
 import * as z from "zod";
 
@@ -11,16 +11,16 @@ export function openFilesMax(): number | undefined {
 
 let reported: { readonly limit: number | undefined } | undefined;
 
-/** On other systems than Linux. Asked once, because Node takes some ms for a report. */
+/** The fallback outside Linux. Cached, because a report takes several milliseconds. */
 function reportedLimit(): number | undefined {
   if (reported !== undefined) return reported.limit;
-  Object.assign(process.report, { excludeNetwork: true }); // it would ask for the names of all who are connected
+  Object.assign(process.report, { excludeNetwork: true }); // it would resolve the address of every connection
   const schema = z.object({ userLimits: z.object({ open_files: z.object({ soft: z.number() }) }) });
   reported = { limit: schema.safeParse(process.report.getReport()).data?.userLimits.open_files.soft };
   return reported.limit;
 }
 
-/** 0 on other systems than Linux. */
+/** 0 outside Linux. */
 export function openFiles(): number {
   return readOr(() => readdirSync("/proc/self/fd").length, 0);
 }

@@ -1,4 +1,4 @@
-// Checks that a peer calls from an address that its certificate names, as etcd does: a stolen certificate is useless on another machine.
+// The check that a peer calls from an address that its certificate names, as in etcd. It makes a stolen certificate useless on another machine.
 import { setMaxListeners } from "node:events";
 import { printable } from "../../base/index.ts";
 import { RESOLVER } from "../../platform/dns/index.ts";
@@ -10,7 +10,7 @@ export type Resolver = Readonly<
 >;
 
 /**
- * What is wrong with a caller at `remoteAddress`; undefined: nothing. A certificate without host names and addresses is valid everywhere. In this
+ * The reason to refuse a caller at `remoteAddress`, or undefined. A certificate without host names and addresses is valid everywhere. In this
  * check, etcd lets a wildcard stand for any number of labels.
  */
 export async function callerProblem(
@@ -32,14 +32,14 @@ export async function callerProblem(
     !name.startsWith("*.") &&
     (await resolver.addressesOf(name, decided.signal)).map(canonicalAddress).includes(address);
   setMaxListeners(0, decided.signal); // one for each name
-  // All at once: a name server that doesn't know one of them may take seconds to say so, and the caller doesn't wait for long.
+  // In parallel: a name server may take seconds to deny one name, and the caller soon times out.
   const isAccepted = names.length > 0 && (await isAnyTrue([...names.map(leadsHere), isNamed()]));
   decided.abort();
   if (isAccepted) return undefined;
   return `the certificate is for ${printable([...addresses, ...names].join(", "))}, not for the caller's address; --peer-skip-client-san-verification accepts it`;
 }
 
-/** Resolves with the first that is true. */
+/** Resolves as soon as one answer is true. */
 async function isAnyTrue(answers: readonly Promise<boolean>[]): Promise<boolean> {
   const trueOnes = answers.map(async (answer) => (await answer) || Promise.reject(new Error("it is false")));
   return await Promise.any(trueOnes).catch(() => false);

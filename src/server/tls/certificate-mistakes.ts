@@ -1,4 +1,4 @@
-// Certificates that are set for what they can't do. As in etcd, the member starts nevertheless: some clients check nothing.
+// Warnings about certificates that don't fit their use. As in etcd, the member still starts, because some clients check nothing.
 import {
   type Chain,
   isSelfSigned,
@@ -18,7 +18,7 @@ export interface CertificateFile {
 /** The files of one side. */
 type Files = Readonly<Record<"accepting" | "calling" | "cas", CertificateFile | undefined>>;
 
-/** One line each, with what to do. */
+/** One line each, with advice. */
 export function mistakesIn(side: "client" | "peer", { accepting, calling, cas }: Files): readonly string[] {
   const [prefix, others] = side === "peer" ? ["peer-", "members"] : ["", "clients"];
   const mistakes = new Set<string>();
@@ -45,7 +45,7 @@ export function mistakesIn(side: "client" | "peer", { accepting, calling, cas }:
   return [...mistakes];
 }
 
-/** Judges a certificate as another end with the same CA file would. The other end may have other CAs, and expiry has a warning of its own. */
+/** Verifies a certificate as another end with the same CA file would. The other end may have other CAs, and expiry has a warning of its own. */
 function problemOf(
   { certificates }: CertificateFile,
   role: TlsRole,

@@ -10,7 +10,7 @@ export function commonNameOf(certificate: X509Certificate): string | undefined {
   return Array.isArray(name) ? name.at(-1) : name;
 }
 
-/** Which name of a client's certificate is its user: the common name, or the first URI or DNS name of the SAN. */
+/** The name in a client's certificate that is its user: the common name, or the first URI or DNS name of the SAN. */
 export type UserName = "cn" | "uri" | "dns";
 
 /** Cached per connection: parsing a certificate costs more than most calls. */

@@ -1,4 +1,4 @@
-// Decides which certificates one side of a member accepts: the chain, the host, the revocation lists and the allowed names.
+// The policy by which one side of a member accepts certificates: the chain, the host, the revocation lists and the allowed names.
 //
 // The rules are etcd's. Keelson 0.1 has OpenSSL's and Node's, which accept some certificates that etcd refuses. A peer that passes all of those
 // rules is still accepted, with a warning. Otherwise an upgraded member would be cut off from its cluster.

@@ -1,4 +1,4 @@
-// The names of cipher suites: those of Go and IANA on the outside, OpenSSL's inside.
+// The names of cipher suites: Go's and IANA's in flags, translated to OpenSSL's.
 
 /** With forward secrecy and authenticated encryption only. */
 const STRONG = [

@@ -1,4 +1,4 @@
-// Begins one TLS handshake per turn of the event loop. Each costs half a millisecond or more of computing, and after a restart all clients come at once:
+// A queue that starts one TLS handshake per turn of the event loop. Each costs at least 0.5 ms of CPU, and after a restart all clients connect at once:
 // together they would keep a member from sending heartbeats, and it would lose its leadership.
 import type net from "node:net";
 
@@ -10,7 +10,7 @@ interface Waiting {
 export class HandshakeQueue {
   #waiting: Waiting[] = [];
 
-  /** Calls `begin` in a later turn; not at all if the caller has gone away by then. */
+  /** Calls `begin` in a later turn; not at all if the caller has disconnected by then. */
   add(socket: net.Socket, begin: () => void): void {
     if (this.#waiting.push({ socket, begin }) === 1) setImmediate(() => this.#next());
   }

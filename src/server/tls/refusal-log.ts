@@ -1,4 +1,4 @@
-// Reports refused connections: every one is counted, few are logged. A program that can't connect tries several times per second.
+// A rate-limited log of refused connections: all are counted, few are logged. A client that can't connect retries several times per second.
 
 const REPEAT_AFTER_MS = 60_000;
 /** Reasons that are logged per minute: a scanner produces many. */
@@ -19,7 +19,7 @@ export class RefusalLog {
     return this.#count;
   }
 
-  /** `reason`: one line; undefined if the caller went away by itself, as port scanners and health checks do. */
+  /** `reason`: one line; undefined if the caller disconnected by itself, as port scanners and health checks do. */
   refused(address: string, reason: string | undefined): void {
     this.#count++;
     if (reason === undefined) return;

@@ -1,4 +1,4 @@
-// A value made of files, which is made again when they change. Files are read again every few seconds: watching them fails for links that are
+// A value built from files, and rebuilt when they change. The files are polled every few seconds: watching them fails for links that are
 // replaced, as those of a Kubernetes secret, and on network file systems.
 import { readFile } from "node:fs/promises";
 import { asError } from "../../base/index.ts";
@@ -21,9 +21,9 @@ type Found = FileContents | Error;
 
 export class Reloaded<T> {
   readonly #options: ReloadedOptions<T>;
-  /** What the files contained when they were last used, or found to be unusable. */
+  /** The contents that were last used, or last found to be unusable. */
   #used: Found;
-  /** Other contents that the last look found. */
+  /** The contents that the last poll found. */
   #seen: Found | undefined;
   #value: T;
   #isPolling = false;
@@ -60,7 +60,7 @@ export class Reloaded<T> {
     clearInterval(this.#timer);
   }
 
-  /** A change counts when two looks have found the same: a certificate and its key are not written at the same moment. */
+  /** A change applies once two polls agree, because a certificate and its key are not written at the same moment. */
   async #poll(): Promise<void> {
     if (this.#isPolling) return; // the disk hangs
     this.#isPolling = true;

@@ -24,7 +24,7 @@ export function secretIn(
   return new ClusterSecret([first, ...others], { isRequired: !allowsInsecurePeers });
 }
 
-/** None if one of them is too short. */
+/** Empty if one of them is too short. */
 function secretsIn(text: string): readonly string[] {
   const lines = text.split("\n").map((line) => line.trim());
   const secrets = lines.filter((line) => line !== "");

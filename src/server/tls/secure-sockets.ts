@@ -15,7 +15,7 @@ export interface SecureSocketsOptions {
   readonly context: TlsContext;
   /** The certificate of a caller must name the address that it calls from. */
   readonly checksCallerAddress: boolean;
-  /** A connection to this member was refused. `reason` is undefined if the caller went away by itself. */
+  /** A connection to this member was refused. `reason` is undefined if the caller disconnected by itself. */
   readonly refused: (address: string, reason: string | undefined) => void;
   /** A peer was accepted although etcd would refuse its certificate. */
   readonly tolerated: (address: string, reason: string) => void;
@@ -31,9 +31,9 @@ const HANDSHAKE_RECORD = 22;
 export interface AcceptorOptions {
   /** Receives connections that have finished their handshake and passed all checks. */
   readonly secured: (socket: TLSSocket) => void;
-  /** Closes a connection whose certificate is valid, but refused. It may tell the caller why. Default: closes it without a word. */
+  /** Closes a connection whose certificate is valid, but refused. It may send the reason to the caller. By default it is closed silently. */
   readonly dismiss?: (socket: TLSSocket, reason: string) => void;
-  /** What the other end may choose during the handshake, the preferred protocol first. */
+  /** The protocols for ALPN, the preferred one first. */
   readonly protocols?: readonly string[];
   /** Receives connections that begin without TLS, with their first bytes unread. Without it they are closed. */
   readonly plain?: ((socket: net.Socket) => void) | undefined;
@@ -80,7 +80,7 @@ export class SecureSockets {
     socket.once("readable", () => {
       clearTimeout(late);
       const bytes: Buffer | null = socket.read();
-      if (bytes === null) return this.#refuse(socket, undefined); // the caller has ended
+      if (bytes === null) return this.#refuse(socket, undefined); // the caller has disconnected
       socket.unshift(bytes);
       begun(bytes[0]);
     });
@@ -92,7 +92,7 @@ export class SecureSockets {
     // The policy takes the place of Node's checks. It runs in the same turn as they would, before anything is sent.
     const unchecked = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
     const servername = net.isIP(host) === 0 ? host : ""; // RFC 6066: names only
-    // TLS must own the TCP socket. Around a given one, Node crashes when it goes on to a name's second address.
+    // TLS must own the TCP socket. Around a given one, Node crashes when it tries a name's second address.
     const secured = withLookup((lookup) =>
       tls.connect({ ...unchecked, secureContext, host, port, servername, ...lookup }),
     );

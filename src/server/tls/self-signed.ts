@@ -1,4 +1,4 @@
-// The certificates of --auto-tls and --peer-auto-tls, in the data directory, where etcd has them as well.
+// The certificates of --auto-tls and --peer-auto-tls, in the data directory, where etcd keeps them too.
 
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
@@ -32,7 +32,7 @@ function isUsable({ certFile, keyFile }: KeyPairFiles): boolean {
   return validToDate.getTime() - Date.now() > LEFT_DAYS_MIN * DAY_MS;
 }
 
-/** Where others reach this member. */
+/** The hosts at which others reach this member. */
 function hosts({ side }: TlsSettings, config: ServerConfig): readonly string[] {
   const [listening, advertised] =
     side === "client"

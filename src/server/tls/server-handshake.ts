@@ -14,14 +14,14 @@ export interface ServerHandshakeOptions {
   readonly timeoutMs: number;
   /** `opensslError`: the code with which OpenSSL refuses the caller's certificate. */
   readonly completed: (socket: TLSSocket, opensslError: string | undefined) => void;
-  /** The connection is closed. `reason` is one line; undefined if the caller went away by itself, as port scanners and health checks do. */
+  /** The connection is closed. `reason` is one line; undefined if the caller disconnected by itself, as port scanners and health checks do. */
   readonly failed: (reason: string | undefined) => void;
 }
 
 /** The parts of OpenSSL that verify signatures, as its errors name them. */
 const SIGNATURE_FAILURE = /:(rsa|elliptic curve|digital envelope|asn1 encoding) routines:/;
 
-/** What `tls.Server` uses to read OpenSSL's verdict; Node's types lack it. */
+/** The handle through which `tls.Server` reads OpenSSL's verdict; Node's types lack it. */
 interface Verified {
   readonly ssl: { verifyError(): { readonly code: string } | null };
 }

@@ -1,5 +1,5 @@
-// Turns the settings of one side into everything that its connections need, in both directions. Nothing else creates TLS contexts, so a revocation
-// list, an allowed name or a minimum version can't hold on one listener and be missing on another.
+// The TLS contexts and the certificate policy of one side, for both directions. Nothing else creates TLS contexts, so a revocation
+// list, an allowed name or a minimum version can't apply to one listener and be missing on another.
 import { constants } from "node:crypto";
 import tls, { type SecureContext, type SecureContextOptions } from "node:tls";
 import {
@@ -37,7 +37,7 @@ export interface TlsContext {
   readonly checksCalled: boolean;
   readonly policy: CertificatePolicy;
   readonly expiries: readonly CertificateExpiry[];
-  /** Files that are usable, but not entirely, or not for what they are set. One line each, with what to do. */
+  /** Warnings about files that are only partly usable, or don't fit their use. One line each, with advice. */
   readonly mistakes: readonly string[];
 }
 
@@ -142,7 +142,7 @@ function read<T>(file: string, files: FileContents, parse: (bytes: Buffer) => T)
   }
 }
 
-/** Of a chain, the first certificate to expire counts. Of several CAs, the last one: the others are being replaced. */
+/** A chain expires with its first certificate to expire. A CA file expires with its last one, because the others are being replaced. */
 function expiriesOf(
   own: readonly (CertificateFile | undefined)[],
   cas: CertificateFile | undefined,

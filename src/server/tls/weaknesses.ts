@@ -1,10 +1,10 @@
-// What the settings leave open to everyone who reaches a port. The log says so at every start.
+// Warnings about settings that leave a port unprotected. They are logged at every start.
 import type { ServerConfig } from "../config/server-config.ts";
 import { isSecure, type ParsedUrl } from "../config/values.ts";
 
 type Settings = Pick<ServerConfig, "listenClientUrls" | "listenPeerUrls" | "security">;
 
-/** One line each, with what to do. */
+/** One line each, with advice. */
 export function weaknessesOf({ listenClientUrls, listenPeerUrls, security }: Settings): readonly string[] {
   const { clients, peers, peerSecretFile, allowsInsecurePeers } = security;
   const isProven = (endpoint: ParsedUrl): boolean =>

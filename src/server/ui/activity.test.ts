@@ -23,14 +23,14 @@ test("requests of a second are counted by kind, and their times by bucket", () =
   assert.deepEqual([second?.writes, second?.latencies, second?.syncMs], [0, [], undefined]);
 });
 
-test("standings and links are kept when they change", () => {
+test("roleChanges and links are kept when they change", () => {
   const activity = new Activity();
   const follower = { role: "follower", term: 1, leader: undefined, isLearner: false } as const;
   const learner = { ...follower, isLearner: true };
   for (const replica of [learner, learner, follower, { ...follower, leader: "b" }, { ...follower, term: 2 }])
-    activity.look(replica);
+    activity.observe(replica);
   assert.deepEqual(
-    activity.standings.map(({ role, term, leader }) => [role, term, leader]),
+    activity.roleChanges.map(({ role, term, leader }) => [role, term, leader]),
     [
       ["learner", 1, undefined],
       ["follower", 1, undefined],

@@ -1,10 +1,10 @@
-// What a member remembers of its last minutes for the cluster page. Requests only add to counters; once a second they are put aside.
+// A member's activity in the last minutes, for the cluster page. Requests only increment counters, which are stored once per second.
 
 import { monotonicMs } from "../../db/adapters/index.ts";
 import type { Method } from "../../db/api/index.ts";
 import type { LinkChange, RoleChange, Second } from "./status.ts";
 
-/** As far back as the page looks, and a little more. */
+/** A little more than the page's window. */
 const KEPT_MS = 310_000;
 const ROLE_CHANGES_MAX = 1000;
 /** Four buckets for each doubling, from 1/16 ms to over an hour: the error is at most 19 %. */
@@ -18,7 +18,7 @@ const KINDS: ReadonlyMap<string, "reads" | "writes"> = new Map([
   ["/etcdserverpb.KV/Txn", "writes"],
 ]);
 
-/** The part of a replica that is looked at. */
+/** The part of a replica that is observed. */
 export interface ObservedReplica {
   readonly role: Exclude<RoleChange["role"], "learner">;
   readonly isLearner: boolean;
@@ -31,7 +31,7 @@ export class Activity {
   readonly #latencies = new Uint32Array(BUCKETS);
   readonly #syncs = { count: 0, ms: 0 };
   #seconds: Second[] = [];
-  #standings: RoleChange[] = [];
+  #roleChanges: RoleChange[] = [];
   #links: LinkChange[] = [];
   readonly #connected = new Set<string>();
 
@@ -51,16 +51,16 @@ export class Activity {
   }
 
   /** Call it after every turn: role, term or leader may have changed. */
-  look(replica: ObservedReplica): void {
-    const last = this.#standings.at(-1);
+  observe(replica: ObservedReplica): void {
+    const last = this.#roleChanges.at(-1);
     const { term, leader } = replica;
     const role = replica.isLearner ? "learner" : replica.role;
     if (last?.term === term && last.leader === leader && last.role === role) return;
-    this.#standings.push({ at: monotonicMs(), role, term, leader });
-    if (this.#standings.length > ROLE_CHANGES_MAX) this.#standings.shift();
+    this.#roleChanges.push({ at: monotonicMs(), role, term, leader });
+    if (this.#roleChanges.length > ROLE_CHANGES_MAX) this.#roleChanges.shift();
   }
 
-  /** Call it once a second, with the members that respond now. */
+  /** Call it once per second, with the members that currently respond. */
   endSecond(connected: readonly string[]): void {
     const at = monotonicMs();
     const { count, ms } = this.#syncs;
@@ -86,8 +86,8 @@ export class Activity {
     return count <= 0 ? [] : this.#seconds.slice(-count);
   }
 
-  get standings(): readonly RoleChange[] {
-    return this.#standings;
+  get roleChanges(): readonly RoleChange[] {
+    return this.#roleChanges;
   }
 
   get links(): readonly LinkChange[] {
@@ -113,12 +113,12 @@ export class Activity {
     }
   }
 
-  /** The last standing before the kept time still says how that began. */
+  /** Keeps the last role change before the retained period, which gives the state at its beginning. */
   #forget(before: number): void {
     const kept = this.#seconds.findIndex(({ at }) => at >= before);
     if (kept > 0) this.#seconds = this.#seconds.slice(kept);
-    const begin = this.#standings.findLastIndex(({ at }) => at <= before);
-    if (begin > 0) this.#standings = this.#standings.slice(begin);
+    const begin = this.#roleChanges.findLastIndex(({ at }) => at <= before);
+    if (begin > 0) this.#roleChanges = this.#roleChanges.slice(begin);
     this.#links = this.#links.filter(({ at }) => at >= before);
   }
 }

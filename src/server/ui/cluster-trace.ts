@@ -1,16 +1,16 @@
-// Joins the recordings of all members to one trace (docs/trace-format.md). Each member has its own clock: theirs are moved onto ours by the time that
-// their answers took, and a message never arrives before it was sent.
+// The trace of a live cluster (docs/trace-format.md), merged from the recordings of all members. Each member has its own clock. Its offset is
+// estimated from the round trip of its response, and a message never arrives before it was sent.
 import type { Steps } from "../../base/index.ts";
 import type { MemberRecording, Note } from "./recorder.ts";
 import { FollowedLog, type KnownLog } from "./trace-log.ts";
 
-/** What the trace covers; less if no member has run for so long. */
+/** The length of the trace; less if no member has run that long. */
 const TRACE_MS = 30_000;
-/** Clients whose requests overlap get a row each, up to so many per member. */
+/** Clients whose requests overlap get a row each, up to this many per member. */
 const CLIENTS_MAX = 4;
-/** A message that takes longer has not arrived, as far as a trace can tell. */
+/** A send and a delivery that are further apart are not paired. */
 const TRAVEL_MS_MAX = 5000;
-/** Notes and lines that are worked on before others have their turn: less than a millisecond. */
+/** Notes or lines per step, which takes less than a millisecond. */
 const STEP = 100;
 
 export interface Recorded {
@@ -80,10 +80,10 @@ function lineOf(event: Event): string {
 }
 
 interface PlacedNote {
-  /** Who has noted it. */
+  /** The member that recorded it. */
   readonly name: string;
   readonly note: Note;
-  /** Since the trace began; before it below 0. */
+  /** Relative to the beginning of the trace; negative before it. */
   readonly at: number;
 }
 
@@ -100,7 +100,7 @@ function nameIn(members: Members, id: string): string | undefined {
   return members.find((member) => member.id === id)?.name;
 }
 
-/** What a member was. While it had no memory, because it is down or was restarted, others have seen it. */
+/** Adds a member's states. For the time before its recording, because it is down or was restarted, they come from the other members. */
 function* addStates(
   events: Event[],
   member: PlacedMember,
@@ -160,7 +160,7 @@ function lastHeard({ id, bornAt }: PlacedMember, members: Members): number | und
   return times.length === 0 ? undefined : Math.max(...times);
 }
 
-/** Pairs what was sent with what was received. Of a message without a partner nothing is known, unless its receiver was down. */
+/** Pairs sends with deliveries. An unpaired message is left out, unless its receiver was down. */
 function* addMessages(events: Event[], members: Members): Steps<void> {
   const sent = new Map<string, PlacedNote[]>();
   const names = new Map(members.map(({ id, name }) => [id, name]));

@@ -1,5 +1,5 @@
-// The whole cluster, as one member sees it: its own figures, and those that the others answer on their peer ports. There members recognize each
-// other, by certificates or their secret, whatever their clients need.
+// The whole cluster as one member sees it: its own status, and the reports of the others from their peer ports. There members authenticate each
+// other by certificates or their secret, whatever is required of clients.
 
 import { randomUUID } from "node:crypto";
 import * as z from "zod";
@@ -22,9 +22,9 @@ import type { ClusterStatus, ListedMember, MemberReport, Rights } from "./status
 const REPORT_PATH = "/figures";
 const RECORDING_PATH = "/recording";
 
-/** An answer that takes longer is shown with the next one, if the last one is recent. */
+/** If the last report is recent, a request waits only this long for the next one. */
 const ANSWER_MS_MAX = 300;
-/** A member that hasn't answered for so long is called silent. */
+/** A member that hasn't answered for this long is shown as down. */
 const SILENT_MS = 900;
 
 export interface ViewParts {
@@ -38,13 +38,13 @@ export interface ViewParts {
   readonly access: PeerAccess;
 }
 
-/** What is known of another member. */
+/** The cached report of another member. */
 interface Known {
   figures?: MemberReport;
   answeredAt?: number;
   asking?: { readonly since: number; readonly done: Promise<void> } | undefined;
   hasFailed?: boolean;
-  /** When the last question ended, with an answer or without. */
+  /** When the last poll ended, with or without a report. */
   settledAt?: number;
 }
 
@@ -53,7 +53,7 @@ export class ClusterView {
   readonly #parts: ViewParts;
   readonly #run = randomUUID();
   readonly #others = new Map<bigint, Known>();
-  /** Is being made. */
+  /** The trace in progress. */
   #trace: Promise<string> | undefined;
 
   constructor(parts: ViewParts) {
@@ -74,7 +74,7 @@ export class ClusterView {
     return { isRoot: false, read: grants?.read.spans ?? [], write: grants?.write.spans ?? [] };
   }
 
-  /** What other members ask on the peer port; undefined: it is none of it. */
+  /** Answers another member on the peer port; undefined for other paths. */
   answer({ pathname, searchParams }: URL): Promise<string> | string | undefined {
     if (pathname === EXPIRING_PATH)
       return this.#leases.expiring(searchParams.get("user") ?? undefined).then((ids) => JSON.stringify(ids));
@@ -82,14 +82,14 @@ export class ClusterView {
     return pathname === RECORDING_PATH ? JSON.stringify(this.#parts.recorder.recording()) : undefined;
   }
 
-  /** This member's figures, with the last `seconds`. */
+  /** This member's report, with the last `seconds`. */
   ownReport(seconds: number): MemberReport {
     const { member, replica, activity } = this.#parts;
     const { store } = member.watchable;
     const { dbSize, quotaBytes } = member.status();
-    activity.look(replica);
-    const standing = activity.standings.at(-1);
-    if (standing === undefined) throw new Error("a look leaves a standing");
+    activity.observe(replica);
+    const standing = activity.roleChanges.at(-1);
+    if (standing === undefined) throw new Error("observe leaves a role change");
     return {
       now: monotonicMs(),
       run: this.#run,
@@ -104,12 +104,12 @@ export class ClusterView {
       quotaBytes,
       alarms: member.alarms.list().map(({ type }) => type),
       seconds: activity.seconds(seconds),
-      standings: activity.standings,
+      standings: activity.roleChanges,
       links: activity.links,
     };
   }
 
-  /** All members. Those that don't answer at once are as they last were. */
+  /** The status of all members. A member that doesn't answer quickly is shown with its last report. */
   async clusterStatus(seconds: number): Promise<ClusterStatus> {
     const { member, config } = this.#parts;
     const members = member.cluster.members();
@@ -128,7 +128,7 @@ export class ClusterView {
     };
   }
 
-  /** The last half minute of all members that answer, as a trace. It is much work: all who ask at the same time get the same one. */
+  /** The last 30 s of all members that answer, as a trace. It is expensive, so concurrent requests share one. */
   trace(): Promise<string> {
     this.#trace ??= this.#makeTrace().finally(() => {
       this.#trace = undefined;
@@ -143,7 +143,7 @@ export class ClusterView {
       started.map(async ({ id, name, peerUrls }): Promise<Recorded> => {
         const askedAt = monotonicMs();
         const recording = id === member.memberId ? recorder.recording() : await this.#recordingAt(peerUrls);
-        // On average an answer is on its way for half of the time.
+        // Assumes that the response took half of the round trip.
         const offset = recording === undefined ? 0 : (askedAt + monotonicMs()) / 2 - recording.now;
         const { isUp, figures } = this.#answerOf(id, 0);
         const isOlder = recording === undefined && figures === undefined && isUp;
@@ -167,7 +167,7 @@ export class ClusterView {
     const { figures, answeredAt, asking, hasFailed = false } = this.#known(id);
     const now = monotonicMs();
     const isSilent = asking !== undefined && now - asking.since > SILENT_MS;
-    // A member of an older version doesn't know the question.
+    // A member of an older version doesn't serve reports.
     if (figures === undefined) return { isUp: this.#parts.activity.isConnected(idText(id)) };
     const shown = { ...figures, seconds: lastOf(figures.seconds, seconds) };
     return { isUp: !hasFailed && !isSilent, figures: shown, ageMs: answeredAt && now - answeredAt };
@@ -179,7 +179,7 @@ export class ClusterView {
     return known;
   }
 
-  /** Waits for the answer for a while. There is one question at a time. */
+  /** Polls a member, and waits a limited time for its report. At most one poll per member is in flight. */
   async #ask(id: bigint, peerUrls: readonly string[]): Promise<void> {
     const known = this.#known(id);
     const now = monotonicMs();
@@ -226,7 +226,7 @@ export class ClusterView {
   }
 }
 
-/** Only members are asked, and the page shows whatever they say as text: their form is not checked in full. */
+/** Checked only loosely: reports come from members, and the page shows their fields as text. */
 const reportSchema = z.looseObject({
   now: z.number(),
   run: z.string(),

@@ -1,4 +1,4 @@
-// The answer to GET /ui/leases: the locks, elections and leases that one user may see.
+// The response of GET /ui/leases: the locks, elections and leases that one user may see.
 //
 // Keys and holders come from this member's store, so they are available without a majority. Only the leader measures time: it is asked on its
 // peer port which leases expire next, and through the replica how long the listed ones have left.
@@ -38,7 +38,7 @@ export class LeaseView {
     this.#parts = parts;
   }
 
-  /** `timed`: more leases whose time is wanted. As with LeaseTimeToLive, any user may ask for that. Rejects with RpcError. */
+  /** `timed`: more leases whose TTL is wanted. As with LeaseTimeToLive, any user may ask for that. Rejects with RpcError. */
   async overview(principal: Principal | undefined, timed: readonly LeaseId[]): Promise<LeaseOverview> {
     const { member } = this.#parts;
     const isCurrent = member.leader !== 0n && (await inTime(member.linearize().then(() => true))) === true;
@@ -106,7 +106,7 @@ export class LeaseView {
     return { mayRead, isShown, isRestricted };
   }
 
-  /** Undefined: the leader doesn't answer, or its version doesn't know the question. */
+  /** Undefined: the leader doesn't answer, or its version lacks the path. */
   async #expiringAtLeader(user: string | undefined): Promise<readonly LeaseId[] | undefined> {
     const { member, askLeader } = this.#parts;
     const path = user === undefined ? EXPIRING_PATH : `${EXPIRING_PATH}?${new URLSearchParams({ user })}`;

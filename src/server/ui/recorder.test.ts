@@ -23,7 +23,7 @@ function append(sentAt: number): PeerMessage {
 
 test("what a member was is known, however long ago it became that", () => {
   const recorder = new Recorder();
-  recorder.look(follower);
+  recorder.observe(follower);
   const vote = { type: "PreVoteResponse", from: "b", to: "a", term: 7, voteGranted: false } as const;
   for (let count = 0; count < 20_000; count++) recorder.received(vote);
   const [first, ...others] = recorder.recording().notes;

@@ -1,21 +1,21 @@
-// A member's last half minute, for a trace: what it was, the messages of Raft, and how long requests took. It is always on, so it must cost next to
-// nothing. Of frequent messages it keeps a part: those that the leader sent in certain milliseconds. The other members choose the same ones, so each
-// message that is kept here as sent is kept there as received.
+// A flight recorder of a member's last 30 s: its states, Raft messages and request latencies. It is always on, so it must cost next to
+// nothing (`node bench/recorder.ts` measures it). It samples frequent messages by the millisecond in which the leader sent them. All members choose
+// the same ones, so a message that is recorded as sent is also recorded as received.
 
 import { monotonicMs } from "../../db/adapters/index.ts";
 import type { Method } from "../../db/api/index.ts";
 import type { PeerMessage } from "../../db/replica/index.ts";
 import type { ObservedReplica } from "./activity.ts";
 
-/** Half of the notes are dropped when the other half is so old. */
+/** The older generation of notes is dropped when the newer one reaches this age. */
 const GENERATION_MS = 30_000;
 const NOTES_MAX = 6000;
-/** Appends and answers that are kept per second, about. */
+/** The approximate number of appends and responses that are kept per second. */
 const APPENDS_PER_SECOND = 100;
-/** Indexes grow with every write. So many changes per second are noted at once, the others only so often. */
+/** Indexes grow with every write. This many changes per second are noted immediately, further ones every INDEX_EVERY_MS. */
 const QUICK_CHANGES = 20;
 const INDEX_EVERY_MS = 50;
-/** Of the slow calls as many again. Without a majority all are slow, and they must not push out what led to it. */
+/** The quota of quick calls, and again of slow ones. Without a majority all are slow, and they must not evict the notes on the cause. */
 const CALLS_PER_SLOT = 4;
 const SLOT_MS = 100;
 
@@ -52,7 +52,7 @@ export type Note =
     ]
   | readonly [type: "call", at: number, name: string, status: number, ms: number];
 
-/** What another member answers. */
+/** A recording, as it is sent to another member. */
 export interface MemberRecording {
   readonly now: number;
   /** When this run of the member began. */
@@ -68,14 +68,14 @@ export class Recorder {
   #last: (Pick<RecordedReplica, "role" | "term" | "leader" | "commitIndex" | "lastIndex"> & { at: number }) | undefined;
   /** Changes of the indexes in a second. */
   readonly #changes = { since: 0, count: 0 };
-  /** What the member was before the oldest note: a cluster without writes doesn't change for hours. */
+  /** The state before the oldest note: a cluster without writes doesn't change for hours. */
   #before: Note | undefined;
   /** Appends of a second on the leader's clock, and which of them are kept: those sent in a millisecond with these bits all zero. */
   readonly #appends = { since: 0, count: 0, kept: 0, mask: 0 };
   readonly #calls = { slot: 0, quick: 0, slow: 0 };
 
   /** Call it after every turn. */
-  look(replica: RecordedReplica): void {
+  observe(replica: RecordedReplica): void {
     const { role, term, leader, commitIndex, appliedIndex, lastIndex } = replica;
     const last = this.#last;
     const isSame = last !== undefined && last.role === role && last.term === term && last.leader === leader;
@@ -107,7 +107,7 @@ export class Recorder {
     if (++this.#calls[kind] <= CALLS_PER_SLOT) this.#add(["call", at, name, status, round(ms)]);
   }
 
-  /** The last half minute, and what was known before it. */
+  /** The last 30 s, and the state before them. */
   recording(): MemberRecording {
     const now = monotonicMs();
     const notes = [...(this.#before === undefined ? [] : [this.#before]), ...this.#older, ...this.#newer];

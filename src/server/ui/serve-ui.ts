@@ -1,4 +1,4 @@
-// GET /ui and all below it: the pages, and the figures that they show.
+// GET /ui and all paths below it: the pages, and the status that they show.
 
 import { type AccessEvent, type HttpRequest, type HttpResponse, routeEvent } from "../../db/api/index.ts";
 import type { Principal } from "../../db/auth/index.ts";
@@ -23,7 +23,7 @@ const STATUS_BY_CODE: Partial<Record<RpcCode, number>> = { "out-of-range": 400, 
 
 export interface UiOptions {
   readonly view: ClusterView;
-  /** Rejects with RpcError if the cluster has users, and the request is of none. */
+  /** Rejects with RpcError if the cluster has users and the request is not authenticated. */
   readonly requireUser: (request: HttpRequest) => Promise<Principal | undefined>;
   /** The access log. It gets the requests that read keys. */
   readonly accessed: ((event: AccessEvent) => void) | undefined;
@@ -67,7 +67,7 @@ function leasesFor(principal: Principal | undefined, { leases }: ClusterView, { 
   return leases.overview(principal, timed);
 }
 
-/** The number of seconds that a question asks for. */
+/** The number of seconds that a request asks for. */
 function secondsIn({ searchParams }: URL): number {
   const asked = Number(searchParams.get("seconds") ?? 0);
   return Number.isSafeInteger(asked) ? Math.min(SECONDS_MAX, Math.max(0, asked)) : 0;

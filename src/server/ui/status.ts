@@ -1,6 +1,6 @@
-// The answers to GET /ui/figures, /ui/rights and /ui/leases. Types only: the page in web/ uses them, too.
+// The responses of GET /ui/figures, /ui/rights and /ui/leases. Types only: the page in web/ uses them, too.
 
-/** Times are in ms on the clock of the member that tells them: only differences count. */
+/** Times are in ms on the clock of the reporting member, so only differences are meaningful. */
 export interface ClusterStatus {
   /** The member that answers, by its id in hexadecimal like all ids here. */
   readonly self: string;
@@ -8,7 +8,7 @@ export interface ClusterStatus {
   readonly isWritable: boolean;
   /** --enable-grpc-gateway: without it the page can't read keys. */
   readonly hasGateway: boolean;
-  /** In the order of their names; last those without one. */
+  /** Sorted by name; members without a name come last. */
   readonly members: readonly ListedMember[];
 }
 
@@ -19,11 +19,11 @@ export interface ListedMember {
   readonly clientUrls: readonly string[];
   readonly peerUrls: readonly string[];
   readonly isLearner: boolean;
-  /** It has answered the last question, or is connected and has never answered any. */
+  /** It has answered the last poll, or is connected and has never answered one. */
   readonly isUp: boolean;
-  /** Its last answer; absent if there was none since this member started. */
+  /** Its last report; absent if there was none since this member started. */
   readonly figures?: MemberReport | undefined;
-  /** How old that is. */
+  /** The age of that report. */
   readonly ageMs?: number | undefined;
 }
 
@@ -32,7 +32,7 @@ export interface MemberReport {
   readonly now: number;
   /** Distinguishes this run of the member from earlier ones. */
   readonly run: string;
-  /** What it is now. */
+  /** Its current role, term and leader. */
   readonly standing: RoleChange;
   readonly commitIndex: number;
   readonly appliedIndex: number;
@@ -49,13 +49,13 @@ export interface MemberReport {
   readonly alarms: readonly string[];
   /** The last seconds, oldest first; as many as were asked for, and no more than the member keeps. */
   readonly seconds: readonly Second[];
-  /** When its standing changed within the kept time, oldest first. The first one is how the kept time began. */
+  /** The changes of role, term or leader in the retained period, oldest first. The first one is the state at its beginning. */
   readonly standings: readonly RoleChange[];
-  /** When it lost or found another member within the kept time. */
+  /** When it lost or regained contact with another member in the retained period. */
   readonly links: readonly LinkChange[];
 }
 
-/** A member's part in Raft from a moment on. */
+/** A member's role, term and leader from a moment on. */
 export interface RoleChange {
   readonly at: number;
   readonly role: "leader" | "follower" | "candidate" | "pre-candidate" | "learner";
@@ -70,19 +70,19 @@ export interface LinkChange {
   readonly isConnected: boolean;
 }
 
-/** What a member has done for clients in about a second, and how fast its disk was. */
+/** A member's requests and disk latency in about one second. */
 export interface Second {
   /** The end of the second. */
   readonly at: number;
   readonly reads: number;
   readonly writes: number;
-  /** How many reads and writes took up to so many ms. */
+  /** A histogram of the reads and writes, by the upper bound of their latency. */
   readonly latencies: readonly (readonly [ms: number, count: number])[];
   /** The average sync of the log; absent if there was none. */
   readonly syncMs?: number;
 }
 
-/** The permissions of the user who asks. */
+/** The permissions of the requesting user. */
 export interface Rights {
   /** It may do everything, and the lists are empty. Also true while authentication is off. */
   readonly isRoot: boolean;

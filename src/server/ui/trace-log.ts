@@ -1,10 +1,10 @@
-// The logs side by side in the trace of a cluster. Members note only where their log ended, and in which term. What the entries are is read from the
+// The logs side by side in the trace of a cluster. Members record only their last index and its term. The entries themselves are read from the
 // log of the member that makes the trace: entries of equal index and term are equal, and so are all before them (§5.3).
 import { decodeText } from "../../base/index.ts";
 import { decodeProposal, type MemberCommand } from "../../db/replica/index.ts";
 import type { Entry } from "../../raft/index.ts";
 
-/** If the log has grown by more since the last note, only its newest entries are told. */
+/** If the log has grown by more since the last note, only its newest entries are traced. */
 const ENTRIES_MAX = 5;
 const KEY_CHARACTERS_MAX = 60;
 /** Larger commands are not decoded: a transaction may have thousands of parts. */
@@ -32,7 +32,7 @@ export interface KnownLog {
 /** Follows the log of one member from note to note. */
 export class FollowedLog {
   readonly #known: KnownLog;
-  /** The terms of the entries that were told, by their index. */
+  /** The terms of the traced entries, by index. */
   readonly #terms = new Map<number, number>();
   #last = 0;
 
@@ -40,7 +40,7 @@ export class FollowedLog {
     this.#known = known;
   }
 
-  /** How the log changed until it ended with (index, term). */
+  /** The changes that make the log end with (index, term). */
   changesTo({ index: last, term: lastTerm }: { readonly index: number; readonly term: number }): readonly LogChange[] {
     if (lastTerm === 0) return []; // empty, or compacted as a whole
     const isEqual = this.#known.entryAt(last)?.term === lastTerm;
@@ -49,9 +49,9 @@ export class FollowedLog {
     for (let index = last; index >= from; index--) {
       const known = isEqual ? this.#known.entryAt(index) : undefined;
       if (isEqual && known === undefined) break;
-      const told = index <= this.#last ? this.#terms.get(index) : undefined;
-      const term = known?.term ?? Math.min(told ?? lastTerm, lastTerm);
-      if (told === term) break; // and so are all before it
+      const traced = index <= this.#last ? this.#terms.get(index) : undefined;
+      const term = known?.term ?? Math.min(traced ?? lastTerm, lastTerm);
+      if (traced === term) break; // and so are all before it
       entries.unshift({ index, term, ...(known && contentOf(known, index <= this.#known.keysUpTo)) });
     }
     const changes: LogChange[] = [];
@@ -74,7 +74,7 @@ function contentOf(entry: Entry, withKeys: boolean): Pick<TraceEntry, "kind" | "
   return { text: command === undefined ? "unknown" : textOf(command, withKeys) };
 }
 
-/** Never with a value: a trace may be passed on. */
+/** Never includes a value, because a trace may be shared. */
 function textOf(command: MemberCommand, withKeys: boolean): string {
   const keyOf = ({ key }: { readonly key: Uint8Array }): string =>
     withKeys ? decodeText(key).slice(0, KEY_CHARACTERS_MAX) : "…";

@@ -9,7 +9,7 @@ interface ChangesProps {
   /** Undefined: the key did not exist. */
   readonly before: Bytes | undefined;
   readonly after: Bytes;
-  /** The words for equal values. */
+  /** The text for equal values. */
   readonly same: string;
 }
 

@@ -3,7 +3,7 @@ import { type Bytes, bytesOf } from "../bytes.ts";
 import { beginningOf, boundaryAt } from "./escapes.ts";
 import { fieldsOf } from "./json.ts";
 
-/** A part of a difference: what was there, and what is there now. An ellipsis stands for what is left out. */
+/** A part of a difference: the old and the new content. An ellipsis stands for omitted text. */
 export interface Change {
   /** The field of a JSON value; empty: the value itself. */
   readonly field: Bytes;
@@ -42,7 +42,7 @@ function changeOf(field: Bytes, before: Bytes | undefined, after: Bytes | undefi
   };
 }
 
-/** Of long values only where they differ, with a few bytes around it. */
+/** Only the differing part of long values, with a few bytes of context. */
 function middleOf(before: Bytes, after: Bytes): { readonly before: Bytes; readonly after: Bytes } {
   if (before.length <= SHOWN_MAX && after.length <= SHOWN_MAX) return { before, after };
   const shorter = Math.min(before.length, after.length);

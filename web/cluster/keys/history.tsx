@@ -1,11 +1,11 @@
-// One key: its value, and everything that has happened to it.
+// The panel of one key: its value and its history.
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { type Bytes, hexOf, textOf } from "../bytes.ts";
+import { errorText } from "../error-text.ts";
 import { useButtonList, useKeptFocus } from "../focus.ts";
 import { CallError, type MemberCalls } from "../member-calls.ts";
 import { count, counted, size } from "../numbers.ts";
-import { errorText } from "../error-text.ts";
 import { Changes } from "./changes.tsx";
 import { boundaryAt, nameOf } from "./escapes.ts";
 import { indentedJson } from "./json.ts";

@@ -29,7 +29,7 @@ interface ActProps {
 /** `from`: the value that the editor begins with. */
 export function Edit(props: ActProps & { readonly from: Bytes; readonly saved: () => void }): JSX.Element {
   const { calls, name, current, from, close, saved } = props;
-  // What the user has seen: a concurrent change must not be lost.
+  // The version that the user has seen: a concurrent change must not be lost.
   const [seen] = useState(current);
   const [draft, setDraft] = useState(() => draftOf(from));
   const value = useMemo(() => bytesOfDraft(draft), [draft]);

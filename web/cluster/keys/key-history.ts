@@ -1,4 +1,4 @@
-// All versions of a key that the cluster still knows, and those that come: one watch from the beginning of the history.
+// The past and future versions of a key, from one watch that starts at the oldest retained revision.
 import { type Bytes, toBase64 } from "../bytes.ts";
 import {
   CallError,
@@ -10,7 +10,7 @@ import {
 } from "../member-calls.ts";
 
 export interface Version {
-  /** The revision that made it. */
+  /** Its mod revision. */
   readonly revision: number;
   /** Undefined: the key was deleted. */
   readonly kv: KeyValue | undefined;
@@ -35,7 +35,7 @@ export async function followKey(
 ): Promise<void> {
   let versions: readonly Version[] = [];
   let dropped = 0;
-  // The watch replays the past in portions. Until it has reached this revision, its newest version is not the key's value.
+  // The watch replays the history in chunks. Until it has reached this revision, its newest version is not the key's value.
   const current = (await calls.range({ from: key, keysOnly: true })).kvs[0]?.modRevision ?? 0;
   for (let from = 1; !signal.aborted; ) {
     const question = { create_request: { key: toBase64(key), start_revision: from } };
@@ -57,7 +57,7 @@ export async function followKey(
     }
     if (compacted === 0) return;
     from = compacted + 1;
-    // What the key was when the history begins; its own revision may be older.
+    // The key's value at the beginning of the history; its own revision may be older.
     const { kvs } = await calls.range({ from: key, revision: compacted });
     versions = kvs.map((kv) => ({ revision: kv.modRevision, kv }));
   }

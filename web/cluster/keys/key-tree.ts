@@ -56,7 +56,7 @@ interface Grouped {
   readonly next: Bytes;
 }
 
-/** The rows for consecutive keys. The last group may go on beyond them: then it is counted, and passed over. */
+/** The rows for consecutive keys. The last group may extend beyond them; then it is counted and skipped. */
 async function groupsOf(
   calls: KeyReader,
   { kvs }: { readonly kvs: readonly KeyValue[] },

@@ -3,11 +3,11 @@ import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Rights } from "../../../src/server/ui/status.ts";
 import type { Bytes } from "../bytes.ts";
+import { errorText } from "../error-text.ts";
 import { useButtonList } from "../focus.ts";
 import { type Leases, timeLeft } from "../leases.ts";
 import { CallError, type MemberCalls } from "../member-calls.ts";
 import { count, counted } from "../numbers.ts";
-import { errorText } from "../error-text.ts";
 import { beginningOf, nameOf, unescaped } from "./escapes.ts";
 import { type Level, ROWS, type Row, readLevel } from "./key-tree.ts";
 import { NewKey } from "./new-key.tsx";
@@ -75,7 +75,7 @@ function useLevels(calls: KeyReader, root: Bytes, revision: number) {
     );
     return () => clearTimeout(timer);
   }, [root]);
-  // The first look shows more than a list of groups.
+  // The initial view shows more than a list of groups.
   const top = levels.get("");
   useEffect(() => {
     if (state.current.isOpened || top === undefined || top instanceof CallError) return;
@@ -253,14 +253,14 @@ function Empty({ prefix, isWhole }: { readonly prefix: Bytes; readonly isWhole: 
 }
 
 interface RowPlace {
-  /** The prefix that the rows above have already said. */
+  /** The prefix that the rows above already show. */
   readonly below: Bytes;
   readonly depth: number;
 }
 
 const indent = (depth: number) => ({ paddingLeft: `${depth * 1.375}rem` });
 
-/** What follows the group's prefix; the whole key if nothing does. */
+/** The rest of the key after the group's prefix; the whole key if that is empty. */
 function restOf(key: Bytes, { below, depth }: RowPlace): Bytes {
   return (depth > 0 && key.slice(below.length)) || key;
 }
@@ -300,7 +300,7 @@ function KeyRow({
   select,
 }: RowPlace & {
   readonly row: Row & { type: "key" };
-  /** How long its lease lasts, if it has one. */
+  /** The time left of its lease, if it has one. */
   readonly left: string;
   readonly isSelected: boolean;
   readonly select: (key: Bytes) => void;

@@ -1,7 +1,8 @@
-// The changes of all keys with a prefix, as they come.
+// The live changes of all keys with a prefix.
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { type Bytes, endOf, toBase64 } from "../bytes.ts";
+import { errorText } from "../error-text.ts";
 import { useButtonList } from "../focus.ts";
 import {
   CallError,
@@ -12,7 +13,6 @@ import {
   type WatchResult,
 } from "../member-calls.ts";
 import { count } from "../numbers.ts";
-import { errorText } from "../error-text.ts";
 import { beginningOf, nameOf } from "./escapes.ts";
 import { KeyName, Value } from "./value.tsx";
 

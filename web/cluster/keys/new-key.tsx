@@ -28,7 +28,11 @@ export function NewKey({ calls, rights, prefix, close, select }: NewKeyProps): J
     select(key);
   };
   return (
-    <Dialog title="Create a key" close={close} action={{ label: "Create", run, isDisabled: key === "" || !isPermitted }}>
+    <Dialog
+      title="Create a key"
+      close={close}
+      action={{ label: "Create", run, isDisabled: key === "" || !isPermitted }}
+    >
       <label>
         Key
         <input

@@ -6,7 +6,7 @@ export interface Write {
   readonly key: Bytes;
   /** Undefined: delete it. */
   readonly value: Bytes | undefined;
-  /** The revision that made what is replaced; 0: the key doesn't exist. */
+  /** The mod revision of the replaced value; 0: the key doesn't exist. */
   readonly seenRevision: number;
 }
 

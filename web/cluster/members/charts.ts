@@ -9,7 +9,7 @@ import { type ClusterState, type Span, WINDOW_MS } from "../cluster-state.ts";
 import { ago, count, counted, duration, short } from "../numbers.ts";
 import { lanesOf, type Pause, pausesOf } from "./lanes.ts";
 
-/** How much time is shown, and in how many parts: a young cluster would only fill the edge of five minutes. */
+/** The windows to choose from, with their numbers of bins. A young cluster would fill only the edge of five minutes. */
 const WINDOWS = [
   { windowMs: 60_000, parts: 60 },
   { windowMs: 120_000, parts: 60 },
@@ -18,7 +18,7 @@ const WINDOWS = [
 /** The newest second is not complete on all members yet. */
 const SETTLED_MS = 1500;
 
-/** A part of the window; undefined where nothing is known, or nobody asked. */
+/** A bin of the window; values are undefined where there is no data, or no request. */
 export interface Bin {
   readonly reads: number | undefined;
   readonly writes: number | undefined;
@@ -32,7 +32,7 @@ export interface Bins {
   readonly bins: readonly Bin[];
 }
 
-/** What all members together were asked, by time. */
+/** The requests of all members together, by time. */
 export function binsOf(state: ClusterState, now: number): Bins {
   const starts = state.members.flatMap(({ id }) => state.runsOf(id)[0]?.standings[0]?.at ?? []);
   const ageMs = now - Math.min(now, ...starts);
@@ -48,7 +48,7 @@ export function binsOf(state: ClusterState, now: number): Bins {
       for (const [place, second] of seconds.entries()) {
         const from = seconds[place - 1]?.at ?? second.at - 1000;
         const length = second.at - from;
-        // A second may lie in two parts.
+        // A second may span two bins.
         for (let bin = Math.max(0, Math.floor((from - begin) / binMs)); bin < parts; bin++) {
           const start = begin + bin * binMs;
           const share = (Math.min(second.at, start + binMs) - Math.max(from, start)) / length;
@@ -82,7 +82,7 @@ export interface ChartView extends Bins {
   /** In px. */
   readonly width: number;
   readonly height: number;
-  /** What a rem is: text grows with it. */
+  /** The size of a rem in px; text scales with it. */
   readonly rem: number;
   /** A moment to read the values at. */
   readonly cursor: number | undefined;
@@ -122,7 +122,7 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
 
   paintMembers(context, palette, { ...view, lanes, scale });
   const taken: Taken[] = [];
-  // The last one first: where there is no room for all words, its own matter most.
+  // The last one first: its label matters most if not all fit.
   for (const pause of pauses.toReversed())
     taken.push(...paintPause(context, palette, { pause, scale, top: chartsTop, bottom: bottoms[1], size, now, taken }));
   const write = (
@@ -195,7 +195,7 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
   }
 }
 
-/** What stands below the axis, and how long ago. */
+/** The labels of the axis, with their ages. */
 function marksOf(
   windowMs: number,
   { isNarrow }: { readonly isNarrow: boolean },
@@ -210,7 +210,7 @@ function marksOf(
 
 type Lanes = ReadonlyMap<string, readonly Span[]>;
 
-/** A recording of what the members were, for the painter of the trace viewer. */
+/** A recording of the members' roles, for the painter of the trace viewer. */
 function recordingOf(state: ClusterState, { lanes, scale }: { lanes: Lanes; scale: TimeScale }): Recording {
   const recording = new Recording();
   recording.add({
@@ -277,13 +277,13 @@ function fitted(context: CanvasRenderingContext2D, text: string, width: number):
   return shown;
 }
 
-/** Where words stand, in px. */
+/** The extent of a label, in px. */
 interface Taken {
   readonly from: number;
   readonly to: number;
 }
 
-/** Returns where its words are. */
+/** Returns the extent of its label. */
 function paintPause(
   context: CanvasRenderingContext2D,
   palette: Palette,
@@ -367,7 +367,7 @@ function paintPeak(
   const { series, yOf, scale, isLog, size, peak, write, taken } = chart;
   const values = series.map((one) => one.values).find((all) => all.includes(peak)) ?? [];
   const bin = values.indexOf(peak);
-  // At the end the current value says it already.
+  // At the end of the chart, the current value already shows it.
   if (bin < 0 || bin > values.length * 0.9) return;
   const text = isLog ? duration(peak) : count(Math.round(peak));
   context.font = font({ size });

@@ -1,4 +1,4 @@
-// Who led when. What a member can't tell itself, because it was restarted or is down, the others have seen.
+// The history of leadership. Periods that a member can't report, because it was restarted or is down, come from the other members.
 import type { RoleChange } from "../../../src/server/ui/status.ts";
 import type { ClusterState, Span } from "../cluster-state.ts";
 
@@ -38,7 +38,7 @@ function spansOf(standings: readonly RoleChange[], end: number): Span[] {
   return standings.map(({ at, role, term }, place) => ({ from: at, to: standings[place + 1]?.at ?? end, role, term }));
 }
 
-/** A member in a time of which it has no memory, as the member sees it that remembers the most. */
+/** A member's spans for a period that it can't report, as seen by the member with the longest record. */
 function seenByOthers(state: ClusterState, id: string, { from, to }: { from: number; to: number }): Span[] {
   const others = state.members
     .filter((member) => member.id !== id)
@@ -67,7 +67,7 @@ function seenByOthers(state: ClusterState, id: string, { from, to }: { from: num
 export interface Pause {
   readonly from: number;
   readonly to: number;
-  /** Who led before and after; undefined: nobody yet. */
+  /** The leaders before and after; undefined: none yet. */
   readonly before: string | undefined;
   readonly after: string | undefined;
   /** The term that ended it. */

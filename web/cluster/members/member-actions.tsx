@@ -1,4 +1,4 @@
-// What can be done with a member. Each act says first what the cluster will survive afterwards.
+// The actions on a member. Each first shows how many failures the cluster will tolerate afterwards.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ClusterState, MemberState } from "../cluster-state.ts";
@@ -40,7 +40,11 @@ export function MemberActions({ calls, state, member, close }: MemberActsProps):
     <Dialog
       title={member.name === "" ? "Change the new member" : `Change ${name}`}
       close={close}
-      action={{ label: act?.label ?? "Choose", run: act?.run ?? (async () => undefined), isDisabled: act === undefined }}
+      action={{
+        label: act?.label ?? "Choose",
+        run: act?.run ?? (async () => undefined),
+        isDisabled: act === undefined,
+      }}
     >
       <div class="options">
         {mayLead && option("lead", "Hand leadership over to it. Writes wait for a moment.")}
@@ -53,7 +57,7 @@ export function MemberActions({ calls, state, member, close }: MemberActsProps):
   );
 }
 
-/** What the quorum tolerates before and after. */
+/** The tolerated failures before and after. */
 export function Tolerance({ before, after }: { readonly before: number; readonly after: number }): JSX.Element {
   const row = (when: string, voters: number): JSX.Element => (
     <tr>

@@ -1,4 +1,4 @@
-// A row for each member: what it is, and how its log, disk and database are.
+// The table of members: role, log, disk latency and database size.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { MemberLabel } from "../../shared/member-label.tsx";
