@@ -1,11 +1,12 @@
 // The listening sockets of a member, with a connection limit and clear errors for ports that can't be opened.
-import { removeStaleSocket } from "./stale-socket.ts";
+
 import { createServer, type Server, type Socket } from "node:net";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { FlagName } from "../config/flags.ts";
 import { isSecure, type ParsedUrl } from "../config/values.ts";
 import { openFilesMax } from "../process/open-files.ts";
 import type { SecureSockets } from "../tls/index.ts";
+import { removeStaleSocket } from "./stale-socket.ts";
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: "the port is in use by another process",

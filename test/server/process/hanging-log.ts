@@ -1,6 +1,7 @@
 // A process whose log file hangs: a pipe that nothing reads, written as files are. Exits with status 7.
-import { writeLastLinesAtExit } from "../../../src/server/log/log.ts";
+
 import { constants, openSync } from "node:fs";
+import { writeLastLinesAtExit } from "../../../src/server/log/log.ts";
 import { LogOutput } from "../../../src/server/log/log-output.ts";
 
 const fd = openSync(process.argv[2] ?? "", constants.O_RDWR);
