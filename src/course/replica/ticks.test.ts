@@ -9,7 +9,7 @@ const { tickMs } = courseSettings.raft;
 
 test("an idle replica gets its ticks several at once; one that has just sent something waits a whole tick for the next", () => {
   mock.timers.enable({ apis: ["setTimeout"] });
-  const replica = { isPressed: false, ticks: 0, tick: () => replica.ticks++ };
+  const replica = { isUrgent: false, ticks: 0, tick: () => replica.ticks++ };
   const ticks = new Ticks(replica as unknown as CourseReplica, () => {});
   ticks.reschedule();
   mock.timers.tick(4 * tickMs);
@@ -18,7 +18,7 @@ test("an idle replica gets its ticks several at once; one that has just sent som
   assert.equal(replica.ticks, 5);
   // A put arrives when the idle timer is nearly due.
   mock.timers.tick(5 * tickMs - 1);
-  replica.isPressed = true;
+  replica.isUrgent = true;
   ticks.reschedule();
   mock.timers.tick(tickMs - 1);
   assert.equal(replica.ticks, 5);
