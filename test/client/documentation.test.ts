@@ -1,4 +1,4 @@
-// The programs in docs/client.md run as they stand there.
+// The programs in docs/client.md run as they stand there, and print what their comments say.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -33,7 +33,7 @@ for (const [name, credentials] of [
 test("there are programs to run", () => assert.ok(programs.length >= 5));
 
 for (const { heading, text } of programs) {
-  test(`the program of "${heading}" runs to its end`, async () => {
+  test(`the program of "${heading}" runs, and prints what the page says`, async () => {
     await using served = await serveMember();
     await using secure = await Cable.to(served.address, { ...member, ca: authority.cert, requestCert: true });
     const file = path.join(folder, "program.ts");
@@ -42,7 +42,9 @@ for (const { heading, text } of programs) {
       .replaceAll("https://127.0.0.1:2379", `https://${secure.endpoint}`)
       .replaceAll("127.0.0.1:2379", served.address);
     writeFileSync(file, here);
-    const { stderr } = await promisify(execFile)(process.execPath, [file], { cwd: folder });
+    const { stdout, stderr } = await promisify(execFile)(process.execPath, [file], { cwd: folder });
     assert.doesNotMatch(stderr, /Error/);
+    const expected = [...text.matchAll(/console\.log\(.*; \/\/ (.*\n)/g)].map(([, line]) => line);
+    assert.equal(stdout, expected.join(""));
   });
 }

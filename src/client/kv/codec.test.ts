@@ -12,7 +12,7 @@ import {
   TxnRequestSchema,
   TxnResponseSchema,
 } from "../../protocol/etcd/proto/index.ts";
-import { decodeDelete, decodePut, decodeRange, decodeTxn } from "./decode.ts";
+import { decodeDeleteResponse, decodePutResponse, decodeRangeResponse, decodeTxnResponse } from "./decode.ts";
 import { encodePutRequest, encodeRangeRequest, encodeTxnRequest } from "./encode.ts";
 import { KeyValue, toHeader } from "./key-value.ts";
 import { toPutRequest, toRangeRequest } from "./options.ts";
@@ -76,17 +76,20 @@ test("answers are read as the library reads them", () => {
   const expectedHeader = toHeader(put.header);
   for (let round = 0; round < 2; round++) {
     // The second time the ids are known.
-    assert.deepEqual(decodePut(toBinary(PutResponseSchema, put)), { header: expectedHeader, prevKv: expected[0] });
+    assert.deepEqual(decodePutResponse(toBinary(PutResponseSchema, put)), {
+      header: expectedHeader,
+      prevKv: expected[0],
+    });
   }
   const range = create(RangeResponseSchema, { header, kvs: [kv, {}], more: true, count: 1000n });
-  assert.deepEqual(decodeRange(toBinary(RangeResponseSchema, range)), {
+  assert.deepEqual(decodeRangeResponse(toBinary(RangeResponseSchema, range)), {
     header: expectedHeader,
     kvs: expected,
     more: true,
     count: 1000,
   });
   const deletion = create(DeleteRangeResponseSchema, { header, deleted: 2n, prevKvs: [kv] });
-  assert.deepEqual(decodeDelete(toBinary(DeleteRangeResponseSchema, deletion)).prevKvs, [expected[0]]);
+  assert.deepEqual(decodeDeleteResponse(toBinary(DeleteRangeResponseSchema, deletion)).prevKvs, [expected[0]]);
   const txn = create(TxnResponseSchema, {
     header,
     succeeded: true,
@@ -101,14 +104,14 @@ test("answers are read as the library reads them", () => {
       },
     ],
   });
-  const read = decodeTxn(toBinary(TxnResponseSchema, txn));
+  const read = decodeTxnResponse(toBinary(TxnResponseSchema, txn));
   assert.deepEqual([read.succeeded, read.responses.map(({ type }) => type)], [true, ["put", "get", "txn"]]);
   assert.equal(read.responses[0]?.header.revision, 9);
 });
 
 test("an answer that is no message is an error of the call", () => {
   assert.throws(
-    () => decodePut(Buffer.from([10, 200])),
+    () => decodePutResponse(Buffer.from([10, 200])),
     (error) => error instanceof RpcError && error.code === "internal",
   );
 });

@@ -17,7 +17,7 @@ function reading<T>(read: (reader: MessageReader) => T): (bytes: Uint8Array) => 
   };
 }
 
-export const decodePut = reading<PutResult>((reader) => {
+export const decodePutResponse = reading<PutResult>((reader) => {
   let header: Header = NO_HEADER;
   let prevKv: KeyValue | undefined;
   for (let field = reader.next(); field !== 0; field = reader.next()) {
@@ -28,7 +28,7 @@ export const decodePut = reading<PutResult>((reader) => {
   return { header, prevKv };
 });
 
-export const decodeRange = reading<GetResult>((reader) => {
+export const decodeRangeResponse = reading<GetResult>((reader) => {
   let header: Header = NO_HEADER;
   const kvs: KeyValue[] = [];
   let more = false;
@@ -43,7 +43,7 @@ export const decodeRange = reading<GetResult>((reader) => {
   return { header, kvs, more, count };
 });
 
-export const decodeDelete = reading<DeleteResult>((reader) => {
+export const decodeDeleteResponse = reading<DeleteResult>((reader) => {
   let header: Header = NO_HEADER;
   let deleted = 0;
   const prevKvs: KeyValue[] = [];
@@ -56,7 +56,7 @@ export const decodeDelete = reading<DeleteResult>((reader) => {
   return { header, deleted, prevKvs };
 });
 
-export const decodeTxn = reading<TxnResult>((reader) => {
+export const decodeTxnResponse = reading<TxnResult>((reader) => {
   let header: Header = NO_HEADER;
   let succeeded = false;
   const responses: OperationResult[] = [];
@@ -71,10 +71,10 @@ export const decodeTxn = reading<TxnResult>((reader) => {
 
 function readOperation(reader: MessageReader): OperationResult {
   const field = reader.next();
-  if (field === 1) return { type: "get", ...decodeRange(reader.bytes()) };
-  if (field === 2) return { type: "put", ...decodePut(reader.bytes()) };
-  if (field === 3) return { type: "delete", ...decodeDelete(reader.bytes()) };
-  if (field === 4) return { type: "txn", ...decodeTxn(reader.bytes()) };
+  if (field === 1) return { type: "get", ...decodeRangeResponse(reader.bytes()) };
+  if (field === 2) return { type: "put", ...decodePutResponse(reader.bytes()) };
+  if (field === 3) return { type: "delete", ...decodeDeleteResponse(reader.bytes()) };
+  if (field === 4) return { type: "txn", ...decodeTxnResponse(reader.bytes()) };
   throw new RpcError("internal", "the answer cannot be read: an operation's answer without an operation");
 }
 

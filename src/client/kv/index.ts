@@ -7,7 +7,7 @@ import type {
   TxnRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
 import type { CallOptions, Connection } from "../connection/connection.ts";
-import { decodeDelete, decodePut, decodeRange, decodeTxn } from "./decode.ts";
+import { decodeDeleteResponse, decodePutResponse, decodeRangeResponse, decodeTxnResponse } from "./decode.ts";
 import { encodeDeleteRequest, encodePutRequest, encodeRangeRequest, encodeTxnRequest } from "./encode.ts";
 import type { DeleteResult, GetResult, PutResult, TxnResult } from "./results.ts";
 
@@ -19,7 +19,7 @@ export async function put(
   call: Call,
 ): Promise<PutResult> {
   const options = { ...call, kind: "write", key: request.key } as const;
-  return decodePut(await connection.request("/etcdserverpb.KV/Put", encodePutRequest(request), options));
+  return decodePutResponse(await connection.request("/etcdserverpb.KV/Put", encodePutRequest(request), options));
 }
 
 export async function range(
@@ -28,7 +28,7 @@ export async function range(
   call: Call,
 ): Promise<GetResult> {
   const options = { ...call, kind: "read", key: request.key, requireLeader: request.serializable !== true } as const;
-  return decodeRange(await connection.request("/etcdserverpb.KV/Range", encodeRangeRequest(request), options));
+  return decodeRangeResponse(await connection.request("/etcdserverpb.KV/Range", encodeRangeRequest(request), options));
 }
 
 export async function deleteRange(
@@ -37,7 +37,9 @@ export async function deleteRange(
   call: Call,
 ): Promise<DeleteResult> {
   const options = { ...call, kind: "write", key: request.key } as const;
-  return decodeDelete(await connection.request("/etcdserverpb.KV/DeleteRange", encodeDeleteRequest(request), options));
+  return decodeDeleteResponse(
+    await connection.request("/etcdserverpb.KV/DeleteRange", encodeDeleteRequest(request), options),
+  );
 }
 
 export async function commitTxn(
@@ -45,5 +47,5 @@ export async function commitTxn(
   request: MessageInitShape<typeof TxnRequestSchema>,
   call: Call & Pick<CallOptions, "kind">,
 ): Promise<TxnResult> {
-  return decodeTxn(await connection.request("/etcdserverpb.KV/Txn", encodeTxnRequest(request), call));
+  return decodeTxnResponse(await connection.request("/etcdserverpb.KV/Txn", encodeTxnRequest(request), call));
 }
