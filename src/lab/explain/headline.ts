@@ -141,9 +141,7 @@ function cutOffDetail(
   if (since === undefined) return undefined;
   // The smaller side is the one that is cut off.
   const off = canDecide(view, reach, leader) ? missing : reach;
-  const cut = recording.isInteractive
-    ? say`You cut off ${listText(off)} at ${seconds(since)}.`
-    : say`${listText(off)} ${off.length === 1 ? "has" : "have"} been cut off since ${seconds(since)}.`;
+  const cut = say`${listText(off)} ${off.length === 1 ? "has" : "have"} been cut off since ${seconds(since)}.`;
   const lost = off === missing ? replacedEntry(view, { leader, missing }) : undefined;
   if (lost === undefined || recording.entries.commitOf(lost.entry.index)?.term === lost.entry.term) return cut;
   return say`${cut} The newest entry of ${lost.replica}, ${entryName(lost.entry)}, never committed: ${leader} has another one in its place.`;

@@ -22,19 +22,22 @@ export function unansweredRequests(recording: Recording): RuleFinding | undefine
     const last = request.returned === undefined ? request.attempts.at(-1) : undefined;
     return last === undefined || last.answers[0]?.type === "ok"
       ? []
-      : [{ request, last, fate: circumstanceOf(recording, request, last) }];
+      : [{ request, last, circumstance: circumstanceOf(recording, request, last) }];
   });
-  const telling = unanswered.filter(({ fate }) => fate.kind !== "unknown");
-  const same = mostCommon(telling.length * 4 > unanswered.length ? telling : unanswered, ({ fate }) => fate.words);
+  const telling = unanswered.filter(({ circumstance }) => circumstance.kind !== "unknown");
+  const same = mostCommon(
+    telling.length * 4 > unanswered.length ? telling : unanswered,
+    ({ circumstance }) => circumstance.words,
+  );
   if (same[0] === undefined) return undefined;
-  const { request, last, fate } = same[0];
+  const { request, last, circumstance } = same[0];
   const text = `The ${request.invoked.name} ${markOf(request)} was last sent at ${seconds(last.at)}, to ${last.to}, and got no ok.`;
   const steps = [
     partitionMoment(recording, last.to, last.at),
     { event: last.event, name: "No answer", text, isBroken: true },
   ];
-  const title = `${same.length} of ${count(unanswered.length, "unanswered request")} ${fate.words}`;
-  return { ...fate, title, proof: text, steps };
+  const title = `${same.length} of ${count(unanswered.length, "unanswered request")} ${circumstance.words}`;
+  return { ...circumstance, title, proof: text, steps };
 }
 
 function circumstanceOf(

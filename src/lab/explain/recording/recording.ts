@@ -33,7 +33,7 @@ const EVENTS_PER_ITEM = 8;
 const ROLE_EVENTS: ReadonlySet<string> = new Set(["state", "kill", "crash", "restart", "pause", "resume"]);
 
 /** `skipsRetries` leaves out the messages of a redirect loop. Event numbers then differ from the trace's. */
-type RecordingOptions = Readonly<Partial<Record<"isOfVisitor" | "skipsRetries", boolean>>>;
+type RecordingOptions = { readonly skipsRetries?: boolean };
 
 /** Events have numbers from 1 on, as in `keelson trace print`. */
 export class Recording {
@@ -62,12 +62,8 @@ export class Recording {
   /** The last result of `stateAfter`. The next call often asks for a slightly later event. */
   #reached: { event: number; state: RunState } | undefined;
 
-  /** The user injects the faults, as in the playground, so explanations say "you". */
-  readonly isInteractive: boolean;
-
-  constructor({ isOfVisitor = false, skipsRetries = false }: RecordingOptions = {}) {
+  constructor({ skipsRetries = false }: RecordingOptions = {}) {
     this.#skipsRetries = skipsRetries;
-    this.isInteractive = isOfVisitor;
   }
 
   /** The run's first event; undefined before it. */

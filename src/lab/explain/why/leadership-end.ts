@@ -9,7 +9,7 @@ import { seconds } from "../text/words.ts";
 export interface LeadershipEnd {
   readonly event: number;
   readonly at: number;
-  /** "n5, the leader of term 5, was cut off at 7.589 s"; "You crashed n1, the leader of term 1, at 1.060 s". */
+  /** "n5, the leader of term 5, was cut off at 7.589 s". */
   readonly text: Phrase;
   readonly leader: TraceNodeId;
 }
@@ -22,7 +22,7 @@ export function leadershipEndOf(
   recording: Recording,
   { event: until, at: untilAt, except }: { readonly event: number; readonly at: number; readonly except?: TraceNodeId },
 ): LeadershipEnd | undefined {
-  const { transitions, partitions, isInteractive } = recording;
+  const { transitions, partitions } = recording;
   const won = transitions.all.findLast((each) => each.event < until && becomesLeader(each) && each.replica !== except);
   if (won === undefined) return undefined;
   const { replica: leader } = won;
@@ -32,10 +32,8 @@ export function leadershipEndOf(
     .of(leader)
     .find(({ event, after }) => event > won.event && event < until && after.role !== "leader");
   if (end !== undefined && (end.after.role === "dead" || end.after.role === "paused")) {
-    const [did, was] = end.after.role === "dead" ? ["crashed", "crashed"] : ["paused", "was paused"];
-    const text = isInteractive
-      ? say`You ${did} ${name} at ${seconds(end.at)}`
-      : say`${name} ${was} at ${seconds(end.at)}`;
+    const was = end.after.role === "dead" ? "crashed" : "was paused";
+    const text = say`${name} ${was} at ${seconds(end.at)}`;
     return { event: end.event, at: end.at, leader, text };
   }
   const cut = partitions.all.findLast(
@@ -46,9 +44,7 @@ export function leadershipEndOf(
   );
   const stepped = end === undefined || term === undefined ? "" : ` and stepped down at ${seconds(end.at)}`;
   if (cut !== undefined) {
-    const text = isInteractive
-      ? say`You cut off ${name} at ${seconds(cut.from)}`
-      : say`${name} was cut off at ${seconds(cut.from)}${stepped}`;
+    const text = say`${name} was cut off at ${seconds(cut.from)}${stepped}`;
     return { event: cut.event, at: cut.from, leader, text };
   }
   if (end === undefined) return undefined;
