@@ -54,8 +54,8 @@ await inParallel(Number(values.jobs), bugs, async (bug) => {
   const row = await measure(bug);
   rows.push(row);
   const { rule, recorded, decisions, replicas, replays, seconds, complete, problem } = row;
-  const figures = `${recorded} -> ${decisions} decisions, ${replicas} replicas, ${replays} replays, ${seconds} s`;
-  console.log(`${bug.name}: ${problem ?? `${rule}: ${figures}${complete ? "" : ", cut short"}`}`);
+  const summary = `${recorded} -> ${decisions} decisions, ${replicas} replicas, ${replays} replays, ${seconds} s`;
+  console.log(`${bug.name}: ${problem ?? `${rule}: ${summary}${complete ? "" : ", cut short"}`}`);
 });
 const sizes = rows.flatMap(({ decisions }) => (decisions === undefined ? [] : [decisions])).sort((a, b) => a - b);
 const slow = rows.filter(({ complete }) => complete === false).length;

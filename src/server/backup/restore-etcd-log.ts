@@ -30,14 +30,15 @@ export function readEtcdLog(directory: string): EtcdLog | undefined {
   const files = existsSync(directory) ? readdirSync(directory).filter((name) => SEGMENT.test(name)) : [];
   const segments = files.sort().map((name) => path.join(directory, name));
   for (const { type, data } of recordsOf(segments.slice(0, 1)))
-    if (type === METADATA) return { memberId: memberIn(data), entries: entriesOf(segments) };
+    if (type === METADATA) return { memberId: BigInt.asUintN(64, int64In(data, 1)), entries: entriesOf(segments) };
   return undefined;
 }
 
-function memberIn(metadata: Uint8Array): bigint {
-  const fields = new MessageReader(metadata);
+/** A field of a message that is a 64-bit integer; 0 if it is missing. */
+export function int64In(message: Uint8Array, number: number): bigint {
+  const fields = new MessageReader(message);
   for (let field = fields.next(); field !== 0; field = fields.next()) {
-    if (field === 1) return BigInt.asUintN(64, fields.int64());
+    if (field === number) return fields.int64();
     fields.skip();
   }
   return 0n;

@@ -25,6 +25,7 @@ import { type BackupFile, fillDirectory } from "./restore.ts";
 import {
   type EtcdEntry,
   type EtcdMembership,
+  int64In,
   isOfEtcdLog,
   readEtcdLog,
   readEtcdMembership,
@@ -201,8 +202,8 @@ class Tail {
     const fields = new MessageReader(data);
     for (let field = fields.next(); field !== 0; field = fields.next()) {
       if (field === REQUEST.v2) return; // also a request of the v2 API itself, whose method it is
-      if (field === REQUEST.leaseGrant) this.#leases.set(leaseIn(fields.bytes(), 2), true);
-      else if (field === REQUEST.leaseRevoke) this.#leases.set(leaseIn(fields.bytes(), 1), false);
+      if (field === REQUEST.leaseGrant) this.#leases.set(int64In(fields.bytes(), 2), true);
+      else if (field === REQUEST.leaseRevoke) this.#leases.set(int64In(fields.bytes(), 1), false);
       else {
         const isChange = field === REQUEST.put || field === REQUEST.deleteRange || field === REQUEST.txn;
         this.#hasChanges ||= isChange || isAuthChange(field);
@@ -216,15 +217,6 @@ class Tail {
     const present = new Set(Array.from(store.rows("lease"), ([id]) => Buffer.from(id).readBigInt64BE()));
     return [...this.#leases].some(([id, exists]) => present.has(id) !== exists);
   }
-}
-
-function leaseIn(request: Uint8Array, number: number): bigint {
-  const fields = new MessageReader(request);
-  for (let field = fields.next(); field !== 0; field = fields.next()) {
-    if (field === number) return fields.int64();
-    fields.skip();
-  }
-  return 0n;
 }
 
 /** Removes the files of an interrupted import. */

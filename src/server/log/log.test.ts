@@ -26,7 +26,7 @@ test("an output that cannot be written does not end the member, and the others g
   const log = openLog({ logLevel: "info", logOutputs: [FULL, file], logFormat: "json" });
   for (let line = 1; line <= 3; line++) {
     log.logger.info({ line }, "told");
-    await turn(); // an error that nobody listens to would end the process here
+    await turn(); // an error without a listener would crash the process here
   }
   await log.written();
   assert.equal(readFileSync(file, "utf8").match(/"line":/g)?.length, 3);

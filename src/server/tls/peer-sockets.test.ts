@@ -82,7 +82,7 @@ test("a member whose certificate isn't allowed learns why", async (t) => {
   assert.deepEqual(await ask([...flagsOf("c"), "--peer-cert-allowed-cn=c"]), ['the common name "b" is not allowed']);
 });
 
-test("with self-signed certificates, the secret shows that someone is in between", async (t) => {
+test("with self-signed certificates, the secret reveals a man in the middle", async (t) => {
   const secret = new ClusterSecret(["x".repeat(32)], { isRequired: true });
   const b = await start(t, "b", ["--peer-auto-tls"], secret);
   const callAt = (port: number): Promise<string> =>

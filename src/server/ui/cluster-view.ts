@@ -42,7 +42,7 @@ export interface ViewParts {
 interface Known {
   figures?: MemberReport;
   answeredAt?: number;
-  asking?: { readonly since: number; readonly done: Promise<void> } | undefined;
+  polling?: { readonly since: number; readonly done: Promise<void> } | undefined;
   hasFailed?: boolean;
   /** When the last poll ended, with or without a report. */
   settledAt?: number;
@@ -114,10 +114,10 @@ export class ClusterView {
     const { member, config } = this.#parts;
     const members = member.cluster.members();
     const others = members.filter(({ id }) => id !== member.memberId);
-    await Promise.all(others.map(({ id, peerUrls }) => this.#ask(id, peerUrls)));
+    await Promise.all(others.map(({ id, peerUrls }) => this.#poll(id, peerUrls)));
     const own = { isUp: true, figures: this.ownReport(seconds), ageMs: 0 };
     const listed = members.map(({ id, name, clientUrls, peerUrls, isLearner }): ListedMember => {
-      const answer = id === member.memberId ? own : this.#answerOf(id, seconds);
+      const answer = id === member.memberId ? own : this.#statusOf(id, seconds);
       return { id: idText(id), name, clientUrls, peerUrls, isLearner, ...answer };
     });
     return {
@@ -145,7 +145,7 @@ export class ClusterView {
         const recording = id === member.memberId ? recorder.recording() : await this.#recordingAt(peerUrls);
         // Assumes that the response took half of the round trip.
         const offset = recording === undefined ? 0 : (askedAt + monotonicMs()) / 2 - recording.now;
-        const { isUp, figures } = this.#answerOf(id, 0);
+        const { isUp, figures } = this.#statusOf(id, 0);
         const isOlder = recording === undefined && figures === undefined && isUp;
         return { id: idText(id), name, recording, isOlder, offset: id === member.memberId ? 0 : offset };
       }),
@@ -163,10 +163,10 @@ export class ClusterView {
     return recordingSchema.safeParse(answer).success ? (answer as MemberRecording) : undefined;
   }
 
-  #answerOf(id: bigint, seconds: number): Pick<ListedMember, "isUp" | "figures" | "ageMs"> {
-    const { figures, answeredAt, asking, hasFailed = false } = this.#known(id);
+  #statusOf(id: bigint, seconds: number): Pick<ListedMember, "isUp" | "figures" | "ageMs"> {
+    const { figures, answeredAt, polling, hasFailed = false } = this.#known(id);
     const now = monotonicMs();
-    const isSilent = asking !== undefined && now - asking.since > SILENT_MS;
+    const isSilent = polling !== undefined && now - polling.since > SILENT_MS;
     // A member of an older version doesn't serve reports.
     if (figures === undefined) return { isUp: this.#parts.activity.isConnected(idText(id)) };
     const shown = { ...figures, seconds: lastOf(figures.seconds, seconds) };
@@ -180,21 +180,21 @@ export class ClusterView {
   }
 
   /** Polls a member, and waits a limited time for its report. At most one poll per member is in flight. */
-  async #ask(id: bigint, peerUrls: readonly string[]): Promise<void> {
+  async #poll(id: bigint, peerUrls: readonly string[]): Promise<void> {
     const known = this.#known(id);
     const now = monotonicMs();
     const isRecent = now - (known.settledAt ?? Number.NEGATIVE_INFINITY) < 2 * SILENT_MS;
-    known.asking ??= { since: now, done: this.#answer(known, peerUrls) };
+    known.polling ??= { since: now, done: this.#fetchReport(known, peerUrls) };
     const { promise: late, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, isRecent ? ANSWER_MS_MAX : SILENT_MS + 1);
-    await Promise.race([late, known.asking.done]);
+    await Promise.race([late, known.polling.done]);
     clearTimeout(timer);
   }
 
-  async #answer(known: Known, peerUrls: readonly string[]): Promise<void> {
+  async #fetchReport(known: Known, peerUrls: readonly string[]): Promise<void> {
     const missing = secondsMissing(known.answeredAt && monotonicMs() - known.answeredAt);
     const figures = await this.#reportAt(peerUrls, missing);
-    known.asking = undefined;
+    known.polling = undefined;
     known.hasFailed = figures === undefined;
     known.settledAt = monotonicMs();
     if (figures === undefined) return;

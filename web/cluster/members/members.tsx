@@ -55,7 +55,7 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
                 )}
               </th>
               {member.isUp && member.figures !== undefined ? (
-                <Figures member={member} leader={leader} state={state} />
+                <StatusCells member={member} leader={leader} state={state} />
               ) : (
                 <td colSpan={4} class="silent">
                   {silenceOf(member, now)}
@@ -92,7 +92,7 @@ function Label({ member: { name, isUp, figures, isLearner } }: { readonly member
   return <MemberLabel name={name} role={role} term={figures?.standing.term} />;
 }
 
-function Figures({
+function StatusCells({
   member: { id, figures, clientUrls },
   leader,
   state,
