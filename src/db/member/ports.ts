@@ -18,14 +18,17 @@ export interface MemberStorage extends ReplicaStorage {
   readonly clusterId: bigint;
   readonly memberId: MemberId;
   readonly engines: Engines & EngineMaintenance;
-  /** The result of `recoveringStore`, if the host has opened the store in steps. Default: it is opened in one step. */
-  readonly opened?: RecoveredStore;
   /** The storage was empty, and the cluster is new according to the settings. */
   readonly isFirstStart: boolean;
   /** The member began empty in a cluster that had data, and has never caught up: see duties/first-catch-up.ts. */
   readonly needsCatchUp: boolean;
   /** Resolves when a write to an engine has failed. */
   readonly engineFailure?: Promise<StorageError>;
+  /**
+   * Hands over the result of `recoveringStore`, if the host has opened the store in chunks. Otherwise it is opened in one turn. The storage
+   * must not keep it: a snapshot may replace that store, and its caches would stay in memory.
+   */
+  takeStore?(): RecoveredStore | undefined;
   openDisk(events: LogDiskEvents): LogDisk;
   /** Durably resets `needsCatchUp`. */
   markCaughtUp(): void;

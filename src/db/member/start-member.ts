@@ -55,7 +55,12 @@ const REMOVAL_TIMEOUTS = 3;
 export function startMember(config: MemberConfig, host: MemberHost): RunningMember {
   const { clock, storage, peers, api, log, observer = {} } = host;
   const { clusterId, memberId, engines } = storage;
-  const replica = new Replica(replicaOptions(config, memberId, host.random), storage, clock.now(), storage.opened);
+  const replica = new Replica(
+    replicaOptions(config, memberId, host.random),
+    storage,
+    clock.now(),
+    storage.takeStore?.(),
+  );
   const termination = new MemberTermination({ clock, log, explain: host.explain ?? messageOf });
   void storage.engineFailure?.then((error) => termination.fail(error));
   const parts = { ...host, observer, config, replica, termination };

@@ -68,15 +68,15 @@ export async function openDataFiles(
   untilOpened.defer(() => engines.close());
   try {
     const durable = { wal, recovered: log, firstMembers, engines, capacityBytes: memoryBudget().capacityBytes };
-    const opened = await processHost.scheduler.timeSliced(recoveringStore(durable));
+    const untaken = [await processHost.scheduler.timeSliced(recoveringStore(durable))];
     const storage: MemberStorage = {
       ...durable,
       clusterId,
       memberId,
-      opened,
       isFirstStart: start === "first",
       needsCatchUp: identity.catchingUp === true,
       engineFailure: engineFailure.promise,
+      takeStore: () => untaken.pop(),
       openDisk: (events) => new DiskShell(disk, events),
       markCaughtUp: () => markCaughtUp(layout.identity),
       markRemoved: () => markRemoved(layout.identity),
