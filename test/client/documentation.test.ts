@@ -1,4 +1,4 @@
-// The programs in docs/client.md run as they stand there, and print what their comments say.
+// The programs in README.md and docs/client.md run as they stand there, and print what their comments say.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -8,13 +8,13 @@ import { promisify } from "node:util";
 import { createAuthority, issueCertificate, writeCredentials } from "../../src/server/certificates/index.ts";
 import { Cable } from "../support/cable.ts";
 import { serveMember } from "../support/memory-host.ts";
+import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
-const root = path.dirname(path.dirname(import.meta.dirname));
 const folder = temporaryDirectory();
 
-const page = readFileSync(path.join(root, "docs", "client.md"), "utf8");
-const programs = page.split(/^##? /m).flatMap((section) => {
+const pages = ["README.md", "docs/client.md"].map((page) => readFileSync(path.join(ROOT, page), "utf8"));
+const programs = pages.join("\n").split(/^##? /m).flatMap((section) => {
   const heading = section.slice(0, section.indexOf("\n"));
   return [...section.matchAll(/```ts\n(.*?)```/gs)].map(([, text = ""]) => ({ heading, text }));
 });
@@ -38,7 +38,7 @@ for (const { heading, text } of programs) {
     await using secure = await Cable.to(served.address, { ...member, ca: authority.cert, requestCert: true });
     const file = path.join(folder, "program.ts");
     const here = text
-      .replace('"keelson"', JSON.stringify(path.join(root, "src", "index.ts")))
+      .replace('"keelson"', JSON.stringify(path.join(ROOT, "src", "index.ts")))
       .replaceAll("https://127.0.0.1:2379", `https://${secure.endpoint}`)
       .replaceAll("127.0.0.1:2379", served.address);
     writeFileSync(file, here);
