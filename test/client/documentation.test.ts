@@ -14,10 +14,13 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 const folder = temporaryDirectory();
 
 const pages = ["README.md", "docs/client.md"].map((page) => readFileSync(path.join(ROOT, page), "utf8"));
-const programs = pages.join("\n").split(/^##? /m).flatMap((section) => {
-  const heading = section.slice(0, section.indexOf("\n"));
-  return [...section.matchAll(/```ts\n(.*?)```/gs)].map(([, text = ""]) => ({ heading, text }));
-});
+const programs = pages
+  .join("\n")
+  .split(/^##? /m)
+  .flatMap((section) => {
+    const heading = section.slice(0, section.indexOf("\n"));
+    return [...section.matchAll(/```ts\n(.*?)```/gs)].map(([, text = ""]) => ({ heading, text }));
+  });
 
 // The files that `keelson cert` writes.
 const authority = await createAuthority();

@@ -37,7 +37,7 @@ import {
   writeNumber,
 } from "./store-state.ts";
 import { executeTxn, type TxnRun } from "./txn.ts";
-import { eventsBetween, type HistoryChunk, previousOf, type RevisionEvents, readHistory } from "./watch/history.ts";
+import { eventsBetween, type HistoryChunk, previousOf, type RevisionEvents, scanHistory } from "./watch/history.ts";
 import { WriteTxn } from "./write-txn.ts";
 
 /** What a store has done since it was opened, for metrics. */
@@ -360,9 +360,9 @@ export class Store {
   }
 
   /** A part of the history, to read it in steps. */
-  readHistory(chunk: Parameters<typeof readHistory>[1]): HistoryChunk {
+  scanHistory(chunk: Parameters<typeof scanHistory>[1]): HistoryChunk {
     assert(chunk.from.main >= this.compactRevision, "history is read where it was not compacted");
-    return readHistory(this.state, chunk);
+    return scanHistory(this.state, chunk);
   }
 
   /** The version before an event of this store; undefined if there was none, or if it was compacted. */

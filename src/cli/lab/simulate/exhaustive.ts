@@ -26,7 +26,8 @@ export interface ExhaustiveReport extends ExhaustiveResult {
 /** Accepts timeouts=2,proposals=1,crashes=1; what isn't named keeps its default. */
 export const bounds: ValueParser<SearchBounds> = (text) => {
   const given = text.split(",").map((part) => part.split("="));
-  const isRight = ([name = "", value = ""]: readonly string[]) => name in DEFAULT_BOUNDS && /^[0-9]$/.test(value);
+  const isRight = ([name = "", value = ""]: readonly string[]) =>
+    Object.hasOwn(DEFAULT_BOUNDS, name) && /^[0-9]$/.test(value);
   if (!given.every(isRight)) {
     throw new InvalidArgumentError(
       "Allowed: timeouts, proposals and crashes from 0 to 9, such as timeouts=3,crashes=0.",

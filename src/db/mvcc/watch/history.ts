@@ -29,12 +29,12 @@ export function* eventsBetween(
   state: StoreState,
   { from, to }: { readonly from: number; readonly to: number },
 ): Generator<RevisionEvents, void, undefined> {
-  const { revisions } = readHistory(state, { from: { main: from, sub: 0 }, to, eventsMax: Number.POSITIVE_INFINITY });
+  const { revisions } = scanHistory(state, { from: { main: from, sub: 0 }, to, eventsMax: Number.POSITIVE_INFINITY });
   yield* revisions;
 }
 
 /** At most `eventsMax` changes from `from` to the end of revision `to`. */
-export function readHistory(
+export function scanHistory(
   { buffer }: StoreState,
   { from, to, eventsMax }: { readonly from: Revision; readonly to: number; readonly eventsMax: number },
 ): HistoryChunk {

@@ -235,7 +235,7 @@ export class WatchableStore {
       served.delete(watcher);
       gathered.delete(watcher);
     }
-    const { revisions, next } = this._store.readHistory({ from: pass.from, to: this._store.revision, eventsMax });
+    const { revisions, next } = this._store.scanHistory({ from: pass.from, to: this._store.revision, eventsMax });
     for (const part of revisions) {
       const isLong = part.revision === pass.from.main && pass.from.sub >= LONG_REVISION_EVENTS;
       this.gather(pass, part, { isLong });
