@@ -78,7 +78,7 @@ test("many watchers of small ranges: the revision is read once, and few events s
   const prefixes = [...new Set(KEYS.map((key) => key.slice(0, -1)))];
   for (const prefix of prefixes) stream.watch({ key: bytes(prefix), rangeEnd: bytes(`${prefix}~`) });
   watchable.apply({ type: "delete-range", request: range });
-  const { mock: reads } = t.mock.method(watchable.store, "readHistory");
+  const { mock: reads } = t.mock.method(watchable.store, "scanHistory");
   while (!watchable.syncWatchers(PORTION));
   assert.equal(stream.pendingEvents, KEYS.length);
   assert.equal(reads.callCount(), KEYS.length / PORTION);
