@@ -67,20 +67,19 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
     const layout = dataLayout(config);
     const reading = beginReading(layout);
     if (reading.wasInterrupted) log.warn({ store: layout.store }, INTERRUPTED_READING);
-    try {
-      const onCommit = (seconds: number): void => monitoring.metrics.engineCommit.observe(seconds);
-      const files = resources.use(await openDataFiles(config, { ...bootstrapped, onCommit }));
-      peers.identify(bootstrapped.identity);
-      const onAssembled = (replica: Replica): void => logStart(log, { ...bootstrapped, config, files, replica });
-      const running = startMember(
-        { ...config, memory: memoryBudget() },
-        processAsHost({ ...options, ...clientSide, files, peers, onAssembled }),
-      );
-      events.started(idText(running.member.memberId), api.ports);
-      return supervise(running, { ...clientSide, resources });
-    } finally {
-      reading.end();
-    }
+    const onCommit = (seconds: number): void => monitoring.metrics.engineCommit.observe(seconds);
+    // Ending the mark can fail, so it comes before the member starts: the clean-up below doesn't stop a member.
+    const files = await openDataFiles(config, { ...bootstrapped, onCommit })
+      .then((opened) => resources.use(opened))
+      .finally(reading.end);
+    peers.identify(bootstrapped.identity);
+    const onAssembled = (replica: Replica): void => logStart(log, { ...bootstrapped, config, files, replica });
+    const running = startMember(
+      { ...config, memory: memoryBudget() },
+      processAsHost({ ...options, ...clientSide, files, peers, onAssembled }),
+    );
+    events.started(idText(running.member.memberId), api.ports);
+    return supervise(running, { ...clientSide, resources });
   } catch (error) {
     await resources.disposeAsync();
     throw error;
