@@ -108,4 +108,4 @@ function replaceFile(file: string, contents: Uint8Array): void {
 }
 
 if (import.meta.main && !(process.argv.includes("--if-stale") && isCurrent("site")))
-  await buildAndStamp("site", site, () => buildSite());
+  await buildAndStamp("site", path.join(site, "cluster.html"), () => buildSite());

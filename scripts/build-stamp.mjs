@@ -1,7 +1,7 @@
 // The stamps of a clone's builds. bin/is-current.sh explains and checks them.
 // Plain JavaScript for Node 18, because scripts/setup.mjs runs under the user's Node.
 import { spawnSync } from "node:child_process";
-import { renameSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { renameSync, utimesSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -13,15 +13,15 @@ export function isCurrent(name) {
 }
 
 /**
- * Runs `build`, which fills `directory`, and then stamps it. The stamp has the time of the beginning, so an edit during the build makes it stale.
+ * Runs `build`, whose output includes `file`, and then stamps it. The stamp has the time of the beginning, so an edit during the build makes it stale.
  * It is replaced atomically, because several builds may run at once.
  */
-export async function buildAndStamp(name, directory, build) {
+export async function buildAndStamp(name, file, build) {
   const began = new Date();
   await build();
   const stamp = path.join(root, "node_modules", `.keelson-${name}`);
   const draft = `${stamp}.${process.pid}`;
-  writeFileSync(draft, `${statSync(path.join(root, "src"), { bigint: true }).ino} ${path.relative(root, directory)}\n`);
+  writeFileSync(draft, `${path.relative(root, file)} ${root}\n`);
   utimesSync(draft, began, began);
   renameSync(draft, stamp);
 }

@@ -9,7 +9,6 @@ import {
   mkdirSync,
   readFileSync,
   rmSync,
-  statSync,
   symlinkSync,
   utimesSync,
   writeFileSync,
@@ -153,10 +152,8 @@ function bundledClone(): { readonly clone: string; readonly ran: (clone: string)
   for (const file of ["src/a.ts", "src/b.ts", "scripts/bundle/main.mjs"]) writeFileSync(path.join(clone, file), "");
   const node = '#!/bin/sh\n[ "$1" = --version ] && echo v24.0.0 || echo "$1"\n';
   writeFileSync(path.join(clone, "node_modules/node/bin/node"), node, { mode: 0o755 });
-  writeFileSync(
-    path.join(clone, "node_modules/.keelson-bundle"),
-    `${statSync(path.join(clone, "src")).ino} node_modules/bundle\n`,
-  );
+  writeFileSync(path.join(clone, "node_modules/bundle/keelson.mjs"), "");
+  writeFileSync(path.join(clone, "node_modules/.keelson-bundle"), `node_modules/bundle/keelson.mjs ${clone}\n`);
   const ran = (place: string): readonly string[] =>
     ["bin/keelson", "3700kvstore"].map((file) =>
       path.relative(place, path.resolve(workshop, run(path.join(place, file), []).stdout.trim())),
@@ -195,7 +192,8 @@ test("the pages are current until one of their sources changes, which leaves the
   const script = path.join(clone, "scripts", "build-stamp.mjs");
   cpSync(path.join(root, "scripts", "build-stamp.mjs"), script);
   const { buildAndStamp, isCurrent }: typeof import("../scripts/build-stamp.mjs") = await import(script);
-  const site = path.join(clone, "dist", "site");
+  const site = path.join(clone, "dist", "site", "cluster.html");
+  writeFileSync(site, "");
   const edit = async (): Promise<void> => {
     await delay(50);
     writeFileSync(path.join(clone, "web", "a.ts"), "1");
@@ -207,7 +205,7 @@ test("the pages are current until one of their sources changes, which leaves the
   await buildAndStamp("site", site, async () => {});
   assert.equal(isCurrent("site"), true);
   assert.deepEqual(ran(clone), FROM_BUNDLE);
-  rmSync(site, { recursive: true });
+  rmSync(site);
   assert.equal(isCurrent("site"), false, "removed");
 });
 

@@ -127,7 +127,7 @@ async function bundleClone() {
       rmSync(path.join(packages, old), { recursive: true, force: true });
   }
   const directory = path.join(packages, `.keelson-bundle-${Date.now()}-${process.pid}`);
-  await buildAndStamp("bundle", directory, () => bundlePrograms(directory));
+  await buildAndStamp("bundle", path.join(directory, "keelson.mjs"), () => bundlePrograms(directory));
 }
 
 await (process.argv.includes("--clone") ? bundleClone() : bundlePackage());
