@@ -5,7 +5,7 @@
 //                            └─── outcomes ───┘   v   │
 //                                             storage, peers
 //
-// Everything outside comes from the host, so a process and a simulation run the same code.
+// Time, randomness, storage and peers come from the host: src/server gives it real ones, test/support/memory-host.ts ones in memory.
 import { type Clock, messageOf, type Prng } from "../../base/index.ts";
 import { type Effects, Replica } from "../replica/index.ts";
 import { electionTicksOf, type MemberConfig, replicaOptions } from "./config.ts";
